@@ -354,6 +354,7 @@ export {
   findNextEvaluation,
   findRoundEnd,
   getAlgorithmWithCompression,
+  getMaxSplitExamples,
   getQuickEvaluationSizes,
   usesCompressor,
 } from './settings/rounds.ts'

@@ -13,6 +13,7 @@ import {
   computePrivacyBudget,
   describePrivacyCaveats,
   findPartnerKind,
+  getMaxSplitExamples,
   hasClients,
   isAttacker,
   isPersonalized,
@@ -120,7 +121,8 @@ const countTestImages = ({ heldOutImages, testImages }: RunConfig) => heldOutIma
  */
 export function countLocalTestImages(config: RunConfig): number {
   const testImageCount = countTestImages(config)
-  const splitImageCount = config.splitLocalTests ? Math.floor(testImageCount / config.workers) : 0
+  const splitTotal = Math.min(testImageCount, getMaxSplitExamples(config))
+  const splitImageCount = config.splitLocalTests ? Math.floor(splitTotal / config.workers) : 0
   return Math.min(testImageCount, Math.max(splitImageCount, config.ownModelTests || testImageCount))
 }
 

@@ -5,12 +5,20 @@
  */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { Gpu } from '../../engine/backends/wgsl/backend.ts'
+import { relativeError } from '../../engine/base/sums.ts'
 import {
+  type Backend,
+  buildModel,
   chooseBackend,
+  initialParameters,
   type MetricEvent,
   openBackend,
   type RunConfigInput,
+  randomStream,
+  sleep,
 } from '../../engine/index.ts'
+import { calibrate } from '../../engine/trainer/calibration.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
@@ -195,6 +203,48 @@ it.each(Object.keys(compared))(
     expect(bytesIn(found.events)).toEqual(bytesIn(expected.events))
   },
 )
+
+it('a calibration reads back only the moments, once for each layer, and measures what the CPU does', async () => {
+  const model = buildModel('resnet20-bn', { imageShape: [8, 8, 3], classes: 10 })
+  const random = randomStream(1, 'rehearsal')
+  // Two batches of different sizes.
+  const examples = {
+    images: Uint8Array.from({ length: 20 * 8 * 8 * 3 }, () => random.integer(256)),
+    labels: new Uint8Array(20),
+  }
+  const table = Float32Array.from({ length: 3 * 256 }, (_, k) => (k % 256) / 64 - 2)
+  const calibrateOn = async (backend: Backend) => {
+    const runner = backend.runner(model)
+    const parameters = runner.space.zeros()
+    parameters.write(initialParameters(model, 1))
+    await calibrate({ backend, runner, table, examples, average: async () => {} }, parameters)
+    return (await runner.state?.read()) ?? new Float32Array()
+  }
+  // The first calibration also compiles its plans.
+  await calibrateOn(backends.wgsl)
+  const before = { ...driver }
+  const statistics = await calibrateOn(backends.wgsl)
+
+  const layerCount = model.nodes.filter(({ layer }) => layer.op === 'batch-norm').length
+  // The state is also read before and after the calibration.
+  expect(driver.readBacks - before.readBacks).toBe(layerCount + 2)
+  expect(driver.readBytes - before.readBytes).toBe((2 + 2) * 4 * model.stateSize)
+  expect(relativeError(statistics, await calibrateOn(backends.simd))).toBeLessThan(1e-4)
+})
+
+it('a nudged device gives the same results, and stops nudging once they have arrived', async () => {
+  const gpu = await Gpu.open({ name: 'wgsl' })
+  gpu.commands.isNudging = true
+  const nudge = vi.spyOn(gpu.commands.device, 'pushErrorScope')
+  const vector = gpu.backend(backends.wgsl.choice, 'plain').vectors(3).zeros()
+  vector.write(Float32Array.of(1, 2, 3))
+  expect(await vector.scale(2).read()).toEqual(Float32Array.of(2, 4, 6))
+  expect(nudge).toHaveBeenCalled()
+  nudge.mockClear()
+  await sleep(20)
+  expect(nudge).not.toHaveBeenCalled()
+  gpu.close()
+})
 
 it('a simulation on the GPU still ends when it diverges', async () => {
   const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }

@@ -9,6 +9,7 @@ import {
   countRoundsPerEpoch,
   dealtImages,
   findPartnerKind,
+  getMaxSplitExamples,
   getQuickEvaluationSizes,
   hasClients,
   parseChoices,
@@ -50,7 +51,7 @@ function imagesEvaluated(config: RunConfig): number {
   const layout = parseTableLayout(config.table)
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  const part = config.splitLocalTests ? all / workers : 0
+  const part = config.splitLocalTests ? Math.min(all, getMaxSplitExamples(config)) / workers : 0
   const own = Math.min(all, Math.max(part, ownModelTests || all))
   const quick = getQuickEvaluationSizes(config, config.steps / 4)
   const each =

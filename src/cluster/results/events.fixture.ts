@@ -50,6 +50,7 @@ export const evaluationEvent = (
   stateError: null,
   examples: null,
   averagedExamples: null,
+  averagedAccuracyOnSample: null,
   distanceToMean: 0.25,
   distanceFromStart: step / 10 + rank,
   clientsLow: null,

@@ -83,7 +83,10 @@ export interface ModelRunner {
    * between.
    */
   readonly evaluationBatch: number
-  /** Evaluates a batch in evaluation mode. */
+  /**
+   * Evaluates a batch in evaluation mode. If the batch's mode is `folded`, the CPU folds BatchNorm
+   * into its convolutions, which is faster and rounds differently.
+   */
   evaluate(at: Vector, batch: Batch): Promise<EvaluationResult>
   /**
    * Resolves with the output of the last node, which are the logits: [batch, ...its shape]
@@ -92,6 +95,12 @@ export interface ModelRunner {
   logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
   /** Absent if the engine cannot keep a pass's values while it computes something else. */
   beginPass?(at: Vector, batch: Batch): PausedPass
+  /**
+   * Computes a batch in evaluation mode up to the BatchNorm whose running mean begins at this offset
+   * of the state. Resolves with the mean of each channel of its input, followed by the mean squares.
+   * Only a GPU has it, from which the input itself would take long to read back.
+   */
+  measureMoments?(at: Vector, batch: Batch, meanOffset: number): Promise<Float32Array>
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result
    * of the test, or null if no test is needed.

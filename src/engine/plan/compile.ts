@@ -64,7 +64,8 @@ export function compilePlan(
 
   const images = values[0]
   const logits = values[graph.nodes.length - 1]
-  const results = purpose === 'logits' ? null : p.perImage('results', model.positions * RESULTS)
+  const hasLoss = purpose !== 'logits' && purpose !== 'calibration'
+  const results = hasLoss ? p.perImage('results', model.positions * RESULTS) : null
   if (results) {
     const dLogits = purpose.endsWith('gradient') ? p.region('d logits', logits.size) : null
     const smoothing = model.extras.labelSmoothing ?? 0

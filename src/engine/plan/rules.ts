@@ -91,14 +91,15 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     const { layer, name } = placed
     const norm = normOf(p, placed, p.region(`${name} statistics`, 2 * layer.scale.size))
     const from = p.mode === 'training' && layer.follow > 0 ? 'batch' : 'running'
-    p.emit({
+    const batchNorm = {
       op: 'batch-norm',
-      from,
-      update: p.purpose === 'gradient' && from === 'batch' ? layer.follow : 0,
       mean: layer.mean,
       variance: layer.variance,
       ...norm,
-    })
+    } as const
+    if (p.purpose === 'calibration') p.emit({ ...batchNorm, from: 'batch', update: 0 })
+    const update = p.purpose === 'gradient' && from === 'batch' ? layer.follow : 0
+    p.emit({ ...batchNorm, from, update })
     return {
       output: norm.y,
       backward: normBackward(p, norm, (gradient) => ({
@@ -249,7 +250,7 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   },
 
   dropout(p, { layer, name, inputs: [x] }) {
-    if (p.mode === 'evaluation') return { output: x, backward() {} }
+    if (p.mode === 'evaluation' || p.purpose === 'evaluation') return { output: x, backward() {} }
     const y = p.region(name, x.size)
     p.emit({ ...layer, batch: p.batch, x, y })
     return {

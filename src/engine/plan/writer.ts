@@ -3,9 +3,10 @@ import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /**
  * What a plan computes: loss and gradient, the same with the gradient of the images, loss and
- * accuracy, or only the output of the last node.
+ * accuracy, or only the output of the last node. For `calibration`, each BatchNorm also measures
+ * the statistics of its input, before it normalizes with its running ones.
  */
-export type Purpose = 'gradient' | 'image-gradient' | 'evaluation' | 'logits'
+export type Purpose = 'gradient' | 'image-gradient' | 'evaluation' | 'logits' | 'calibration'
 
 /**
  * Adds a gradient to the sum so far for the same value (null: nothing yet), and returns the region

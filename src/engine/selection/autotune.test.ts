@@ -9,7 +9,7 @@ import {
   smallKernels,
 } from '../backends/wgsl/tiles.ts'
 import { sleep } from '../base/yield.ts'
-import { autotune, type Trials } from './autotune.ts'
+import { autotune, isFasterWithNudging, type Trials } from './autotune.ts'
 import { steadyProgress } from './steady-progress.ts'
 import { validTuning } from './tuning-store.ts'
 
@@ -24,6 +24,20 @@ const tuned = (trials: Partial<Trials>) =>
 /** For each family, whether it has its second variant. */
 const seconds = (kernels: Kernels) =>
   families.map((family) => kernels !== 'plain' && kernels[family] !== largeKernels[family])
+
+it.each([
+  { plainMs: 4.4, nudgedMs: 1.5, isExpected: true },
+  { plainMs: 1.1, nudgedMs: 2.2, isExpected: false },
+  { plainMs: 10, nudgedMs: 9.9, isExpected: false },
+  { plainMs: 400, nudgedMs: 1, isExpected: false },
+])(
+  'decides on nudging as $isExpected if a step takes $plainMs ms without it and $nudgedMs ms with it',
+  async ({ plainMs, nudgedMs, isExpected }) => {
+    const winner = { kernels: largeKernels, stepMs: plainMs }
+    const timeStep = async (isNudging: boolean) => (isNudging ? nudgedMs : plainMs)
+    expect(await isFasterWithNudging(winner, timeStep)).toBe(isExpected)
+  },
+)
 
 describe('autotuning with injected timings', () => {
   it('takes each variant that is faster, and never times or takes one that fails the self-test', () => {

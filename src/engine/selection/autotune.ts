@@ -55,6 +55,27 @@ export async function autotune(trials: Trials): Promise<Winner | null> {
   return best
 }
 
+/** Nudging saves at most 3 ms, which is within the margin of a longer step. */
+const MAX_NUDGED_STEP_MS = 100
+
+/**
+ * Whether a step whose result is awaited ends sooner if the browser is nudged meanwhile. Both ways
+ * are timed twice, in turns.
+ */
+export async function isFasterWithNudging(
+  { stepMs }: Winner,
+  timeAwaitedStep: (isNudging: boolean) => Promise<number>,
+): Promise<boolean> {
+  if (stepMs > MAX_NUDGED_STEP_MS) return false
+  let plainMs = Number.POSITIVE_INFINITY
+  let nudgedMs = Number.POSITIVE_INFINITY
+  for (let turn = 0; turn < 2; turn++) {
+    nudgedMs = Math.min(nudgedMs, await timeAwaitedStep(true))
+    plainMs = Math.min(plainMs, await timeAwaitedStep(false))
+  }
+  return MARGIN * nudgedMs < plainMs
+}
+
 async function tried(kernels: Kernels, trials: Trials): Promise<Winner | null> {
   const stepMs = (await trials.passes(kernels))
     ? await trials.stepMs(kernels)

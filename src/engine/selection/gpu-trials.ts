@@ -7,7 +7,7 @@ import type { Backend, BackendChoice, SelfTest } from '../backends/types.ts'
 import type { Gpu } from '../backends/wgsl/backend.ts'
 import type { Kernels } from '../backends/wgsl/tiles.ts'
 import { messageOf } from '../base/errors.ts'
-import { gpuStepMs, type Workload } from './workload.ts'
+import { gpuStepMs, timeAwaitedStep, type Workload } from './workload.ts'
 
 /** Keeps one device, with its compiled shaders, from run to run. */
 export class KeptGpu {
@@ -62,6 +62,13 @@ export class GpuTrials {
       (await this.unlessFailed(gpuStepMs(await this.backend(kernels), this.workload))) ??
       Number.POSITIVE_INFINITY
     )
+  }
+
+  async timeAwaitedStep(kernels: Kernels, isNudging: boolean): Promise<number> {
+    const { commands } = await this.open()
+    commands.isNudging = isNudging
+    const trial = timeAwaitedStep(await this.backend(kernels), this.workload)
+    return (await this.unlessFailed(trial)) ?? Number.POSITIVE_INFINITY
   }
 
   private unlessFailed<T>(trial: Promise<T>): Promise<T | null> {

@@ -17,7 +17,7 @@ import { defaultKernels, type Kernels, kernelsText } from '../backends/wgsl/tile
 import { logIgnored } from '../base/debug-log.ts'
 import { LabError } from '../base/errors.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { autotune } from './autotune.ts'
+import { autotune, isFasterWithNudging } from './autotune.ts'
 import { GpuTrials, KeptGpu, problemIn } from './gpu-trials.ts'
 import { steadyProgress } from './steady-progress.ts'
 import { type Tuning, type TuningStore, validTuning } from './tuning-store.ts'
@@ -232,11 +232,15 @@ export class BackendSelector {
         onProgress: (fraction) => onProgress?.('autotuning', fraction),
       })
       if (!winner) throw new Error(trials.problems.at(-1))
+      const isNudging = await isFasterWithNudging(winner, (isNudged) =>
+        trials.timeAwaitedStep(winner.kernels, isNudged),
+      )
       const [problem = null] = trials.problems
       const tuning: Tuning = {
         version: 1,
         kernels: winner.kernels,
         gpuMs: winner.stepMs,
+        isNudging,
         cpuMs,
         problem,
         measuredAtMs: Date.now(),
@@ -275,6 +279,7 @@ export class BackendSelector {
     request.onProgress?.('self-test', 0)
     if (!(await trials.passes(kernels))) return this.firstThatPasses(request, rest, { lostMs })
     const { commands } = await trials.open()
+    commands.isNudging = tuning?.isNudging ?? false
     const backend = await trials.backend(kernels, {
       kernels: kernelsText(kernels),
       ...(tuning && { speedup: tuning.cpuMs / tuning.gpuMs }),

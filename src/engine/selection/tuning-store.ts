@@ -33,6 +33,8 @@ const tuning = z.object({
    * measured only if it decides between GPU and CPU
    */
   contendedMs: z.record(z.string(), z.number().positive()).optional(),
+  /** whether results arrive sooner if the browser is nudged (wgsl/commands.ts) */
+  isNudging: z.boolean().optional(),
   /** why other kernels were ruled out */
   problem: z.string().max(1_000).nullable(),
   measuredAtMs: z.number(),

@@ -8,7 +8,7 @@ import type { Model } from '../models/types.ts'
 import { dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { plainModelOf } from '../settings/fields/model.ts'
+import { buildBaseModel } from '../settings/fields/model.ts'
 import { findFrozenMode } from '../settings/versions/versions.ts'
 import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
 
@@ -29,7 +29,7 @@ export interface Workload {
 }
 
 export function workloadOf(config: RunConfig, workers = 1): Workload {
-  const model = withGroups(plainModelOf(config), config)
+  const model = withGroups(buildBaseModel(config), config)
   // DP-SGD needs the gradient of each example.
   const batch = dpSgdOf(config) ? 1 : config.batchSize
   const gradients = hasClients(config)
@@ -55,6 +55,21 @@ const SUSTAINED = { ms: 2_000, batch: 64 }
 /** The time of a step of all workers on a GPU. */
 export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
   averageOverRun(workload, (mode) => fastestStepMs(backend, workload, { mode, samples: 1 }))
+
+/** The time of one worker's step on a GPU if each result is awaited, as a round does. */
+export async function timeAwaitedStep(backend: Backend, workload: Workload): Promise<number> {
+  const loop = await labLoop(backend, workload.model, trialBatch(workload.model, workload.batch))
+  try {
+    // The first step also clears new memory.
+    await loop.step()
+    const startMs = performance.now()
+    let steps = 0
+    for (; performance.now() - startMs < MEASURE_MS / 2; steps++) await loop.step()
+    return (performance.now() - startMs) / steps
+  } finally {
+    loop.dispose()
+  }
+}
 
 /**
  * The time of a step of all workers on one core. WebAssembly is optimized while it runs, so this

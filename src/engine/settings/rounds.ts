@@ -1,3 +1,9 @@
+/*
+ * What a run's settings imply for its communication rounds and evaluations. A step computes one
+ * gradient, and a round is the steps up to the next exchange between workers. The averaged model is
+ * the mean of the workers' local models.
+ */
+
 import { withCompression } from '../algorithms/compressed/updates.ts'
 import { findAlgorithm, findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
@@ -5,50 +11,51 @@ import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
 import { topologyOf } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
-import { behaviorOf } from './versions/behavior.ts'
+import { getRunBehavior } from './versions/behavior.ts'
 
-type Rounds = Pick<RunConfig, 'algorithm'>
-type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'quickEvaluations'>> &
-  Rounds &
+type RoundSettings = Pick<RunConfig, 'algorithm'>
+type EvaluationSettings = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'quickEvaluations'>> &
+  RoundSettings &
   Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
 
 /**
  * Returns the number of steps at the end of the communication round that contains this step
  * (counted from 0).
  */
-export function findRoundEnd(config: Rounds, step: number): number {
-  const length = stepsPerRound(config)
-  return Math.ceil(step / length) * length
+export function findRoundEnd(config: RoundSettings, step: number): number {
+  const roundLength = stepsPerRound(config)
+  return Math.ceil(step / roundLength) * roundLength
 }
 
 /**
- * Evaluations happen after steps that are multiples of this. Inside a round, workers have drifted
- * apart, so their local models are worse than after an exchange, and a curve with both kinds of
- * evaluations would jump up and down. Whoever evaluates more often than workers exchange wants to
- * see just that.
+ * Returns the number whose multiples are the only steps at which a run may evaluate. Inside a
+ * round, workers have drifted apart, so their local models are worse than after an exchange, and a
+ * curve with both kinds of evaluations would zigzag. A user who evaluates more often than workers
+ * exchange wants to see exactly that, and gets a stride of 1.
  */
-function evaluationGrid(config: Evaluations): number {
-  const length = stepsPerRound(config)
-  // What is added after an evaluation inside a round may come from the fastest worker alone.
+function getEvaluationStride(config: EvaluationSettings): number {
+  const roundLength = stepsPerRound(config)
+  // With secure aggregation and unequal speeds, the steps after an evaluation inside a round may
+  // come from the fastest worker alone, whose update the sum would then not hide.
   if (
     config.privacy &&
     hasSecureAggregation({ privacy: config.privacy }) &&
     config.speedRatio !== 1
   )
-    return length
-  return config.evaluateBetweenRounds && config.evaluateEvery >= length ? length : 1
+    return roundLength
+  return config.evaluateBetweenRounds && config.evaluateEvery >= roundLength ? roundLength : 1
 }
 
 export const hasQuickEvaluations = ({
   quickEvaluations = false,
   evaluateEvery,
-}: Evaluations): boolean => quickEvaluations && evaluateEvery > 0
+}: EvaluationSettings): boolean => quickEvaluations && evaluateEvery > 0
 
 /**
- * The evaluations that `quickEvaluations` adds before the first regular one, each at the end of a
- * round.
+ * Returns the steps of the evaluations that `quickEvaluations` adds well before the first regular
+ * one. Each is at the end of a round.
  */
-function earlyEvaluations(config: Evaluations): number[] {
+function listEarlyEvaluations(config: EvaluationSettings): number[] {
   const steps = new Set(
     hasQuickEvaluations(config)
       ? [0, 2, 6, 12, 24, 48, 96].map((step) => findRoundEnd(config, step))
@@ -58,53 +65,60 @@ function earlyEvaluations(config: Evaluations): number[] {
 }
 
 /**
- * On how many examples the averaged and each local model are tested at most, and each worker
- * calibrates. Null for a full evaluation, such as the last.
+ * Returns the largest numbers of examples on which the averaged model and each local model are
+ * tested, and on which each worker calibrates BatchNorm. Returns null for a full evaluation, such
+ * as the last.
  */
 export function getQuickEvaluationSizes(
   config: RunConfig,
   step: number,
-): { averaged: number; own: number; calibrated: number } | null {
+): { averagedModelTests: number; localModelTests: number; calibrationImages: number } | null {
   if (!hasQuickEvaluations(config) || step >= config.steps) return null
-  const averaged =
-    200 * Math.min(10, Math.ceil((1 + step * config.batchSize * config.workers) / 5_000))
+  // The test grows by 200 examples for every 5,000 that have been trained on, up to 2,000.
+  const trainedExamples = step * config.batchSize * config.workers
+  const averagedModelTests = 200 * Math.min(10, Math.ceil((1 + trainedExamples) / 5_000))
   return {
-    averaged,
-    own: Math.max(50, Math.floor(averaged / config.workers)),
-    calibrated: Math.ceil(48 / config.workers),
+    averagedModelTests,
+    localModelTests: Math.max(50, Math.floor(averagedModelTests / config.workers)),
+    calibrationImages: Math.ceil(48 / config.workers),
   }
 }
 
 /**
- * The number of steps at the first evaluation after this many steps; null if only the one at the
- * end of the run is left. With `evaluateEvery` 25 and rounds of 4 steps, these are 28, 52, 76, 100,
- * 128, ...
+ * Returns the step of the next evaluation, or null if only the one at the end of the run is left.
+ * With `evaluateEvery` 25 and rounds of 4 steps, these are 28, 52, 76, 100, 128, ...
  */
-export function findNextEvaluation(config: Evaluations, after: number): number | null {
+export function findNextEvaluation(
+  config: EvaluationSettings,
+  completedSteps: number,
+): number | null {
   const { evaluateEvery, steps } = config
   if (evaluateEvery === 0) return null
-  const grid = evaluationGrid(config)
-  const due = (Math.floor((after - (after % grid)) / evaluateEvery) + 1) * evaluateEvery
-  const next = earlyEvaluations(config).find((step) => step > after) ?? Math.ceil(due / grid) * grid
-  return next < steps ? next : null
+  const stride = getEvaluationStride(config)
+  const nextMultiple =
+    (Math.floor((completedSteps - (completedSteps % stride)) / evaluateEvery) + 1) * evaluateEvery
+  const nextStep =
+    listEarlyEvaluations(config).find((step) => step > completedSteps) ??
+    Math.ceil(nextMultiple / stride) * stride
+  return nextStep < steps ? nextStep : null
 }
 
-/** The number of evaluations in a run, including the one at its end. */
-export function evaluationCount(config: Evaluations): number {
+/** Counts the evaluations of a run, including the one at its end. */
+export function countEvaluations(config: EvaluationSettings): number {
   const { evaluateEvery, steps } = config
   if (evaluateEvery === 0) return 1
-  const grid = evaluationGrid(config)
-  return (
-    Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) +
-    1 +
-    earlyEvaluations(config).length
-  )
+  const stride = getEvaluationStride(config)
+  const lastStepBeforeEnd = (Math.ceil(steps / stride) - 1) * stride
+  const regularCount = Math.floor(lastStepBeforeEnd / evaluateEvery)
+  return regularCount + 1 + listEarlyEvaluations(config).length
 }
 
-type Compressing = Rounds & Partial<Pick<RunConfig, 'compressUpdates'>>
+type CompressionSettings = RoundSettings & Partial<Pick<RunConfig, 'compressUpdates'>>
 
-/** Whether a run uses its compressor. */
-export const isCompressed = ({ algorithm, compressUpdates = false }: Compressing): boolean =>
+export const usesCompressor = ({
+  algorithm,
+  compressUpdates = false,
+}: CompressionSettings): boolean =>
   compressUpdates || Boolean(findAlgorithm(algorithm)?.compressors)
 
 /**
@@ -112,7 +126,7 @@ export const isCompressed = ({ algorithm, compressUpdates = false }: Compressing
  * the aggregation if everybody averages, and null if nobody communicates. Ring all-reduce is only
  * for dense vectors; compressed ones go from everybody to everybody.
  */
-export function exchangeGraph({
+export function findExchangeGraph({
   algorithm,
   aggregation,
   compressor,
@@ -120,7 +134,7 @@ export function exchangeGraph({
   graph,
   compressUpdates,
   valueBits = 32,
-}: Compressing &
+}: CompressionSettings &
   Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & {
     valueBits?: number
     graph?: string
@@ -129,15 +143,18 @@ export function exchangeGraph({
   if (partners === 'nobody') return null
   if (partners === 'neighbors') return topologyOf({ topology, graph })
   if (aggregation === 'server') return 'star'
-  const dense =
-    !isCompressed({ algorithm, compressUpdates }) ||
+  const isDense =
+    !usesCompressor({ algorithm, compressUpdates }) ||
     (compressor.id === 'identity' && valueBits === 32)
-  return aggregation === 'ring' && dense ? 'ring' : 'complete'
+  return aggregation === 'ring' && isDense ? 'ring' : 'complete'
 }
 
-/** A run's algorithm with the compression that the run asks for. */
-export const compressedAlgorithmOf = (config: RunConfig): AlgorithmDefinition =>
+export const getAlgorithmWithCompression = (config: RunConfig): AlgorithmDefinition =>
   withCompression(findAlgorithm(config.algorithm) as AlgorithmDefinition, {
     ...config,
-    ...behaviorOf(config),
+    ...getRunBehavior(config),
   })
+
+/** With `splitLocalTests`: on how many examples all local models together are tested at most. */
+export const getMaxSplitExamples = (config: RunConfig): number =>
+  getRunBehavior(config).evaluatesCheaply ? 2_000 : Number.POSITIVE_INFINITY

@@ -38,29 +38,18 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
   if (!state) return
   const values = await state.read()
   const batches = splitIntoBatches(parts)
-  const pausing = parts.backend.runner(model)
+  // This runner gets the new statistics layer by layer, so the worker's own stay until the end.
+  const runner = parts.backend.runner(model)
   try {
-    const pausedCount = pausing.beginPass ? countPausableBatches(model) : 0
-    const passes = batches
-      .slice(0, pausedCount)
-      .flatMap((batch) => pausing.beginPass?.(at, batch) ?? [])
+    const measureLayer = runner.measureMoments
+      ? prepareOnGpu(runner.measureMoments, at, batches)
+      : prepareOnCpu(parts.backend, runner, at, batches)
     for (const { node, inputs } of fuse(model)) {
       const { layer } = node
       if (layer.op !== 'batch-norm' || layer.follow === 0) continue
+      runner.state?.write(values)
       const moments = new ChannelMoments(layer.mean.size)
-      pausing.state?.write(values)
-      for (const continueTo of passes) {
-        await yieldToMessages()
-        moments.add(await continueTo(layer.mean.offset))
-      }
-      const prefix = truncateModel(model, inputs[0])
-      await addOutputs(
-        moments,
-        parts.backend,
-        { model: prefix, at, values },
-        batches.slice(pausedCount),
-      )
-
+      await measureLayer({ inputNode: inputs[0], meanOffset: layer.mean.offset, values }, moments)
       const means = moments.computeMeans()
       if (layer.mean.group !== 'personal') await parts.average(means)
       const channels = layer.mean.size
@@ -70,9 +59,51 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
       }
     }
   } finally {
-    pausing.dispose()
+    runner.dispose()
   }
   state.write(values)
+}
+
+/** A BatchNorm, and the model's state with the new statistics of all layers before it. */
+interface CalibratedLayer {
+  inputNode: number
+  meanOffset: number
+  values: Float32Array
+}
+
+/** Adds what all batches give as a layer's input to the moments. */
+type MeasureLayer = (layer: CalibratedLayer, moments: ChannelMoments) => Promise<void>
+
+/** All batches are submitted before any is awaited, so a layer needs only one read-back. */
+function prepareOnGpu(
+  measureMoments: NonNullable<ModelRunner['measureMoments']>,
+  at: Vector,
+  batches: Batch[],
+): MeasureLayer {
+  return async ({ meanOffset }, moments) => {
+    const means = await Promise.all(batches.map((batch) => measureMoments(at, batch, meanOffset)))
+    for (const [index, { labels }] of batches.entries())
+      moments.addMeans(means[index], labels.length)
+  }
+}
+
+/** As many batches as fit into memory pause at each layer. The others start from the pixels. */
+function prepareOnCpu(
+  backend: CalibrationParts['backend'],
+  { model, beginPass }: ModelRunner,
+  at: Vector,
+  batches: Batch[],
+): MeasureLayer {
+  const pausedCount = beginPass ? countPausableBatches(model) : 0
+  const passes = batches.slice(0, pausedCount).flatMap((batch) => beginPass?.(at, batch) ?? [])
+  return async ({ inputNode, meanOffset, values }, moments) => {
+    for (const continueTo of passes) {
+      await yieldToMessages()
+      moments.add(await continueTo(meanOffset))
+    }
+    const prefix = truncateModel(model, inputNode)
+    await addOutputs(moments, backend, { model: prefix, at, values }, batches.slice(pausedCount))
+  }
 }
 
 function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[] {
@@ -127,6 +158,12 @@ class ChannelMoments {
         sums[channels + c] += values[at + c] * values[at + c]
       }
     this.count += values.length / channels
+  }
+
+  /** @param means of one batch, as `computeMeans` returns them. Do not mix this with `add`. */
+  addMeans(means: Float32Array, imageCount: number): void {
+    for (const [index, mean] of means.entries()) this.sums[index] += imageCount * mean
+    this.count += imageCount
   }
 
   /** Returns the mean of each channel, followed by the mean squares. */

@@ -15,6 +15,8 @@ import type { PayloadByKind } from './events.ts'
 export interface RoundArray {
   kind: VectorKind
   values: Float32Array
+  /** Sends the array of an evaluation as float16, which is otherwise always exact. */
+  isApproximate?: boolean
 }
 
 /**

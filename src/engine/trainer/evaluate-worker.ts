@@ -1,7 +1,9 @@
 /* Chooses what the evaluation after the current step includes, runs it, and reports its scores. */
 
 import type { Vector } from '../base/vector.ts'
+import { hasSecureAggregation } from '../protection/privacy.ts'
 import { getQuickEvaluationSizes } from '../settings/rounds.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import type { SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { createFineTuning } from './fine-tuning.ts'
@@ -47,17 +49,28 @@ function runEvaluator(
   const quickSizes = getQuickEvaluationSizes(config, progress.step)
   const calibration = modelState.findCalibration(progress.step)
   const calibrate =
-    calibration && ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrated }))
+    calibration &&
+    ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrationImages }))
   if (quickSizes) {
     // Checking the sum of the trackers would double its bytes.
     const withoutTrackerCheck = { ...algorithm, correction: undefined }
+    // Secure aggregation has a number format of its own.
+    const isApproximate = getRunBehavior(config).evaluatesCheaply && !hasSecureAggregation(config)
     return evaluator
       .limitExamples(quickSizes)
-      .evaluate(withoutTrackerCheck, communicator, { calibrate })
+      .evaluate(withoutTrackerCheck, communicator, { calibrate, isApproximate })
   }
   const isFinal = progress.step >= config.steps
   const batches = isFinal ? options.fineTuningBatches?.() : undefined
   const fineTune =
     batches && createFineTuning(device.current, config, batches, () => progress.isStopped)
-  return evaluator.evaluate(algorithm, communicator, { sentBytes, calibrate, fineTune })
+  const onAveragedAccuracy = (averagedAccuracy: number) => {
+    if (isFinal) options.onInsight?.({ type: 'result', rank: options.worker, averagedAccuracy })
+  }
+  return evaluator.evaluate(algorithm, communicator, {
+    sentBytes,
+    calibrate,
+    fineTune,
+    onAveragedAccuracy,
+  })
 }

@@ -37,10 +37,13 @@ export interface EvaluatedVectors {
   }
 }
 
-type Parts = Pick<ScoringParts, 'runner' | 'test'>
+export interface VectorParts extends Pick<ScoringParts, 'runner' | 'test'> {
+  /** whether the invariants of a small model, too, are checked on a sample of its entries */
+  samplesInvariants?: boolean
+}
 
 export async function readEvaluatedVectors(
-  parts: Parts,
+  parts: VectorParts,
   algorithm: Algorithm,
 ): Promise<EvaluatedVectors> {
   const { state } = parts.runner
@@ -61,7 +64,7 @@ export async function readEvaluatedVectors(
     : null
   // Invariants hold for each entry, so a large model checks only some. All corrections would double
   // what an evaluation sends.
-  const stride = own.model.length > LARGE_MODEL_SIZE ? 101 : 1
+  const stride = parts.samplesInvariants || own.model.length > LARGE_MODEL_SIZE ? 101 : 1
   const readSample = (vector: Vector) =>
     stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read()
   const correction = algorithm.correction
@@ -135,7 +138,7 @@ const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
  * those and evaluate at the same time, so all would need another vector at once.
  */
 export function borrowVector<T>(
-  { runner, test }: Parts,
+  { runner, test }: VectorParts,
   work: (vector: Vector) => Promise<T>,
 ): Promise<T> {
   const done = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {

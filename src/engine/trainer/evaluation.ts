@@ -119,17 +119,16 @@ export class Evaluator {
   }
 
   /** Returns an evaluator for a part of the test examples, which begins with those of the strip. */
-  limitExamples({ averaged, own }: { averaged: number; own: number }): Evaluator {
-    const { test, strip, local, maxLocalExamples = own } = this.parts
-    const positions = [...new Set([...strip, ...test.labels.subarray(0, averaged).keys()])].slice(
-      0,
-      averaged,
-    )
+  limitExamples(sizes: { averagedModelTests: number; localModelTests: number }): Evaluator {
+    const { averagedModelTests, localModelTests } = sizes
+    const { test, strip, local, maxLocalExamples = localModelTests } = this.parts
+    const firstPositions = test.labels.subarray(0, averagedModelTests).keys()
+    const positions = [...new Set([...strip, ...firstPositions])].slice(0, averagedModelTests)
     const fewer = {
       test: selectExamples(test, positions),
       local: local?.test ? { ...local, test: selectExamples(local.test, positions) } : local,
       strip: [...strip.keys()],
-      maxLocalExamples: Math.min(own, maxLocalExamples),
+      maxLocalExamples: Math.min(localModelTests, maxLocalExamples),
     }
     return new Evaluator({ ...this.parts, ...fewer }, this.drift)
   }
@@ -192,7 +191,7 @@ export class Evaluator {
     return {
       scores: {
         ...scores,
-        ...this.scoreAveragedOnSample(communicator, averagedResult),
+        averagedAccuracyOnSample: this.scoreAveragedOnSample(communicator, averagedResult),
         distanceFromStart,
         ...(await testClients(this.parts, algorithm.model, communicator)),
       },
@@ -230,10 +229,10 @@ export class Evaluator {
   /** Lets the local model be compared with the averaged one if it has seen only a sample of its part. */
   private scoreAveragedOnSample(communicator: Communicator, { ownPredictions }: AveragedResult) {
     const { first, count, partSize } = this.findLocalRange(communicator)
-    if (!this.classifies || this.parts.firstTestsAll || count >= partSize) return {}
+    if (!this.classifies || this.parts.firstTestsAll || count >= partSize) return null
     const labels = this.parts.test.labels.subarray(first, first + count)
     const correctCount = labels.filter((label, index) => label === ownPredictions[index]).length
-    return { averagedAccuracyOnSample: correctCount / count }
+    return correctCount / count
   }
 
   private async testModel(model: Vector, runner: ModelRunner, examples: Examples) {
@@ -362,6 +361,7 @@ const notAveraged = {
   copiesError: null,
   stateError: null,
   averagedExamples: null,
+  averagedAccuracyOnSample: null,
   distanceToMean: null,
   ...clientsNotTested,
 }

@@ -144,6 +144,11 @@ export const evaluationEvent = z.object({
   examples: someCount.default(null),
   averagedExamples: someCount.default(null),
   /**
+   * The accuracy of the averaged model on the examples on which this worker's local model was tested.
+   * Null unless the local models were tested on a sample of their parts of the test set.
+   */
+  averagedAccuracyOnSample: number.default(null),
+  /**
    * How far this worker's model is from the mean of all models, whose root mean square is
    * `consensusDistance`. Null if that was not evaluated.
    */

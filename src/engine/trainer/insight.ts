@@ -27,6 +27,8 @@ export type Insight =
   | { type: 'pictures'; rank: number; strip: Examples; own: Examples }
   | ({ type: 'predictions'; rank: number; step: number } & JointPredictions)
   | ({ type: 'clients' } & LearningClients)
+  /** sent in the last evaluation: the averaged model's accuracy, before the local models are tested */
+  | { type: 'result'; rank: number; averagedAccuracy: number }
   /**
    * sent at an evaluation: this worker's model and the averaged one, with weights as in
    * TrainedModel

@@ -11,11 +11,12 @@ import {
   type EvaluatedVectors,
   listConsensusTerms,
   measureConsensus,
+  type VectorParts,
 } from './evaluated-vectors.ts'
 import { type Score, type ScoringParts, scoreModel, selectPredictions } from './scoring.ts'
 import { asEvaluationArray } from './sparing-average.ts'
 
-export interface JointTestParts extends ScoringParts {
+export interface JointTestParts extends ScoringParts, VectorParts {
   /** positions of the test images whose predictions are reported one by one */
   strip: number[]
   /** whether each worker has test images of its own, and so tests on all of them */
@@ -75,6 +76,8 @@ export async function testAveraged(
   const summed = (mean: number) => mean * size
   const counted = recoverIntegerSum(size)
   return {
+    /** The predicted classes of this worker's part of the examples. */
+    ownPredictions: part.classes,
     score: {
       confusion: Uint32Array.from(means.confusion, counted),
       lossSum: summed(means.lossSum[0]),

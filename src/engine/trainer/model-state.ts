@@ -11,7 +11,7 @@ import type { Vector } from '../base/vector.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
 import { filtersFrom } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { freezesBatchNorm } from '../settings/versions/versions.ts'
 import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
@@ -38,12 +38,12 @@ export function findFreezeStep(config: RunConfig): number | null {
 }
 
 export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | undefined {
-  if (isFrozenAt(config, step)) return behaviorOf(config).foldsBatchNorm ? 'folded' : 'frozen'
+  if (isFrozenAt(config, step)) return getRunBehavior(config).foldsBatchNorm ? 'folded' : 'frozen'
 }
 
 /** Workers that never exchange have different models, which the statistics of all would not fit. */
 export const keepsOwnState = (config: RunConfig): boolean =>
-  findPartnerKind(config) === 'nobody' && behaviorOf(config).keepsOwnStatistics
+  findPartnerKind(config) === 'nobody' && getRunBehavior(config).keepsOwnStatistics
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
@@ -94,7 +94,7 @@ export class ModelState {
     if (this.device.current.calibrate) return !keepsOwnState(config)
     return (
       Boolean(findAlgorithm(config.algorithm)?.commonModel) &&
-      behaviorOf(config).freezesCommonStatistics
+      getRunBehavior(config).freezesCommonStatistics
     )
   }
 

@@ -11,7 +11,7 @@ import type { Vector } from '../base/vector.ts'
 import { sharedPart, sizeOfGroup } from '../models/groups.ts'
 import { localStep, tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { behaviorOf } from '../settings/versions/behavior.ts'
+import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { SNAPSHOT_MS } from './recoverable-device.ts'
 import type { Snapshot } from './worker-state.ts'
 
@@ -40,7 +40,8 @@ export function createLocalOptimizer(
   // An algorithm's recipe may multiply the learning rate, because it averages its iterates. These
   // plain steps do not, so they divide by that factor again.
   const factor =
-    (behaviorOf(config).keepsPersonalRate && findAlgorithm(config.algorithm)?.recipe?.rateFactor) ||
+    (getRunBehavior(config).keepsPersonalRate &&
+      findAlgorithm(config.algorithm)?.recipe?.rateFactor) ||
     1
   return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
     take(x, g, { learningRate: learningRate / Math.max(1, factor) })
@@ -83,7 +84,7 @@ export class PersonalTensors {
     if (personal > 0) {
       const memory = new Memory(backend.vectors(personal), lastSaved?.memory)
       const g = memory.scratch().setPart(0, this.joined, part.size, personal)
-      const tensors = tensorsFor(model, behaviorOf(config), ['personal'], part.size)
+      const tensors = tensorsFor(model, getRunBehavior(config), ['personal'], part.size)
       this.personal = {
         memory,
         x: memory.vector('model', g),

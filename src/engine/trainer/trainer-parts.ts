@@ -3,7 +3,7 @@
 import { LabError } from '../base/errors.ts'
 import { whyDiverged } from '../protection/attacks.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
-import { countedIn } from '../settings/fields/clients.ts'
+import { getProgressUnit } from '../settings/fields/clients.ts'
 import { BatchGradients } from './batch-gradients.ts'
 import { ClientRounds } from './client-rounds.ts'
 import { Counters, type Totals } from './counters.ts'
@@ -102,7 +102,7 @@ function createPendingLosses(
           : `the loss of worker ${worker} is ${loss}`
       return new LabError(
         'diverged',
-        `${symptom} at ${countedIn(config)} ${step}: ${whyDiverged(config)}`,
+        `${symptom} at ${getProgressUnit(config)} ${step}: ${whyDiverged(config)}`,
       )
     },
   })

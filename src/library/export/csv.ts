@@ -89,6 +89,7 @@ const last = [
     'averagedExamples',
   ],
   ...['gradientAngle', 'directionAngle', 'sketchedDistance', 'effectiveClasses'],
+  'averagedAccuracyOnSample',
 ]
 const columns = [...new Set([...first, ...fields])]
   .filter((name) => ![...structured, ...last].includes(name))

@@ -4,26 +4,26 @@
  */
 
 import {
-  canLearn,
-  choicesFor,
-  chosenOf,
+  canModelLearnFrom,
+  filterValues,
   findAlgorithm,
-  isKept,
+  findMinimalChoices,
+  isSettingKept,
   isText,
   joinNames,
-  modelsFor,
+  listModelsForData,
   namedRecipes,
-  type Resolved,
+  parseChoices,
+  type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
   readNumber,
   recipeNames,
-  settings,
+  type SettingValues,
+  settingDefinitions,
   splitNames,
-  tryResolve,
+  tryResolveConfig,
   userDataOf,
-  type Values,
-  valuesWhere,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldAt, runFields } from './fields.ts'
 
@@ -44,7 +44,7 @@ export interface CheckedDraft {
  * Reads the numbers and lists in a draft. What cannot be read stays text, for the resolver to
  * refuse.
  */
-export const chosenIn = ({ defaults, ...fields }: Draft): Values =>
+export const chosenIn = ({ defaults, ...fields }: Draft): SettingValues =>
   Object.fromEntries(
     Object.entries(fields).map(([path, input]) => [
       path,
@@ -70,22 +70,22 @@ const formatFieldValue = (value: unknown) =>
 /** Writes settings as text, every one of them. */
 export const toDraft = (settings: object): Draft =>
   Object.fromEntries(
-    Object.entries(chosenOf(settings)).map(([path, value]) => [path, formatFieldValue(value)]),
+    Object.entries(parseChoices(settings)).map(([path, value]) => [path, formatFieldValue(value)]),
   )
 
 /** The fewest choices that mean these settings, with the name of a recipe if that saves any. */
 export function findMinimalDraft(
   settings: object,
   options: ResolveOptions = { frontEnd: 'form' },
-  kept: Values = {},
+  kept: SettingValues = {},
 ): Draft {
-  const wanted = chosenOf(settings)
+  const wanted = parseChoices(settings)
   const candidates = options.data || 'recipe' in kept ? [] : recipeNames
   const fitting = candidates.filter(
-    (name) => (namedRecipes[name].choices as Values).model === wanted.model,
+    (name) => (namedRecipes[name].choices as SettingValues).model === wanted.model,
   )
   const candidateChoices = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) =>
-    choicesFor(wanted, options, start),
+    findMinimalChoices(wanted, options, start),
   )
   return toDraft(
     candidateChoices.reduce((best, choices) =>
@@ -94,16 +94,16 @@ export function findMinimalDraft(
   )
 }
 
-const resolvedByDraft = new WeakMap<Draft, Resolved>()
+const resolvedByDraft = new WeakMap<Draft, ResolvedSettings>()
 
 /**
  * Resolves a draft as far as it is valid. The result is cached, because every field of the form
  * asks for it.
  */
-export function resolveDraft(draft: Draft): Resolved {
+export function resolveDraft(draft: Draft): ResolvedSettings {
   const resolved =
     resolvedByDraft.get(draft) ??
-    tryResolve(chosenIn(draft), { frontEnd: 'form', version: readDraftVersion(draft) })
+    tryResolveConfig(chosenIn(draft), { frontEnd: 'form', version: readDraftVersion(draft) })
   resolvedByDraft.set(draft, resolved)
   return resolved
 }
@@ -127,8 +127,10 @@ export function activeFields(draft: Draft, also: readonly string[] = []): FieldS
         ? [field, ...field.variants[String(resolved.values[field.path])]]
         : field,
     )
-    .filter(({ path }) => isKept(resolved, path) || also.includes(path))
-    .map((field) => (field.path === 'model' ? modelFieldFor(modelsFor(resolved.config)) : field))
+    .filter(({ path }) => isSettingKept(resolved, path) || also.includes(path))
+    .map((field) =>
+      field.path === 'model' ? modelFieldFor(listModelsForData(resolved.config)) : field,
+    )
 }
 
 /** One field for each kind of data, because screens compare fields by identity. */
@@ -154,14 +156,21 @@ export function isAsked(path: string, draft: Draft, simulated: boolean): boolean
   if (
     path === 'table' ||
     path === (simulated ? 'links' : 'workers') ||
-    unused.get(path) === 'inert'
+    unused.get(path) === 'noteNoEffect'
   )
     return false
-  // New runs that freeze BatchNorm get a later trainer than the schema's default.
-  if (path === 'trainerVersion' && config.freezeBatchNorm > 0 && path in draft && !unused.has(path))
+  // New runs that freeze BatchNorm or evaluate quickly get a later trainer than the schema's
+  // default.
+  if (
+    path === 'trainerVersion' &&
+    (config.freezeBatchNorm > 0 || config.quickEvaluations) &&
+    path in draft &&
+    !unused.has(path)
+  )
     return true
   if (path === 'drawVersion' && !unused.has(path)) return path in draft
-  if (settings[path]?.isForOldRuns) return String(values[path]) !== fieldAt.get(path)?.initial
+  if (settingDefinitions[path]?.isForOldRuns)
+    return String(values[path]) !== fieldAt.get(path)?.initial
   return !(
     userDataOf(config) &&
     (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset)))
@@ -183,7 +192,7 @@ export const fieldValue = (draft: Draft, { path, initial }: FieldSpec): string |
   draft[path] ?? formatFieldValue(resolveDraft(draft).values[path] ?? initial)
 
 export const without = (draft: Draft, ...paths: string[]): Draft =>
-  valuesWhere(draft, (path) => !paths.includes(path))
+  filterValues(draft, (path) => !paths.includes(path))
 
 /**
  * Returns the draft with another value in a field. A recipe replaces the choices that it makes
@@ -208,14 +217,14 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
     )
     return {
       ...(value !== 'usual' && { recipe: value }),
-      ...valuesWhere(others, (other) => origins[other] !== 'recipe'),
+      ...filterValues(others, (other) => origins[other] !== 'recipe'),
     }
   }
   if (path === 'valueBits' && draft.compressUpdates === false)
     return without(next, 'compressUpdates')
   if (
     !['dataset', 'startFrom'].includes(path) ||
-    canLearn(resolveDraftConfig(next).model, resolveDraftConfig(next))
+    canModelLearnFrom(resolveDraftConfig(next).model, resolveDraftConfig(next))
   )
     return next
   return { ...without(next, 'model', 'recipe', 'defaults', 'startFrom'), [path]: value }

@@ -98,6 +98,29 @@ describe('dense arrays', () => {
     },
   )
 
+  test.each([2, 4, 17])(
+    '%i workers: an approximate evaluation gives all the same mean, within float16, for half the bytes',
+    async (size) => {
+      const length = size * 1_000
+      const createArrays = (isApproximate: boolean) => {
+        const uniform = uniformFrom(size)
+        return Array.from({ length: size }, (): RoundArray[] => [
+          { kind: 'evaluation', values: Float32Array.from({ length }, uniform), isApproximate },
+        ])
+      }
+      const [exact, approximate] = [createArrays(false), createArrays(true)]
+      const sentBytes = async (arrays: RoundArray[][]) =>
+        (await averaged(size, 'all-gather', arrays)).exchanges[0].sentBytes().control
+      expect(await sentBytes(approximate)).toBeLessThan(0.55 * (await sentBytes(exact)))
+      const bits = bitsOfArrays(approximate)
+      for (const own of bits) expect(own).toEqual(bits[0])
+      const errors = exact[0][0].values.map((mean, k) =>
+        Math.abs(mean - approximate[0][0].values[k]),
+      )
+      expect(Math.max(...errors)).toBeLessThan(2 ** -11)
+    },
+  )
+
   test.each(AGGREGATIONS)(
     '%s with float16: bitwise equal results everywhere, near the mean; all-gather and server agree',
     async (aggregation) => {

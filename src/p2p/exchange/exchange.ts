@@ -324,7 +324,8 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   private toFrameArrays(arrays: readonly RoundArray[]): FrameArray[] {
-    return arrays.map(({ kind, values }) => {
+    return arrays.map(({ kind, values, isApproximate }) => {
+      if (isApproximate) return createDenseArray(kind, values, true)
       // Evaluations must be exact, and BatchNorm's statistics may exceed the range of float16.
       const needsFloat32 = kind === 'evaluation' || kind === 'state'
       return createDenseArray(kind, values, this.options.float16 && !needsFloat32)

@@ -5,6 +5,7 @@
  * still summed in rank order, so the result is bitwise that of a plain all-gather.
  */
 
+import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { mean } from './combine.ts'
 import { gather, RADIX } from './gather.ts'
@@ -28,13 +29,16 @@ export async function averageInSlices(
       createDenseArray(
         array.kind,
         takeSlice(getDenseValues(array), j, wordsPerValue * getSliceLength(array)),
+        array.float16,
       ),
     ),
   )
   const arrived = await scatterSlices(round, slices)
-  const means = arrays.map(({ kind }, a) =>
-    createDenseArray(kind, averageParts(arrived.map((arraysOfRank) => arraysOfRank[a]))),
-  )
+  const means = arrays.map(({ kind, float16 }, a) => {
+    const values = averageParts(arrived.map((arraysOfRank) => arraysOfRank[a]))
+    // This worker must have its own slice of the mean as the others will read it.
+    return createDenseArray(kind, float16 ? fromFloat16(toFloat16(values)) : values, float16)
+  })
   const gathered = await gather(round, means)
   return arrays.map((array, a) => {
     const values = new Float32Array(array.message.size / wordsPerValue)

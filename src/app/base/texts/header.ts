@@ -50,6 +50,7 @@ export const headerTexts = {
     replay: 'Recording',
   } satisfies Record<ShownPhase, string>,
   evaluating: 'Testing',
+  finalAccuracy: (accuracy: string) => `averaged model ${accuracy}`,
   /** what a tab does before training, by the stage it reports */
   stages: {
     checkpoint: 'receiving the checkpoint',

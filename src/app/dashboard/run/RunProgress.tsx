@@ -1,7 +1,7 @@
 import { Progress } from '@mantine/core'
 import { estimateLastEvaluation, secondsLeft } from '../../../cluster/index.ts'
 import { countTrainedClients } from '../../../engine/index.ts'
-import { formatCount, formatDuration } from '../../base/format.ts'
+import { formatCount, formatDuration, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { headerTexts, stageText } from '../../base/texts/header.ts'
 import { stepsText } from '../../base/texts/labels.ts'
@@ -21,7 +21,8 @@ export function RunProgress() {
   const evaluatedSeconds = useLab(countEvaluatedSeconds)
   const next = useLab(summarizeNextRun)
   const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
-  const example = useLab(({ replay }) => replay?.example)
+  const finalAccuracy = useInsight((state) => (state.run === run?.id ? state.finalAccuracy : null))
+  const example = useLab(({ replay }) => replay?.isExample)
   // Of the weights of an imported model, by the tab that has least of them.
   const received = useLab(({ room }) =>
     Math.min(
@@ -60,6 +61,8 @@ export function RunProgress() {
         run.simulation === null,
       ),
     )
+  if (evaluation && finalAccuracy !== null)
+    facts.push(headerTexts.finalAccuracy(formatPercent(finalAccuracy)))
   if (metrics.seconds > 0 && staleSeconds === null) facts.push(formatDuration(metrics.seconds))
   if (left !== null && staleSeconds === null) facts.push(runTexts.length.left(left))
   if (run.simulation) facts.push(pageTexts.simulated)

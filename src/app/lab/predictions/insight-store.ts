@@ -9,13 +9,13 @@ import {
 } from '../../../engine/index.ts'
 import { fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { runTitle } from '../../record/past-runs/kept-run.ts'
+import { formatRunTitle } from '../../record/past-runs/stored-run.ts'
 import {
-  noInsight,
+  addInsightMessage,
+  addTextSample,
+  EMPTY_INSIGHT,
   type RecordedInsight,
   type TextSample,
-  withInsight,
-  withText,
 } from '../../record/predictions/recorded-insight.ts'
 import { useLab } from '../store.ts'
 
@@ -32,37 +32,42 @@ interface InsightState {
    * how far the clients of a long round have come, by the rank of the worker that simulates them
    */
   clients: ReadonlyMap<number, LearningClients>
+  /** the averaged model's final accuracy, which is known before the last evaluation ends */
+  finalAccuracy: number | null
 }
 
 /** A worker's local model and the averaged one. */
 export type ShownModels = Extract<Insight, { type: 'models' }>
 
-export const useInsight = create<InsightState>()(() => ({
-  run: null,
-  insight: noInsight,
+const createInsightState = (run: string | null): InsightState => ({
+  run,
+  insight: EMPTY_INSIGHT,
   models: new Map(),
   clients: new Map(),
-}))
+  finalAccuracy: null,
+})
+
+export const useInsight = create<InsightState>()(() => createInsightState(null))
 
 /** Adds insight into a run. Insight into another run replaces everything from before. */
 export function addInsight(run: string, insight: Insight): void {
   // Otherwise the page would say during a long round that there is no news.
   if (insight.type === 'clients') useLab.setState({ lastNewsMs: Date.now() })
   useInsight.setState((last) => {
-    const before: InsightState =
-      last.run === run ? last : { run, insight: noInsight, models: new Map(), clients: new Map() }
+    const before = last.run === run ? last : createInsightState(run)
+    if (insight.type === 'result') return { ...before, finalAccuracy: insight.averagedAccuracy }
     if (insight.type === 'models')
       return { ...before, models: new Map(before.models).set(insight.rank, insight) }
     if (insight.type === 'clients')
       return { ...before, clients: new Map(before.clients).set(insight.rank, insight) }
-    return { ...before, insight: withInsight(before.insight, insight) }
+    return { ...before, insight: addInsightMessage(before.insight, insight) }
   })
 }
 
 /** Adds what the models of a run have written, unless another run has begun. */
 export function addText(run: string, sample: TextSample): void {
   useInsight.setState((last) =>
-    last.run === run ? { insight: withText(last.insight, sample) } : {},
+    last.run === run ? { insight: addTextSample(last.insight, sample) } : {},
   )
 }
 
@@ -88,7 +93,7 @@ export function findModels(run: string): ShownModels | undefined {
 /** A recording's model is that of its end, wherever its replay is. */
 function listFinalEvents() {
   const { replay, metrics } = useLab.getState()
-  return (replay?.cursor.recording.whole ?? metrics).lastEvents()
+  return (replay?.cursor.recording.allMetrics ?? metrics).lastEvents()
 }
 
 interface OnePicture {
@@ -129,14 +134,14 @@ export function useTrained(
 ): { trained: TrainedModel; name: string; rank: number } | null {
   const liveModels = useInsight(() => run && findModels(run.id))
   const storedModels = useLab(({ replay }) =>
-    replay?.kept.id === run?.id ? replay?.models : undefined,
+    replay?.storedRun.id === run?.id ? replay?.models : undefined,
   )
   const model = liveModels ?? storedModels
   return run && model
     ? {
         trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),
         rank: model.rank,
-        name: fileNameOf(runTitle(run.config), Date.now()),
+        name: fileNameOf(formatRunTitle(run.config), Date.now()),
       }
     : null
 }

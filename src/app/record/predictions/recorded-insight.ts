@@ -1,3 +1,12 @@
+/*
+ * Records the "insight" of a run: what its workers send for display only, namely example images,
+ * predictions at each evaluation, and generated text. The record is immutable and limited in size.
+ *
+ * It is stored in IndexedDB with the run, so the keys of these types must not change. `own` always
+ * refers to a worker's own shard or local model. The `strip` is a small, fixed set of test images
+ * on which all models are shown side by side.
+ */
+
 import {
   type Exposure,
   type Insight,
@@ -6,19 +15,19 @@ import {
   sum,
 } from '../../../engine/index.ts'
 
-export type ShownPictures = Extract<Insight, { type: 'pictures' }>
+export type ExampleImages = Extract<Insight, { type: 'pictures' }>
 /**
- * Insight that is recorded. Models are too large for that, and the progress of a round is soon
- * over.
+ * The kinds of insight that are recorded. Models are too large, and the progress of a round is soon
+ * out of date.
  */
-export type KeptInsight = Exclude<Insight, { type: 'models' | 'clients' }>
-type Said = Extract<Insight, { type: 'predictions' }>
+export type RecordableInsight = Exclude<Insight, { type: 'models' | 'clients' | 'result' }>
+type PredictionsMessage = Extract<Insight, { type: 'predictions' }>
 
 /**
  * The predictions of one model. With many classes, most cells of a confusion matrix are zero, so
  * only the others are stored, as index * 2^16 + count.
  */
-interface Judgement {
+interface ModelPredictions {
   cells: Uint32Array
   strip: Predictions
 }
@@ -30,115 +39,131 @@ interface Judgement {
 export interface RecordedPredictions {
   step: number
   classes: number
-  own: Judgement
+  own: ModelPredictions
   /** null if the averaged model was not evaluated */
-  averaged: Judgement | null
+  averaged: ModelPredictions | null
 }
 
-/** What the models of an evaluation have written, all from the same beginning. */
+/** The text that the models generated at an evaluation, from the same prompt (`beginning`). */
 export interface TextSample {
   step: number
-  /** the worker whose local model this is about */
+  /** the worker whose local model has generated `own` */
   rank: number
   beginning: string
   /** null if the worker's model is the averaged one */
   own: string | null
   averaged: string
-  /** how much the same models give away of the run's secret; absent if it has none */
+  /** how much each model has memorized of the run's canary; absent if the run has none */
   exposure?: { own: Exposure | null; averaged: Exposure }
 }
 
-interface Evaluation {
+interface RecordedEvaluation {
   step: number
-  /** by rank */
+  /** the predictions of each worker, by rank */
   said: ReadonlyMap<number, RecordedPredictions>
   bytes: number
 }
 
 /**
- * Everything that a training worker has shown of one run. If it is too much, only every second,
- * fourth and so on of the evaluations is kept, and the last one.
+ * All recorded insight of one run. If it grows too large, only every second, fourth and so on of
+ * the evaluations is kept, and always the last one.
  */
 export interface RecordedInsight {
   /** by rank */
-  pictures: ReadonlyMap<number, ShownPictures>
+  pictures: ReadonlyMap<number, ExampleImages>
   /** ascending by step */
-  evaluations: readonly Evaluation[]
+  evaluations: readonly RecordedEvaluation[]
   /** one in `every` evaluations is kept */
   every: number
   /** number of evaluations so far, including those that were dropped */
   count: number
-  /** ascending by step; absent if the run learns images */
+  /** ascending by step; absent if the run does not train on text */
   texts?: readonly TextSample[]
 }
 
-export const noInsight: RecordedInsight = {
+export const EMPTY_INSIGHT: RecordedInsight = {
   pictures: new Map(),
   evaluations: [],
   every: 1,
   count: 0,
 }
 
-/** Most bytes for the predictions of a run. The pictures are not counted. */
-const MAX_BYTES = 2_000_000
+/** The limit for the predictions of a run. The example images do not count toward it. */
+const MAX_PREDICTION_BYTES = 2_000_000
 
-/** Returns the insight with one more message from the training worker. */
-export function withInsight(
-  before: RecordedInsight,
-  insight: KeptInsight,
-  maxBytes = MAX_BYTES,
+/** Returns the record with one more message from a worker. */
+export function addInsightMessage(
+  record: RecordedInsight,
+  insight: RecordableInsight,
+  maxBytes = MAX_PREDICTION_BYTES,
 ): RecordedInsight {
   switch (insight.type) {
     case 'pictures': {
       // All workers have the same strip, so it is stored once.
-      const strip = [...before.pictures.values()][0]?.strip ?? insight.strip
+      const strip = [...record.pictures.values()][0]?.strip ?? insight.strip
       return {
-        ...before,
-        pictures: new Map(before.pictures).set(insight.rank, { ...insight, strip }),
+        ...record,
+        pictures: new Map(record.pictures).set(insight.rank, { ...insight, strip }),
       }
     }
     case 'predictions':
-      return thinned(withPredictions(before, insight), maxBytes)
+      return thinEvaluations(addPredictions(record, insight), maxBytes)
     default:
       return insight satisfies never
   }
 }
 
-function withPredictions(before: RecordedInsight, insight: Said): RecordedInsight {
-  const { evaluations, every, count } = before
-  const at = evaluations.findLastIndex(({ step }) => step === insight.step)
-  if (at >= 0)
-    return { ...before, evaluations: evaluations.with(at, extended(evaluations[at], insight)) }
-  const last = evaluations.at(-1)
+function addPredictions(record: RecordedInsight, insight: PredictionsMessage): RecordedInsight {
+  const { evaluations, every, count } = record
+  const index = evaluations.findLastIndex(({ step }) => step === insight.step)
+  if (index >= 0)
+    return {
+      ...record,
+      evaluations: evaluations.with(index, addToEvaluation(evaluations[index], insight)),
+    }
+  const lastEvaluation = evaluations.at(-1)
   // This evaluation has been dropped.
-  if (last && insight.step < last.step) return before
-  const stay = (count - 1) % every === 0 ? evaluations : evaluations.slice(0, -1)
+  if (lastEvaluation && insight.step < lastEvaluation.step) return record
+  // An evaluation between the kept ones stays only as long as it is the last.
+  const isLastKept = (count - 1) % every === 0
+  const keptEvaluations = isLastKept ? evaluations : evaluations.slice(0, -1)
   return {
-    ...before,
-    evaluations: [...stay, extended({ step: insight.step, said: new Map(), bytes: 0 }, insight)],
+    ...record,
+    evaluations: [
+      ...keptEvaluations,
+      addToEvaluation({ step: insight.step, said: new Map(), bytes: 0 }, insight),
+    ],
     count: count + 1,
   }
 }
 
-function extended({ step, said }: Evaluation, insight: Said): Evaluation {
+function addToEvaluation(
+  { step, said: predictionsByRank }: RecordedEvaluation,
+  insight: PredictionsMessage,
+): RecordedEvaluation {
   const { confusion, averagedConfusion, strip, averagedStrip } = insight
-  const own = { cells: cellsOf(confusion), strip: copyOf(strip) }
+  const own = { cells: packCells(confusion), strip: copyPredictions(strip) }
   const averaged = averagedConfusion &&
-    averagedStrip && { cells: cellsOf(averagedConfusion), strip: copyOf(averagedStrip) }
+    averagedStrip && { cells: packCells(averagedConfusion), strip: copyPredictions(averagedStrip) }
   // All workers of an evaluation predict the same with the averaged model, so that is stored once.
-  const known = [...said.values()].find(
-    (other) => other.averaged && averaged && isSame(other.averaged, averaged),
+  const sharedAveraged = [...predictionsByRank.values()].find(
+    (other) => other.averaged && averaged && arePredictionsEqual(other.averaged, averaged),
   )?.averaged
-  const spoken = { step, classes: Math.sqrt(confusion.length), own, averaged: known ?? averaged }
-  const all = new Map(said).set(insight.rank, spoken)
-  return { step, said: all, bytes: saidBytes(all) }
+  const workerPredictions = {
+    step,
+    classes: Math.sqrt(confusion.length),
+    own,
+    averaged: sharedAveraged ?? averaged,
+  }
+  const updatedPredictions = new Map(predictionsByRank).set(insight.rank, workerPredictions)
+  return { step, said: updatedPredictions, bytes: countEvaluationBytes(updatedPredictions) }
 }
 
 /**
- * Combines what two pages have shown of the same run, each of its own workers; null if neither has
- * anything.
+ * Merges what two tabs have recorded of the same run, each from its own workers. Returns null if
+ * neither has anything.
  */
-export function joinedInsight(
+export function mergeInsight(
   a: RecordedInsight | null,
   b: RecordedInsight | null,
 ): RecordedInsight | null {
@@ -146,53 +171,53 @@ export function joinedInsight(
   const steps = new Set([...a.evaluations, ...b.evaluations].map(({ step }) => step))
   const evaluations = [...steps]
     .sort((x, y) => x - y)
-    .map((step): Evaluation => {
+    .map((step): RecordedEvaluation => {
       const [first, second] = [a, b].map((insight) =>
         insight.evaluations.find((evaluation) => evaluation.step === step),
       )
-      const said = new Map([...(first?.said ?? []), ...(second?.said ?? [])])
-      return { step, said, bytes: saidBytes(said) }
+      const predictionsByRank = new Map([...(first?.said ?? []), ...(second?.said ?? [])])
+      return { step, said: predictionsByRank, bytes: countEvaluationBytes(predictionsByRank) }
     })
   const pictures = new Map([...a.pictures, ...b.pictures])
-  const joined = {
+  const mergedRecord = {
     pictures,
     evaluations,
     every: Math.max(a.every, b.every),
     count: Math.max(a.count, b.count),
   }
-  return (b.texts ?? []).reduce(withText, a.texts ? { ...joined, texts: a.texts } : joined)
+  return (b.texts ?? []).reduce(
+    addTextSample,
+    a.texts ? { ...mergedRecord, texts: a.texts } : mergedRecord,
+  )
 }
 
 /**
- * More samples of text than anybody reads. With more, every second one is dropped, but neither the
- * first nor the last.
+ * Beyond this number of text samples, every second one is dropped, except the first and the last.
  */
-const MAX_TEXTS = 100
+const MAX_TEXT_SAMPLES = 100
 
-/** Returns the insight with one more sample of text, unless it has that already. */
-export function withText(before: RecordedInsight, sample: TextSample): RecordedInsight {
-  const { texts = [] } = before
-  if (texts.some(({ step, rank }) => step === sample.step && rank === sample.rank)) return before
-  const all = [...texts, sample].sort((a, b) => a.step - b.step || a.rank - b.rank)
+/** Returns the record with one more text sample, unless it already has that sample. */
+export function addTextSample(record: RecordedInsight, sample: TextSample): RecordedInsight {
+  const { texts = [] } = record
+  if (texts.some(({ step, rank }) => step === sample.step && rank === sample.rank)) return record
+  const samples = [...texts, sample].sort((a, b) => a.step - b.step || a.rank - b.rank)
+  if (samples.length <= MAX_TEXT_SAMPLES) return { ...record, texts: samples }
   return {
-    ...before,
-    texts:
-      all.length > MAX_TEXTS
-        ? all.filter((_, i) => i === 0 || (all.length - 1 - i) % 2 === 0)
-        : all,
+    ...record,
+    texts: samples.filter((_, i) => i === 0 || (samples.length - 1 - i) % 2 === 0),
   }
 }
 
 /** Drops every second evaluation until the rest is small enough. */
-function thinned(insight: RecordedInsight, maxBytes: number): RecordedInsight {
+function thinEvaluations(insight: RecordedInsight, maxBytes: number): RecordedInsight {
   const { evaluations, every } = insight
-  if (evaluations.length < 3 || predictionBytes(insight) <= maxBytes) return insight
-  const stay = evaluations.filter((_, i) => i % 2 === 0 || i === evaluations.length - 1)
-  return thinned({ ...insight, evaluations: stay, every: 2 * every }, maxBytes)
+  if (evaluations.length < 3 || countPredictionBytes(insight) <= maxBytes) return insight
+  const keptEvaluations = evaluations.filter((_, i) => i % 2 === 0 || i === evaluations.length - 1)
+  return thinEvaluations({ ...insight, evaluations: keptEvaluations, every: 2 * every }, maxBytes)
 }
 
-/** A worker's latest predictions at `step`; undefined before its first evaluation. */
-export const saidAt = (
+/** Returns a worker's latest predictions up to `step`, or undefined before its first evaluation. */
+export const findPredictionsAt = (
   { evaluations }: RecordedInsight,
   rank: number,
   step: number,
@@ -202,66 +227,70 @@ export const saidAt = (
     ?.said.get(rank)
 
 /** Restores the predictions as the worker sent them. */
-export function predictionsOf({ classes, own, averaged }: RecordedPredictions): JointPredictions {
-  const matrix = ({ cells }: Judgement) => {
+export function unpackPredictions({
+  classes,
+  own,
+  averaged,
+}: RecordedPredictions): JointPredictions {
+  const unpackMatrix = ({ cells }: ModelPredictions) => {
     const counts = new Uint32Array(classes * classes)
     for (const cell of cells) counts[cell >>> 16] = cell & 0xffff
     return counts
   }
   return {
-    confusion: matrix(own),
+    confusion: unpackMatrix(own),
     strip: own.strip,
-    averagedConfusion: averaged && matrix(averaged),
+    averagedConfusion: averaged && unpackMatrix(averaged),
     averagedStrip: averaged?.strip ?? null,
   }
 }
 
-/** Approximate size of the stored insight. */
-export function insightBytes(insight: RecordedInsight): number {
-  const strip = [...insight.pictures.values()][0]?.strip.images.length ?? 0
-  const texts = sum(
+/** Returns the approximate size of the record in bytes. */
+export function countInsightBytes(insight: RecordedInsight): number {
+  const stripBytes = [...insight.pictures.values()][0]?.strip.images.length ?? 0
+  const textBytes = sum(
     (insight.texts ?? []).map(({ own, averaged }) => averaged.length + (own?.length ?? 0)),
   )
   return (
-    predictionBytes(insight) +
-    strip +
-    texts +
+    countPredictionBytes(insight) +
+    stripBytes +
+    textBytes +
     sum([...insight.pictures.values()].map(({ own }) => own.images.length))
   )
 }
 
-const predictionBytes = ({ evaluations }: RecordedInsight) =>
+const countPredictionBytes = ({ evaluations }: RecordedInsight) =>
   sum(evaluations.map(({ bytes }) => bytes))
-const saidBytes = (said: Evaluation['said']) =>
-  sum(
-    [
-      ...new Set(
-        [...said.values()].flatMap(({ own, averaged }) => (averaged ? [own, averaged] : [own])),
-      ),
-    ].map(bytesOf),
+/** Counts the predictions of the averaged model once, although all workers refer to them. */
+function countEvaluationBytes(predictionsByRank: RecordedEvaluation['said']): number {
+  const models = [...predictionsByRank.values()].flatMap(({ own, averaged }) =>
+    averaged ? [own, averaged] : [own],
   )
-const bytesOf = ({ cells, strip }: Judgement) =>
+  return sum([...new Set(models)].map(countModelBytes))
+}
+
+const countModelBytes = ({ cells, strip }: ModelPredictions) =>
   cells.byteLength + strip.classes.byteLength + strip.probabilities.byteLength
 
 /** Copies the arrays, because a view would keep the whole larger buffer in memory. */
-const copyOf = ({ classes, probabilities }: Predictions): Predictions => ({
+const copyPredictions = ({ classes, probabilities }: Predictions): Predictions => ({
   classes: classes.slice(),
   probabilities: probabilities.slice(),
 })
 
-const cellsOf = (counts: Uint32Array) =>
+const packCells = (counts: Uint32Array) =>
   Uint32Array.from(
     [...counts.keys()]
       .filter((index) => counts[index] > 0)
       .map((index) => index * 0x10000 + counts[index]),
   )
 
-const isSame = (a: Judgement, b: Judgement) =>
-  isEqual(a.cells, b.cells) &&
-  isEqual(a.strip.classes, b.strip.classes) &&
-  isEqual(a.strip.probabilities, b.strip.probabilities)
+const arePredictionsEqual = (a: ModelPredictions, b: ModelPredictions) =>
+  areArraysEqual(a.cells, b.cells) &&
+  areArraysEqual(a.strip.classes, b.strip.classes) &&
+  areArraysEqual(a.strip.probabilities, b.strip.probabilities)
 
-const isEqual = (a: ArrayLike<number>, b: ArrayLike<number>) => {
+const areArraysEqual = (a: ArrayLike<number>, b: ArrayLike<number>) => {
   if (a.length !== b.length) return false
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
   return true

@@ -86,7 +86,9 @@ export class PartComputer {
 
   /** Evaluates at most EVALUATED_TOGETHER images. @returns the plan's results */
   async evaluate(at: SimdVector, part: Batch): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, EVALUATED_TOGETHER, 'evaluation')
+    const compiled = await this.plans.get(this.model, EVALUATED_TOGETHER, 'evaluation', {
+      mode: part.mode,
+    })
     this.run(compiled, at, part)
     return this.resultsIn(compiled, part.labels.length)
   }

@@ -33,8 +33,10 @@ const REASON_MS = 2_000
  * Firefox checks whether a GPU has finished only every 100 ms
  * (https://bugzilla.mozilla.org/show_bug.cgi?id=1870699), and whenever something is submitted.
  */
-const wantsNudges = globalThis.navigator?.userAgent?.includes('Firefox') ?? false
-const NUDGE_MS = 2
+const isFirefox = globalThis.navigator?.userAgent?.includes('Firefox') ?? false
+const FIREFOX_POLL_MS = 2
+/** Beside a longer wait for a result, the few milliseconds that nudging saves do not matter. */
+const MAX_NUDGING_MS = 100
 
 /**
  * A part of the uploads. What is written to `bytes` is on the device, at `offset` in bytes, when
@@ -100,6 +102,8 @@ export class Commands {
   failure: string | null = null
   /** whether the failure came from the kernels, so that it would happen again on a new device */
   areKernelsToBlame = false
+  /** Whether to call `nudgeUntil` while a result is awaited. Autotuning decides it. */
+  isNudging = false
 
   constructor(readonly device: GPUDevice) {
     device.addEventListener('uncapturederror', ({ error }) => {
@@ -293,11 +297,12 @@ export class Commands {
 
   private async fetch({ staging, wanted, bytes }: ReadBack): Promise<void> {
     if (!staging) throw new Error('a result was read before its submission')
-    const nudging = wantsNudges
-      ? setInterval(() => this.device.queue.submit([]), NUDGE_MS)
+    const firefoxPolling = isFirefox
+      ? setInterval(() => this.device.queue.submit([]), FIREFOX_POLL_MS)
       : undefined
     const mapped = staging.mapAsync(GPUMapMode.READ, 0, bytes)
     this.expected.add(mapped)
+    if (this.isNudging) this.nudgeUntil(mapped).catch(logIgnored('backend', 'nudging the GPU'))
     try {
       await mapped.finally(() => this.expected.delete(mapped))
     } catch (cause) {
@@ -305,13 +310,26 @@ export class Commands {
       if (this.usable) await Promise.race([this.device.lost, sleep(REASON_MS)])
       this.failure ??= `the GPU gives no result: ${(cause as Error).message}`
     } finally {
-      clearInterval(nudging)
+      clearInterval(firefoxPolling)
     }
     if (this.failure) throw new LabError('backend', this.failure)
     const all = staging.getMappedRange(0, bytes)
     for (const part of wanted) part.values = all.slice(part.offset, part.offset + part.bytes)
     staging.unmap()
     this.giveBack(staging)
+  }
+
+  /**
+   * On Vulkan and Direct3D, Chrome notices finished work 2 to 3 ms late. An empty error scope makes
+   * it look at once. On Metal, that can slow the work down.
+   */
+  private async nudgeUntil(mapped: Promise<void>): Promise<void> {
+    const endMs = performance.now() + MAX_NUDGING_MS
+    while (this.expected.has(mapped) && performance.now() < endMs) {
+      this.device.pushErrorScope('validation')
+      await this.device.popErrorScope()
+      await yieldToMessages()
+    }
   }
 
   private giveBack(staging: GPUBuffer): void {

@@ -5,6 +5,7 @@
 
 import { LabError } from '../../base/errors.ts'
 import type { NetworkPlan } from '../../plan/compile.ts'
+import type { Operation } from '../../plan/operations.ts'
 import { sizeOf } from '../step-profile.ts'
 import type { Commands, Place } from './commands.ts'
 import { gridOf, integersOf, type Kernel, type KernelMemory } from './kernel.ts'
@@ -22,6 +23,8 @@ const MIB = 2 ** 20
 
 export interface Dispatch {
   name: string
+  /** null for the dispatch that adds up the partial gradients of all operations */
+  operation: Operation | null
   /** what it computes, in words */
   size: string
   /** as in `Kernel` */
@@ -87,6 +90,7 @@ export async function compileForDevice(
     const { operation } = work[index]
     return {
       name: kernel.name,
+      operation,
       size: operation ? sizeOf(operation) : 'all gradients',
       flops: kernel.flops ?? 0,
       pipeline,

@@ -12,6 +12,7 @@ import { countOf, type Plans, resultsOf } from '../plans.ts'
 import type { ModelRunner, SelfTest } from '../types.ts'
 import type { Commands, Reading } from './commands.ts'
 import type { PlanOnDevice } from './compiled.ts'
+import { measureMoments } from './moments.ts'
 import type { TestedPlan } from './self-test.ts'
 import { recordNetworks, resultsLater, type TrainingSteps } from './training-steps.ts'
 import type { VectorKernels } from './vectors/kernels.ts'
@@ -136,6 +137,11 @@ export function wgslRunner(
       record(compiled, at, batch)
       const { logits } = compiled.plan
       return new Float32Array(await commands.read(compiled.placeOf(logits), logits.size * 4))
+    },
+
+    async measureMoments(at, batch, meanOffset) {
+      const compiled = await compile(countOf(model, batch), 'calibration')
+      return measureMoments(commands, compiled, { at: at as GpuVector, state, batch }, meanOffset)
     },
 
     async prepare(batch, { evaluated = batch, frozenMode, onProgress } = {}) {

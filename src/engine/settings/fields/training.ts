@@ -1,4 +1,7 @@
-/* How long and how each worker trains, when it is evaluated, and what computes. */
+/*
+ * The settings for a run's length, its local training, its evaluations and its compute backend. The
+ * keys are stored names, some of which users know by an alias (../versions/aliases.ts).
+ */
 
 import { z } from 'zod'
 import { backendNames } from '../../backends/types.ts'
@@ -6,13 +9,13 @@ import { viewCounts } from '../../data/stored-images.ts'
 import { dealtImages } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
 import { batchSizesSchema } from '../batch-sizes.ts'
-import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
+import { type ClientSampling, countRoundsPerEpoch, hasClients } from './clients.ts'
 import type { Setting } from './setting.ts'
 
 export const MAX_STEPS = 1_000_000
-const averagedChoices = ['sparing', 'always'] as const
+const evaluateAveragedNames = ['sparing', 'always'] as const
 
-interface Length extends Clients {
+interface RunLengthSettings extends ClientSampling {
   rounds: number
   steps: number
   epochs: number
@@ -23,11 +26,11 @@ interface Length extends Clients {
 }
 
 /**
- * Mean number of images in a shard, which is also the largest possible batch: smaller shards are
- * repeated.
+ * Returns the mean number of images in a shard. That is also the largest possible batch, because
+ * smaller shards are repeated.
  */
-export const imagesPerWorker = (
-  run: Pick<Length, 'trainImages' | 'heldOutImages' | 'workers'>,
+export const countImagesPerWorker = (
+  run: Pick<RunLengthSettings, 'trainImages' | 'heldOutImages' | 'workers'>,
 ): number => Math.floor(dealtImages(run) / run.workers)
 
 /**
@@ -35,20 +38,25 @@ export const imagesPerWorker = (
  * whole batches in a worker's shard, and all shards have the same size. With clients, each step is
  * a round.
  */
-export function stepsOf(run: Length): number {
+export function countRunSteps(run: RunLengthSettings): number {
   const { epochs, steps, rounds, batchSize } = run
   if (hasClients(run) && rounds > 0) return rounds
   if (epochs === 0) return steps
-  if (hasClients(run)) return Math.max(1, Math.round(epochs * roundsPerEpoch(run)))
-  const batchesPerEpoch = Math.floor(imagesPerWorker(run) / batchSize)
+  if (hasClients(run)) return Math.max(1, Math.round(epochs * countRoundsPerEpoch(run)))
+  const batchesPerEpoch = Math.floor(countImagesPerWorker(run) / batchSize)
   return Math.max(1, Math.round(epochs * batchesPerEpoch))
 }
 
-/** Number of images on which each worker calibrates BatchNorm, if its shard has so many. */
-export const calibratedByEach = (run: { calibrationImages: number; workers: number }): number =>
-  Math.ceil(run.calibrationImages / run.workers)
+/**
+ * Returns the number of images on which each worker calibrates BatchNorm, if its shard has that
+ * many.
+ */
+export const countCalibrationImagesPerWorker = (run: {
+  calibrationImages: number
+  workers: number
+}): number => Math.ceil(run.calibrationImages / run.workers)
 
-export const training = {
+export const trainingSettings = {
   steps: {
     schema: z.int().min(1).max(MAX_STEPS).default(200),
     help: 'Gradient steps for each worker, or for the fastest if their speeds differ',
@@ -68,7 +76,7 @@ export const training = {
     help: 'Smaller batches for stragglers. equal: none. by-speed: a room with several computers measures them at the start, and stores the result here as a list with the batch of each worker, such as 64,64,16',
     label: 'Batch of each worker',
     suggestions: ['equal', 'by-speed'],
-    off: 'equal',
+    offValue: 'equal',
   },
   batchSizesMeasured: {
     schema: z.boolean().default(false),
@@ -85,11 +93,11 @@ export const training = {
     schema: optimizerSchema.prefault({ id: 'sgd' }),
     help: 'Local optimizer: how each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal, with AdamW (muon) or with SGD (muon-sgd) for the other weights',
     label: 'Local optimizer',
-    off: 'sgd',
+    offValue: 'sgd',
   },
   trainerVersion: {
-    schema: z.literal([6, 7, 8]).default(7),
-    help: '6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently',
+    schema: z.literal([6, 7, 8, 9]).default(7),
+    help: '6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently. 9: train as 8, with cheaper evaluations',
     label: 'Trainer as in version',
     isForOldRuns: true,
   },
@@ -119,7 +127,7 @@ export const training = {
     help: 'Learning rate of the biases of normalization layers, as a multiple of that of the other weights. 64 makes short runs better, with SGD and a small learning rate',
     label: 'Learning-rate factor of biases',
     unit: 'times',
-    off: 1,
+    offValue: 1,
   },
   freezeBatchNorm: {
     schema: z.number().min(0).max(1).default(0),
@@ -151,7 +159,7 @@ export const training = {
     help: 'Random crop with padding 4 and horizontal flip; digits are only cropped',
     group: 'Data',
     label: 'Crop and flip',
-    off: false,
+    offValue: false,
   },
   cropBy: {
     schema: z.int().min(0).max(8).default(4),
@@ -193,14 +201,14 @@ export const training = {
     schema: z.literal(viewCounts).default(1),
     help: 'Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test',
     label: 'Test-time augmentation',
-    off: 1,
+    offValue: 1,
   },
   evaluateBetweenRounds: {
     schema: z.boolean().default(true),
     help: 'Postpone evaluations to the end of a round, when workers have just exchanged. Evaluations more frequent than rounds also happen inside them',
   },
   evaluateAveraged: {
-    schema: z.enum(averagedChoices).default('sparing'),
+    schema: z.enum(evaluateAveragedNames).default('sparing'),
     help: 'When to evaluate the averaged model, for which workers must send their models if they differ. sparing: at the end, and earlier as long as evaluations send at most a tenth of the training bytes',
     label: 'Evaluate averaged model',
   },

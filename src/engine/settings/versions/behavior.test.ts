@@ -2,18 +2,20 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parseRunConfig } from '../resolve.ts'
-import { behaviorOf } from './behavior.ts'
+import { getRunBehavior } from './behavior.ts'
 
 it('the newest versions have every behavior, and runs of version 4 have none', () => {
   expect(
     new Set(
       Object.values(
-        behaviorOf(parseRunConfig({ trainerVersion: 8, pipelineVersion: 7, drawVersion: 6 })),
+        getRunBehavior(parseRunConfig({ trainerVersion: 9, pipelineVersion: 7, drawVersion: 6 })),
       ),
     ),
   ).toEqual(new Set([true]))
   expect(
-    new Set(Object.values(behaviorOf({ trainerVersion: 6, drawVersion: 4, pipelineVersion: 5 }))),
+    new Set(
+      Object.values(getRunBehavior({ trainerVersion: 6, drawVersion: 4, pipelineVersion: 5 })),
+    ),
   ).toEqual(new Set([false]))
 })
 
