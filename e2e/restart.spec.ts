@@ -4,11 +4,11 @@
 
 import { type BrowserContext, chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../setup/chromium.mjs'
-import type { KeptRun } from '../src/app/record/past-runs/kept-run.ts'
+import type { StoredRun } from '../src/app/record/past-runs/stored-run.ts'
 import { openTabs } from '../src/cli/tabs/pages.ts'
 import { TabCluster } from '../src/cli/tabs/tab-cluster.ts'
 import { listWholeSteps } from '../src/cluster/index.ts'
-import { CONFIG_VERSION, type RunConfigInput, resolve } from '../src/engine/index.ts'
+import { CONFIG_VERSION, type RunConfigInput, resolveConfig } from '../src/engine/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, findPrimaryButtons, Tab, test } from './lab-fixture.ts'
 
@@ -59,7 +59,7 @@ async function killBrowser(): Promise<void> {
 async function waitForCheckpoint({ page }: Tab, afterStep: number): Promise<number> {
   const findStep = async () => {
     const states = (await entriesIn(page, 'tabswarm-checkpoints', 'states')) as { steps: number }[]
-    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as KeptRun[]
+    const runs = (await entriesIn(page, 'tabswarm-runs', 'runs')) as StoredRun[]
     const runId = await page.evaluate(() => window.lab.state().run?.id)
     const coveredStep = Math.min(
       ...(runs.find(({ id }) => id === runId)?.coverage?.lastSteps ?? [0]),
@@ -140,7 +140,7 @@ test('a script’s run survives crashed tabs before and after its first checkpoi
     let recoveries = 0
     await getTab(0).slowDown(500)
     const { version: _, ...chosen } = settings as Record<string, unknown>
-    const training = cluster.train(resolve({ ...chosen, workers: 2 }).config, {
+    const training = cluster.train(resolveConfig({ ...chosen, workers: 2 }).config, {
       signal: new AbortController().signal,
       onEvent(event) {
         if (event.type === 'step' && event.rank === 1) steps.push(event.step)

@@ -5,7 +5,13 @@
 
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { parametersOf } from '../../src/cluster/limits/rehearsal.ts'
-import { chosenOf, type MetricEvent, meanOf, resolve, sum } from '../../src/engine/index.ts'
+import {
+  type MetricEvent,
+  meanOf,
+  parseChoices,
+  resolveConfig,
+  sum,
+} from '../../src/engine/index.ts'
 import {
   estimateStep,
   estimateVectorKernel,
@@ -53,7 +59,7 @@ for (const variant of variants.length > 0 ? variants : ['{}']) {
     steps: 100_000,
     evaluateEvery: 0,
   }
-  const { config } = resolve(chosenOf(settings))
+  const { config } = resolveConfig(parseChoices(settings))
   const estimates = await estimateStep({
     backend: 'wgsl',
     model: config.model,

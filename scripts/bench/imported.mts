@@ -12,11 +12,11 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
 import { trialBatch } from '../../src/engine/backends/trial-data.ts'
 import {
+  buildBaseModel,
   chooseBackend,
   labLoop,
   openBackend,
-  plainModelOf,
-  resolve,
+  resolveConfig,
   stepMsOf,
 } from '../../src/engine/index.ts'
 import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
@@ -68,8 +68,8 @@ async function ask(...task: (string | number)[]): Promise<string> {
   return value
 }
 
-async function imagesPerSecond(settings: Parameters<typeof resolve>[0]): Promise<number> {
-  const model = plainModelOf(resolve(settings).config)
+async function imagesPerSecond(settings: Parameters<typeof resolveConfig>[0]): Promise<number> {
+  const model = buildBaseModel(resolveConfig(settings).config)
   const loop = await labLoop(backend, model, trialBatch(model, BATCH), 1)
   await stepMsOf([loop], 0)
   const stepMs = await stepMsOf([loop], 1_000 * flags.seconds)

@@ -18,7 +18,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { labScript } from '../../src/cli/system/paths.ts'
-import { parseRunConfig, type RunConfigInput, storedConfig } from '../../src/engine/index.ts'
+import { parseRunConfig, type RunConfigInput, toStoredConfig } from '../../src/engine/index.ts'
 import { csvOf } from '../../src/library/index.ts'
 import { beginTable, machine, readFlags } from '../support/harness.mts'
 import { writeTask } from '../support/pytorch-task.mts'
@@ -96,7 +96,7 @@ for (const task of chosenTasks) {
   try {
     const config = parseRunConfig(tasks[task])
     await writeTask(folder, config)
-    await writeFile(path.join(folder, 'config.json'), JSON.stringify(storedConfig(config)))
+    await writeFile(path.join(folder, 'config.json'), JSON.stringify(toStoredConfig(config)))
     for (let turn = 1; turn <= flags.turns; turn++)
       for (const cores of flags.cores.split(',').map(Number))
         for (const program of chosenPrograms) {

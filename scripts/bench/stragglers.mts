@@ -9,8 +9,13 @@ import { setUp } from '../../setup/index.mjs'
 import { startServer } from '../../src/cli/server/server.ts'
 import { launchChromium, launchOptionsFor } from '../../src/cli/system/chromium.ts'
 import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
-import { batchSizesBySpeed, measureRunSpeed, resolve, sleep } from '../../src/engine/index.ts'
-import { batchSizeOf } from '../../src/engine/settings/batch-sizes.ts'
+import {
+  chooseBatchSizesBySpeed,
+  measureRunSpeed,
+  resolveConfig,
+  sleep,
+} from '../../src/engine/index.ts'
+import { getWorkerBatchSize } from '../../src/engine/settings/batch-sizes.ts'
 import { beginTable, machine, readFlags, until } from '../support/harness.mts'
 
 const [{ steps }] = readFlags({ steps: 12 })
@@ -40,7 +45,7 @@ async function compare(
   }
 }
 
-const { config } = resolve({ ...job, workers: 8 })
+const { config } = resolveConfig({ ...job, workers: 8 })
 const speed = await measureRunSpeed(config)
 for (const mbits of [100 / 8, 100]) {
   console.log(`\nEight workers with ${mbits} Mbit/s each:`)
@@ -51,11 +56,12 @@ for (const mbits of [100 / 8, 100]) {
     }))
     const run = {
       ...config,
-      batchSizes: (wish === 'by-speed' && batchSizesBySpeed(config.batchSize, devices)) || wish,
+      batchSizes:
+        (wish === 'by-speed' && chooseBatchSizesBySpeed(config.batchSize, devices)) || wish,
     }
     const gradientSeconds = devices.map(
       ({ stepMs }, rank) =>
-        stepMs * (batchSizeOf(run, rank) * speed.secondsPerImage + speed.secondsPerUpdate),
+        stepMs * (getWorkerBatchSize(run, rank) * speed.secondsPerImage + speed.secondsPerUpdate),
     )
     return [
       run.batchSizes,

@@ -4,10 +4,10 @@
 //   npx tsx scripts/bench/workers.mts > docs/results/workers-time.csv
 
 import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
-import { measureRunSpeed, resolve } from '../../src/engine/index.ts'
+import { measureRunSpeed, resolveConfig } from '../../src/engine/index.ts'
 
 const configOf = (workers: number) =>
-  resolve({ recipe: 'cifar10-resnet20', backend: 'int16', workers }).config
+  resolveConfig({ recipe: 'cifar10-resnet20', backend: 'int16', workers }).config
 const { secondsPerImage, secondsPerUpdate } = await measureRunSpeed(configOf(4))
 console.log('workers,computingSeconds,seconds')
 for (const workers of [1, 2, 4, 7, 16, 30]) {

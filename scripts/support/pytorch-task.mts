@@ -8,10 +8,10 @@ import path from 'node:path'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import {
   buildModel,
+  getRunPartition,
   initialParameters,
   loadEvaluationSet,
   loadShard,
-  partitionOf,
   type RunConfig,
 } from '../../src/engine/index.ts'
 
@@ -31,7 +31,7 @@ export const writeValues = (
 export async function writeTask(folder: string, config: RunConfig): Promise<number[]> {
   await mkdir(folder, { recursive: true })
   const dataset = await openDataset(config.dataset)
-  const partition = await partitionOf(dataset, config)
+  const partition = await getRunPartition(dataset, config)
   const model = buildModel(config.model, dataset.manifest)
   await writeValues(folder, 'initial.f32', initialParameters(model, config.seed))
   async function writeImages(

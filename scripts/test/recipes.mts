@@ -12,7 +12,7 @@ import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { RunSummary } from '../../src/cluster/index.ts'
-import { modelsFor } from '../../src/engine/index.ts'
+import { listModelsForData } from '../../src/engine/index.ts'
 import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
 
 /** The three papers, and every family of optimizers for which a recipe has a learning rate. */
@@ -69,7 +69,7 @@ const isRefused = (model: string, family: string) =>
   model === 'dinov2-small' && family === 'muon-sgd'
 
 const [dataset] = chosen('dataset', Object.keys(datasets))
-const runs = chosen('model', modelsFor({ dataset })).flatMap((model) =>
+const runs = chosen('model', listModelsForData({ dataset })).flatMap((model) =>
   chosen('algorithm', Object.keys(families))
     .filter((family) => !isTooSlow(model, family) && !isRefused(model, family))
     .map((family) => ({ model, family })),

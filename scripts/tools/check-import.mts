@@ -9,11 +9,11 @@ import path from 'node:path'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
 import {
   type BackendName,
+  buildBaseModel,
   chooseBackend,
   messageOf,
   openBackend,
-  plainModelOf,
-  resolve,
+  resolveConfig,
 } from '../../src/engine/index.ts'
 import { registersOfStep } from '../../src/extras/measure/bench/registers.ts'
 import { registerTable } from '../../src/extras/measure/bench/tables.ts'
@@ -48,7 +48,7 @@ if (batches) {
   for (const file of files)
     for (const batch of batches.split(',').map(Number)) {
       const runner = gpu.runner(
-        plainModelOf(resolve((await readOnnx(path.join(folder, file))).settings).config),
+        buildBaseModel(resolveConfig((await readOnnx(path.join(folder, file))).settings).config),
         2,
       )
       console.log(file, batch, await runner.prepare(batch).then(JSON.stringify, messageOf))

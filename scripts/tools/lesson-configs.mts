@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { allLessons, cifarEditions, findLesson } from '../../src/app/lab/lessons/library/index.ts'
 import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
-import { parseRunConfig, storedConfig } from '../../src/engine/index.ts'
+import { parseRunConfig, toStoredConfig } from '../../src/engine/index.ts'
 
 const [folder, ...ids] = process.argv.slice(2)
 if (ids.length === 0) throw new Error('expected a folder, and the ids of lessons')
@@ -21,7 +21,7 @@ for (const id of ids) {
   const written = new Set<string>()
   for (const [i, step] of lesson.steps.entries())
     for (const [j, config] of listTrialConfigs(lesson, step).entries()) {
-      const json = JSON.stringify(storedConfig(parseRunConfig(config)), null, 2)
+      const json = JSON.stringify(toStoredConfig(parseRunConfig(config)), null, 2)
       if (!written.has(json))
         writeFileSync(path.join(folder, `${id}-${i + 1}${'abcdef'[j]}.json`), `${json}\n`)
       written.add(json)

@@ -10,7 +10,7 @@ import {
   openBackend,
   parseRunConfig,
   type RunConfig,
-  resolve,
+  resolveConfig,
 } from '../engine/index.ts'
 import {
   allFields,
@@ -130,7 +130,7 @@ it('a copied command means the same run, in every shell', async () => {
 })
 
 it('the main job of the last release keeps its trainer', async () => {
-  const { config } = resolve({ recipe: 'cifar10-resnet20' }, { version: 7 })
+  const { config } = resolveConfig({ recipe: 'cifar10-resnet20' }, { version: 7 })
   expect((await configOf(copied(config).split(' '))).trainerVersion).toBe(7)
 })
 
@@ -154,7 +154,7 @@ it('is as short as possible, and asks for the GPU that a browser has taken by it
     model: 'fast-wide-bn',
   }).config as RunConfig
   expect(copied(fast)).toBe('lab simulate --dataset cifar10 --model fast-wide-bn --steps 16')
-  expect(copied(resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)).toBe(
+  expect(copied(resolveConfig({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)).toBe(
     'lab simulate --recipe cifar10-resnet20 --algorithm d-sum',
   )
   expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe(

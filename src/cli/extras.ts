@@ -10,8 +10,8 @@ import type {
   Provenance,
   ResolveOptions,
   RunConfig,
+  SettingValues,
   TrainedModel,
-  Values,
 } from '../engine/index.ts'
 import type { Example } from './help/examples.ts'
 import type { InterruptedRun } from './runs/interrupted-run.ts'
@@ -87,9 +87,9 @@ export interface DealtData {
 }
 
 export interface FoundModel {
-  settings: Values
+  settings: SettingValues
   /** for the resolver: that the run begins from a file, and from which */
-  found: Values
+  found: SettingValues
   startOf(config: RunConfig): TrainedModel
   notesFor(config: RunConfig): string[]
 }

@@ -5,7 +5,7 @@
 
 import type { Race, RacesByDataset } from '../../../src/app/papers/findings.ts'
 import { findStepsToLoss } from '../../../src/cluster/index.ts'
-import { parseRunConfig, type RunConfig, storedConfig } from '../../../src/engine/index.ts'
+import { parseRunConfig, type RunConfig, toStoredConfig } from '../../../src/engine/index.ts'
 import type { Scale, WantedSettings } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import {
   gmcMethods,
@@ -49,7 +49,7 @@ export function findMedianSeed(
 }
 
 const changeConfig = (config: RunConfig, changes: Partial<RunConfig>) =>
-  storedConfig(parseRunConfig({ ...config, ...changes }))
+  toStoredConfig(parseRunConfig({ ...config, ...changes }))
 
 function planSpeedupRace(scale: Scale): Race {
   const results = readResults(prSgd, scale)

@@ -13,7 +13,7 @@ import { addConfigFlags } from '../../../src/cli/flags/config-flags.ts'
 import { commandsBelow, examplesOf, namesOf } from '../../../src/cli/help/examples.ts'
 import { labProgram } from '../../../src/cli/program.ts'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
-import { algorithms, groupNames, modelNames } from '../../../src/engine/index.ts'
+import { algorithms, modelNames, settingGroupNames } from '../../../src/engine/index.ts'
 import { aliases } from '../../../src/engine/settings/versions/aliases.ts'
 import { IN_CHECKOUT, markdownTable } from '../../../src/library/index.ts'
 import { settingsTypes } from './settings-types.ts'
@@ -127,7 +127,7 @@ function settingsSection(): string {
     runOptions.filter(({ helpGroupHeading = 'Options:' }) => helpGroupHeading === heading)
   const flagsUnder = (heading: string) =>
     table(['flag', 'meaning', 'default'], optionsUnder(heading).map(settingRowOf))
-  const sections = groupNames.map((name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`)
+  const sections = settingGroupNames.map((name) => `### ${name}\n\n${flagsUnder(`${name}:`)}`)
   const hyperparameters = optionsUnder('Hyperparameters of algorithms:').map(
     ({ long }) => `\`${long}\``,
   )

@@ -1,7 +1,7 @@
 /* Writes the library's types of all settings from their schema. */
 
 import { helpOf } from '../../../src/cli/flags/flag-help.ts'
-import { privacySwitches, standardName, standardValue } from '../../../src/engine/index.ts'
+import { findStandardName, privacySwitches, toStandardValue } from '../../../src/engine/index.ts'
 import {
   allFields,
   type FieldSpec,
@@ -15,7 +15,7 @@ export function settingsTypes(): string {
     (field, i, all) => all.findIndex(({ path }) => path === field.path) === i,
   )
   const members = fields.flatMap((field) => {
-    const [stored, standard] = [nameOf(field), standardName(field.path)]
+    const [stored, standard] = [nameOf(field), findStandardName(field.path)]
     const current = member(standard ?? stored, typeOf(field), helpOf(field))
     return standard
       ? [current, member(stored, typeOf(field), `The older name of \`${standard}\``)]
@@ -62,6 +62,6 @@ function typeOf(field: FieldSpec): string {
 }
 
 const literals = (path: string, stored: readonly string[]) =>
-  [...new Set(stored.flatMap((value) => [`'${standardValue(path, value)}'`, `'${value}'`]))].join(
+  [...new Set(stored.flatMap((value) => [`'${toStandardValue(path, value)}'`, `'${value}'`]))].join(
     ' | ',
   )

@@ -6,14 +6,14 @@
 import {
   algorithms,
   asSentence,
-  chosenOf,
   findAlgorithm,
   type Modality,
   modalities,
-  tryResolve,
+  parseChoices,
+  toDocumentedName,
+  tryResolveConfig,
   WHY_NO_QUEUE,
   WRONG_VALUE,
-  writtenName,
 } from '../../../src/engine/index.ts'
 import { WHY_NO_CLIENTS } from '../../../src/engine/modalities/index.ts'
 import { markdownTable } from '../../../src/library/index.ts'
@@ -56,8 +56,8 @@ function objectionOf(algorithm: string, ...names: string[]): string | undefined 
         ? topologies.names[0]
         : 'complete'
       : undefined
-  const { issues, notes } = tryResolve(
-    chosenOf(
+  const { issues, notes } = tryResolveConfig(
+    parseChoices(
       Object.assign(
         { algorithm, topology, workers: maxWorkers },
         ...names.map((name) => pairable[name]),
@@ -66,7 +66,7 @@ function objectionOf(algorithm: string, ...names: string[]): string | undefined 
   )
   return [
     ...issues.map(
-      ({ field, message }) => `\`${writtenName(field)}\`:${message.replace(WRONG_VALUE, '')}`,
+      ({ field, message }) => `\`${toDocumentedName(field)}\`:${message.replace(WRONG_VALUE, '')}`,
     ),
     ...notes.map(({ text }) => text.replace(/^\w+/, '`$&`')),
   ][0]

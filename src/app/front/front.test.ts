@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
-import { chooseBackend, openBackend, partitionOf, shapes10 } from '../../engine/index.ts'
+import { chooseBackend, getRunPartition, openBackend, shapes10 } from '../../engine/index.ts'
 import { apportionSamples } from '../lab/run/planned-shards.ts'
 import { ALPHAS, createRaceConfig, type Moment, type Race } from '../lab/run/race.ts'
 import { askedPictures, voiceOf } from './dealt.ts'
@@ -37,7 +37,7 @@ describe('the recorded races', () => {
 describe('what a worker says', () => {
   it('is about a class that it has never seen, and that it knows in the end', async () => {
     const { alpha, together } = races[3]
-    const { counts } = await partitionOf(shapes10, createRaceConfig(alpha, true))
+    const { counts } = await getRunPartition(shapes10, createRaceConfig(alpha, true))
     const asked = await askedPictures()
     const before = voiceOf(together, together[0], { counts }, asked)
     const after = voiceOf(together, together.at(-1), { counts }, asked)

@@ -4,7 +4,7 @@ import {
   parseRunConfig,
   type RunConfig,
   recipeNames,
-  resolve,
+  resolveConfig,
   resolveStored,
 } from '../../engine/index.ts'
 import {
@@ -133,7 +133,7 @@ it.each(recipeNames)(
       { seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) },
       ['recipe', recipe],
     )
-    expect(configOf(draft)).toEqual(resolve({ recipe, seed: 7 }).config)
+    expect(configOf(draft)).toEqual(resolveConfig({ recipe, seed: 7 }).config)
     expect(parseUrl(linkTo(draft))).toMatchObject({ draft, problems: [], notes: [] })
     expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({
       seed: '7',

@@ -5,7 +5,7 @@
  */
 
 import type { StoreApi } from 'zustand'
-import { type AlgorithmConfig, beforeMeasuring } from '../../engine/index.ts'
+import { type AlgorithmConfig, resetMeasuredBatchSizes } from '../../engine/index.ts'
 import { changed, type Draft, findMinimalDraft, without } from '../../library/index.ts'
 import type { PaperId } from '../base/papers.ts'
 import { isOneArea } from '../base/phone.ts'
@@ -13,7 +13,7 @@ import type { ViewName } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
-import type { KeptRun } from '../record/past-runs/kept-run.ts'
+import type { StoredRun } from '../record/past-runs/stored-run.ts'
 import type { ScreenName } from './page-state.ts'
 import { addToLog, hasOwnData, useLab } from './store.ts'
 
@@ -57,12 +57,12 @@ export const rememberBaseAlgorithm = (changedFrom: AlgorithmConfig): void => set
 export function copySettingsToForm({
   config,
   simulated,
-}: Pick<KeptRun, 'config' | 'simulated'>): void {
+}: Pick<StoredRun, 'config' | 'simulated'>): void {
   // In a room, the number of workers is the number of tabs.
   set({
     draft: simulated
       ? findMinimalDraft(config)
-      : without(findMinimalDraft(beforeMeasuring(config)), 'workers'),
+      : without(findMinimalDraft(resetMeasuredBatchSizes(config)), 'workers'),
     simulated,
     settingsNotes: [],
   })

@@ -14,8 +14,8 @@ import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '.
 import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { averagesWithAll, fewNames, freeTabs } from '../record/cluster-view.ts'
-import { chanceAmong, ownTests } from '../record/conclusion.ts'
+import { isAveragingGlobal, listFreeTabs, summarizeNames } from '../record/cluster-view.ts'
+import { computeAccuracyNoise, countLocalTestImages } from '../record/conclusion.ts'
 import { findLatestResult, isExactConsensus } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
@@ -39,7 +39,7 @@ export function describeSituation({
   simulated,
   lesson = null,
 }: ShownLab): string {
-  if (replay?.example)
+  if (replay?.isExample)
     return `${pastRunTexts.example.sentence} ${describeSituation({ room, run: null, metrics, draft, simulated })}`
   if (run?.phase === 'replay') return pastRunTexts.replay.sentence
   const needsRoom = run ? run.simulation === null : !simulated
@@ -77,7 +77,7 @@ export function describeSituation({
     case 'paused':
       return `All workers have stopped at the same ${getProgressUnit(run.config)}. Step trains one more round; Resume continues.`
     case 'finished':
-      return givesTips ? suggestNextAction(run, freeTabs(room).length) : 'The run has finished.'
+      return givesTips ? suggestNextAction(run, listFreeTabs(room).length) : 'The run has finished.'
     case 'stopped':
       return `The run was stopped. The charts still show its results.${givesTips ? ' Change one setting and start again to compare.' : ''}`
     case 'failed':
@@ -106,7 +106,7 @@ function describeBeforeRun(
 ): string {
   const own = room.tabs.find((tab) => tab.self)
   const self = own ? isolated(own.name) : 'this tab'
-  const tabs = freeTabs(room).length
+  const tabs = listFreeTabs(room).length
   if (simulated !== null)
     return `Start trains ${simulated} simulated ${simulated === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
   if (own?.sitsOut)
@@ -153,7 +153,7 @@ function describeProgress(
   const partners = findPartnerKind(config)
   const refused = workers.flatMap(({ name }, rank) => (metrics.findLastRefusal(rank) ? [name] : []))
   if (refused.length > 0)
-    return `${fewNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
+    return `${summarizeNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
@@ -166,7 +166,7 @@ function describeProgress(
   if (task === 'regression')
     return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
-  const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
+  const chance = computeAccuracyNoise(mean, result.tested?.fewest ?? countLocalTestImages(config))
   if (
     averaged !== null &&
     result.averagedStep === result.step &&
@@ -198,7 +198,7 @@ const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
 
 function describeDistance({ consensusDistance }: RunResult, config: RunConfig): string {
   const areEqual = consensusDistance !== null && isExactConsensus(consensusDistance)
-  return areEqual && averagesWithAll(config)
+  return areEqual && isAveragingGlobal(config)
     ? 'After each round all models are equal, because every worker averages with every other'
     : 'The consensus distance shows how far apart the models are'
 }

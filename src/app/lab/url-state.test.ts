@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { algorithms, resolve, topologyNames } from '../../engine/index.ts'
+import { algorithms, resolveConfig, topologyNames } from '../../engine/index.ts'
 import { datasetNames } from '../../engine/settings/fields/data.ts'
 import { checkDraft } from '../../library/index.ts'
 import { parseUrl, separateBadFields, writeUrl } from './url-state.ts'
@@ -32,7 +32,10 @@ describe('parseUrl', () => {
         const state = parseUrl(link)
         const passedOn = parseUrl(writeUrl(base, state))
         for (const workers of [4, 10, 20]) {
-          const { config } = resolve({ recipe: 'cifar10-resnet20', epochs, workers }, { version })
+          const { config } = resolveConfig(
+            { recipe: 'cifar10-resnet20', epochs, workers },
+            { version },
+          )
           for (const { draft } of [state, passedOn])
             expect(checkDraft({ ...draft, workers: String(workers) }).config).toEqual(config)
         }

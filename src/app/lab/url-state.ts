@@ -1,27 +1,27 @@
 import {
-  assumedVersion,
+  applyPrivacySwitch,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  choicesFor,
-  choosableNames,
+  choosableSettingNames,
   didYouMean,
+  explainAssumedVersion,
+  filterValues,
+  findChoicesVersion,
+  findMinimalChoices,
   isImported,
-  isKept,
   isPrivacySwitch,
+  isSettingKept,
+  listNoteTexts,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   MAX_WORKERS,
-  pathOfName,
-  type Resolved,
-  storedValue,
-  switchedPrivacy,
-  textsOf,
-  tryResolve,
-  valuesWhere,
-  versionOfChoices,
+  parseVersionedChoices,
+  type ResolvedSettings,
+  toSettingPath,
+  toStoredValue,
+  tryResolveConfig,
   withoutSteps,
-  withVersion,
 } from '../../engine/index.ts'
 import {
   activeFields,
@@ -122,12 +122,12 @@ export function parseUrl(link: URL): UrlState {
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
-  const names = [...new Set([...fieldAt.keys(), ...choosableNames, ...OTHER_PARAMETERS])]
+  const names = [...new Set([...fieldAt.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS])]
   const draft: Record<string, string | boolean> = {}
   for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
     if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
-    const path = pathOfName(name)
+    const path = toSettingPath(name)
     const kind = fieldAt.get(path)?.kind
     if (!kind)
       problems.push({
@@ -147,7 +147,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     else if (kind === 'names') draft[path] = text
     else if (kind === 'lines' || path === 'layers' || isFileContent(path)) draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
-    else if (kind !== 'switch') draft[path] = storedValue(path, withoutTail(text).slice(0, 60))
+    else if (kind !== 'switch') draft[path] = toStoredValue(path, withoutTail(text).slice(0, 60))
     else {
       const on = parseSwitch(path, text, problems)
       if (on !== null) draft[path] = on
@@ -164,10 +164,10 @@ function applyPrivacySwitches(
   let id = draft['privacy.id']
   for (const name of new Set([...query.keys()].filter(isPrivacySwitch))) {
     const isOn = parseSwitch(name, query.get(name) ?? '', problems)
-    if (isOn !== null) id = switchedPrivacy(id, name, isOn)
+    if (isOn !== null) id = applyPrivacySwitch(id, name, isOn)
   }
   for (const field of ['noiseMultiplier', 'dpClipNorm'])
-    if (query.has(field) && id !== switchedPrivacy(id, 'differentialPrivacy', true))
+    if (query.has(field) && id !== applyPrivacySwitch(id, 'differentialPrivacy', true))
       problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
   return id === undefined ? draft : { ...draft, 'privacy.id': id }
 }
@@ -188,23 +188,26 @@ function applyVersionDefaults(
     return { draft: typed, notes: [] }
   const named = query.has(VERSION) ? withoutTail(query.get(VERSION) ?? '') : undefined
   try {
-    const { version, isAssumed } = withVersion({
+    const { version, isAssumed } = parseVersionedChoices({
       recipe: typed.recipe,
       version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
     })
     const validFields = removeBadFields(typed, problems, version)
-    const linkedRun = tryResolve(chosenIn(validFields), { ...inForm, version })
+    const linkedRun = tryResolveConfig(chosenIn(validFields), { ...inForm, version })
     // What its version ignores must not take effect today.
-    const usedFields = valuesWhere(
+    const usedFields = filterValues(
       validFields,
-      (path) => !linkedRun.unused.has(path) || isKept(linkedRun, path),
+      (path) => !linkedRun.unused.has(path) || isSettingKept(linkedRun, path),
     )
     const notes = linkedRun.notes.filter(
       ({ field }) => field in validFields && !(field in usedFields),
     )
     if (isAssumed && Object.keys(validFields).length > 0)
-      notes.unshift(...assumedVersion(linkedRun, inForm, `&${VERSION}=${CONFIG_VERSION}`))
-    return { draft: pinEarlierDefaults(usedFields, linkedRun, version), notes: textsOf(notes) }
+      notes.unshift(...explainAssumedVersion(linkedRun, inForm, `&${VERSION}=${CONFIG_VERSION}`))
+    return {
+      draft: pinEarlierDefaults(usedFields, linkedRun, version),
+      notes: listNoteTexts(notes),
+    }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
@@ -213,15 +216,15 @@ function applyVersionDefaults(
 }
 
 /** Adds to a link's fields what today's form needs to train the run that the link meant. */
-function pinEarlierDefaults(fields: Draft, linkedRun: Resolved, version: number): Draft {
+function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version: number): Draft {
   const scaledThen = listScaledSettings(linkedRun, version)
   const scaledToday = listScaledSettings(linkedRun, CONFIG_VERSION)
   // A link for tabs does not know their number, so no fixed values can replace its version's rules.
   const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
   if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
 
-  const changedDefaults = choicesFor(linkedRun.values, inForm, chosenIn(fields))
-  const formerlyFixed = valuesWhere(
+  const changedDefaults = findMinimalChoices(linkedRun.values, inForm, chosenIn(fields))
+  const formerlyFixed = filterValues(
     linkedRun.values,
     (path) => scaledToday.includes(path) && !scaledThen.includes(path),
   )
@@ -229,8 +232,8 @@ function pinEarlierDefaults(fields: Draft, linkedRun: Resolved, version: number)
 }
 
 /** The settings that a version derives from the number of workers. */
-function listScaledSettings({ chosen }: Resolved, version: number): string[] {
-  const { origins } = tryResolve({ workers: MAX_WORKERS, ...chosen }, { ...inForm, version })
+function listScaledSettings({ choices: chosen }: ResolvedSettings, version: number): string[] {
+  const { origins } = tryResolveConfig({ workers: MAX_WORKERS, ...chosen }, { ...inForm, version })
   return Object.keys(origins).filter((path) => origins[path] === 'workers')
 }
 
@@ -245,7 +248,7 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
 }
 
 function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
-  const bad = tryResolve(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(
+  const bad = tryResolveConfig(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(
     ({ field }) => field in draft,
   )
   problems.push(...bad)
@@ -295,7 +298,7 @@ export function writeUrl(
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
   if (settings.length > 0)
-    url.searchParams.set(VERSION, String(versionOfChoices(resolveDraft(draft))))
+    url.searchParams.set(VERSION, String(findChoicesVersion(resolveDraft(draft))))
   for (const name of connectionParameters)
     for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
   // A secret alone means the lobby.

@@ -1,3 +1,9 @@
+/*
+ * Derives what the dashboard draws of the workers and their links. A "room" is a group of browser
+ * tabs that can train together. A "worker" is a participant in a run: either one of these tabs, or
+ * simulated within this page. Tabs without a worker only watch.
+ */
+
 import type { WorkerOfRun } from '../../cluster/index.ts'
 import {
   everyLink,
@@ -15,17 +21,15 @@ import { isolated } from '../base/format.ts'
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 
-/**
- * A worker or a watching tab as the dashboard draws it: a worker of the run, together with its tab
- * in the room.
- */
+/** A worker or a watching tab, as the dashboard draws it. */
 export interface Participant {
   id: string
   /** rank in the run, or in the room while there is none; null for a tab that only watches */
   rank: number | null
   name: string
+  /** the worker has left the run */
   lost: boolean
-  /** getting ready to join the run under way */
+  /** the worker is getting ready to join the current run */
   coming: boolean
   /** a simulated worker, which has no tab of its own */
   simulated: boolean
@@ -33,41 +37,35 @@ export interface Participant {
   tab: ShownTab | null
 }
 
-/** The workers of a simulated run. */
-export const simulatedWorkers = (workers: number): WorkerOfRun[] =>
-  Array.from({ length: workers }, (_, rank) => ({
+export const createSimulatedWorkers = (workerCount: number): WorkerOfRun[] =>
+  Array.from({ length: workerCount }, (_, rank) => ({
     id: `worker-${rank}`,
     name: `Worker ${rank}`,
     lost: false,
   }))
 
 /**
- * Everybody that the dashboard draws: the workers by rank, then the watching tabs. While a run is
- * on screen, even after its end, its workers keep their ranks, because numbers and colors depend on
- * them.
- * @param planned number of simulated workers that Start would create; null if it would use the
- * room's tabs
+ * Lists the workers by rank, followed by the watching tabs. While a run is on screen, even after
+ * its end, its workers keep their ranks, because their numbers and colors depend on them.
+ * @param plannedSimulatedCount the number of simulated workers that the Start button would create;
+ * null if it would use the room's tabs
  */
-export function participants(
+export function listParticipants(
   room: ShownRoom,
   run: ShownRun | null,
-  planned: number | null = null,
+  plannedSimulatedCount: number | null = null,
 ): Participant[] {
   const tabs = [...room.tabs].sort((a, b) => a.rank - b.rank)
-  const inRun =
-    run?.workers ??
-    (planned === null
-      ? freeTabs(room).map(({ id, name }) => ({ id, name, lost: false }))
-      : simulatedWorkers(planned))
-  const simulated = run ? run.simulation !== null : planned !== null
-  const workers = inRun.map(
+  const runWorkers = run?.workers ?? listNextWorkers(room, plannedSimulatedCount)
+  const simulated = run ? run.simulation !== null : plannedSimulatedCount !== null
+  const workers = runWorkers.map(
     ({ id, name, lost, coming = false }: WorkerOfRun, rank): Participant => {
       const tab = tabs.find((candidate) => candidate.id === id) ?? null
       return { id, rank, name: tab?.name ?? name, lost, coming, simulated, tab }
     },
   )
-  const others = tabs
-    .filter((tab) => inRun.every((worker) => worker.id !== tab.id))
+  const watchers = tabs
+    .filter((tab) => runWorkers.every((worker) => worker.id !== tab.id))
     .map(
       (tab): Participant => ({
         id: tab.id,
@@ -79,26 +77,32 @@ export function participants(
         tab,
       }),
     )
-  return [...workers, ...others]
+  return [...workers, ...watchers]
 }
 
-const wordList = new Intl.ListFormat('en-GB')
+/** Lists the workers that a run would have if it started now. */
+function listNextWorkers(room: ShownRoom, plannedSimulatedCount: number | null): WorkerOfRun[] {
+  if (plannedSimulatedCount !== null) return createSimulatedWorkers(plannedSimulatedCount)
+  return listFreeTabs(room).map(({ id, name }) => ({ id, name, lost: false }))
+}
+
+const listFormat = new Intl.ListFormat('en-GB')
 
 /** Names a few workers, and counts many: "Tab 2 and Tab 3", "31 workers". */
-export const fewNames = (names: readonly string[]): string =>
-  names.length > 4 ? `${names.length} workers` : wordList.format(names.map(isolated))
+export const summarizeNames = (names: readonly string[]): string =>
+  names.length > 4 ? `${names.length} workers` : listFormat.format(names.map(isolated))
 
-/** Tabs that would become workers if a run started now, by rank. */
-export const freeTabs = (room: ShownRoom): ShownTab[] =>
+/** Lists the tabs that would become workers if a run started now, in the order of their ranks. */
+export const listFreeTabs = (room: ShownRoom): ShownTab[] =>
   room.tabs
     .filter(({ busy, sitsOut, isOccupied }) => !busy && !sitsOut && !isOccupied)
     .sort((a, b) => a.place - b.place)
 
 /**
- * The rank of this tab's own worker in the run on screen, or in the next one while there is none;
- * null without one.
+ * Returns the rank of this tab's worker in the run on screen, or in the next run if there is none.
+ * Returns null if this tab has no worker.
  */
-export function ownRank({
+export function findOwnRank({
   room,
   run,
   simulated,
@@ -109,97 +113,111 @@ export function ownRank({
 }): number | null {
   const self = room.tabs.find((tab) => tab.self)
   if (!self || (run ? run.simulation !== null : simulated)) return null
-  const rank = (run?.workers ?? freeTabs(room)).findIndex(({ id }) => id === self.id)
+  const rank = (run?.workers ?? listFreeTabs(room)).findIndex(({ id }) => id === self.id)
   return rank < 0 ? null : rank
 }
 
-/** The participants that train, by rank. */
-export const workersOf = (...of: Parameters<typeof participants>): Participant[] =>
-  participants(...of).filter(({ rank }) => rank !== null)
+/** Lists the participants that train, by rank. */
+export const listShownWorkers = (...args: Parameters<typeof listParticipants>): Participant[] =>
+  listParticipants(...args).filter(({ rank }) => rank !== null)
 
-/** Which workers exchange with each other; null if none do. */
+/** The topology over which workers exchange messages; null if they exchange none. */
 export type ExchangeGraph = ReturnType<typeof findExchangeGraph>
 
 /**
- * Whether a run with this configuration would have other workers or other links than the run on
- * screen.
+ * Returns whether the run on screen has ended, and a run with `nextConfig` would have other workers
+ * or another topology.
  */
 export function isNextRunDifferent(
   room: ShownRoom,
   run: ShownRun | null,
-  next: RunConfig,
-  planned: number | null = null,
+  nextConfig: RunConfig,
+  plannedSimulatedCount: number | null = null,
 ): boolean {
-  const active: boolean = isActive(run)
-  if (!run || active || run.phase === 'replay') return false
-  if (findExchangeGraph(next) !== findExchangeGraph(run.config)) return true
-  if (run.simulation || planned !== null) return !run.simulation || planned !== run.workers.length
-  const free = freeTabs(room)
+  const isRunActive: boolean = isActive(run)
+  if (!run || isRunActive || run.phase === 'replay') return false
+  if (findExchangeGraph(nextConfig) !== findExchangeGraph(run.config)) return true
+  if (run.simulation || plannedSimulatedCount !== null)
+    return !run.simulation || plannedSimulatedCount !== run.workers.length
+  const availableTabs = listFreeTabs(room)
   return (
-    free.length !== run.workers.length || run.workers.some(({ id }, rank) => id !== free[rank].id)
+    availableTabs.length !== run.workers.length ||
+    run.workers.some(({ id }, rank) => id !== availableTabs[rank].id)
   )
 }
 
-/** The gossip round that follows after `steps` gradient steps. */
-export const roundAfter = ({ config }: Pick<ShownRun, 'config'>, steps: number): GossipRound => ({
+/** Returns the gossip round that follows after `steps` gradient steps. */
+export const getGossipRoundAfter = (
+  { config }: Pick<ShownRun, 'config'>,
+  steps: number,
+): GossipRound => ({
   seed: config.seed,
   round: Math.floor(steps / stepsPerRound(config)),
 })
 
 /**
- * Links between the workers that are still there, as pairs of ranks: those of the gossip round
- * `at`, or without it, all that are ever used. `problem` says why the graph does not exist for this
+ * Lists the links between the remaining workers as pairs of ranks: those of `gossipRound`, or
+ * without it, all that are ever used. `problem` says why the topology does not exist for this
  * number of workers.
  */
-export function edgesOf(
+export function listEdges(
   graph: ExchangeGraph,
   workers: Participant[],
-  at: GossipRound | null = null,
+  gossipRound: GossipRound | null = null,
 ): { edges: [number, number][]; problem: string | null } {
   if (graph === null) return { edges: [], problem: null }
   const ranks = workers
     .filter((worker) => !worker.lost)
     .flatMap(({ rank }) => (rank === null ? [] : [rank]))
   try {
-    const links = at ? graphOf(graph, ranks.length, at) : everyLink(graph, ranks.length)
-    const pairs = links.flatMap((neighbors, i) =>
+    const neighborLists = gossipRound
+      ? graphOf(graph, ranks.length, gossipRound)
+      : everyLink(graph, ranks.length)
+    const pairs = neighborLists.flatMap((neighbors, i) =>
       neighbors.map((j): [number, number] => [Math.min(i, j), Math.max(i, j)]),
     )
-    const unique = new Map(
+    const uniqueEdges = new Map(
       pairs.map(([i, j]) => [`${i} ${j}`, [ranks[i], ranks[j]] as [number, number]]),
     )
-    return { edges: [...unique.values()], problem: null }
+    return { edges: [...uniqueEdges.values()], problem: null }
   } catch (error) {
     return { edges: [], problem: messageOf(error) }
   }
 }
 
-/** Whether each worker that is still there hears from all others, as on a ring of three. */
-export function isComplete(graph: NonNullable<ExchangeGraph>, workers: Participant[]): boolean {
-  const { length } = workers.filter(({ lost }) => !lost)
+/** Returns whether the remaining workers form a complete graph, as a ring of three does. */
+export function isCompleteGraph(
+  graph: NonNullable<ExchangeGraph>,
+  workers: Participant[],
+): boolean {
+  const workerCount = workers.filter(({ lost }) => !lost).length
   return (
-    length > 1 && everyLink(graph, length).every((neighbors) => neighbors.length === length - 1)
+    workerCount > 1 &&
+    everyLink(graph, workerCount).every((neighbors) => neighbors.length === workerCount - 1)
   )
 }
 
-/** Whether every worker averages with every other, by the run's algorithm and topology. */
-export function averagesWithAll(config: RunConfig): boolean {
-  const partners = findPartnerKind(config)
+/** Returns whether the run's algorithm and topology make every worker average with every other. */
+export function isAveragingGlobal(config: RunConfig): boolean {
+  const partnerKind = findPartnerKind(config)
   const graph = findExchangeGraph(config)
-  if (partners !== 'neighbors' || graph === null) return partners === 'everybody'
-  return everyLink(graph, config.workers).every(({ length }) => length === config.workers - 1)
+  if (partnerKind !== 'neighbors' || graph === null) return partnerKind === 'everybody'
+  return everyLink(graph, config.workers).every(
+    (neighbors) => neighbors.length === config.workers - 1,
+  )
 }
 
 /**
- * A worker counts as waiting after this time without news. Before that, the news may only be late.
+ * A worker counts as waiting after this time without a new step. Before that, its metrics may only
+ * be delayed.
  */
 const WAITING_AFTER_MS = 2_500
 
 /**
- * The neighbor that a worker is waiting for: the one furthest behind. Null while the worker itself
- * is training.
+ * Returns the neighbor that a worker is waiting for, which is the one furthest behind. Returns null
+ * while the worker is training.
  */
-export function waitingFor(
+export function findAwaitedNeighbor(
   rank: number,
   run: ShownRun,
   metrics: MetricsStore,
@@ -210,34 +228,45 @@ export function waitingFor(
   if (run.phase !== 'running' || !worker || nowMs - worker.lastStepAtMs < WAITING_AFTER_MS)
     return null
   const { step } = worker
-  const roundLength = stepsPerRound(run.config)
-  if (step === 0 || step % roundLength !== 0) return null
-  const neighbors = neighborsOf(rank, findExchangeGraph(run.config), workers, roundAfter(run, step))
-  const behind = neighbors
+  const stepsInRound = stepsPerRound(run.config)
+  if (step === 0 || step % stepsInRound !== 0) return null
+  const neighbors = listNeighborWorkers(
+    rank,
+    findExchangeGraph(run.config),
+    workers,
+    getGossipRoundAfter(run, step),
+  )
+  const laggingNeighbors = neighbors
     .map((neighbor) => ({ neighbor, step: metrics.workers.get(neighbor.rank ?? -1)?.step ?? 0 }))
     .filter((candidate) => candidate.step < step)
     .sort((a, b) => a.step - b.step)
-  return behind[0]?.neighbor ?? null
+  return laggingNeighbors[0]?.neighbor ?? null
 }
 
-function neighborsOf(
+function listNeighborWorkers(
   rank: number,
   graph: ExchangeGraph,
   workers: Participant[],
-  at: GossipRound,
+  gossipRound: GossipRound,
 ): Participant[] {
-  const others = edgesOf(graph, workers, at).edges.flatMap(([i, j]) =>
-    i === rank ? [j] : j === rank ? [i] : [],
-  )
-  return workers.filter((worker) => worker.rank !== null && others.includes(worker.rank))
+  const neighborRanks = listEdges(graph, workers, gossipRound)
+    .edges.filter((edge) => edge.includes(rank))
+    .map(([i, j]) => (i === rank ? j : i))
+  return workers.filter((worker) => worker.rank !== null && neighborRanks.includes(worker.rank))
 }
 
-/** Whether the run on screen learns from text, or if it is over, the next one will. */
-export function showsText({ run, draft }: { run: ShownRun | null; draft: Draft }): boolean {
+/**
+ * Returns whether the run on screen trains on text, or, if no run is active or replayed, the next
+ * run will.
+ */
+export function isShowingTextRun({ run, draft }: { run: ShownRun | null; draft: Draft }): boolean {
   if (run && isText(run.config.dataset)) return true
   return run?.phase !== 'replay' && !isActive(run) && isText(draft.dataset)
 }
 
-/** For little room: the number of “Tab 2” or “Worker 2”, and otherwise the first letters. */
-export const shortName = (name: string): string =>
+/**
+ * Abbreviates a name to the number of “Tab 2” or “Worker 2”, and otherwise to its first two
+ * letters.
+ */
+export const abbreviateWorkerName = (name: string): string =>
   /^(?:Tab|Worker) (\d+)$/i.exec(name)?.[1] ?? [...name].slice(0, 2).join('')

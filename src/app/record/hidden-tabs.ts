@@ -16,8 +16,8 @@ const MIN_SLOWDOWN = 1.8
 const MIN_DELAY_MS = 50
 
 /**
- * How many times as long this browser's hidden workers compute as its visible ones. Null unless all
- * of them are clearly slower.
+ * Returns how many times longer the workers in this browser's hidden tabs take to compute than
+ * those in its visible tabs. Returns null unless all hidden ones are clearly slower.
  */
 export function findHiddenSlowdown(
   { config, workers }: Pick<ShownRun, 'config' | 'workers'>,
@@ -41,6 +41,7 @@ export function findHiddenSlowdown(
   const fastestHiddenMs = Math.min(...hiddenMs)
   const slowestVisibleMs = Math.max(...visibleMs)
   const slowdown = fastestHiddenMs / slowestVisibleMs
-  const isClear = slowdown >= MIN_SLOWDOWN && fastestHiddenMs - slowestVisibleMs >= MIN_DELAY_MS
-  return isClear ? slowdown : null
+  const isClearlySlower =
+    slowdown >= MIN_SLOWDOWN && fastestHiddenMs - slowestVisibleMs >= MIN_DELAY_MS
+  return isClearlySlower ? slowdown : null
 }

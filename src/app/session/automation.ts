@@ -17,7 +17,7 @@ import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
-import { endOf } from '../record/past-runs/kept-run.ts'
+import { toRunEnd } from '../record/past-runs/stored-run.ts'
 import { simulatesForScripts } from './first-visit.ts'
 
 declare global {
@@ -104,7 +104,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { run, metrics, replay } = useLab.getState()
       if (!run) return null
       // A recording is summed up to its end, wherever its replay is.
-      const whole = replay?.cursor.recording.whole ?? metrics
+      const whole = replay?.cursor.recording.allMetrics ?? metrics
       const facts = {
         run: run.id,
         simulated: run.simulation !== null,
@@ -113,8 +113,8 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       }
       const isRunning: boolean = isActive(run)
       return summarize(
-        { ...facts, notes: (replay?.kept ?? run).notes },
-        replay?.kept.end ?? (isRunning ? 'unfinished' : endOf(run.phase)),
+        { ...facts, notes: (replay?.storedRun ?? run).notes },
+        replay?.storedRun.end ?? (isRunning ? 'unfinished' : toRunEnd(run.phase)),
         [...whole.lastEvents(), ...whole.notes],
       )
     },
@@ -147,7 +147,8 @@ function backendsOf(
   const { replay } = useLab.getState()
   return workers.map(
     ({ id }, rank) =>
-      replay?.kept.backends[rank] ?? (simulation ? simulation.backend : (ofTabs.get(id) ?? null)),
+      replay?.storedRun.backends[rank] ??
+      (simulation ? simulation.backend : (ofTabs.get(id) ?? null)),
   )
 }
 

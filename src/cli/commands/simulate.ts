@@ -5,9 +5,9 @@ import { placeSimulation, type SimulationResult } from '../../cluster/index.ts'
 import {
   BackendSelector,
   ConfigError,
+  getMaxWorkersForClients,
   hasClients,
   isOnGpu,
-  maxPlayers,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
@@ -68,7 +68,10 @@ export function simulateCommand(extras: Extras): Command {
     // Clients are played by a worker for each thread, unless a flag or a file says how many workers
     // there are.
     if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
-      run.config.workers = Math.min(maxPlayers(run.config), flags.threads ?? availableParallelism())
+      run.config.workers = Math.min(
+        getMaxWorkersForClients(run.config),
+        flags.threads ?? availableParallelism(),
+      )
       run.origins.workers = 'implied'
     }
     const links = run.resumed ? savedLinks(run.resumed, flags) : linksOf(flags)

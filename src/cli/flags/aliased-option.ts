@@ -4,7 +4,7 @@
  */
 
 import { type Argument, type Command, Option } from 'commander'
-import { standardName, standardValue, storedValue } from '../../engine/index.ts'
+import { findStandardName, toStandardValue, toStoredValue } from '../../engine/index.ts'
 import { asFlag, nameOf } from '../../library/index.ts'
 
 /** An option that also answers to its stored name, if that is another one. */
@@ -19,8 +19,8 @@ export class AliasedOption extends Option {
     const stored = asFlag(nameOf({ path }))
     // Of two long flags, commander suggests the second after a typing error. Help shows that one
     // first.
-    super(standardName(path) ? `${stored}, ${usage}` : usage, description)
-    if (standardName(path)) this.flags = usage.replace(/^\S+/, `$&, ${stored}`)
+    super(findStandardName(path) ? `${stored}, ${usage}` : usage, description)
+    if (findStandardName(path)) this.flags = usage.replace(/^\S+/, `$&, ${stored}`)
     this.stored = new Option(stored)
   }
 
@@ -40,15 +40,15 @@ export function withValueAliases<Taken extends Option | Argument>(
   taken: Taken,
 ): Taken {
   const { argChoices = [], parseArg } = taken
-  const renamed = argChoices.filter((value) => standardValue(path, value) !== value)
+  const renamed = argChoices.filter((value) => toStandardValue(path, value) !== value)
   if (renamed.length === 0) return taken
   olderValues.set(
     taken,
-    renamed.map((value) => `${value} is now ${standardValue(path, value)}`),
+    renamed.map((value) => `${value} is now ${toStandardValue(path, value)}`),
   )
-  taken.argChoices = argChoices.map((value) => standardValue(path, value))
+  taken.argChoices = argChoices.map((value) => toStandardValue(path, value))
   taken.argParser<unknown>((text, before) => {
-    const stored = text.replace(/[^,]+/g, (value) => storedValue(path, value))
+    const stored = text.replace(/[^,]+/g, (value) => toStoredValue(path, value))
     return parseArg ? parseArg(stored, before) : stored
   })
   return taken

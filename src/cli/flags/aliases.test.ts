@@ -6,9 +6,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   CONFIG_VERSION,
   parseRunConfig,
-  pathOfName,
   type RunConfig,
   resolveStored,
+  toSettingPath,
 } from '../../engine/index.ts'
 import { aliases } from '../../engine/settings/versions/aliases.ts'
 import { commandExtras } from '../../extras/commands.ts'
@@ -113,7 +113,7 @@ describe.each(Object.entries(readers))('in %s', (_, read) => {
 
 it('every flag in camel case names its setting, and no alias hides one', () => {
   const fields = allFields(runFields)
-  for (const field of fields) expect(pathOfName(nameOf(field))).toBe(field.path)
+  for (const field of fields) expect(toSettingPath(nameOf(field))).toBe(field.path)
   expect(fields.map(({ path }) => path)).toEqual(
     expect.arrayContaining(Object.values(aliases.settings)),
   )

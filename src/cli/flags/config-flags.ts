@@ -8,28 +8,28 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  camelName,
-  chosenOf,
-  correctedDefaults,
   differentialPrivacyOf,
-  frontEndBehaviorOf,
+  filterValues,
+  getFrontEndBehavior,
   hasSecureAggregation,
-  isChoosable,
+  isChoosablePath,
+  listChangedDefaults,
+  parseChoices,
   parseJsonText,
   parseRunConfig,
   privacySwitches,
   quoteValue,
-  type Resolved,
+  type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
-  resolve,
+  resolveConfig,
   resolveStored,
+  type SettingValues,
   shortened,
-  standardValue,
   TextError,
-  tryResolve,
-  type Values,
-  valuesWhere,
+  toCamelCaseName,
+  toStandardValue,
+  tryResolveConfig,
 } from '../../engine/index.ts'
 import {
   allFields,
@@ -113,12 +113,15 @@ const nameOfFlag = (path: string) => flagOf({ path })
  * first version.
  */
 export function tellDefaults(
-  today: Resolved,
+  today: ResolvedSettings,
   options: ResolveOptions = { frontEnd: 'flags' },
 ): void {
-  if (today.chosen.recipe !== undefined || options.file || options.data?.modality === 'tabular')
+  if (today.choices.recipe !== undefined || options.file || options.data?.modality === 'tabular')
     return
-  const corrected = correctedDefaults(tryResolve(today.chosen, { ...options, version: 1 }), today)
+  const corrected = listChangedDefaults(
+    tryResolveConfig(today.choices, { ...options, version: 1 }),
+    today,
+  )
   const ofRecipe = corrected.filter(({ path }) =>
     ['dataset', 'model', 'algorithm', 'workers'].includes(today.origins[path]),
   )
@@ -151,10 +154,10 @@ function tellFasterBackend(backend: unknown): void {
  * @param flags the options that commander parsed, by camel-case name
  * @throws ConfigError naming flag, value and what is allowed
  */
-export async function withFlags<Plan extends { resolved: Resolved }>(
+export async function withFlags<Plan extends { resolved: ResolvedSettings }>(
   flags: Record<string, unknown>,
   more: ResolveOptions,
-  plan: (chosen: Values, options: ResolveOptions) => Plan | Promise<Plan>,
+  plan: (chosen: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan> {
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
   const draft = await withLines(flagsDraft(flags))
@@ -163,7 +166,7 @@ export async function withFlags<Plan extends { resolved: Resolved }>(
     file,
     version: flags.defaults as number | undefined,
     frontEnd: 'flags',
-    nameOf: nameOfFlag,
+    formatName: nameOfFlag,
   }
   try {
     if ('steps' in draft && 'epochs' in draft)
@@ -187,12 +190,15 @@ export async function withFlags<Plan extends { resolved: Resolved }>(
 export const resolveFlags = async (
   flags: Record<string, unknown>,
   more: ResolveOptions = {},
-): Promise<Resolved> =>
-  (await withFlags(flags, more, (chosen, options) => ({ resolved: resolve(chosen, options) })))
-    .resolved
+): Promise<ResolvedSettings> =>
+  (
+    await withFlags(flags, more, (chosen, options) => ({
+      resolved: resolveConfig(chosen, options),
+    }))
+  ).resolved
 
 /** Says how numbers with two possible meanings were read. */
-function tellNumbers(draft: Values, placeOf: (path: string) => string): void {
+function tellNumbers(draft: SettingValues, placeOf: (path: string) => string): void {
   for (const [path, typed] of Object.entries(draft)) {
     const note = typeof typed === 'string' && numberNote(path, typed)
     if (note) process.stderr.write(`${placeOf(path)}: ${note}\n`)
@@ -231,13 +237,13 @@ export async function refuseChanges(
 }
 
 const shortly = (path: string, value: string | boolean) =>
-  isFileContent(path) ? shortened(String(value || 'none')) : standardValue(path, value)
+  isFileContent(path) ? shortened(String(value || 'none')) : toStandardValue(path, value)
 
 function flagsDraft(options: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
   for (const path of [...fieldAt.keys(), ...Object.keys(privacySwitches)]) {
     // A switch without a value is on.
-    const text = options[camelName(path)] === true ? 'true' : options[camelName(path)]
+    const text = options[toCamelCaseName(path)] === true ? 'true' : options[toCamelCaseName(path)]
     const isSwitch = (fieldAt.get(path)?.kind ?? 'switch') === 'switch'
     if (typeof text === 'string')
       draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
@@ -276,7 +282,10 @@ const MAX_LINES_BYTES = 100_000
 
 /** An issue of the schema, with the name of the flag instead of the field's. */
 function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
-  return { field: isChoosable(path) ? flagOf({ path }) : path, message: issueText(path, message) }
+  return {
+    field: isChoosablePath(path) ? flagOf({ path }) : path,
+    message: issueText(path, message),
+  }
 }
 
 /** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
@@ -286,9 +295,9 @@ const MAX_BYTES = 1_000_000
  * Reads a configuration, such as the `config.json` of an earlier run.
  * @throws ConfigError naming the file, the field, its value and what is allowed
  */
-async function readConfigFile(file: string): Promise<Resolved> {
+async function readConfigFile(file: string): Promise<ResolvedSettings> {
   try {
-    const written = chosenOf(parseJsonText(await readTextFile(file, MAX_BYTES)))
+    const written = parseChoices(parseJsonText(await readTextFile(file, MAX_BYTES)))
     const resolved = resolveStored(withNumbers(written), { frontEnd: 'file' })
     tellNumbers(written, (path) => `${file}: ${path}`)
     return resolved
@@ -321,18 +330,18 @@ const defaults = parseRunConfig({})
  */
 export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
   const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
-  const ofFiles = valuesWhere(draft, (path) =>
+  const ofFiles = filterValues(draft, (path) =>
     fileSettings.some((file) => path === file.path || path === file.content),
   )
-  const { values, origins } = tryResolve(ofFiles)
+  const { values, origins } = tryResolveConfig(ofFiles)
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
   const isLeftToData = (path: string) =>
     path === 'pipelineVersion' &&
     file &&
-    frontEndBehaviorOf(file.version).findsGivenSplit &&
+    getFrontEndBehavior(file.version).findsGivenSplit &&
     file.origins[path] === 'schema'
   const given: Record<string, unknown> = {
-    ...(file && toDraft(valuesWhere(file.values, (path) => !isLeftToData(path)))),
+    ...(file && toDraft(filterValues(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
     ...ofFiles,

@@ -1,4 +1,4 @@
-import { describeRange, settings } from '../../engine/index.ts'
+import { describeRange, settingDefinitions } from '../../engine/index.ts'
 import {
   algorithmFields,
   type FieldSpec,
@@ -15,8 +15,10 @@ const MAX_NAMED = 8
 /** The heading under which the help lists a field's flag. */
 export function groupOf(field: FieldSpec): string {
   if (field === recipeField) return 'Options:'
-  const name = field.path.split('.')[0] as keyof typeof settings
-  return isHyperparameter(field) ? 'Hyperparameters of algorithms:' : `${settings[name].group}:`
+  const name = field.path.split('.')[0] as keyof typeof settingDefinitions
+  return isHyperparameter(field)
+    ? 'Hyperparameters of algorithms:'
+    : `${settingDefinitions[name].group}:`
 }
 
 /**

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
-import { resolve, storedConfig } from '../../engine/index.ts'
+import { resolveConfig, toStoredConfig } from '../../engine/index.ts'
 import { partitionJson } from '../../extras/experiments/commands/partition-file.ts'
 import { readSweepFile } from '../../extras/experiments/commands/sweep/read.ts'
 import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
@@ -31,7 +31,7 @@ describe('--topology FILE', () => {
   it('becomes settings that need the file no more', async () => {
     const config = await configOf({ topology })
     expect(config).toMatchObject({ topology: 'own-graph', graph: '0 1;1 2', workers: 3 })
-    const stored = fileWith('config.json', JSON.stringify(storedConfig(config)))
+    const stored = fileWith('config.json', JSON.stringify(toStoredConfig(config)))
     expect(await configOf({ config: stored })).toEqual(config)
     expect(await configOf({ config: stored, topology: 'star' })).toMatchObject({
       topology: 'star',
@@ -85,7 +85,7 @@ describe('--topology FILE', () => {
 
   it('is what the command of a run asks for, if its graph is long', () => {
     const commandFor = (graph: string) =>
-      repetitionOf({ config: resolve({ topology: 'own-graph', graph }).config })
+      repetitionOf({ config: resolveConfig({ topology: 'own-graph', graph }).config })
     expect(commandFor('0 1;1 2')).toEqual({
       words: ['simulate', '--topology', 'own-graph', '--graph=0 1;1 2'],
       note: null,
@@ -106,7 +106,7 @@ describe('--partition FILE', () => {
     const config = await configOf({ partition })
     expect(config).toMatchObject({ partition: 'own-indices', workers: 3, trainImages: 10_000 })
     expect(
-      await configOf({ config: fileWith('config.json', JSON.stringify(storedConfig(config))) }),
+      await configOf({ config: fileWith('config.json', JSON.stringify(toStoredConfig(config))) }),
     ).toEqual(config)
     expect(JSON.parse(await partitionJson(folder, {}))).toEqual({
       0: [30, 1, 2],
@@ -135,8 +135,8 @@ describe('--partition FILE', () => {
       { workers: 3, partition: 'iid', trainImages: 10_000 },
       {
         workers: 1,
-        indices: resolve({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' }).config
-          .indices,
+        indices: resolveConfig({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' })
+          .config.indices,
       },
       { workers: 3, partition: 'own-indices' },
     ])
@@ -152,7 +152,7 @@ describe('--partition FILE', () => {
     }
     const dataset = `folder:${path.join(folder, 'pets')}`
     const first = await preparedBy({ dataset, partition: 'owners' })
-    fileWith('config.json', JSON.stringify(storedConfig(first.config)))
+    fileWith('config.json', JSON.stringify(toStoredConfig(first.config)))
     await expect(partitionJson(folder, {})).rejects.toThrow(
       '--dataset: got nothing; allowed: folder:PATH',
     )

@@ -7,7 +7,7 @@ import {
   openCheckpoint,
   type RunSummary,
 } from '../../cluster/index.ts'
-import { countedIn, type RunConfig, readPastConfig, userDataOf } from '../../engine/index.ts'
+import { getProgressUnit, type RunConfig, readPastConfig, userDataOf } from '../../engine/index.ts'
 import { asFlag, datasetFlagOf } from '../../library/index.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import { openPieces } from '../system/read-files.ts'
@@ -89,7 +89,7 @@ async function finishedText(
 ): Promise<string> {
   const isFinished = `the run in ${folder} is finished: there is nothing left to do.`
   if (isSaved)
-    return `${isFinished} To make it longer than its ${ended.steps} ${countedIn(ended.config)}s, add --steps, --epochs or --rounds with the new total`
+    return `${isFinished} To make it longer than its ${ended.steps} ${getProgressUnit(ended.config)}s, add --steps, --epochs or --rounds with the new total`
   const model = path.join(folder, MODEL_FILE)
   if (!(await stat(model).catch(() => null)))
     return `${isFinished} To repeat it: ${commandAnew(folder, ended, beside)}`

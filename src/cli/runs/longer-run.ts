@@ -3,8 +3,8 @@
 import {
   ConfigError,
   computeLearningRate,
-  countedIn,
   countUnfrozenSteps,
+  getProgressUnit,
   parseRunConfig,
   type RunConfig,
 } from '../../engine/index.ts'
@@ -36,7 +36,7 @@ export function withAskedLength(
   if (longer.steps >= config.steps) return longer.steps > config.steps ? longer : null
   throw refuse(
     name,
-    `; allowed beside --resume: a total of at least the run’s ${config.steps} ${countedIn(config)}s`,
+    `; allowed beside --resume: a total of at least the run’s ${config.steps} ${getProgressUnit(config)}s`,
   )
 }
 
@@ -49,7 +49,7 @@ export function continued(
   longer: RunConfig,
   done: number,
 ): { config: RunConfig; notes: string[] } {
-  const unit = countedIn(before)
+  const unit = getProgressUnit(before)
   const frozenAt = countUnfrozenSteps(before)
   const config =
     frozenAt < done ? { ...longer, freezeBatchNorm: 1 - frozenAt / longer.steps } : longer

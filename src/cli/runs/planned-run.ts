@@ -16,7 +16,7 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type Examples,
-  frontEndBehaviorOf,
+  getFrontEndBehavior,
   type Insight,
   isPretrained,
   loraOf,
@@ -134,7 +134,7 @@ function flagsForModel(
   const { dataset } = trained.provenance ?? {}
   const isOpen =
     flags.config === undefined &&
-    frontEndBehaviorOf(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
+    getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
     flags.recipe === undefined
   return {
     model: trained.model,

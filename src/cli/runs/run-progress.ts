@@ -9,8 +9,8 @@ import {
 } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
-  countedIn,
   countTrainedClients,
+  getProgressUnit,
   type LearningClients,
   type MetricEvent,
   type RunConfig,
@@ -69,7 +69,7 @@ export class RunProgress {
     } else if (event.type === 'evaluation') {
       const { averagedAccuracy, averagedLoss } = event
       if (averagedAccuracy !== null && averagedLoss !== null)
-        this.accuracy = `, averaged model ${this.isScoredByLoss ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
+        this.accuracy = `, averaged model ${this.isScoredByLoss ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${getProgressUnit(this.config)} ${event.step}`
     } else if (event.type === 'view' && event.message !== this.rosterMessage) {
       this.rosterMessage = event.message
       this.line.tell(event.message)
@@ -93,7 +93,7 @@ export class RunProgress {
     if (slowest === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
     const round = countTrainedClients(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
-    const place = `${countedIn(this.config)} ${slowest} of ${steps}${clients}`
+    const place = `${getProgressUnit(this.config)} ${slowest} of ${steps}${clients}`
     const left = secondsLeft(this.config, slowest, this.seconds)
     const time = left ? `, ${formatDuration(left)} left` : ''
     this.line.update(

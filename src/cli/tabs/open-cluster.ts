@@ -8,9 +8,9 @@ import { setUp } from '../../../setup/index.mjs'
 import {
   MAX_WORKERS,
   type RunConfig,
+  type SettingValues,
   userDataOf,
   usesBackbone,
-  type Values,
 } from '../../engine/index.ts'
 import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
 import { createArgumentError, labAddress, runOf, unlessAborted } from '../../library/index.ts'
@@ -103,7 +103,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 }
 
 /** @throws ConfigError */
-function forTabs(given: Values, tabs: number): Values {
+function forTabs(given: SettingValues, tabs: number): SettingValues {
   if (given.workers !== undefined && given.workers !== tabs)
     throw createArgumentError('workers', given.workers, `${tabs}, one for each tab`)
   if (userDataOf(given))

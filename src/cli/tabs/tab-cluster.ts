@@ -12,7 +12,7 @@ import {
   hasClients,
   logIgnored,
   type RunConfig,
-  storedConfig,
+  toStoredConfig,
 } from '../../engine/index.ts'
 import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
@@ -223,7 +223,7 @@ export class TabCluster {
           : // Without its version, the page would take the configuration for an old one.
             follower.page.evaluate(
               (config) => window.lab.start(config, { simulated: false }),
-              storedConfig(config),
+              toStoredConfig(config),
             ),
       look: async () => {
         const run = await follower.look().catch((error) => {

@@ -1,4 +1,4 @@
-import { countedIn, countTrainedClients } from '../../engine/index.ts'
+import { countTrainedClients, getProgressUnit } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 
 /** How often the progress of a run is logged without a terminal. */
@@ -75,7 +75,7 @@ export class WorkerLog {
       this.workers.flatMap(({ clients }) => clients ?? []),
     )
     const details = [
-      `${countedIn(run.config)} ${step} of ${run.config.steps}`,
+      `${getProgressUnit(run.config)} ${step} of ${run.config.steps}`,
       ...(round ? [`${round.learned} of ${round.of} clients here`] : []),
       ...(Number.isFinite(loss) ? [`loss ${loss.toFixed(3)}`] : []),
       `${megabytes.toFixed(1)} MB sent`,

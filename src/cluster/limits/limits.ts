@@ -5,9 +5,9 @@
 
 import {
   ConfigError,
-  canLearn,
-  countedIn,
+  canModelLearnFrom,
   findAlgorithm,
+  getProgressUnit,
   hasGroups,
   isChanging,
   isPretrained,
@@ -153,7 +153,7 @@ export function limitText(
   const remedy =
     'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
   if (!advice) return isBusyWithWebRtc ? `${due} ${remedy}` : due
-  return `${due} ${advice.change ?? `Without ${worker}`}, each ${countedIn(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
+  return `${due} ${advice.change ?? `Without ${worker}`}, each ${getProgressUnit(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
 }
 
 /** Formats with two digits: 21 ms, 0.21 s, 2.1 s, 210 s. */
@@ -340,7 +340,7 @@ function smallerModels(config: RunConfig): Change[] {
         model !== 'mlp' &&
         model !== 'own-layers' &&
         !isPretrained(model) &&
-        canLearn(model, config),
+        canModelLearnFrom(model, config),
     )
     .map((model) => ({
       change: `With the smaller model ${model}`,

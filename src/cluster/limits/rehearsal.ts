@@ -1,11 +1,11 @@
 import {
-  compressedAlgorithmOf,
+  buildBaseModel,
   compressorsOf,
   countLocalSteps,
   findParticipation,
+  getAlgorithmWithCompression,
   hasSecureAggregation,
   isChanging,
-  plainModelOf,
   plainVectors,
   type RunConfig,
   randomStream,
@@ -27,7 +27,7 @@ export interface Rehearsal {
 
 /** Number of parameters that workers share. */
 export const parametersOf = (config: RunConfig): number =>
-  sharedPart(withGroups(plainModelOf(config), config)).size
+  sharedPart(withGroups(buildBaseModel(config), config)).size
 
 /** No messages are under way when the first round begins, so it does not count. */
 const ROUNDS = 4
@@ -76,7 +76,7 @@ export async function secondsPerStep({
           Array.from({ length: dimension }, () => random.uniform() - 0.5),
         ),
       },
-      definition: compressedAlgorithmOf(config),
+      definition: getAlgorithmWithCompression(config),
       hyperparameters,
       ...compressorsOf(config, place),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) =>

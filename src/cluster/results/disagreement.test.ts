@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput, resolve } from '../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../engine/index.ts'
 import { simd as backend, runCluster, smallNetwork } from '../worker/cluster.fixture.ts'
 import { disagreementsIn, meanVector, measureDisagreement } from './disagreement.ts'
 
@@ -99,8 +99,8 @@ it('quick evaluations begin at step 0, end with all test images, and change noth
     calibrationImages: 64,
   }
   const [plain, quick] = [
-    await runCluster(resolve(chosen).config),
-    await runCluster(resolve({ ...chosen, quickEvaluations: true }).config),
+    await runCluster(resolveConfig(chosen).config),
+    await runCluster(resolveConfig({ ...chosen, quickEvaluations: true }).config),
   ]
   const tested = quick.events.flatMap((event) =>
     event.type === 'evaluation' && event.rank === 0

@@ -12,7 +12,7 @@ import {
   readMetricEvent,
   readPastConfig,
   shortened,
-  storedConfig,
+  toStoredConfig,
 } from '../../engine/index.ts'
 import { computeSpectralGap } from '../worker/partners.ts'
 import type { SummaryFacts } from './summary.ts'
@@ -54,7 +54,7 @@ export function metricHeader(
     schema: 'tabswarm/metrics/1',
     run,
     simulated,
-    config: storedConfig(config),
+    config: toStoredConfig(config),
     ...facts,
   }
 }

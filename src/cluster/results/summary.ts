@@ -16,8 +16,8 @@ import {
   type SelfTest,
   type StepEvent,
   type StoredConfig,
-  storedConfig,
   sum,
+  toStoredConfig,
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
@@ -248,7 +248,7 @@ export function summarize(
     run,
     status,
     simulated,
-    config: storedConfig(config),
+    config: toStoredConfig(config),
     notes,
     warnings: [
       ...listIndexWarnings(config, events),

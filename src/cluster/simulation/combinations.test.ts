@@ -4,12 +4,12 @@
 import { expect, it } from 'vitest'
 import {
   algorithms,
-  chosenOf,
   loadEvaluationSet,
+  parseChoices,
   type RunConfig,
   randomStream,
   shapes10,
-  tryResolve,
+  tryResolveConfig,
 } from '../../engine/index.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
@@ -84,12 +84,12 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
         evaluateEvery: 0,
         schedule: 'constant',
       }
-      let chosen = chosenOf(algorithm === 'relay-sgd' ? { ...plain, topology: 'chain' } : plain)
+      let chosen = parseChoices(algorithm === 'relay-sgd' ? { ...plain, topology: 'chain' } : plain)
       for (let tries = 0; tries < 6; tries++) {
-        const more = { ...chosen, ...chosenOf(features[random.integer(features.length)]) }
-        if (tryResolve(more).issues.length === 0) chosen = more
+        const more = { ...chosen, ...parseChoices(features[random.integer(features.length)]) }
+        if (tryResolveConfig(more).issues.length === 0) chosen = more
       }
-      const { config } = tryResolve(chosen)
+      const { config } = tryResolveConfig(chosen)
       const cut = 1 + random.integer(8)
       const about = JSON.stringify({ ...chosen, cut })
       const whole = await trained(config)

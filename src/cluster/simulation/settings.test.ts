@@ -4,17 +4,17 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   algorithms,
+  buildBaseModel,
   chooseBackend,
-  chosenOf,
   openBackend,
-  pathOfName,
-  plainModelOf,
+  parseChoices,
   type RunConfig,
-  resolve,
-  settings,
-  tryResolve,
-  type Values,
-  writtenName,
+  resolveConfig,
+  type SettingValues,
+  settingDefinitions,
+  toDocumentedName,
+  toSettingPath,
+  tryResolveConfig,
 } from '../../engine/index.ts'
 import { simulate } from './simulation.ts'
 
@@ -56,7 +56,7 @@ const small = {
 }
 
 /** Values that make a difference in a run of this size. */
-const changes = chosenOf({
+const changes = parseChoices({
   ...{
     classNames: ['a', 'b'],
     table: '{}',
@@ -189,17 +189,22 @@ const contexts = [
 const bases = contexts.map((context) =>
   algorithms
     .map(({ id }) =>
-      chosenOf({ ...small, algorithm: id, ...(id === 'cser' && { resetInterval: 4 }), ...context }),
+      parseChoices({
+        ...small,
+        algorithm: id,
+        ...(id === 'cser' && { resetInterval: 4 }),
+        ...context,
+      }),
     )
     .filter((base) => {
-      const { issues, notes } = tryResolve(base)
+      const { issues, notes } = tryResolveConfig(base)
       // The median of sparse messages learns nothing, whatever else is set.
       return issues.length === 0 && !notes.some(({ field }) => field === 'defence')
     }),
 )
 
 it('the changes cover all settings but those that need other data, another backend or real delays', () => {
-  const others = Object.keys(settings).filter((name) => !(pathOfName(name) in changes))
+  const others = Object.keys(settingDefinitions).filter((name) => !(toSettingPath(name) in changes))
   expect(others).toEqual([
     'dataset',
     'algorithm',
@@ -211,7 +216,7 @@ it('the changes cover all settings but those that need other data, another backe
   ])
 })
 
-const known = new Map<Values, ReturnType<typeof trained>>()
+const known = new Map<SettingValues, ReturnType<typeof trained>>()
 
 it.each(Object.entries(changes))(
   'a change of %s changes the result, or is named in a note or refusal',
@@ -222,15 +227,15 @@ it.each(Object.entries(changes))(
       async (drawn) => {
         // Rare evaluations send so little that `sparing` leaves none out.
         const base = path === 'evaluateAveraged' ? { ...drawn, evaluateEvery: 1 } : drawn
-        const before = resolve(base)
-        const { config, notes, issues } = tryResolve(
+        const before = resolveConfig(base)
+        const { config, notes, issues } = tryResolveConfig(
           { ...base, [path]: value },
           { isSimulated: true },
         )
         if (
           before.values[path] === value ||
           issues.length > 0 ||
-          notes.some(({ text }) => text.includes(writtenName(path)))
+          notes.some(({ text }) => text.includes(toDocumentedName(path)))
         )
           return
         if (!known.has(base)) known.set(base, trained(before.config))
@@ -246,7 +251,7 @@ it.each([
   ['d-muon', 'dmsgd'],
 ])('%s is %s with Muon, bitwise', { tags: 'long' }, async (preset, algorithm) => {
   const hashOf = async (chosen: object) =>
-    (await trained(resolve({ ...small, valueBits: 2, ...chosen }).config)).hash
+    (await trained(resolveConfig({ ...small, valueBits: 2, ...chosen }).config)).hash
   expect(await hashOf({ algorithm, optimizer: { id: 'muon', matrixBeta: 0.8 } })).toBe(
     await hashOf({ algorithm: preset }),
   )
@@ -257,7 +262,7 @@ it.each(['adamw', 'muon'])(
   { tags: 'long' },
   async (optimizer) => {
     const scalesIn = async (version: number) => {
-      const { config } = resolve(
+      const { config } = resolveConfig(
         {
           ...small,
           layers: undefined,
@@ -270,7 +275,7 @@ it.each(['adamw', 'muon'])(
         { version },
       )
       const { weights } = await trained(config)
-      return plainModelOf(config).parameters.flatMap(({ rate, offset, size }) =>
+      return buildBaseModel(config).parameters.flatMap(({ rate, offset, size }) =>
         rate === 0 ? [...weights.subarray(offset, offset + size)] : [],
       )
     }

@@ -7,10 +7,10 @@ import {
   type Backend,
   type BackendName,
   type BackendSelector,
+  buildBaseModel,
   LARGE_MODEL_SIZE,
   meanOf,
   modalityOf,
-  plainModelOf,
   type RunConfig,
   workloadOf,
 } from '../../engine/index.ts'
@@ -72,7 +72,7 @@ export async function measureContendedStepMs(
   threadCount: number,
   startThread: StartThread,
 ): Promise<number | null> {
-  if (plainModelOf(config).size > LARGE_MODEL_SIZE) return null
+  if (buildBaseModel(config).size > LARGE_MODEL_SIZE) return null
   const threads: ThreadLink[] = []
   try {
     while (threads.length < Math.min(threadCount, MAX_MEASURING_THREADS))

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { describe, expect, it } from 'vitest'
-import { randomStream, resolve } from '../../engine/index.ts'
+import { randomStream, resolveConfig } from '../../engine/index.ts'
 import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
 import { evaluationEvent } from '../results/events.fixture.ts'
 import { warningsOf } from '../results/warnings.ts'
@@ -16,7 +16,7 @@ const small = {
   evaluateEvery: 0,
   alpha: 0.1,
 }
-const configOf = (settings: object) => resolve({ ...small, ...settings }).config
+const configOf = (settings: object) => resolveConfig({ ...small, ...settings }).config
 const accuracyOf = async (...run: Parameters<typeof runCluster>) =>
   100 * Number((await runCluster(...run)).summary.accuracy?.averaged)
 

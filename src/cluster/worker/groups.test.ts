@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import {
   algorithms,
   type BackendName,
+  buildBaseModel,
   chooseBackend,
   commonParameters,
   type Insight,
@@ -12,7 +13,6 @@ import {
   listTensors,
   type MetricEvent,
   openBackend,
-  plainModelOf,
   type RunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
@@ -81,13 +81,13 @@ async function run(
 
 /** Names the tensors that differ. */
 function differences(config: RunConfig, ...both: Float32Array[]): string[] {
-  const [a, b] = both.map((weights) => listTensors(plainModelOf(config), weights))
+  const [a, b] = both.map((weights) => listTensors(buildBaseModel(config), weights))
   return a.filter(({ values }, i) => String(values) !== String(b[i].values)).map(({ name }) => name)
 }
 
 const startOf = (config: RunConfig, seed = config.seed) =>
-  joinWeights(commonParameters(plainModelOf(config), seed), initialState(plainModelOf(config)))
-const HEAD = plainModelOf(configOf({})).parameters.slice(-2)
+  joinWeights(commonParameters(buildBaseModel(config), seed), initialState(buildBaseModel(config)))
+const HEAD = buildBaseModel(configOf({})).parameters.slice(-2)
 const headNames = HEAD.map(({ name }) => name)
 
 describe('personal tensors', () => {
@@ -95,7 +95,7 @@ describe('personal tensors', () => {
     const config = configOf({ personal: 'fedper' })
     const [plain, { models, summary }] = [await run(configOf({})), await run(config)]
     expect(differences(config, models[0].own, models[1].own)).toEqual(headNames)
-    const share = 1 - (HEAD[0].size + HEAD[1].size) / plainModelOf(config).size
+    const share = 1 - (HEAD[0].size + HEAD[1].size) / buildBaseModel(config).size
     expect(summary.sentBytes.payload).toBeCloseTo(share * plain.summary.sentBytes.payload)
   })
 

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { type RunConfig, resolve } from '../../engine/index.ts'
+import { type RunConfig, resolveConfig } from '../../engine/index.ts'
 import { runCluster, smallNetwork } from './cluster.fixture.ts'
 
 const small = {
@@ -20,7 +20,7 @@ const size = {
 }
 
 const configure = (settings: { workers: number; drawVersion?: number }, version?: number) =>
-  resolve({ ...small, ...size, ...settings }, { version }).config
+  resolveConfig({ ...small, ...size, ...settings }, { version }).config
 
 async function train(config: RunConfig) {
   const { summary } = await runCluster(config)

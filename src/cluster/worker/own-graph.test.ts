@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { resolve } from '../../engine/index.ts'
+import { resolveConfig } from '../../engine/index.ts'
 import { runCluster } from './cluster.fixture.ts'
 import { createMixingSchedule } from './partners.ts'
 
@@ -13,7 +13,7 @@ const small = {
   batchSize: 2,
   evaluateEvery: 0,
 }
-const configOf = (chosen: object) => resolve({ ...small, ...chosen }).config
+const configOf = (chosen: object) => resolveConfig({ ...small, ...chosen }).config
 const tree = { topology: 'own-graph', graph: '0 1;1 2;1 3' }
 
 it.each([

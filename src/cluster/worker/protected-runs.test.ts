@@ -6,13 +6,13 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { type Backend, participantsOf, resolve } from '../../engine/index.ts'
+import { type Backend, participantsOf, resolveConfig } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 import { decodeFrame } from '../../p2p/wire/frame.ts'
 import { type Happening, runCluster, simd, smallNetwork } from './cluster.fixture.ts'
 
 const small = { trainImages: 320, testImages: 20, batchSize: 4, steps: 20, evaluateEvery: 8 }
-const configOf = (settings: object) => resolve({ ...small, ...settings }).config
+const configOf = (settings: object) => resolveConfig({ ...small, ...settings }).config
 const reload: Happening[] = [
   { step: 4, what: 'store', worker: 3 },
   { step: 8, what: 'leave', worker: 3 },
@@ -147,7 +147,7 @@ it('gradients with a share of the noise are not clipped again, and a note says s
     (await runCluster(configOf({ ...shared, clipNorm }), [], { options: { repeatable: true } }))
       .summary.parametersSha256
   expect(await hashWith(0.1)).toBe(await hashWith(0))
-  expect(resolve({ ...shared, clipNorm: 0.1 }).notes).toContainEqual(
+  expect(resolveConfig({ ...shared, clipNorm: 0.1 }).notes).toContainEqual(
     expect.objectContaining({ field: 'clipNorm' }),
   )
 })

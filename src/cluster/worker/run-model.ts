@@ -8,6 +8,7 @@
  */
 
 import {
+  buildBaseModel,
   commonParameters,
   copyToLayout,
   hasFrozen,
@@ -15,7 +16,6 @@ import {
   joinWeights,
   LabError,
   type Model,
-  plainModelOf,
   type RunConfig,
   type RunModel,
   readStartingSnapshot,
@@ -55,7 +55,7 @@ export async function loadStartingModel(
       'model',
       `frozen: got ${config.frozen === 'none' ? 'tensors that the imported model freezes' : config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
     )
-  const ungrouped = plainModelOf(config, data)
+  const ungrouped = buildBaseModel(config, data)
   const allTensors: Snapshot =
     config.startFrom === 'cifar10'
       ? readStartingSnapshot(await cifar10Model(), config)

@@ -5,16 +5,16 @@
 
 import {
   type AlgorithmDefinition,
-  compressedAlgorithmOf,
+  buildBaseModel,
   createStateFromModel,
   type DatasetCopy,
   DeviceLoader,
   findAlgorithm,
+  getAlgorithmWithCompression,
   hasClients,
   hasPublicNoise,
   hasSecureAggregation,
   LabError,
-  plainModelOf,
   type RunConfig,
   randomStream,
   secretStream,
@@ -75,7 +75,7 @@ async function prepareWorker(
     definition,
     data,
     previewIndices: batches.previewIndices,
-    calibration: batches.prepareCalibration(plainModelOf(config, data), exchange),
+    calibration: batches.prepareCalibration(buildBaseModel(config, data), exchange),
   })
   const initialState = savedState ?? createStateFromModel(sharedTensors)
   const { device, selfTest } = await deviceLoader.open(initialState, (fraction) =>
@@ -136,7 +136,7 @@ function chooseAlgorithm(config: RunConfig): AlgorithmDefinition {
   if (!algorithm)
     throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
   // With simulated clients, the trainer compresses each client's update itself.
-  return hasClients(config) ? algorithm : compressedAlgorithmOf(config)
+  return hasClients(config) ? algorithm : getAlgorithmWithCompression(config)
 }
 
 /**

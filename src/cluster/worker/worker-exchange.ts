@@ -1,19 +1,19 @@
 /* A worker's exchange, as the run's settings want it. */
 
 import {
-  behaviorOf,
+  buildBaseModel,
   expectedByzantine,
   findAlgorithm,
+  getRunBehavior,
   hasSecureAggregation,
-  isCompressed,
   isImported,
   type MetricEvent,
-  plainModelOf,
   RosterChanged,
   type RunConfig,
   randomStream,
   sendingFactor,
   stepsPerRound,
+  usesCompressor,
 } from '../../engine/index.ts'
 import {
   DEFAULT_FRAME_BYTES,
@@ -32,7 +32,7 @@ import { createMixingSchedule } from './partners.ts'
 export const computeMaxFrameBytes = (config: RunConfig): number =>
   Math.min(
     MAX_MESSAGE_BYTES,
-    Math.max(DEFAULT_FRAME_BYTES, isImported(config) ? 16 * plainModelOf(config).size : 0),
+    Math.max(DEFAULT_FRAME_BYTES, isImported(config) ? 16 * buildBaseModel(config).size : 0),
   )
 
 interface WorkerExchangeOptions
@@ -111,7 +111,7 @@ export class WorkerExchange extends Exchange {
     const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
     // The damage of a simulated attack is what its experiment measures, so it is not repaired.
     const isFragile =
-      config.attack === 'none' && partners === 'neighbors' && (tracksSums || isCompressed(config))
+      config.attack === 'none' && partners === 'neighbors' && (tracksSums || usesCompressor(config))
     this.needsRepair = () => {
       const isOver = gossipRound() > refused.round + 1
       if (isOver) refused.round = Number.POSITIVE_INFINITY
@@ -157,7 +157,7 @@ export class WorkerExchange extends Exchange {
  */
 export const sendersLearnOfDrops = (config: RunConfig): boolean =>
   config.dropRate > 0 &&
-  behaviorOf(config).losesBothDirections &&
+  getRunBehavior(config).losesBothDirections &&
   Boolean(findAlgorithm(config.algorithm)?.tracksSums)
 
 /**

@@ -6,12 +6,15 @@
 
 import { z } from 'zod'
 
-/** Measurements of equal devices differ by less. */
-const CLEARLY_SLOWER = 1.8
-/** Smaller batches are too noisy. */
-const MIN = { share: 1 / 3, examples: 4 }
+/**
+ * A worker is a straggler if a step takes this many times the median. Equal devices differ by less.
+ */
+const STRAGGLER_FACTOR = 1.8
+/** A straggler keeps this share of the batch and this many examples, or its gradient is too noisy. */
+const MIN_BATCH_SHARE = 1 / 3
+const MIN_BATCH_SIZE = 4
 
-type Batched = { batchSize: number; batchSizes: string }
+type BatchSettings = { batchSize: number; batchSizes: string }
 
 export const batchSizesSchema = z
   .string()
@@ -21,51 +24,56 @@ export const batchSizesSchema = z
   })
   .default('equal')
 
-/** Empty unless the run has a list. */
-export const listedBatchSizes = ({ batchSizes }: Batched): number[] =>
+/** Returns the batch size of each worker, or an empty array if `batchSizes` is not a list. */
+export const parseBatchSizeList = ({ batchSizes }: BatchSettings): number[] =>
   /^\d/.test(batchSizes) ? batchSizes.split(',').map(Number) : []
 
-/** A worker that joins later is not in the list. */
-export const batchSizeOf = (run: Batched, worker: number): number =>
-  listedBatchSizes(run)[worker] ?? run.batchSize
+/** Returns a worker's batch size. One that joins later is not in the list, and gets `batchSize`. */
+export const getWorkerBatchSize = (run: BatchSettings, worker: number): number =>
+  parseBatchSizeList(run)[worker] ?? run.batchSize
 
 /**
- * The settings from which a room has made such a run. Its next one may have other devices. A list
- * that somebody has typed stays.
+ * Replaces a measured list by `by-speed`, because the next run may have other devices. A list that
+ * the user has typed is kept.
  */
-export const beforeMeasuring = <Run extends { batchSizes: string; batchSizesMeasured: boolean }>(
+export const resetMeasuredBatchSizes = <
+  Run extends { batchSizes: string; batchSizesMeasured: boolean },
+>(
   run: Run,
 ): Run =>
   run.batchSizesMeasured ? { ...run, batchSizes: 'by-speed', batchSizesMeasured: false } : run
 
 export interface MeasuredWorker {
   /**
-   * Workers that may share a computer have the same. They slow each other's measurement down, so
-   * they all count as the fastest of them.
+   * An id that is equal for workers that may share a computer. They slow down each other's
+   * measurement, so they all count as the fastest of them.
    */
   computer: string
   stepMs: number
 }
 
 /**
- * Returns the list for workers of which some are clearly slower than the median one; null if none
- * is.
+ * Returns a list for `batchSizes` that shrinks the stragglers' batches, or null if there are no
+ * stragglers.
  */
-export function batchSizesBySpeed(
+export function chooseBatchSizesBySpeed(
   batchSize: number,
   workers: readonly MeasuredWorker[],
 ): string | null {
-  const times = workers.map((own) =>
+  const stepTimesMs = workers.map((worker) =>
     Math.min(
-      ...workers.filter(({ computer }) => computer === own.computer).map(({ stepMs }) => stepMs),
+      ...workers.filter(({ computer }) => computer === worker.computer).map(({ stepMs }) => stepMs),
     ),
   )
-  const usualMs = times.toSorted((a, b) => a - b)[Math.floor((times.length - 1) / 2)]
-  const smallest = Math.min(batchSize, Math.max(MIN.examples, Math.floor(batchSize * MIN.share)))
-  const sizes = times.map((ms) =>
-    ms < CLEARLY_SLOWER * usualMs
+  const medianMs = stepTimesMs.toSorted((a, b) => a - b)[Math.floor((stepTimesMs.length - 1) / 2)]
+  const minBatchSize = Math.min(
+    batchSize,
+    Math.max(MIN_BATCH_SIZE, Math.floor(batchSize * MIN_BATCH_SHARE)),
+  )
+  const sizes = stepTimesMs.map((ms) =>
+    ms < STRAGGLER_FACTOR * medianMs
       ? batchSize
-      : Math.max(smallest, Math.floor((batchSize * usualMs) / ms)),
+      : Math.max(minBatchSize, Math.floor((batchSize * medianMs) / ms)),
   )
   return sizes.some((size) => size < batchSize) ? sizes.join(',') : null
 }

@@ -1,14 +1,21 @@
 import type { z } from 'zod'
 import { quoteValue } from '../base/errors.ts'
 import { allowedNames } from '../text/near-names.ts'
-import { standardValue } from './versions/aliases.ts'
+import { toStandardValue } from './versions/aliases.ts'
 
 /** One mistake in a configuration. */
 export interface ConfigIssue {
-  /** dotted path of the field, as in flags and the URL: `alpha`, `algorithm.beta` */
+  /** The dotted path of the field, as in flags and the URL: `alpha`, `algorithm.beta`. */
   field: string
-  /** says which value came and which are allowed */
+  /** Says which value was given, and which values are allowed. */
   message: string
+}
+
+/** A remark about a setting that does not prevent the run. */
+export interface SettingNote {
+  field: string
+  /** A complete sentence that names the setting. */
+  text: string
 }
 
 /** Thrown for a configuration that cannot be run. Its message has one line for each issue. */
@@ -19,14 +26,17 @@ export class ConfigError extends Error {
   }
 }
 
-/** An issue that begins with the wrong value. */
-export const issueAt = (field: string, value: unknown, why: string): ConfigIssue => ({
+/** Creates an issue whose message begins with the wrong value. */
+export const createConfigIssue = (field: string, value: unknown, reason: string): ConfigIssue => ({
   field,
-  message: `got ${quoteValue(standardValue(field, value))}; ${why}`,
+  message: `got ${quoteValue(toStandardValue(field, value))}; ${reason}`,
 })
 
-export function schemaIssue(field: string, issue: z.core.$ZodIssue): ConfigIssue {
-  if (issue.code !== 'invalid_value') return issueAt(field, issue.input, issue.message)
-  const names = issue.values.map((name) => standardValue(field, String(name)))
-  return issueAt(field, issue.input, allowedNames(issue.input, names))
+/**
+ * Converts a zod issue. For an enum, the message lists the standard names of the allowed values.
+ */
+export function toConfigIssue(field: string, issue: z.core.$ZodIssue): ConfigIssue {
+  if (issue.code !== 'invalid_value') return createConfigIssue(field, issue.input, issue.message)
+  const names = issue.values.map((name) => toStandardValue(field, String(name)))
+  return createConfigIssue(field, issue.input, allowedNames(issue.input, names))
 }

@@ -1,164 +1,139 @@
 /*
- * Puts layers of settings over each other. A value is that of the highest layer that has one, and
- * that layer is its origin.
+ * Merges layers of settings. A layer is a set of values from one origin, such as the model's recipe
+ * or the user. Each setting gets its value and its origin from the layer with the highest priority
+ * that has a value for it. Values are keyed by path, such as `alpha` or `algorithm.beta`.
  */
 
-import type { TableLayout } from '../data/layout.ts'
-import { isChoosable, type Values } from './chosen.ts'
-import { type ConfigIssue, issueAt, schemaIssue } from './errors.ts'
+import { type ConfigIssue, createConfigIssue, type SettingNote, toConfigIssue } from './errors.ts'
 import { hasClients } from './fields/clients.ts'
 import { type Field, fieldsByName, type RunConfig } from './fields/index.ts'
-import { hasTrainedStart } from './fields/model.ts'
-import type { Note, ResolveOptions } from './resolve.ts'
-import { isPrivacySwitch, switchedPrivacy } from './versions/aliases.ts'
-import type { Edition } from './versions/versions.ts'
+import { canStartFromCifarWeights } from './fields/model.ts'
+import { isChoosablePath, type SettingValues } from './paths.ts'
+import { applyPrivacySwitch, isPrivacySwitch } from './versions/aliases.ts'
 
-/**
- * From the lowest layer to the highest. `version`: a default of an earlier version, or of scripts.
- * `file`: a stored configuration that flags change. `workers`: it follows from their number.
- * `implied`: it follows from another setting, as steps do from epochs.
- */
-const order = [
-  'schema',
-  'version',
+/** From the lowest priority to the highest. */
+const originsByPriority = [
+  'schema', // the plain default
+  'version', // a default of an earlier version, or of flags and sweeps
   'dataset',
   'model',
   'algorithm',
-  'file',
-  'recipe',
-  'workers',
+  'file', // a stored configuration, which flags override
+  'recipe', // a named recipe, which is a preset
+  'workers', // follows from the number of workers
   'user',
-  'implied',
+  'implied', // follows from another setting, as steps do from epochs
 ] as const
-export type Origin = (typeof order)[number]
+export type SettingOrigin = (typeof originsByPriority)[number]
 
-export interface Layer {
-  origin: Origin
-  values: Values
-  /** lies just above this origin, instead of at its own */
-  above?: Origin
-  /** Names a layer that gives way if it does not go with what the user has chosen. */
-  optional?: string
-  /** Says what the run loses where it has other values than these. */
-  warnings?(run: RunConfig): Note[]
+export interface SettingsLayer {
+  origin: SettingOrigin
+  values: SettingValues
+  /** Gives the layer a priority just above this origin, instead of the priority of its own. */
+  above?: SettingOrigin
+  /**
+   * Makes the layer optional: if it conflicts with the user's choices, it is left out, and the user
+   * gets this note. The note also identifies the layer.
+   */
+  omissionNote?: string
+  /** Returns warnings about the final run, such as the cost of overriding this layer's values. */
+  findWarnings?(run: RunConfig): SettingNote[]
 }
 
-export interface Merged {
-  /** Wrong values are replaced by their defaults, so that recipes and constraints can read it. */
+export interface MergedSettings {
+  /** Invalid values are replaced by their defaults, so that recipes and constraints can read it. */
   config: RunConfig
-  /** the same by path */
+  /** The values of `config`, by path. */
   values: Record<string, unknown>
-  origins: Record<string, Origin>
-  /** what the layers say, without the schema's defaults */
-  given: Values
+  origins: Record<string, SettingOrigin>
+  /** The values that the layers have set, unvalidated and without the schema's defaults. */
+  layerValues: SettingValues
   issues: ConfigIssue[]
 }
 
 /**
- * Scripts expect evaluations at exact multiples of `evaluateEvery`. This changes when a run
- * reports, and not what it learns.
- */
-export const scriptDefaults = { evaluateBetweenRounds: false }
-
-/**
- * Resolving merges many times, and copying an object is far quicker than adding a hundred keys to a
- * new one.
+ * Resolving merges many times, and copying this object is far quicker than adding a hundred keys to
+ * a new one.
  */
 const emptyConfig = Object.fromEntries([...fieldsByName.keys()].map((name) => [name, undefined]))
 
-const heightOf = ({ origin, above }: Layer) => order.indexOf(above ?? origin) + (above ? 0.5 : 0)
+const getPriority = ({ origin, above }: SettingsLayer) =>
+  above ? originsByPriority.indexOf(above) + 0.5 : originsByPriority.indexOf(origin)
 
-/** @param dropped paths of settings that keep their defaults, whatever the layers say */
-export function merge(layers: readonly Layer[], dropped?: ReadonlySet<string>): Merged {
-  const given: Record<string, unknown> = {}
-  const from = new Map<string, Origin>()
-  for (const { origin, values } of layers.toSorted((a, b) => heightOf(a) - heightOf(b)))
-    for (const [path, value] of Object.entries(values)) {
-      if (value === undefined || !isChoosable(path) || dropped?.has(path)) continue
-      given[path] = value
-      from.set(isPrivacySwitch(path) ? 'privacy.id' : path, origin)
+/**
+ * Merges the layers, validates each value against its schema, and fills in the defaults.
+ * @param droppedPaths settings that keep their defaults, whatever the layers say
+ */
+export function mergeLayers(
+  layers: readonly SettingsLayer[],
+  droppedPaths?: ReadonlySet<string>,
+): MergedSettings {
+  const { layerValues, layerOrigins } = flattenLayers(layers, droppedPaths)
+  const values: MergedSettings['values'] = {}
+  const origins: MergedSettings['origins'] = {}
+  const issues: ConfigIssue[] = []
+
+  /** Records and returns the field's value, or its default if the value is absent or invalid. */
+  const resolveField = ({ path, schema, defaultValue }: Field, rawValue = layerValues[path]) => {
+    let value = defaultValue
+    if (rawValue !== undefined && rawValue !== defaultValue) {
+      const result = schema.safeParse(rawValue, { reportInput: true })
+      if (result.success) value = result.data
+      else issues.push(...result.error.issues.map((issue) => toConfigIssue(path, issue)))
     }
-  const merged: Omit<Merged, 'config'> = { values: {}, origins: {}, given, issues: [] }
-  const take = ({ path, schema, initial }: Field, value = given[path]) => {
-    const parsed =
-      value === undefined || value === initial
-        ? null
-        : schema.safeParse(value, { reportInput: true })
-    if (parsed?.error)
-      merged.issues.push(...parsed.error.issues.map((issue) => schemaIssue(path, issue)))
-    const taken = parsed?.success ? parsed.data : initial
-    merged.origins[path] = from.get(path) ?? 'schema'
-    merged.values[path] = taken
-    return taken
+    origins[path] = layerOrigins.get(path) ?? 'schema'
+    values[path] = value
+    return value
   }
-  let privacy = given['privacy.id']
-  for (const name of Object.keys(given).filter(isPrivacySwitch))
-    if (typeof given[name] === 'boolean') privacy = switchedPrivacy(privacy, name, given[name])
-    else merged.issues.push(issueAt(name, given[name], 'allowed: true, false'))
+
+  // The booleans `secureAggregation` and `differentialPrivacy` each change a half of `privacy.id`.
+  let privacyId = layerValues['privacy.id']
+  for (const name of Object.keys(layerValues).filter(isPrivacySwitch)) {
+    const isOn = layerValues[name]
+    if (typeof isOn === 'boolean') privacyId = applyPrivacySwitch(privacyId, name, isOn)
+    else issues.push(createConfigIssue(name, isOn, 'allowed: true, false'))
+  }
+
   const config: Record<string, unknown> = { ...emptyConfig }
   for (const [name, field] of fieldsByName) {
-    const value = name === 'privacy' ? take(field, privacy) : take(field)
-    const parts = field.variants?.get(value)?.map((part) => [part.key, take(part)])
-    config[name] = parts ? Object.fromEntries([['id', value], ...parts]) : value
+    const value = name === 'privacy' ? resolveField(field, privacyId) : resolveField(field)
+    // A setting such as `algorithm` becomes an object with its `id` and its hyperparameters.
+    const hyperparameters = field.variants
+      ?.get(value)
+      ?.map((hyperparameter) => [hyperparameter.key, resolveField(hyperparameter)])
+    config[name] = hyperparameters ? Object.fromEntries([['id', value], ...hyperparameters]) : value
   }
-  return { ...merged, config: config as RunConfig }
+  return { values, origins, layerValues, issues, config: config as RunConfig }
+}
+
+/** Returns, for each path that a layer sets, the value and the origin with the highest priority. */
+function flattenLayers(layers: readonly SettingsLayer[], droppedPaths?: ReadonlySet<string>) {
+  const layerValues: Record<string, unknown> = {}
+  const layerOrigins = new Map<string, SettingOrigin>()
+  for (const { origin, values } of layers.toSorted((a, b) => getPriority(a) - getPriority(b)))
+    for (const [path, value] of Object.entries(values)) {
+      if (value === undefined || !isChoosablePath(path) || droppedPaths?.has(path)) continue
+      layerValues[path] = value
+      layerOrigins.set(isPrivacySwitch(path) ? 'privacy.id' : path, origin)
+    }
+  return { layerValues, layerOrigins }
 }
 
 /**
- * What follows from the other settings. A client goes through its images in a round, however many
- * steps these are, so each step is a round.
+ * Returns the values that follow from the other settings. With client sampling, `localSteps` is 1:
+ * a client does its local epochs in a round, however many batches they have, and the run counts
+ * that round as one step.
  */
-export const derivedFrom = (run: RunConfig): Values => ({
-  startFrom: run.startFrom ?? (hasTrainedStart(run) ? 'cifar10' : 'scratch'),
+export const deriveSettings = (run: RunConfig): SettingValues => ({
+  startFrom: run.startFrom ?? (canStartFromCifarWeights(run) ? 'cifar10' : 'scratch'),
   ...(hasClients(run) && 'localSteps' in run.algorithm && { 'algorithm.localSteps': 1 }),
 })
 
-export function withDerived(
-  run: RunConfig,
-  { 'algorithm.localSteps': localSteps, ...others } = derivedFrom(run),
-): RunConfig {
+export function addDerivedSettings(run: RunConfig, derivedValues = deriveSettings(run)): RunConfig {
+  const { 'algorithm.localSteps': localSteps, ...topLevelValues } = derivedValues
   return {
     ...run,
-    ...others,
+    ...topLevelValues,
     ...(typeof localSteps === 'number' && { algorithm: { ...run.algorithm, localSteps } }),
   }
 }
-
-/**
- * What a recipe knows: the run as far as it is decided, what the layers so far have `given`, what
- * the user has `chosen`, and what recipes alone have `suggested`.
- */
-export type StageInput = ResolveOptions & {
-  run: RunConfig
-  given: Values
-  chosen: Values
-  edition: Edition
-  suggested(): RunConfig
-}
-export type Stage = (input: StageInput) => (Layer | false | null | undefined)[]
-
-/**
- * What the settings depend on if users bring their own data. The tabs of a room know this much
- * about each other.
- */
-export type DataFacts = {
-  /** how many owners there are; 0 if the examples are nobody's, and are dealt */
-  ownerCount: number
-  /**
-   * whether the files give a test set that the run keeps; `count` is then that of the training
-   * examples
-   */
-  hasTestSet?: boolean
-  /** as the setting, once they have been measured */
-  imageStatistics?: string
-} & (
-  | { modality: 'images' | 'text'; classNames: string[]; count: number }
-  | {
-      modality: 'tabular'
-      layout: TableLayout
-      /** the rows of the smallest table */
-      minRows: number
-      /** false if a browser lacks Web Crypto */
-      canMask: boolean
-    }
-)

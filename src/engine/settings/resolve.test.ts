@@ -3,18 +3,19 @@ import { algorithms } from '../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { modalities } from '../modalities/index.ts'
 import { modelsWithBatchNorm } from '../models/index.ts'
-import { chosenOf } from './chosen.ts'
-import { plainModelOf } from './fields/model.ts'
+import { buildBaseModel } from './fields/model.ts'
+import { parseChoices } from './paths.ts'
 import { type NamedRecipe, namedRecipes, type RecipeName, recipeNames } from './recipes/named.ts'
-import { resolve, textsOf } from './resolve.ts'
-import { resolveStored, storedConfig } from './versions/stored.ts'
+import { listNoteTexts, resolveConfig } from './resolve.ts'
+import { resolveStored, toStoredConfig } from './versions/stored.ts'
 
 const main = { recipe: 'cifar10-resnet20' }
-const notesOf = (...given: Parameters<typeof resolve>) => textsOf(resolve(...given).notes)
+const notesOf = (...given: Parameters<typeof resolveConfig>) =>
+  listNoteTexts(resolveConfig(...given).notes)
 
-it('knows the origin of every value', () => {
-  const { config, origins, notes } = resolve({ ...main, algorithm: 'dpa', seed: 42 })
-  expect(Object.keys(origins)).toEqual(Object.keys(chosenOf(config)))
+it('reports the origin of every value', () => {
+  const { config, origins, notes } = resolveConfig({ ...main, algorithm: 'dpa', seed: 42 })
+  expect(Object.keys(origins)).toEqual(Object.keys(parseChoices(config)))
   expect(origins).toMatchObject({
     workers: 'schema',
     trainImages: 'dataset',
@@ -26,53 +27,54 @@ it('knows the origin of every value', () => {
   })
   expect(notes).toEqual([])
   expect(
-    resolve({ algorithm: 'gt-dsum' }, { version: 2 }).origins['algorithm.momentumChanges'],
+    resolveConfig({ algorithm: 'gt-dsum' }, { version: 2 }).origins['algorithm.momentumChanges'],
   ).toBe('version')
 })
 
 const findTunedRate = (recipe: RecipeName, algorithm: string) =>
-  (namedRecipes[recipe] as NamedRecipe).tunedForOthers?.[algorithm]?.learningRate
+  (namedRecipes[recipe] as NamedRecipe).tuningByAlgorithm?.[algorithm]?.learningRate
 
 describe.each(recipeNames)('the recipe %s', (recipe) => {
-  it('works with every algorithm, which brings its own learning rate, and is stored as what it is', {
+  it('works with every algorithm at that algorithm’s learning rate, and resolves alike after being stored', {
     tags: 'long',
   }, () => {
-    const { dataset, model, algorithm: own } = resolve({ recipe }).config
+    const { dataset, model, algorithm: own } = resolveConfig({ recipe }).config
     for (const { id, topologies, maxWorkers } of algorithms as readonly AlgorithmDefinition[]) {
       const chosen = {
         algorithm: id,
         workers: maxWorkers,
         topology: topologies?.names.includes('ring') ? undefined : topologies?.names[0],
       }
-      const { config } = resolve({ recipe, ...chosen }, { frontEnd: 'flags' })
+      const { config } = resolveConfig({ recipe, ...chosen }, { frontEnd: 'flags' })
       if (id !== own.id)
         expect(config.learningRate, id).toBe(
-          findTunedRate(recipe, id) ?? resolve({ dataset, model, ...chosen }).config.learningRate,
+          findTunedRate(recipe, id) ??
+            resolveConfig({ dataset, model, ...chosen }).config.learningRate,
         )
-      expect(resolveStored(storedConfig(config)).config, id).toEqual(config)
+      expect(resolveStored(toStoredConfig(config)).config, id).toEqual(config)
     }
   })
 
-  it('gives way to a length', () => {
-    expect(resolve({ recipe, steps: 7 })).toMatchObject({
+  it('lets the user override the run’s length', () => {
+    expect(resolveConfig({ recipe, steps: 7 })).toMatchObject({
       config: { steps: 7, epochs: 0 },
       notes: [],
     })
-    expect(resolve({ recipe, epochs: 1, trainImages: 400, batchSize: 10 })).toMatchObject({
+    expect(resolveConfig({ recipe, epochs: 1, trainImages: 400, batchSize: 10 })).toMatchObject({
       config: { steps: 10 },
       notes: [],
     })
   })
 })
 
-it('a recipe leaves out what does not go with a choice, and says so', () => {
-  const { config, notes } = resolve({ ...main, algorithm: 'fedavg', secureAggregation: true })
+it('leaves out the parts of a recipe that conflict with a choice, and adds a note', () => {
+  const { config, notes } = resolveConfig({ ...main, algorithm: 'fedavg', secureAggregation: true })
   expect(config).toMatchObject({ privacy: { id: 'masks' }, compressUpdates: false, valueBits: 32 })
-  expect(textsOf(notes)).toEqual([
+  expect(listNoteTexts(notes)).toEqual([
     expect.stringMatching(/compression is left out .*secure aggregation/),
   ])
-  expect(resolve({ ...main, valueBits: 32 }).config.compressUpdates).toBe(false)
-  expect(resolve({ ...main, compressor: 'sign' }).config).toMatchObject({
+  expect(resolveConfig({ ...main, valueBits: 32 }).config.compressUpdates).toBe(false)
+  expect(resolveConfig({ ...main, compressor: 'sign' }).config).toMatchObject({
     compressUpdates: true,
     valueBits: 32,
   })
@@ -80,19 +82,21 @@ it('a recipe leaves out what does not go with a choice, and says so', () => {
 
 it('the fast recipe follows the optimizer, except in version 6', () => {
   const chosen = { recipe: 'fast', dataset: 'cifar10', algorithm: 'dmsgd', optimizer: 'adamw' }
-  expect(resolve(chosen).config).toMatchObject({
+  expect(resolveConfig(chosen).config).toMatchObject({
     learningRate: 0.003,
     preferInt16: true,
     calibrationImages: 512,
   })
-  expect(resolve({ ...chosen, algorithm: 'fedavg' }, { version: 6 }).config.learningRate).toBe(0.2)
+  expect(
+    resolveConfig({ ...chosen, algorithm: 'fedavg' }, { version: 6 }).config.learningRate,
+  ).toBe(0.2)
 })
 
 it('fewer bits turn compression on, and a compressor alone does not', () => {
-  expect(resolve({ valueBits: 2 }).config).toEqual(
-    resolve({ compressUpdates: true, compressor: 'identity', valueBits: 2 }).config,
+  expect(resolveConfig({ valueBits: 2 }).config).toEqual(
+    resolveConfig({ compressUpdates: true, compressor: 'identity', valueBits: 2 }).config,
   )
-  expect(resolve({ valueBits: 2, compressor: 'top-k' }).config).toMatchObject({
+  expect(resolveConfig({ valueBits: 2, compressor: 'top-k' }).config).toMatchObject({
     compressUpdates: true,
     compressor: { id: 'top-k' },
   })
@@ -115,9 +119,9 @@ it.each([
   expect(notesOf(chosen, { frontEnd: 'flags' })).toEqual([expect.stringMatching(`^${beginning}`)])
 })
 
-it('text has its recipe with every protection, and flags of earlier releases still work with it', () => {
+it('applies the text recipe with every privacy setting, and accepts the flags of earlier releases', () => {
   const text = (chosen: object) =>
-    resolve({ dataset: 'speeches', ...chosen }, { frontEnd: 'flags' }).config
+    resolveConfig({ dataset: 'speeches', ...chosen }, { frontEnd: 'flags' }).config
   expect(text({})).toMatchObject({
     partition: 'owners',
     algorithm: { id: 'sparse-loco' },
@@ -133,17 +137,17 @@ it('text has its recipe with every protection, and flags of earlier releases sti
   })
 })
 
-it('recipes follow what flags change in a file that leaves settings open, but not in a stored one', () => {
+it('adapts recipes to flags that override a partial file, but not a complete one', () => {
   const over = (written: object) =>
-    resolve(
+    resolveConfig(
       { algorithm: 'd-sum' },
       { frontEnd: 'flags', file: resolveStored(written, { frontEnd: 'file' }) },
     )
-  const { config } = resolve(main)
+  const { config } = resolveConfig(main)
   expect(over({ ...main, version: 10 }).config).toEqual(
-    resolve({ ...main, algorithm: 'd-sum' }).config,
+    resolveConfig({ ...main, algorithm: 'd-sum' }).config,
   )
-  expect(over(storedConfig(config)).config.learningRate).toBe(config.learningRate)
+  expect(over(toStoredConfig(config)).config.learningRate).toBe(config.learningRate)
   expect(over({ localEpochs: 2 }).notes.map(({ field }) => field)).toEqual([
     'version',
     'localEpochs',
@@ -152,19 +156,19 @@ it('recipes follow what flags change in a file that leaves settings open, but no
 
 it('knows which models have BatchNorm', () => {
   const built = modalities.images.models.filter(
-    (model) => plainModelOf(resolve({ model }).config).normalizes,
+    (model) => buildBaseModel(resolveConfig({ model }).config).normalizes,
   )
   expect(new Set(modelsWithBatchNorm)).toEqual(new Set(built))
 })
 
 it('a stored configuration that a program passes without its version keeps its trainer', () => {
-  const { version: _, ...stored } = storedConfig(resolve({ algorithm: 'gt-muon' }).config)
-  expect(resolve(stored).config.trainerVersion).toBe(7)
-  expect(resolve({ ...stored, trainerVersion: undefined }).config.trainerVersion).toBe(6)
+  const { version: _, ...stored } = toStoredConfig(resolveConfig({ algorithm: 'gt-muon' }).config)
+  expect(resolveConfig(stored).config.trainerVersion).toBe(7)
+  expect(resolveConfig({ ...stored, trainerVersion: undefined }).config.trainerVersion).toBe(6)
 })
 
-it('fewer bits ask for compression even if the compressor has a quantizer of its own', () => {
-  const { config } = resolve(
+it('fewer bits turn compression on even if the compressor has its own quantizer', () => {
+  const { config } = resolveConfig(
     { algorithm: 'fedavg', compressor: 'sign', valueBits: 1 },
     { frontEnd: 'form' },
   )
@@ -174,14 +178,14 @@ it('fewer bits ask for compression even if the compressor has a quantizer of its
 it.each([
   { algorithm: 'd-psgd', maxStaleRounds: 2 },
   { algorithm: 'fedavg', secureAggregation: true },
-])('fewer bits with %j are refused under their own name', (others) => {
-  expect(() => resolve({ ...others, valueBits: 4 }, { frontEnd: 'flags' })).toThrow(
+])('names valueBits in the error when fewer bits conflict with %j', (others) => {
+  expect(() => resolveConfig({ ...others, valueBits: 4 }, { frontEnd: 'flags' })).toThrow(
     /valueBits: got 4; allowed.* 32/,
   )
 })
 
 it('shards may overlap only from version 8 on', () => {
   const overlapping = { partition: 'own-indices', indices: '[[0, 1], [1, 2]]', batchSize: 1 }
-  expect(resolve(overlapping).config.workers).toBe(2)
-  expect(() => resolve(overlapping, { version: 7 })).toThrow(/indices.*without overlap/)
+  expect(resolveConfig(overlapping).config.workers).toBe(2)
+  expect(() => resolveConfig(overlapping, { version: 7 })).toThrow(/indices.*without overlap/)
 })

@@ -7,7 +7,7 @@ import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import type { RunConfigInput } from './fields/index.ts'
 import { parseRunConfig } from './resolve.ts'
-import { evaluationCount, exchangeGraph, findNextEvaluation } from './rounds.ts'
+import { countEvaluations, findExchangeGraph, findNextEvaluation } from './rounds.ts'
 
 function evaluations(input: RunConfigInput): number[] {
   const config = parseRunConfig(input)
@@ -47,7 +47,7 @@ it('older settings are evaluated at every multiple, wherever that is in a round'
   expect(evaluations(old)).toEqual([25, 50, 75, 100])
 })
 
-it('each multiple has one evaluation, at the first end of a round from there on, and from any step the next one is found', () => {
+it('evaluates each multiple once, at the next end of a round, and finds the next evaluation from any step', () => {
   const numbers = fc.record({
     steps: fc.integer({ min: 1, max: 300 }),
     evaluateEvery: fc.integer({ min: 1, max: 60 }),
@@ -65,7 +65,7 @@ it('each multiple has one evaluation, at the first end of a round from there on,
         if (step < steps) expected.push(step)
       }
       expect(evaluations(input)).toEqual(expected)
-      expect(evaluationCount(config)).toBe(expected.length + 1)
+      expect(countEvaluations(config)).toBe(expected.length + 1)
       for (let after = 0; after < steps; after++)
         expect(findNextEvaluation(config, after)).toBe(
           expected.find((step) => step > after) ?? null,
@@ -78,7 +78,7 @@ it('each multiple has one evaluation, at the first end of a round from there on,
 describe('partners', () => {
   it.each(
     algorithms.map((definition) => [definition.id, definition as AlgorithmDefinition] as const),
-  )('%s: are those that its steps exchange with', async (_id, definition) => {
+  )('%s declares the partners that its steps exchange with', async (_id, definition) => {
     const space = plainVectors(4)
     const memory = new Memory(space)
     const compressor = createCompressor(parseRunConfig({}).compressor, {
@@ -121,8 +121,8 @@ describe('partners', () => {
   })
 })
 
-describe('exchangeGraph', () => {
-  const of = (config: RunConfigInput) => exchangeGraph(parseRunConfig(config))
+describe('findExchangeGraph', () => {
+  const of = (config: RunConfigInput) => findExchangeGraph(parseRunConfig(config))
 
   it('is the topology of gossip, whatever the aggregation', () => {
     expect(of({ algorithm: { id: 'd-sum' }, topology: 'chain', aggregation: 'server' })).toBe(
@@ -130,7 +130,7 @@ describe('exchangeGraph', () => {
     )
   })
 
-  it('is that of the aggregation where everybody averages, whatever the topology', () => {
+  it('is the graph of the aggregation for global averages, whatever the topology', () => {
     const average = { algorithm: { id: 'dmsgd' }, topology: 'chain' } as const
     expect(of(average)).toBe('complete')
     expect(of({ ...average, aggregation: 'server' })).toBe('star')
@@ -143,7 +143,7 @@ describe('exchangeGraph', () => {
     expect(of({ ...compressed, compressor: { id: 'identity' } })).toBe('ring')
   })
 
-  it('is none where nobody talks', () => {
+  it('is null if the workers never communicate', () => {
     expect(of({ algorithm: { id: 'local' } })).toBeNull()
   })
 })

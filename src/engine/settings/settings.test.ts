@@ -180,7 +180,7 @@ describe('parseRunConfig', () => {
     ])
   })
 
-  it('throws nothing but ConfigError, whatever comes', () => {
+  it('throws only ConfigError for any input', () => {
     fc.assert(
       fc.property(
         fc.oneof(

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
 import { pullOf } from '../algorithms/pull.ts'
-import { chosenOf } from '../settings/chosen.ts'
-import { resolve, textsOf, tryResolve } from '../settings/resolve.ts'
-import { identityOf, storedConfig } from '../settings/versions/stored.ts'
+import { parseChoices } from '../settings/paths.ts'
+import { listNoteTexts, resolveConfig, tryResolveConfig } from '../settings/resolve.ts'
+import { getRunIdentity, toStoredConfig } from '../settings/versions/stored.ts'
 import { mixingMatrix, type OwnGraph } from './graphs.ts'
 import { readGraph } from './own-graph.ts'
 import { gapPerRound } from './spectral-gap.ts'
@@ -181,10 +181,10 @@ describe('in the settings', () => {
   const own = (graph: string, more: object = {}) => ({ topology: 'own-graph', graph, ...more })
 
   it('a graph has its short form, says the number of workers, and needs version 7', () => {
-    const { config, origins } = resolve(own('0 1 {}\n1 2 {}\n'))
-    expect(storedConfig(config)).toMatchObject({ version: 7, graph: '0 1;1 2', workers: 3 })
+    const { config, origins } = resolveConfig(own('0 1 {}\n1 2 {}\n'))
+    expect(toStoredConfig(config)).toMatchObject({ version: 7, graph: '0 1;1 2', workers: 3 })
     expect(origins.workers).toBe('implied')
-    expect(identityOf(resolve({}).config)).not.toHaveProperty('graph')
+    expect(getRunIdentity(resolveConfig({}).config)).not.toHaveProperty('graph')
   })
 
   it.each([
@@ -204,7 +204,7 @@ describe('in the settings', () => {
       'topology: got "own-graph"; allowed with robust aggregation: ring',
     ],
   ])('%j is refused', (chosen, message) => {
-    expect(() => resolve(chosen)).toThrow(message)
+    expect(() => resolveConfig(chosen)).toThrow(message)
   })
 
   it.each([
@@ -214,17 +214,17 @@ describe('in the settings', () => {
     own(directed, { algorithm: 'motef' }),
     own(barbell, { participation: 0.5 }),
   ])('%j is taken', (chosen) => {
-    expect(tryResolve(chosenOf(chosen))).toMatchObject({ issues: [], notes: [] })
+    expect(tryResolveConfig(parseChoices(chosen))).toMatchObject({ issues: [], notes: [] })
   })
 
   it('what is not used, or may diverge, gets a note', () => {
-    const notesOn = (chosen: object) => textsOf(resolve(chosen).notes).join()
+    const notesOn = (chosen: object) => listNoteTexts(resolveConfig(chosen).notes).join()
     expect(notesOn(own('0 1 7;1 2'))).toContain('the weights of its edges are not used')
     expect(notesOn(own(bipartite(8)))).toContain('eigenvalues below -0.7')
     expect(notesOn(own(barbell, { algorithm: 'fedavg' }))).toContain(
       'has no effect: algorithm fedavg does not gossip',
     )
-    expect(resolve(own(barbell, { algorithm: 'fedavg' })).config).toMatchObject({
+    expect(resolveConfig(own(barbell, { algorithm: 'fedavg' })).config).toMatchObject({
       topology: 'ring',
       graph: '',
       workers: 4,
@@ -233,7 +233,7 @@ describe('in the settings', () => {
 
   it('quasi-global momentum takes up less where it would swing', () => {
     const pulls = [barbell, bipartite(3), directed].map((graph) =>
-      pullOf(resolve(own(graph, { algorithm: 'qg-dsum' })).config),
+      pullOf(resolveConfig(own(graph, { algorithm: 'qg-dsum' })).config),
     )
     expect(pulls).toEqual([1, 0.25, 0.15])
   })

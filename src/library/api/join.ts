@@ -19,12 +19,12 @@ import {
   type MetricEvent,
   MIN_EXAMPLES,
   type ResolveOptions,
-  readsAsIn5,
+  type SettingValues,
   sleep,
   sum,
   type TrainedModel,
   userDataOf,
-  type Values,
+  usesLegacyPipeline,
 } from '../../engine/index.ts'
 import { auditOf, bring } from '../../extras/own-data/library/bring.ts'
 import { type OwnData, ownData } from '../../extras/own-data/library/data.ts'
@@ -61,7 +61,11 @@ export async function joinIn(
   const data =
     options.data === undefined
       ? null
-      : ownData(options.data, 'data', readsAsIn5({}, defaultsOf({ defaults: options.defaults })))
+      : ownData(
+          options.data,
+          'data',
+          usesLegacyPipeline({}, defaultsOf({ defaults: options.defaults })),
+        )
   warnAbout(data?.notes ?? [])
   const found = await findRoom(place, options.lab ?? environment.lab, signal)
   const { iceServers = found.iceServers, close = () => {} } =
@@ -230,7 +234,7 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   private async configOf(
-    given: Values,
+    given: SettingValues,
     options: ResolveOptions,
     signal: AbortSignal,
   ): Promise<ReturnType<typeof withNotes>> {

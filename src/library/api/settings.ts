@@ -4,17 +4,17 @@ import { type SimulatedWorkerState, workersFrom } from '../../cluster/index.ts'
 import {
   CONFIG_VERSION,
   ConfigError,
-  chosenOf,
+  isConfigVersion,
   isOnnxFile,
   isPrivacySwitch,
-  isVersion,
   LabError,
-  pathOfName,
+  listNoteTexts,
+  parseChoices,
   type ResolveOptions,
   type RunConfig,
-  resolve,
-  textsOf,
-  type Values,
+  resolveConfig,
+  type SettingValues,
+  toSettingPath,
 } from '../../engine/index.ts'
 import type { Imported } from '../../extras/models/import/index.ts'
 import { createArgumentError } from '../argument-error.ts'
@@ -27,7 +27,7 @@ import type { Settings } from '../tabswarm.d.ts'
  */
 export async function withSettings<Plan extends { config: RunConfig; notes: readonly string[] }>(
   settings: Settings | undefined,
-  plan: (chosen: Values, options: ResolveOptions) => Plan | Promise<Plan>,
+  plan: (chosen: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan & { saved?: SimulatedWorkerState[] }> {
   const imported = await importedBy(settings)
   const given = writtenOut(
@@ -52,10 +52,10 @@ export async function withSettings<Plan extends { config: RunConfig; notes: read
     // Programs expect the mistakes of a rule under `algorithm.rule`, and those of a choice under
     // `algorithm.id`.
     const names = Object.keys(settings ?? {}).filter(
-      (name) => name !== 'rule' && pathOfName(name) !== `${name}.id`,
+      (name) => name !== 'rule' && toSettingPath(name) !== `${name}.id`,
     )
     const written = new Map(
-      names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : pathOfName(name), name]),
+      names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : toSettingPath(name), name]),
     )
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })),
@@ -82,14 +82,14 @@ async function importedBy(settings?: Settings): Promise<Imported | undefined> {
   )
 }
 
-function writtenOut(settings: Settings = {}): Values {
+function writtenOut(settings: Settings = {}): SettingValues {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
     throw createArgumentError('settings', settings, 'an object')
   const { rule, defaults: _, ...all }: Record<string, unknown> = settings
   if (rule !== undefined && all.algorithm !== undefined)
     throw createArgumentError('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
-  return chosenOf(
+  return parseChoices(
     Array.isArray(all.model)
       ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) }
       : all,
@@ -98,18 +98,18 @@ function writtenOut(settings: Settings = {}): Values {
 
 /** The version whose defaults apply to what the settings leave out. @throws ConfigError */
 export function defaultsOf({ defaults = CONFIG_VERSION }: Settings = {}): number {
-  if (!isVersion(defaults) || defaults < 1)
+  if (!isConfigVersion(defaults) || defaults < 1)
     throw createArgumentError('defaults', defaults, `1 to ${CONFIG_VERSION}`)
   return defaults
 }
 
 /** Resolves settings for a data set that all have. @throws ConfigError */
 export function withNotes(
-  chosen: Values,
+  chosen: SettingValues,
   options: ResolveOptions,
 ): { config: RunConfig; notes: string[] } {
-  const { config, notes } = resolve(chosen, options)
-  return { config, notes: textsOf(notes) }
+  const { config, notes } = resolveConfig(chosen, options)
+  return { config, notes: listNoteTexts(notes) }
 }
 
 /** Writes notes to the console, and returns them. */

@@ -5,10 +5,10 @@ import {
   PASSAGE_BYTES,
   type ResolveOptions,
   type RunConfig,
-  readsAsIn5,
+  type SettingValues,
   sum,
   userDataOf,
-  type Values,
+  usesLegacyPipeline,
 } from '../../engine/index.ts'
 import {
   classesAmong,
@@ -119,7 +119,7 @@ export function simulateIn(
 }
 
 /** Returns the settings, and what each worker learns from if the data is the program's own. */
-async function planned(given: Values, data: Options['data'], options: ResolveOptions) {
+async function planned(given: SettingValues, data: Options['data'], options: ResolveOptions) {
   if (data === undefined) {
     if (userDataOf(given))
       throw createArgumentError('dataset', given.dataset, 'a data set; your own goes into `data`')
@@ -136,7 +136,7 @@ async function planned(given: Values, data: Options['data'], options: ResolveOpt
   const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
   const all = [data]
     .flat()
-    .map((one, i) => ownData(one, fieldOf(i), readsAsIn5(given, options.version)))
+    .map((one, i) => ownData(one, fieldOf(i), usesLegacyPipeline(given, options.version)))
   if (new Set(all.map(({ modality }) => modality)).size !== 1)
     throw createArgumentError(
       'data',

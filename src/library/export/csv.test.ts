@@ -6,7 +6,7 @@ import {
   sketchEvent,
   stepEvent,
 } from '../../cluster/results/events.fixture.ts'
-import { type MetricEvent, parseRunConfig, storedConfig } from '../../engine/index.ts'
+import { type MetricEvent, parseRunConfig, toStoredConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import {
   csvOf,
@@ -56,7 +56,7 @@ describe('all events', () => {
       schema: 'tabswarm/metrics/1',
       run: 'r1',
       simulated: true,
-      config: storedConfig(config),
+      config: toStoredConfig(config),
     })
     expect(lines.slice(1)).toEqual(events)
   })

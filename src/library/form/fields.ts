@@ -2,15 +2,15 @@
 
 import { z } from 'zod'
 import {
-  camelName,
-  configFields,
   type NumberRange,
   namedRecipes,
   recipeNames,
+  runConfigSchema,
+  type SettingValues,
   scriptDefaults,
-  standardValue,
-  type Values,
-  writtenName,
+  toCamelCaseName,
+  toDocumentedName,
+  toStandardValue,
 } from '../../engine/index.ts'
 
 /** How a field of the schema is edited. */
@@ -134,7 +134,7 @@ function rangeOf({
 }
 
 /** All fields of a run, in the order of the schema. */
-export const runFields: FieldSpec[] = fieldsOf(configFields)
+export const runFields: FieldSpec[] = fieldsOf(runConfigSchema)
 
 export const allFields = (fields: readonly FieldSpec[]): FieldSpec[] =>
   fields.flatMap((field) =>
@@ -147,7 +147,7 @@ export const recipeField = {
   kind: 'choice',
   options: recipeNames,
   initial: 'usual',
-  help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${standardValue('recipe', name)}: ${namedRecipes[name].help}`).join('; ')}`,
+  help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${toStandardValue('recipe', name)}: ${namedRecipes[name].help}`).join('; ')}`,
 } satisfies FieldSpec
 
 /** Of a hyperparameter that several algorithms share, this has the last. */
@@ -157,11 +157,11 @@ export const fieldAt: ReadonlyMap<string, FieldSpec> = new Map(
 
 /** A field's default in flags and sweeps. */
 export const scriptDefault = ({ path, initial }: FieldSpec) =>
-  (scriptDefaults as Values)[path] ?? initial
+  (scriptDefaults as SettingValues)[path] ?? initial
 
 type PlacedFlag = Pick<FieldSpec, 'path'>
 
-export const nameOf = ({ path }: PlacedFlag): string => camelName(path)
+export const nameOf = ({ path }: PlacedFlag): string => toCamelCaseName(path)
 
 /** `localSteps` -> --local-steps */
 export const asFlag = (name: string): string =>
@@ -171,7 +171,7 @@ export const asFlag = (name: string): string =>
  * The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` ->
  * --noise-multiplier
  */
-export const flagOf = (field: PlacedFlag): string => asFlag(writtenName(field.path))
+export const flagOf = (field: PlacedFlag): string => asFlag(toDocumentedName(field.path))
 
 /** The flag and what it takes: `--local-steps <number>` */
 export function usageOf(field: FieldSpec): string {

@@ -3,10 +3,10 @@ import {
   asSentence,
   describeRange,
   numbersIn,
-  pathOfName,
   quoteValue,
   readNumber,
   type TypedNumber,
+  toSettingPath,
   WRONG_VALUE,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldAt } from './fields.ts'
@@ -81,7 +81,7 @@ export function fieldNote(path: string, typed: string | boolean): string | null 
  * 0.5.
  */
 export function withNumbers(settings: unknown, path = ''): unknown {
-  if (typeof settings === 'string') return numberIn(pathOfName(path), settings) ?? settings
+  if (typeof settings === 'string') return numberIn(toSettingPath(path), settings) ?? settings
   // Settings are two levels deep. The schema refuses anything deeper.
   if (
     settings === null ||

@@ -1,13 +1,13 @@
 import {
-  countedIn,
   datasetFormats,
+  findStandardName,
+  getProgressUnit,
   namedRecipes,
   type RecipeName,
   type RunConfig,
   type StepOrRound,
-  settings,
+  settingDefinitions,
   speeches,
-  standardName,
 } from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
@@ -29,7 +29,7 @@ const partLabels: Record<string, string> = {
 /** The setting with this path; undefined for a part of one. */
 const settingOf = (path: string) => {
   const name = path.replace(/\.id$/, '')
-  return Object.hasOwn(settings, name) ? settings[name] : undefined
+  return Object.hasOwn(settingDefinitions, name) ? settingDefinitions[name] : undefined
 }
 
 export function fieldLabel(path: string): string {
@@ -37,7 +37,7 @@ export function fieldLabel(path: string): string {
     settingOf(path)?.label ?? (Object.hasOwn(partLabels, path) ? partLabels[path] : undefined)
   if (known) return known
   // A field with variants is called like what it chooses.
-  const name = standardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
+  const name = findStandardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
   const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
@@ -147,11 +147,11 @@ type Counting = Pick<RunConfig, 'clients'>
 
 /** A moment of a run: “step 12”, or with clients “round 12”. */
 export const atStep = (config: Counting, step: number): string =>
-  `${countedIn(config)} ${formatCount(step)}`
+  `${getProgressUnit(config)} ${formatCount(step)}`
 
 /** A length: “1,200 steps”, or “100 rounds”. */
 export const stepsText = (config: Counting, steps: number): string =>
-  `${formatCount(steps)} ${countedIn(config)}${steps === 1 ? '' : 's'}`
+  `${formatCount(steps)} ${getProgressUnit(config)}${steps === 1 ? '' : 's'}`
 
 /** The names of horizontal axes, of which one counts steps. */
 export const axisNames = <Names extends { steps: string }>(

@@ -1,4 +1,7 @@
-/* What stands below the plot of the communication: the amounts so far, and what they cost. */
+/*
+ * The footer of the communication chart: the upload so far by kind, and the time that a step spends
+ * on computing and on communicating.
+ */
 
 import { getProgressUnit } from '../../../engine/index.ts'
 import { formatBytes, formatNumber, formatPercent } from '../../base/format.ts'
@@ -18,31 +21,31 @@ interface Props {
   run: ShownRun
   metrics: MetricsStore
   /** the last row of the plot */
-  last: ChartRow
+  lastRow: ChartRow
 }
 
-export function CommunicationFacts({ run, metrics, last }: Props) {
+export function CommunicationFacts({ run, metrics, lastRow }: Props) {
   const layers = communicationChart
     .listLines([])
-    .filter(({ key, isLayer }) => isLayer && last[key] !== undefined)
+    .filter(({ key, isLayer }) => isLayer && lastRow[key] !== undefined)
   return (
     <div className="communication-facts">
       <ul>
         {layers.map(({ key, name, color }) => (
           <li key={key}>
             <i style={{ background: color }} /> {name}{' '}
-            <b>{communicationChart.format(last[key] ?? 0)}</b>
+            <b>{communicationChart.format(lastRow[key] ?? 0)}</b>
           </li>
         ))}
-        {last.control === undefined && <li>{texts.controlUnknown}</li>}
-        <Uncompressed run={run} megabytes={last.uncompressed} />
+        {lastRow.control === undefined && <li>{texts.controlUnknown}</li>}
+        <UncompressedUpload run={run} megabytes={lastRow.uncompressed} />
       </ul>
       <StepCost run={run} metrics={metrics} />
     </div>
   )
 }
 
-function Uncompressed({ run, megabytes }: { run: ShownRun; megabytes: number | undefined }) {
+function UncompressedUpload({ run, megabytes }: { run: ShownRun; megabytes: number | undefined }) {
   if (!sendsLessThanFloat32(run.config)) return <li>{texts.notCompressed}</li>
   if (megabytes === undefined) return <li>{texts.uncompressedUnknown}</li>
   return (
@@ -52,7 +55,7 @@ function Uncompressed({ run, megabytes }: { run: ShownRun; megabytes: number | u
   )
 }
 
-function StepCost({ run, metrics }: Omit<Props, 'last'>) {
+function StepCost({ run, metrics }: Pick<Props, 'run' | 'metrics'>) {
   const cost = measureStepCost(metrics, run.config)
   if (!cost) return null
   const { parts, totalMs, bytesPerSecond } = cost

@@ -1,3 +1,8 @@
+/*
+ * Connects the definition of a chart to the page's state (`useLab`): the metrics of the run on
+ * screen, the user's choice of axis and smoothing, and the earlier runs that it is compared with.
+ */
+
 import { memo, useMemo } from 'react'
 import { findNextEvaluation, getProgressUnit } from '../../../engine/index.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
@@ -17,41 +22,46 @@ import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
 import { locateStep } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
-import { workersOf } from '../../record/cluster-view.ts'
-import { departuresOf } from '../../record/departures.ts'
+import { listShownWorkers } from '../../record/cluster-view.ts'
+import { listDepartures } from '../../record/departures.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { curveOf, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
+import { getSummaryCurve, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
 import { CommunicationFacts } from './CommunicationFacts.tsx'
 
-const revisions = {
+/** Counters that change whenever a chart with this `redrawsOn` has new data. */
+const revisionSelectors = {
   steps: ({ stepCount }: MetricsStore) => stepCount,
   evaluations: ({ evaluationCount }: MetricsStore) => evaluationCount,
   sketches: ({ sketchCount, evaluationCount }: MetricsStore) => sketchCount + evaluationCount,
-  events: ({ receivedEventCount: takenCount }: MetricsStore) => takenCount,
+  events: ({ receivedEventCount }: MetricsStore) => receivedEventCount,
 }
 
-const none: NamedRun[] = []
+const NO_EARLIER_RUNS: NamedRun[] = []
 
 interface Props {
   chart: Chart
-  workers: ChartLine[]
+  workerLines: ChartLine[]
   /** runs whose lines are drawn for comparison */
-  earlier?: NamedRun[]
-  /** said before the first run, in front of what the chart will show */
+  earlierRuns?: NamedRun[]
+  /** shown before the first run, ahead of the chart's help text */
   intro?: string
 }
 
-/** A chart that follows the metrics of the run on screen. */
-export const LiveChart = memo(function LiveChart({ chart, workers, earlier = none, intro }: Props) {
+export const LiveChart = memo(function LiveChart({
+  chart,
+  workerLines,
+  earlierRuns = NO_EARLIER_RUNS,
+  intro,
+}: Props) {
   const xAxis = useLab((state) => state.xAxis)
-  const chosen = useLab((state) => state.smoothing)
-  const counted = useLab(countedOnScreen)
+  const chosenSmoothing = useLab((state) => state.smoothing)
+  const stepOrRound = useLab(getShownProgressUnit)
   const { axis, smoothing, unit, xUnit } = resolveChartOptions(
     chart,
-    { axis: xAxis, smoothing: chosen },
-    counted,
+    { axis: xAxis, smoothing: chosenSmoothing },
+    stepOrRound,
   )
-  const { metrics, revision } = useLiveMetrics(revisions[chart.redrawsOn])
+  const { metrics, revision } = useLiveMetrics(revisionSelectors[chart.redrawsOn])
   const run = useLab((state) => state.run)
   const config = run?.config
   const parameters = run?.parameters ?? null
@@ -61,24 +71,26 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     () => chart.buildRows(metrics, axis, smoothing, config && { config, parameters, workerCount }),
     [chart, metrics, axis, smoothing, revision, config, parameters, workerCount],
   )
-  const compared = useMemo(
+  const earlierLines = useMemo(
     () =>
-      earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
-    [earlier, chart, axis, smoothing],
+      earlierRuns.map(
+        (run): EarlierLine => ({ ...run, points: getSummaryCurve(run, chart, axis, smoothing) }),
+      ),
+    [earlierRuns, chart, axis, smoothing],
   )
-  // A lesson's text may speak of the workers' lines.
+  // A lesson's text may refer to the workers' lines, so they stay even beside earlier runs.
   const isInLesson = useLab(({ lesson }) => lesson !== null)
   const lines = useMemo(
-    () => listCurrentLines(chart, workers, isInLesson ? [] : compared),
-    [chart, workers, isInLesson, compared],
+    () => listCurrentLines(chart, workerLines, isInLesson ? [] : earlierLines),
+    [chart, workerLines, isInLesson, earlierLines],
   )
+  // The axis reaches to the planned end of the run, if that is known in its unit.
+  const hasEndedEarly = run?.phase === 'stopped' || run?.phase === 'failed'
   const xEnd =
-    run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs')
-      ? undefined
-      : config?.[axis]
+    !hasEndedEarly && (axis === 'steps' || axis === 'epochs') ? config?.[axis] : undefined
   const incidents = useMemo(
     () =>
-      (run ? departuresOf(run, metrics) : []).map(({ step, text }) => ({
+      (run ? listDepartures(run, metrics) : []).map(({ step, text }) => ({
         x: locateStep(metrics, axis, step),
         text,
       })),
@@ -90,11 +102,11 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     [chart, config, metrics, axis, revision],
   )
   const references = useMemo(() => config && chart.listReferences?.(config), [chart, config])
-  const empty = useLab((state) => whyEmpty(chart, state))
-  const stale = useStaleSeconds() !== null
-  const last = rows.at(-1)
-  const facts = chart === communicationChart && run && last && (
-    <CommunicationFacts {...{ run, metrics, last }} />
+  const emptyReason = useLab((state) => explainEmptyChart(chart, state))
+  const isStale = useStaleSeconds() !== null
+  const lastRow = rows.at(-1)
+  const footer = chart === communicationChart && run && lastRow && (
+    <CommunicationFacts run={run} metrics={metrics} lastRow={lastRow} />
   )
   return (
     <LineChartCard
@@ -106,47 +118,54 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       freezes={freezes}
       references={references}
       lines={lines}
-      earlierLines={compared}
+      earlierLines={earlierLines}
       xUnit={xUnit}
-      stepOrRound={counted}
-      emptyText={!run && intro ? `${intro} ${empty}` : empty}
-      isStale={stale}
-      footer={facts}
+      stepOrRound={stepOrRound}
+      emptyText={!run && intro ? `${intro} ${emptyReason}` : emptyReason}
+      isStale={isStale}
+      footer={footer}
     />
   )
 })
 
-/** Beside the averaged models of earlier runs, the run on screen also has only that line. */
-function listCurrentLines(chart: Chart, workers: ChartLine[], earlier: EarlierLine[]): ChartLine[] {
-  const lines = chart.listLines(workers)
-  const averaged = lines.find(({ key }) => key === 'averaged')
-  const hasRival = earlier.some(({ points }) => points.length > 1)
-  return averaged && hasRival ? [averaged] : lines
+/**
+ * Lists the lines of the run on screen. Beside earlier runs, which show only their averaged model,
+ * it shows only that line too.
+ */
+function listCurrentLines(
+  chart: Chart,
+  workerLines: ChartLine[],
+  earlierLines: EarlierLine[],
+): ChartLine[] {
+  const lines = chart.listLines(workerLines)
+  const averagedLine = lines.find(({ key }) => key === 'averaged')
+  const hasEarlierCurve = earlierLines.some(({ points }) => points.length > 1)
+  return averagedLine && hasEarlierCurve ? [averagedLine] : lines
 }
 
-/** What the run on screen counts, or else the last one that is still drawn. */
-export const countedOnScreen = ({ run, earlier }: Pick<LabState, 'run' | 'earlier'>) =>
+/** Returns whether the run on screen, or else the last earlier run, counts steps or rounds. */
+export const getShownProgressUnit = ({ run, earlier }: Pick<LabState, 'run' | 'earlier'>) =>
   getProgressUnit((run ?? earlier[0])?.config ?? { clients: 0 })
 
-/** Why there is nothing to see yet. Before the first run, a chart says what it will show. */
-function whyEmpty(chart: Chart, state: LabState): string {
+/** Says why a chart is empty. Before the first run, it says what the chart will show. */
+function explainEmptyChart(chart: Chart, state: LabState): string {
   const { run, metrics } = state
   if (!run) return chart.help
-  const awaited =
+  const generalReason =
     chart.redrawsOn === 'evaluations' && isActive(run)
-      ? evaluationText(run, metrics)
-      : emptyText(state)
-  return chart.explainEmpty?.(run, metrics) ?? awaited
+      ? describeNextEvaluation(run, metrics)
+      : explainMissingData(state)
+  return chart.explainEmpty?.(run, metrics) ?? generalReason
 }
 
-function evaluationText({ phase, config }: ShownRun, { maxStep }: MetricsStore): string {
+function describeNextEvaluation({ phase, config }: ShownRun, { maxStep }: MetricsStore): string {
   if (phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(config))
   const step = findNextEvaluation(config, maxStep)
   return step === null ? chartTexts.emptyUntilEnd : chartTexts.emptyEvaluation(atStep(config, step))
 }
 
-/** Why there is nothing to draw of the run on screen, or who can start one. */
-export function emptyText({
+/** Says why the run on screen has no data, or, without a run, who can start one. */
+export function explainMissingData({
   run,
   room,
   simulated,
@@ -169,13 +188,17 @@ export function emptyText({
   }
 }
 
-/** The lines of the workers on screen, by rank. */
+/** Returns a chart line for each worker on screen, by rank. */
 export function useWorkerLines(): ChartLine[] {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
-  const planned = useLab(countSimulatedWorkers)
-  const key = workersOf(room, run, planned)
+  const simulatedWorkerCount = useLab(countSimulatedWorkers)
+  // The names are joined into one string, so that the memo compares them by value.
+  const joinedNames = listShownWorkers(room, run, simulatedWorkerCount)
     .map(({ name }) => name)
     .join('\n')
-  return useMemo(() => (key === '' ? [] : createWorkerLines(key.split('\n'))), [key])
+  return useMemo(
+    () => (joinedNames === '' ? [] : createWorkerLines(joinedNames.split('\n'))),
+    [joinedNames],
+  )
 }

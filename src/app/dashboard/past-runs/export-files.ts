@@ -8,32 +8,35 @@ import { download } from '../../base/download.ts'
 import type { Exportable } from '../../lab/extras.ts'
 import type { SvgFile } from '../../record/charts/drawing/chart-file.tsx'
 import { loadChartDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
-import { headerOf } from '../../record/past-runs/kept-run.ts'
+import { toMetricHeader } from '../../record/past-runs/stored-run.ts'
 import { saveTensorBoard } from '../../record/past-runs/tensorboard.ts'
-import { lastingNameOf, picturesAsShown } from './as-shown.ts'
-import { saveSheet, useSheetForm } from './SheetForms.tsx'
+import { buildChartsAsShown, toStableFileName } from './as-shown.ts'
+import { saveCsvTable, useCsvDialect } from './CsvDialectItems.tsx'
 import { exportTexts } from './texts.ts'
 
-export const saveEvents = ({ run, metrics }: Exportable, name: string): Promise<void> =>
+export const saveTensorBoardEvents = ({ run, metrics }: Exportable, name: string): Promise<void> =>
   saveTensorBoard(name, [{ ...run, read: () => metrics }])
 
-/** The files of the menu's first entries, and those with which the run is replayed and repeated. */
-export async function saveAll(
+/**
+ * Downloads a ZIP file with the figure, the table and the model, and the configuration and metrics
+ * with which the run can be repeated and replayed.
+ */
+export async function saveZip(
   { run, metrics }: Exportable,
   name: string,
   trained?: TrainedModel,
 ): Promise<void> {
   const events = metrics.sortedEvents()
-  const parts = {
+  const contentsByName = {
     'config.json': JSON.stringify(toStoredConfig(run.config), null, 2),
-    'metrics.jsonl': metricLines(headerOf(run), events),
-    'table.csv': forSpreadsheets(eventTable(events), useSheetForm.getState().form),
-    'figure.svg': (await drawn({ run, metrics }, null)).svg,
+    'metrics.jsonl': metricLines(toMetricHeader(run), events),
+    'table.csv': forSpreadsheets(eventTable(events), useCsvDialect.getState().form),
+    'figure.svg': (await renderSvg({ run, metrics }, null)).svg,
     ...(trained && { 'model.safetensors': writeSafetensors(trained) }),
   }
-  const files = Object.entries(parts).map(([file, part]) => [
+  const files = Object.entries(contentsByName).map(([file, content]) => [
     file,
-    typeof part === 'string' ? strToU8(part) : part,
+    typeof content === 'string' ? strToU8(content) : content,
   ])
   download(
     `${name}.zip`,
@@ -41,10 +44,12 @@ export async function saveAll(
   )
 }
 
-export function saveLines({ run, metrics }: Exportable, name: string): void {
+export function saveJsonLines({ run, metrics }: Exportable, name: string): void {
   download(
     `${name}.jsonl`,
-    new Blob([metricLines(headerOf(run), metrics.sortedEvents())], { type: 'application/jsonl' }),
+    new Blob([metricLines(toMetricHeader(run), metrics.sortedEvents())], {
+      type: 'application/jsonl',
+    }),
   )
 }
 
@@ -54,65 +59,71 @@ export async function saveTrace({ metrics }: Exportable, name: string): Promise<
   download(`${name} trace.json`, new Blob(pieces, { type: 'application/json' }))
 }
 
-export function saveCsv({ run, metrics }: Exportable): void {
+export function saveCsvWithSettings({ run, metrics }: Exportable): void {
   download(
-    `${lastingNameOf(run)}.csv`,
-    new Blob([toCsv(headerOf(run), metrics.sortedEvents())], { type: 'text/csv' }),
+    `${toStableFileName(run)}.csv`,
+    new Blob([toCsv(toMetricHeader(run), metrics.sortedEvents())], { type: 'text/csv' }),
   )
 }
 
 export function saveSpreadsheet({ metrics }: Exportable, name: string): void {
-  saveSheet(name, eventTable(metrics.sortedEvents()))
+  saveCsvTable(name, eventTable(metrics.sortedEvents()))
 }
 
-export function saveWorkers({ run, metrics }: Exportable, name: string): void {
-  saveSheet(`${name} workers`, workerTable(run.config, metrics.evaluationEvents()))
+export function saveWorkerTable({ run, metrics }: Exportable, name: string): void {
+  saveCsvTable(`${name} workers`, workerTable(run.config, metrics.evaluationEvents()))
 }
 
 export async function saveSvg(
-  exported: Exportable,
+  exportable: Exportable,
   name: string,
   title: string | null,
 ): Promise<void> {
-  const { svg } = await drawn(exported, title)
-  download(`${name}${suffixOf(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
+  const { svg } = await renderSvg(exportable, title)
+  download(`${name}${toFileSuffix(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
 }
 
 export async function savePng(
-  exported: Exportable,
+  exportable: Exportable,
   name: string,
   title: string | null,
 ): Promise<void> {
-  download(`${name}${suffixOf(title)}.png`, await pngOf(await drawn(exported, title)))
+  download(
+    `${name}${toFileSuffix(title)}.png`,
+    await convertToPng(await renderSvg(exportable, title)),
+  )
 }
 
-const suffixOf = (title: string | null) => (title === null ? '' : ` ${title}`)
+const toFileSuffix = (title: string | null) => (title === null ? '' : ` ${title}`)
 
-/** Draws one chart, or all of them if `title` is null. @throws Error if there is nothing to draw */
-async function drawn(exported: Exportable, title: string | null): Promise<SvgFile> {
-  const pictures = picturesAsShown(exported)
-  const chosen = title === null ? pictures : pictures.filter((picture) => picture.title === title)
-  if (chosen.length === 0) throw new Error(exportTexts.empty)
+/**
+ * Draws the chart with this title, or all charts if `title` is null.
+ * @throws Error if there is nothing to draw
+ */
+async function renderSvg(exportable: Exportable, title: string | null): Promise<SvgFile> {
+  const charts = buildChartsAsShown(exportable)
+  const selectedCharts = title === null ? charts : charts.filter((chart) => chart.title === title)
+  if (selectedCharts.length === 0) throw new Error(exportTexts.empty)
   const { renderChartsToSvg } = await loadChartDrawing()
-  return renderChartsToSvg(chosen, title === null ? exported.run.name : undefined)
+  return renderChartsToSvg(selectedCharts, title === null ? exportable.run.name : undefined)
 }
 
-/** Pixels per unit of the drawing, for sharp pictures on paper and dense screens. */
-const SCALE = 2
+/** Pixels per unit of the SVG, for a sharp image on paper and on high-density screens. */
+const PNG_SCALE = 2
 
 /**
  * Draws an SVG as PNG. The SVG must not refer to other files. Rejects if the browser cannot draw
  * it.
  */
-async function pngOf({ svg, width, height }: SvgFile): Promise<Blob> {
+async function convertToPng({ svg, width, height }: SvgFile): Promise<Blob> {
   const url = URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' }))
   try {
     const image = new Image()
     image.src = url
     await image.decode()
     const canvas = document.createElement('canvas')
-    canvas.width = SCALE * width
-    canvas.height = SCALE * height
+    canvas.width = PNG_SCALE * width
+    canvas.height = PNG_SCALE * height
     canvas.getContext('2d')?.drawImage(image, 0, 0, canvas.width, canvas.height)
     const png = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/png'))
     if (!png) throw new Error('This browser could not draw the image. Export it as SVG.')

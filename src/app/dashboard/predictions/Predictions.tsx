@@ -1,3 +1,9 @@
+/*
+ * The view of a worker's predictions on test images, its confusion matrix, and examples of its
+ * shard. These data, called "insight", exist only for the workers of this tab. They come from the
+ * live run, or from the record of a replayed one.
+ */
+
 import {
   getProgressUnit,
   hasClients,
@@ -20,101 +26,110 @@ import {
   unpackPredictions,
 } from '../../record/predictions/recorded-insight.ts'
 import { ConfusionCard } from './ConfusionCard.tsx'
-import { OwnPictures } from './ShardImages.tsx'
-import { Strip } from './Strip.tsx'
-import { predictionTexts as words } from './texts.ts'
+import { ShardImages } from './ShardImages.tsx'
+import { TestImageStrip } from './TestImageStrip.tsx'
+import { predictionTexts as texts } from './texts.ts'
 import './predictions.css'
 import { Group, NativeSelect } from '@mantine/core'
 import { useMemo, useState } from 'react'
 
-/**
- * What a worker of this tab predicts for test images, beside the averaged model, and examples of
- * the images that it trains on.
- */
 export function Predictions() {
   const run = useLab((state) => state.run)
-  // Undefined if the run on screen is not a recording.
-  const kept = useLab(({ replay }) => replay?.insight)
-  const live = useInsight(({ run: of, insight }) => (of === run?.id ? insight.pictures : none))
-  const shown = kept === undefined ? live : (kept?.pictures ?? none)
-  const [chosen, setChosen] = useState(0)
-  const ranks = [...shown.keys()].sort((a, b) => a - b)
-  const rank = ranks.includes(chosen) ? chosen : ranks[0]
-  const pictures = shown.get(rank)
+  // Undefined for a live run, and null for a recording that has no insight.
+  const replayInsight = useLab(({ replay }) => replay?.insight)
+  const isLive = replayInsight === undefined
+  const liveImagesByRank = useInsight(({ run: runId, insight }) =>
+    runId === run?.id ? insight.pictures : NO_IMAGES,
+  )
+  const imagesByRank = isLive ? liveImagesByRank : (replayInsight?.pictures ?? NO_IMAGES)
+  const [chosenRank, setChosenRank] = useState(0)
+  const ranks = [...imagesByRank.keys()].sort((a, b) => a - b)
+  const rank = ranks.includes(chosenRank) ? chosenRank : ranks[0]
+  const images = imagesByRank.get(rank)
   const shownStep = useLab(({ replay, metrics }) =>
-    replay ? evaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY,
+    replay ? findLastEvaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY,
   )
-  const latest = useInsight(({ run: of, insight }) =>
-    of === run?.id ? findPredictionsAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
+  const livePredictions = useInsight(({ run: runId, insight }) =>
+    runId === run?.id ? findPredictionsAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
   )
-  const recorded = kept === undefined ? latest : kept && findPredictionsAt(kept, rank, shownStep)
+  const packedPredictions = isLive
+    ? livePredictions
+    : replayInsight && findPredictionsAt(replayInsight, rank, shownStep)
   const predictions = useMemo(
-    () => recorded && { step: recorded.step, ...unpackPredictions(recorded) },
-    [recorded],
+    () =>
+      packedPredictions && {
+        step: packedPredictions.step,
+        ...unpackPredictions(packedPredictions),
+      },
+    [packedPredictions],
   )
   if (run && taskOf(run.config) === 'regression')
-    return <Card title={words.title} empty={words.noClasses} />
-  if (!run || !pictures)
+    return <Card title={texts.title} empty={texts.noClasses} />
+  if (!run || !images)
     return (
       <Card
-        title={words.title}
-        help={words.help}
-        empty={kept === null ? words.emptyRecording : emptyText(run)}
+        title={texts.title}
+        help={texts.help}
+        empty={replayInsight === null ? texts.emptyRecording : explainMissingPredictions(run)}
       />
     )
-  const nameOf = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
-  const about = {
-    name: nameOf(rank),
+  const getWorkerName = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
+  const commonProps = {
+    name: getWorkerName(rank),
     classes: classNamesOf(
       run.config,
       predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES,
     ),
     shape: resolveRawDataFormat(run.config).imageShape,
   }
-  const hasPictures = userDataOf(run.config)?.isShown ?? true
-  // Workers that play clients all have the same model.
-  const haveOneModel = run.workers.length === 1 || hasClients(run.config)
-  const alone = haveOneModel || predictions?.averagedConfusion === null
+  const canShowImages = userDataOf(run.config)?.isShown ?? true
+  // Workers that simulate clients all have the same model.
+  const hasSingleModel = run.workers.length === 1 || hasClients(run.config)
+  const isOnlyModel = hasSingleModel || predictions?.averagedConfusion === null
   return (
     <div className="view">
       <Group className="whose small" gap="4px 8px">
         <Marker rank={rank} size={14} />
-        {ranks.length > 1 && !haveOneModel ? (
+        {ranks.length > 1 && !hasSingleModel ? (
           <NativeSelect
-            aria-label={words.whose}
+            aria-label={texts.workerChoice}
             value={rank}
-            onChange={(event) => setChosen(Number(event.currentTarget.value))}
-            data={ranks.map((rank) => ({ value: String(rank), label: nameOf(rank) }))}
+            onChange={(event) => setChosenRank(Number(event.currentTarget.value))}
+            data={ranks.map((rank) => ({ value: String(rank), label: getWorkerName(rank) }))}
           />
         ) : (
-          <strong>{nameOf(rank)}</strong>
+          <strong>{getWorkerName(rank)}</strong>
         )}
         <span className="dim">
-          {predictions ? words.after(atStep(run.config, predictions.step)) : words.noneYet}
+          {predictions ? texts.after(atStep(run.config, predictions.step)) : texts.noneYet}
         </span>
       </Group>
-      {hasPictures && (
-        <Strip
-          pictures={pictures.strip}
+      {canShowImages && (
+        <TestImageStrip
+          images={images.strip}
           predictions={predictions ?? undefined}
           rank={rank}
-          alone={alone}
-          {...about}
+          isOnlyModel={isOnlyModel}
+          {...commonProps}
         />
       )}
-      {predictions && <ConfusionCard predictions={predictions} alone={alone} {...about} />}
-      {hasPictures && <OwnPictures pictures={pictures.own} shard={run.shards?.[rank]} {...about} />}
+      {predictions && (
+        <ConfusionCard predictions={predictions} isOnlyModel={isOnlyModel} {...commonProps} />
+      )}
+      {canShowImages && (
+        <ShardImages images={images.own} shard={run.shards?.[rank]} {...commonProps} />
+      )}
     </div>
   )
 }
 
-const none: ReadonlyMap<number, ExampleImages> = new Map()
+const NO_IMAGES: ReadonlyMap<number, ExampleImages> = new Map()
 
 /**
- * The step of a worker's last evaluation at the current moment of a recording; before the first
- * one, negative infinity.
+ * Returns the step of a worker's last evaluation in these metrics, or negative infinity before its
+ * first.
  */
-const evaluatedStep = ({ workers }: MetricsStore, rank: number) => {
+const findLastEvaluatedStep = ({ workers }: MetricsStore, rank: number) => {
   const evaluations = workers.get(rank)?.evaluations
   return evaluations && evaluations.length > 0 ? evaluations.last('step') : Number.NEGATIVE_INFINITY
 }
@@ -122,8 +137,8 @@ const evaluatedStep = ({ workers }: MetricsStore, rank: number) => {
 /** Labels are bytes, so there are at most 256 classes. */
 const MAX_CLASSES = 256
 
-function emptyText(run: ShownRun | null): string {
-  if (!run) return words.empty
+function explainMissingPredictions(run: ShownRun | null): string {
+  if (!run) return texts.empty
   if (run.phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(run.config))
-  return isActive(run) ? words.emptyWatching : chartTexts.emptyAfterEnd
+  return isActive(run) ? texts.emptyWatching : chartTexts.emptyAfterEnd
 }

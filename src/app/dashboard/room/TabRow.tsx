@@ -1,3 +1,8 @@
+/*
+ * One entry in the list of a room's participants: a worker, or a tab that only watches. It shows
+ * the name, status, speed, main classes and compute backend.
+ */
+
 import { ActionIcon, Group, Progress, TextInput } from '@mantine/core'
 import { PencilIcon } from 'lucide-react'
 import { memo, useState } from 'react'
@@ -27,43 +32,47 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { averageStepTimes } from '../../record/metrics/step-times.ts'
 import { BackendLine } from './BackendLine.tsx'
 import { GpuAdvice } from './GpuAdvice.tsx'
-import { reachTexts } from './reach-words.ts'
+import { reachTexts } from './reach-texts.ts'
 import { TabLines, TabName, Tags } from './TabLines.tsx'
 
-const RECENT_STEPS = 20
+const RECENT_STEP_COUNT = 20
+const MAX_LISTED_CLASSES = 10
 
 interface RowProps {
   participant: Participant
   run: ShownRun | null
   metrics: MetricsStore
-  waiting: string | null
-  /** with its rank and its bytes */
-  detailed: boolean
+  /** says which neighbor the worker is waiting for; null if it is not waiting */
+  waitingText: string | null
+  /** also show the rank, the step and the bytes sent */
+  isDetailed: boolean
 }
 
-/** A worker or a tab, with its name, classes, backend, speed, and what it is doing. */
-export function TabRow({ participant, run, metrics, waiting, detailed }: RowProps) {
+export function TabRow({ participant, run, metrics, waitingText, isDetailed }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
-  const rateText = useRateText()
+  const formatRate = useRateText()
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
-  const status = describeParticipant(participant, run, waiting)
+  const status = describeParticipant(participant, run, waitingText)
   const refusal = rank === null || !run ? undefined : metrics.findLastRefusal(rank)
-  const rate =
+  const imagesPerSecond =
     worker && run && !lost
       ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
       : null
-  // Simulated workers take turns, which is no waiting.
-  const times = worker && !simulated && !lost ? averageStepTimes(worker, RECENT_STEPS) : null
-  const pace = [
-    rate && rateText(rate),
+  // Simulated workers take turns on the same cores, which does not count as waiting.
+  const times = worker && !simulated && !lost ? averageStepTimes(worker, RECENT_STEP_COUNT) : null
+  const speedTexts = [
+    imagesPerSecond && formatRate(imagesPerSecond),
     times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs),
   ].filter(Boolean)
-  const numbers =
-    run && worker && detailed
+  const progressTexts =
+    run && worker && isDetailed
       ? [atStep(run.config, worker.step), formatBytes(worker.sentBytes)]
       : []
   const shard = rank === null || !run || hasClients(run.config) ? undefined : run.shards?.[rank]
+  let rankText = ''
+  if (rank !== null && isDetailed) rankText = swarmTexts.rank(rank)
+  if (rank === null && isActive(run) && !run.simulation) rankText = swarmTexts.watching
   return (
     <li
       className="member"
@@ -72,10 +81,10 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
     >
       <TabLines
         rank={rank}
-        name={tab?.self ? <OwnName name={name} /> : name}
+        name={tab?.self ? <EditableName name={name} /> : name}
         tags={
           <Tags
-            of={{
+            flags={{
               self: tab?.self,
               host: tab?.host,
               simulated,
@@ -87,19 +96,11 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
             {tab && <ReachTag peer={tab.id} />}
           </Tags>
         }
-        place={
-          <span className="tile-rank">
-            {rank !== null
-              ? detailed && swarmTexts.rank(rank)
-              : isActive(run) && !run.simulation
-                ? swarmTexts.watching
-                : ''}
-          </span>
-        }
+        rankLabel={<span className="tile-rank">{rankText}</span>}
         status={status}
-        figures={pace.join(' · ')}
+        figures={speedTexts.join(' · ')}
       />
-      {numbers.length > 0 && <p className="dim">{numbers.join(' · ')}</p>}
+      {progressTexts.length > 0 && <p className="dim">{progressTexts.join(' · ')}</p>}
       {run && shard && <MainClasses shard={shard} config={run.config} />}
       {refusal && (
         <p className="status lost">
@@ -109,14 +110,14 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
       {tab?.backend && (
         <Group gap={8} wrap="nowrap" className="small">
           <BackendLine backend={tab.backend} cores={tab.self ? cores : null} />
-          {detailed && tab.self && (
+          {isDetailed && tab.self && (
             <a href="device.html" target="_blank" rel="noreferrer">
               {swarmTexts.howFast}
             </a>
           )}
         </Group>
       )}
-      {detailed && tab?.self && tab.backend && <GpuAdvice backend={tab.backend} />}
+      {isDetailed && tab?.self && tab.backend && <GpuAdvice backend={tab.backend} />}
       {tab?.preparing && tab.preparing.fraction < 1 && (
         <Progress
           size={3}
@@ -128,7 +129,7 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   )
 }
 
-/** The classes of which a worker has most, with their shares of its shard. */
+/** The most frequent classes of a worker's shard, with their shares. */
 const MainClasses = memo(function MainClasses({
   shard,
   config,
@@ -136,13 +137,17 @@ const MainClasses = memo(function MainClasses({
   shard: number[]
   config: RunConfig
 }) {
-  const [names, all] = [classNamesOf(config, shard.length), sum(shard)]
+  const classNames = classNamesOf(config, shard.length)
+  const shardSize = sum(shard)
   const labels = [...shard.keys()]
     .filter((label) => shard[label] > 0)
     .sort((a, b) => shard[b] - shard[a])
   const text = labels
-    .slice(0, 10)
-    .map((label) => `${isolated(names[label] ?? '')} ${Math.round((100 * shard[label]) / all)} %`)
+    .slice(0, MAX_LISTED_CLASSES)
+    .map(
+      (label) =>
+        `${isolated(classNames[label] ?? '')} ${Math.round((100 * shard[label]) / shardSize)} %`,
+    )
     .join(', ')
   return (
     <p className="cut" title={text}>
@@ -151,11 +156,13 @@ const MainClasses = memo(function MainClasses({
   )
 })
 
-const OwnName = memo(function OwnName({ name }: { name: string }) {
+/** The name of this tab, with a button that turns it into an input field. */
+const EditableName = memo(function EditableName({ name }: { name: string }) {
   const actions = useActions()
-  const [draft, setDraft] = useState<string | null>(null)
-  const [byKey, setByKey] = useState(false)
-  if (draft === null)
+  const [typedName, setTypedName] = useState<string | null>(null)
+  // If editing ends with a key, the focus returns to the button.
+  const [wasClosedByKey, setWasClosedByKey] = useState(false)
+  if (typedName === null)
     return (
       <>
         <TabName name={name} />
@@ -164,19 +171,19 @@ const OwnName = memo(function OwnName({ name }: { name: string }) {
           color="gray"
           size="xs"
           aria-label={swarmTexts.room.rename}
-          autoFocus={byKey}
+          autoFocus={wasClosedByKey}
           onClick={() => {
-            setByKey(false)
-            setDraft(name)
+            setWasClosedByKey(false)
+            setTypedName(name)
           }}
         >
           <PencilIcon size={13} />
         </ActionIcon>
       </>
     )
-  const done = () => {
-    if (draft.trim() && draft.trim() !== name) actions.rename(draft.trim())
-    setDraft(null)
+  const commitName = () => {
+    if (typedName.trim() && typedName.trim() !== name) actions.rename(typedName.trim())
+    setTypedName(null)
   }
   return (
     <TextInput
@@ -184,18 +191,18 @@ const OwnName = memo(function OwnName({ name }: { name: string }) {
       aria-label={swarmTexts.room.rename}
       maxLength={30}
       autoFocus
-      value={draft}
-      onChange={(event) => setDraft(event.currentTarget.value)}
-      onBlur={done}
+      value={typedName}
+      onChange={(event) => setTypedName(event.currentTarget.value)}
+      onBlur={commitName}
       onKeyDown={(event) => {
         const key = typedKey(event)
         if (key !== 'Enter' && key !== 'Escape') return
-        // Otherwise, the same key would press the button that takes the place of this field and the
-        // focus, and open the field again.
+        // Otherwise the same key would press the button that replaces this field and gets the
+        // focus, and so reopen the field.
         event.preventDefault()
-        setByKey(true)
-        if (key === 'Enter') done()
-        else setDraft(null)
+        setWasClosedByKey(true)
+        if (key === 'Enter') commitName()
+        else setTypedName(null)
       }}
     />
   )
@@ -204,8 +211,9 @@ const OwnName = memo(function OwnName({ name }: { name: string }) {
 /** A tag for tabs that are reached through a relay or not at all. A click explains more. */
 function ReachTag({ peer }: { peer: string }) {
   const kind = useLab(({ reach }) => {
-    const facts = reach.peers.find((candidate) => candidate.peer === peer)
-    return facts?.way && isRelayed(facts.way) ? 'relayed' : facts?.reason ? 'unreached' : null
+    const connection = reach.peers.find((candidate) => candidate.peer === peer)
+    if (connection?.way && isRelayed(connection.way)) return 'relayed'
+    return connection?.reason ? 'unreached' : null
   })
   if (!kind) return null
   return (

@@ -1,3 +1,8 @@
+/*
+ * Renders one setting of the run form as a switch, a select, a text input or a code editor,
+ * according to its kind. A setting is identified by its path, such as 'algorithm.id'.
+ */
+
 import {
   Box,
   type ComboboxItem,
@@ -8,14 +13,14 @@ import {
   TextInput,
 } from '@mantine/core'
 import {
-  countedIn,
   describeRange,
-  isCompressed,
+  getProgressUnit,
   isImported,
   modalities,
   nounsOf,
   type RunConfig,
-  settings,
+  settingDefinitions,
+  usesCompressor,
 } from '../../../engine/index.ts'
 import {
   type FieldSpec,
@@ -41,38 +46,43 @@ import { memo } from 'react'
 interface Props {
   field: FieldSpec
   value: string | boolean
+  /** why the value is invalid */
   issue?: string
 }
 
-/** These share a line, so that the main settings are in sight together. */
-const narrowChoices = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
+/** These selects take half a line, so that the main settings are visible together. */
+const NARROW_CHOICE_PATHS = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
 
 /**
- * The form's one control for compression also names the compressor, which is among the advanced
- * settings.
+ * Returns a prefix with the compressor's name for the options of `valueBits`. That is the form's
+ * only basic control for compression, while the compressor is among the advanced settings.
  */
-const sparsifierIn = (run: RunConfig) =>
-  isCompressed(run) && run.compressor.id !== 'identity' ? `${shortLabel(run.compressor.id)}, ` : ''
+const getCompressorPrefix = (config: RunConfig) =>
+  usesCompressor(config) && config.compressor.id !== 'identity'
+    ? `${shortLabel(config.compressor.id)}, `
+    : ''
 
 /** One field of a run, with its label, its help and an error if the value is invalid. */
 export const FieldInput = memo(function FieldInput({ field, value, issue }: Props) {
   const { path } = field
   const dataset = useLab(({ draft }) => draft.dataset)
-  const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
-  const sparsifier = useLab(({ draft }) =>
-    path === 'valueBits' ? sparsifierIn(resolveDraftConfig(draft)) : '',
+  const stepOrRound = useLab(({ draft }) => getProgressUnit({ clients: Number(draft.clients) }))
+  const compressorPrefix = useLab(({ draft }) =>
+    path === 'valueBits' ? getCompressorPrefix(resolveDraftConfig(draft)) : '',
   )
   const { help } = field
   const label = fieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
   const error = issue && fieldAdvice(path, issue)
   const note = error ? null : fieldNote(path, value)
-  const counts = fieldUnit(path, counted) ?? ''
-  const noun = counts === modalities.images.nouns.examples ? nounsOf(dataset).examples : counts
-  const unit = path === 'alpha' ? <EffectiveClasses /> : noun
-  const mark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
+  const genericUnit = fieldUnit(path, stepOrRound) ?? ''
+  // A unit of "images" becomes the data set's own word for its examples.
+  const unitText =
+    genericUnit === modalities.images.nouns.examples ? nounsOf(dataset).examples : genericUnit
+  const unit = path === 'alpha' ? <EffectiveClasses /> : unitText
+  const helpMark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
   const origin = <FieldOrigin field={field} />
-  const choice = {
+  const selectProps = {
     name: path,
     label,
     value: String(value),
@@ -93,25 +103,29 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             error={error}
             onChange={(event) => setField(path, event.currentTarget.checked)}
           />
-          {mark}
+          {helpMark}
           {origin}
         </div>
       )
     case 'choice':
     case 'variant':
       return (
-        <div className={!issue && !sparsifier && narrowChoices.has(path) ? 'field' : 'field wide'}>
-          {mark}
+        <div
+          className={
+            !issue && !compressorPrefix && NARROW_CHOICE_PATHS.has(path) ? 'field' : 'field wide'
+          }
+        >
+          {helpMark}
           {path === 'algorithm.id' ? (
-            <AlgorithmSelect {...choice} />
+            <AlgorithmSelect {...selectProps} />
           ) : (
             <LazySelect
-              {...choice}
+              {...selectProps}
               maxDropdownHeight={320}
               comboboxProps={{ width: 290, position: 'bottom-start' }}
               data={field.options.map((option) => ({
                 value: option,
-                label: sparsifier + optionLabel(option, field.path),
+                label: compressorPrefix + optionLabel(option, field.path),
               }))}
             />
           )}
@@ -121,7 +135,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     case 'lines':
       return (
         <div className="field wide">
-          {mark}
+          {helpMark}
           <RuleEditor label={label} text={String(value)} />
         </div>
       )
@@ -130,13 +144,13 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     case 'names':
       return (
         <div className={issue || note || field.kind !== 'number' ? 'field wide' : 'field'}>
-          {mark}
+          {helpMark}
           <TextInput
             name={path}
             label={label}
-            inputMode={field.kind !== 'number' ? 'text' : field.integer ? 'numeric' : 'decimal'}
+            inputMode={chooseInputMode(field)}
             autoComplete="off"
-            list={settings[path]?.suggestions && `${path}-suggestions`}
+            list={settingDefinitions[path]?.suggestions && `${path}-suggestions`}
             value={String(value)}
             rightSection={
               unit && (
@@ -145,15 +159,15 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
                 </Box>
               )
             }
-            rightSectionWidth={path === 'alpha' ? 84 : noun ? 56 : undefined}
+            rightSectionWidth={chooseUnitWidth(path, unitText)}
             rightSectionPointerEvents="none"
             error={error}
             onChange={(event) => setField(path, event.currentTarget.value)}
           />
-          {settings[path]?.suggestions && (
+          {settingDefinitions[path]?.suggestions && (
             <datalist id={`${path}-suggestions`}>
-              {settings[path].suggestions.map((one) => (
-                <option key={one} value={one} />
+              {settingDefinitions[path].suggestions.map((suggestion) => (
+                <option key={suggestion} value={suggestion} />
               ))}
             </datalist>
           )}
@@ -171,10 +185,18 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   }
 })
 
-/**
- * The choice of an algorithm: in groups, with a line on what each is good for. Typing searches
- * them.
- */
+function chooseInputMode(field: FieldSpec) {
+  if (field.kind !== 'number') return 'text'
+  return field.integer ? 'numeric' : 'decimal'
+}
+
+/** Returns the width in pixels of the unit inside an input. That of alpha is a number of classes. */
+function chooseUnitWidth(path: string, unitText: string): number | undefined {
+  if (path === 'alpha') return 84
+  return unitText ? 56 : undefined
+}
+
+/** A searchable select of the algorithms, in groups, each with a line about its purpose. */
 function AlgorithmSelect(
   props: Pick<SelectProps, 'name' | 'label' | 'value' | 'error' | 'onChange'>,
 ) {
@@ -187,9 +209,9 @@ function AlgorithmSelect(
       classNames={{ options: 'algorithm-options' }}
       comboboxProps={{ width: 'min(360px, calc(100vw - 24px))', position: 'bottom-start' }}
       data={algorithmChoices}
-      filter={findAlgorithms}
+      filter={filterAlgorithms}
       nothingFoundMessage={runTexts.algorithms.none}
-      renderOption={({ option, checked }) => <Option {...option} checked={checked} />}
+      renderOption={({ option, checked }) => <AlgorithmOption {...option} checked={checked} />}
       // What is typed then replaces the name of the chosen algorithm.
       onClick={(event) => event.currentTarget.select()}
       onFocus={(event) => event.currentTarget.select()}
@@ -197,7 +219,7 @@ function AlgorithmSelect(
   )
 }
 
-function Option({ value, label, checked }: ComboboxItem & { checked?: boolean }) {
+function AlgorithmOption({ value, label, checked }: ComboboxItem & { checked?: boolean }) {
   return (
     <span className="algorithm-option">
       <strong>{label}</strong>
@@ -207,10 +229,10 @@ function Option({ value, label, checked }: ComboboxItem & { checked?: boolean })
   )
 }
 
-const findAlgorithms: OptionsFilter = ({ options, search }) =>
+const filterAlgorithms: OptionsFilter = ({ options, search }) =>
   (options as ComboboxParsedItemGroup[]).flatMap(({ group, items }) => {
-    const found = items.filter((item) =>
+    const matchingItems = items.filter((item) =>
       isFound((item as ComboboxItem).value, String(group), search.trim()),
     )
-    return found.length > 0 ? [{ group, items: found }] : []
+    return matchingItems.length > 0 ? [{ group, items: matchingItems }] : []
   })

@@ -1,10 +1,11 @@
 /*
- * What the resolver says about the form: where a value comes from, and which choices have no
- * effect.
+ * Explains the settings of the run form: where a value comes from, such as a recipe or the data
+ * set, and which of the user's choices have no effect. The "draft" holds only the values that the
+ * user has set; all others are resolved from defaults.
  */
 
 import { type MouseEvent, useMemo } from 'react'
-import { shortened, tryResolve } from '../../../engine/index.ts'
+import { shortened, tryResolveConfig } from '../../../engine/index.ts'
 import {
   chosenIn,
   type FieldSpec,
@@ -19,64 +20,71 @@ import { resetField } from '../../lab/page-actions.ts'
 import { countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { methodOf } from '../../record/past-runs/kept-run.ts'
+import { getAlgorithmTitle } from '../../record/past-runs/stored-run.ts'
 
-const shorterLabels: Record<string, typeof optionLabel> = {
-  'algorithm.id': methodOf,
+const shortLabelFormatters: Record<string, typeof optionLabel> = {
+  'algorithm.id': getAlgorithmTitle,
   dataset: shortLabel,
 }
 
 /**
- * Stands below a field, unless that has its plain default. For a choice, it is the way back to the
- * value beneath.
+ * Names the origin of a field's value, unless that is the plain default. If the user has changed
+ * the value, this is a button that restores the one that the field would otherwise have.
  */
 export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
   const draft = useLab(nextDraft)
-  const beneath = useMemo(() => (path in draft ? without(draft, path) : draft), [draft, path])
-  const origin = resolveDraft(beneath).origins[path]
-  const value = fieldValue(beneath, field)
-  const isChanged = value !== fieldValue(draft, field)
+  const draftWithoutField = useMemo(
+    () => (path in draft ? without(draft, path) : draft),
+    [draft, path],
+  )
+  const origin = resolveDraft(draftWithoutField).origins[path]
+  const fallbackValue = fieldValue(draftWithoutField, field)
+  const isChanged = fallbackValue !== fieldValue(draft, field)
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
-  const labelOf = shorterLabels[path] ?? optionLabel
-  const text = typeof value === 'boolean' ? (value ? 'on' : 'off') : shortened(labelOf(value, path))
-  const source = `${fieldLabel(path)}: ${text}, ${runTexts.origins[origin]}`
-  const goBack = ({ currentTarget }: MouseEvent) => {
+  const formatLabel = shortLabelFormatters[path] ?? optionLabel
+  const switchText = fallbackValue ? 'on' : 'off'
+  const fallbackText =
+    typeof fallbackValue === 'boolean' ? switchText : shortened(formatLabel(fallbackValue, path))
+  const hint = `${fieldLabel(path)}: ${fallbackText}, ${runTexts.origins[origin]}`
+  const restoreFallback = ({ currentTarget }: MouseEvent) => {
     // The button vanishes, and must not take the focus with it.
     currentTarget.closest('.field')?.querySelector<HTMLElement>('input, textarea')?.focus()
     resetField(path)
   }
   return (
-    <button type="button" className="origin plain" title={source} onClick={goBack}>
-      {runTexts.backTo(text)}
+    <button type="button" className="origin plain" title={hint} onClick={restoreFallback}>
+      {runTexts.backTo(fallbackText)}
     </button>
   )
 }
 
+/** Lists notes about the chosen settings, each with a button that resets its field. */
 export function SettingsNotes() {
-  // A tab that is alone is usually waiting for others, so it is not told what takes several
-  // workers.
+  // A tab that is alone is usually waiting for others, so it gets no notes about settings that need
+  // several workers.
   const draft = useLab((state) => (countTabWorkers(state) === 1 ? state.draft : nextDraft(state)))
   const isSimulated = useLab((state) => state.simulated)
-  const earlier = useLab((state) => state.settingsNotes)
+  const pendingNotes = useLab((state) => state.settingsNotes)
   const lesson = useLab((state) => state.lesson)
   const notes = useMemo(() => {
-    const { notes } = tryResolve(chosenIn(draft), {
+    const { notes } = tryResolveConfig(chosenIn(draft), {
       frontEnd: 'form',
       version: readDraftVersion(draft),
       isSimulated,
-      nameOf: (path) => `“${fieldLabel(path)}”`,
+      formatName: (path) => `“${fieldLabel(path)}”`,
     })
     // What a lesson has set is not the pupil's choice.
     return notes.filter(
       ({ field }) =>
-        !lesson || listTrialDrafts(lesson).every((given) => given[field] !== draft[field]),
+        !lesson ||
+        listTrialDrafts(lesson).every((lessonDraft) => lessonDraft[field] !== draft[field]),
     )
   }, [draft, isSimulated, lesson])
   return (
     <div className="settings-notes" aria-live="polite">
-      {[...earlier.map((text) => ({ field: '', text })), ...notes].map(({ field, text }) => (
+      {[...pendingNotes.map((text) => ({ field: '', text })), ...notes].map(({ field, text }) => (
         <p key={text} className="note">
           {text}{' '}
           {field in draft && (

@@ -1,7 +1,18 @@
+/*
+ * The form for the next run, generated from the schema of its settings. It shows the basic
+ * settings, or those of the current lesson, and all others under “Advanced” or through a search.
+ * The "draft" holds the values that the user has set.
+ */
+
 import { Button, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
 import { useEffect, useMemo } from 'react'
-import { beforeMeasuring, groupNames, isSameConfig, settings } from '../../../engine/index.ts'
+import {
+  isSameConfig,
+  resetMeasuredBatchSizes,
+  settingDefinitions,
+  settingGroupNames,
+} from '../../../engine/index.ts'
 import {
   askedFields,
   type FieldSpec,
@@ -39,56 +50,41 @@ import { SettingsNotes } from './Origins.tsx'
 import { RunLength } from './RunLength.tsx'
 import './form.css'
 
-/**
- * The form for the next run, generated from the run schema: a few settings, or those of the lesson,
- * and all others on demand.
- */
 export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
-  const tabs = useLab(countTabWorkers)
-  const next = useLab(nextDraft)
-  const controls = useLab(({ lesson }) => lesson?.lesson.controls)
-  const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
-  const unplaced = Object.entries(issues).filter(
+  const tabWorkerCount = useLab(countTabWorkers)
+  const nextRunDraft = useLab(nextDraft)
+  const lessonControls = useLab(({ lesson }) => lesson?.lesson.controls)
+  const { issues } = useMemo(() => checkRun(draft, tabWorkerCount), [draft, tabWorkerCount])
+  // Errors of settings that have no visible field are listed at the top of the form.
+  const issuesWithoutField = Object.entries(issues).filter(
     ([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated),
   )
   const fields = askedFields(draft, simulated)
-  const isFirst = ({ path }: FieldSpec) =>
-    controls?.includes(settingNameOf(path)) ?? isBasicField(path)
-  const asksWhere = controls?.includes('where') ?? true
-  const others = fields.filter((field) => !isFirst(field))
-  const entry = (field: FieldSpec) => (
+  const isBasic = ({ path }: FieldSpec) =>
+    lessonControls?.includes(getSettingName(path)) ?? isBasicField(path)
+  const showsWhereToRun = lessonControls?.includes('where') ?? true
+  const advancedFields = fields.filter((field) => !isBasic(field))
+  const renderField = (field: FieldSpec) => (
     <FieldInput
       key={field.path}
       field={field}
-      value={fieldValue(next, field)}
+      value={fieldValue(nextRunDraft, field)}
       issue={issues[field.path]}
     />
   )
-  const isWrong = others.some(({ path }) => issues[path])
-  const isOpen = useLab((state) => state.allControls) || isWrong
-  // They stay open, so that a field does not vanish while somebody corrects it.
-  useEffect(() => void (isWrong && showAllControls(true)), [isWrong])
-  const changed = others.filter(({ path }) => path in draft).length
+  const hasAdvancedIssue = advancedFields.some(({ path }) => issues[path])
+  const isAdvancedOpen = useLab((state) => state.allControls) || hasAdvancedIssue
+  // The advanced settings stay open, so that a field does not vanish while the user corrects it.
+  useEffect(() => {
+    if (hasAdvancedIssue) showAllControls(true)
+  }, [hasAdvancedIssue])
+  const changedAdvancedCount = advancedFields.filter(({ path }) => path in draft).length
   const search = useLab((state) => state.search)
-  const found = !search?.trim()
-    ? null
-    : findFields(
-        [
-          ...fields,
-          ...[...fieldAt.values()].filter(
-            ({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path),
-          ),
-        ],
-        search,
-      )
-  const unused = [
-    ...new Set(
-      found?.filter((field) => !fields.includes(field)).map(({ path }) => fieldLabel(path)),
-    ),
-  ]
+  const searchResult = search?.trim() ? searchFields(search, fields) : null
   const { allControls, fewControls } = lessonTexts.lessons
+  const lessonToggleLabel = isAdvancedOpen ? fewControls : allControls
   return (
     <form
       className="run-form"
@@ -96,13 +92,13 @@ export function RunForm() {
       onSubmit={(event) => event.preventDefault()}
     >
       <UrlProblems />
-      <ForLater />
-      {unplaced.map(([path, message]) => (
+      <NextRunNote />
+      {issuesWithoutField.map(([path, message]) => (
         <p key={path} className="problem" role="alert">
           {fieldLabel(path)}: {fieldAdvice(path, message)}
         </p>
       ))}
-      {(!controls || isOpen || search !== null) && (
+      {(!lessonControls || isAdvancedOpen || search !== null) && (
         <TextInput
           type="search"
           mb={8}
@@ -116,44 +112,44 @@ export function RunForm() {
           onChange={({ currentTarget }) => setSearch(currentTarget.value)}
         />
       )}
-      {found ? (
+      {searchResult ? (
         <div key="found" className="fields">
-          {found.filter((field) => fields.includes(field)).map(entry)}
+          {searchResult.activeFields.map(renderField)}
           <p className="wide small dim" role="status">
-            {runTexts.found(found.filter((field) => fields.includes(field)).length, unused)}
+            {runTexts.found(searchResult.activeFields.length, searchResult.inactiveLabels)}
           </p>
         </div>
       ) : (
         <div className="fields">
-          {asksWhere && <WhereToRun />}
-          {!controls && entry(recipeField)}
-          {fields.filter(isFirst).map(entry)}
+          {showsWhereToRun && <WhereToRun />}
+          {!lessonControls && renderField(recipeField)}
+          {fields.filter(isBasic).map(renderField)}
           <RunLength />
         </div>
       )}
       <SettingsNotes />
       <Datasets />
-      {!found && (
+      {!searchResult && (
         <Button
           variant="default"
           my={10}
-          rightSection={isOpen ? <ChevronUpIcon /> : <ChevronDownIcon />}
-          aria-expanded={isOpen}
-          onClick={() => showAllControls(!isOpen)}
+          rightSection={isAdvancedOpen ? <ChevronUpIcon /> : <ChevronDownIcon />}
+          aria-expanded={isAdvancedOpen}
+          onClick={() => showAllControls(!isAdvancedOpen)}
         >
-          {controls ? (isOpen ? fewControls : allControls) : runTexts.advanced(changed)}
+          {lessonControls ? lessonToggleLabel : runTexts.advanced(changedAdvancedCount)}
         </Button>
       )}
-      {isOpen &&
-        !found &&
-        groupNames.map((group) => (
+      {isAdvancedOpen &&
+        !searchResult &&
+        settingGroupNames.map((group) => (
           <fieldset key={group}>
             <legend className="caption">{group}</legend>
             <div className="fields">
-              {group === 'Workers' && !asksWhere && <WhereToRun />}
-              {group === 'Workers' && <Cores />}
-              {group === 'Training' && controls && entry(recipeField)}
-              {others.filter(({ path }) => groupOf(path) === group).map(entry)}
+              {group === 'Workers' && !showsWhereToRun && <WhereToRun />}
+              {group === 'Workers' && <CoreCountSelect />}
+              {group === 'Training' && lessonControls && renderField(recipeField)}
+              {advancedFields.filter(({ path }) => getFieldGroup(path) === group).map(renderField)}
             </div>
           </fieldset>
         ))}
@@ -161,35 +157,56 @@ export function RunForm() {
   )
 }
 
-/** An algorithm's momentum is looked for beside the learning rate. */
-const groupOf = (path: string) =>
-  /^algorithm\.(beta|s|nesterov)$/.test(path) ? 'Training' : settings[settingNameOf(path)].group
+/**
+ * Searches all settingDefinitions. Matches among `shownFields` can be edited. The others have no effect on
+ * this run, and are only named.
+ */
+function searchFields(query: string, shownFields: readonly FieldSpec[]) {
+  const hiddenFields = [...fieldAt.values()].filter(
+    ({ path }) => path !== 'recipe' && !shownFields.some((field) => field.path === path),
+  )
+  const matches = findFields([...shownFields, ...hiddenFields], query)
+  const inactiveFields = matches.filter((field) => !shownFields.includes(field))
+  return {
+    activeFields: matches.filter((field) => shownFields.includes(field)),
+    inactiveLabels: [...new Set(inactiveFields.map(({ path }) => fieldLabel(path)))],
+  }
+}
 
-const settingNameOf = (path: string) => path.split('.')[0] as ControlName
+/** Returns a field's group. Users expect an algorithm's momentum beside the learning rate. */
+const getFieldGroup = (path: string) =>
+  /^algorithm\.(beta|s|nesterov)$/.test(path)
+    ? 'Training'
+    : settingDefinitions[getSettingName(path)].group
+
+const getSettingName = (path: string) => path.split('.')[0] as ControlName
 
 function UrlProblems() {
   const problems = useLab((state) => state.urlProblems)
-  const said = problems.map(({ field, message }) => ({ field, message: issueText(field, message) }))
-  return <AddressProblems problems={said} onDismiss={dismissUrlProblems} />
+  const formattedProblems = problems.map(({ field, message }) => ({
+    field,
+    message: issueText(field, message),
+  }))
+  return <AddressProblems problems={formattedProblems} onDismiss={dismissUrlProblems} />
 }
 
 /** Says during a run that the changed settings apply to the next one. */
-function ForLater() {
+function NextRunNote() {
   const run = useLab((state) => state.run)
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
-  const later = useMemo(() => {
+  const differsFromActiveRun = useMemo(() => {
     if (!isActive(run)) return false
     const { config } = checkRun(draft, simulated ? null : run.config.workers)
     return (
       !config ||
-      !isSameConfig(beforeMeasuring(config), beforeMeasuring(run.config)) ||
+      !isSameConfig(resetMeasuredBatchSizes(config), resetMeasuredBatchSizes(run.config)) ||
       simulated !== (run.simulation !== null)
     )
   }, [run, draft, simulated])
   return (
     <p className="note" role="status">
-      {later && runTexts.nextStart}
+      {differsFromActiveRun && runTexts.nextStart}
     </p>
   )
 }
@@ -224,18 +241,18 @@ export function WhereChoice({
   )
 }
 
-function Cores() {
+function CoreCountSelect() {
   const cores = useLab((state) => state.cores)
-  const most = navigator.hardwareConcurrency || 1
-  if (most === 1) return null
+  const maxCores = navigator.hardwareConcurrency || 1
+  if (maxCores === 1) return null
   return (
     <div className="field wide">
       <HelpMark label={runTexts.where.cores} help={runTexts.where.coresHelp} />
       <LazySelect
         label={runTexts.where.cores}
-        data={Array.from({ length: most }, (_, i) => ({
+        data={Array.from({ length: maxCores }, (_, i) => ({
           value: String(i + 1),
-          label: i + 1 === most ? runTexts.where.allCores(most) : String(i + 1),
+          label: i + 1 === maxCores ? runTexts.where.allCores(maxCores) : String(i + 1),
         }))}
         value={String(cores)}
         onChange={(value) => value && setCores(Number(value))}

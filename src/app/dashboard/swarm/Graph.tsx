@@ -20,10 +20,10 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import {
   type ExchangeGraph,
-  edgesOf,
-  isComplete,
+  getGossipRoundAfter,
+  isCompleteGraph,
+  listEdges,
   type Participant,
-  roundAfter,
 } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { countLinkBytes } from '../../record/metrics/traffic.ts'
@@ -60,7 +60,7 @@ interface Props {
 export function Graph({ config, run, workers, tiles, size, label, caption }: Props) {
   const ownLinks = useLab((state) => state.links)
   const graph = findExchangeGraph(config)
-  const { edges, problem } = edgesOf(graph, workers)
+  const { edges, problem } = listEdges(graph, workers)
   const { ref, ...pixels } = useElementSize()
   const width = Math.max(
     MIN_WIDTH,
@@ -152,10 +152,10 @@ function presentRound(
   metrics: MetricsStore,
 ): PresentRound | null {
   if (graph === null || !isChanging(graph) || !run || metrics.maxStep === 0) return null
-  const at = roundAfter(run, metrics.maxStep - 1)
+  const at = getGossipRoundAfter(run, metrics.maxStep - 1)
   return {
     number: at.round + 1,
-    links: new Set(edgesOf(graph, workers, at).edges.map(([i, j]) => linkKey(i, j))),
+    links: new Set(listEdges(graph, workers, at).edges.map(([i, j]) => linkKey(i, j))),
   }
 }
 
@@ -169,7 +169,7 @@ function hint(config: RunConfig, workers: Participant[], present: PresentRound |
     return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
   if (present) return swarmTexts.roundHint(present.number)
   if (isChanging(graph)) return swarmTexts.changingHint
-  return findPartnerKind(config) === 'neighbors' && isComplete(graph, workers)
+  return findPartnerKind(config) === 'neighbors' && isCompleteGraph(graph, workers)
     ? swarmTexts.completeHint
     : ''
 }

@@ -7,7 +7,7 @@ import './swarm.css'
 import { Group, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
 import {
-  exchangeGraph,
+  findExchangeGraph,
   findPartnerKind,
   hasClients,
   isAttacker,
@@ -25,12 +25,12 @@ import { countSimulatedWorkers, nextDraft } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
-import { isNextRunDifferent, workersOf } from '../../record/cluster-view.ts'
-import { departuresOf } from '../../record/departures.ts'
+import { isNextRunDifferent, listShownWorkers } from '../../record/cluster-view.ts'
+import { listDepartures } from '../../record/departures.ts'
 import { findClassAccuracy, MIN_CLASS_SUPPORT } from '../../record/metrics/latest.ts'
 import { AddWorker } from '../room/AddWorker.tsx'
 import { LockButton } from '../room/LockButton.tsx'
-import { RoomProblem, Tabs, waitingText } from '../room/Tabs.tsx'
+import { describeWaiting, RoomProblem, Tabs } from '../room/Tabs.tsx'
 import { useSamples } from '../shards/Samples.tsx'
 import { useDeal } from '../shards/use-deal.ts'
 import { Graph } from './Graph.tsx'
@@ -44,7 +44,7 @@ export function Swarm() {
   const deal = useDeal()
   const run = isNextRunDifferent(room, deal.run, next, planned) ? null : deal.run
   const config = run?.config ?? next
-  const workers = workersOf(room, run, planned)
+  const workers = listShownWorkers(room, run, planned)
   const { metrics } = useLiveMetrics()
   // Whether a worker is waiting depends on the time.
   useLab((state) => state.nowMs)
@@ -61,7 +61,7 @@ export function Swarm() {
     const { text, tone } = describeParticipant(
       worker,
       run,
-      waitingText(worker, run, metrics, workers),
+      describeWaiting(worker, run, metrics, workers),
     )
     const backend = worker.tab?.backend ?? run?.simulation?.backend
     const usual = isAttacker(config, rank)
@@ -85,7 +85,7 @@ export function Swarm() {
       />
     )
   })
-  const departure = run && departuresOf(run, metrics).at(-1)
+  const departure = run && listDepartures(run, metrics).at(-1)
   const hasFigures = accuracies.some((accuracy) => accuracy !== undefined)
   const aboutFigures = hasFigures
     ? swarmTexts.figures(classes[label])
@@ -138,7 +138,7 @@ export function Swarm() {
 }
 
 function exchangeLabel(config: RunConfig): string {
-  const graph = exchangeGraph(config)
+  const graph = findExchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
   if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string')
     return optionLabel(config.topology)

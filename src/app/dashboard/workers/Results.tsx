@@ -19,10 +19,10 @@ import { HeatTable } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
-import { ownRank } from '../../record/cluster-view.ts'
+import { findOwnRank } from '../../record/cluster-view.ts'
 import { listEvaluatedSteps } from '../../record/metrics/latest.ts'
 import type { EvaluationColumn, MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { useSheetForm } from '../past-runs/SheetForms.tsx'
+import { useCsvDialect } from '../past-runs/CsvDialectItems.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { workerTexts } from './texts.ts'
 
@@ -77,7 +77,7 @@ const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
  */
 export function Results() {
   const run = useLab((state) => state.run)
-  const own = useLab(ownRank)
+  const own = useLab(findOwnRank)
   const { metrics } = useLiveMetrics(evaluationsOf)
   const [wish, setWish] = useState<Result>('accuracy')
   if (run && hasClients(run.config)) return null
@@ -104,7 +104,7 @@ export function Results() {
           ...columns.map(({ at }) => Number((measure.factor * at(step)).toPrecision(6))),
         ]),
       ],
-      useSheetForm.getState().form,
+      useCsvDialect.getState().form,
     )
   return (
     <Card
@@ -214,7 +214,7 @@ function workerColumns(
       name,
       head: (
         <>
-          <WorkerName rank={rank} name={name} self={rank === own} short />
+          <WorkerName rank={rank} name={name} isSelf={rank === own} isAbbreviated />
           <span className="visually-hidden">{name}</span>
         </>
       ),

@@ -9,7 +9,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics, useRateText } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
-import { ownRank } from '../../record/cluster-view.ts'
+import { findOwnRank } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
   averageStepTimes,
@@ -18,7 +18,7 @@ import {
   type TimePart,
   timeParts,
 } from '../../record/metrics/step-times.ts'
-import { emptyText } from '../charts/LiveChart.tsx'
+import { explainMissingData } from '../charts/LiveChart.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { workerTexts as words } from './texts.ts'
 import './time-parts.css'
@@ -37,8 +37,8 @@ interface TimeRow {
 /** How each worker has spent the time of its last steps, and how fast it is. */
 export function TimeBars() {
   const run = useLab((state) => state.run)
-  const own = useLab(ownRank)
-  const empty = useLab(emptyText)
+  const own = useLab(findOwnRank)
+  const empty = useLab(explainMissingData)
   const { metrics } = useLiveMetrics()
   const rows: TimeRow[] = run
     ? run.workers.flatMap(({ name }, rank) => {
@@ -119,7 +119,7 @@ function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: T
   return (
     <li>
       <span className="cut" style={{ maxWidth: 160 }}>
-        <WorkerName rank={rank} name={name} self={self} />
+        <WorkerName rank={rank} name={name} isSelf={self} />
       </span>
       <Tooltip
         label={<Parts times={times} />}

@@ -4,12 +4,12 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  configFields,
+  isConfigVersion,
   isText,
-  isVersion,
   quoteValue,
   type RunConfig,
   resolveStored,
+  runConfigSchema,
   shortened,
   sum,
 } from '../../../engine/index.ts'
@@ -50,7 +50,7 @@ function lengthOf(config: unknown): number {
   }
 }
 
-const fieldNames = Object.keys(configFields.shape) as (keyof RunConfig)[]
+const fieldNames = Object.keys(runConfigSchema.shape) as (keyof RunConfig)[]
 
 /**
  * Controls of the form that a lesson can show: the fields of a run, and the choice of where to run.
@@ -127,7 +127,7 @@ export const lessonSchema = z
      */
     version: z
       .custom<number>(
-        isVersion,
+        isConfigVersion,
         `allowed: 0 to ${CONFIG_VERSION}; a newer Tabswarm has made the lesson, so update this one`,
       )
       .default(1),

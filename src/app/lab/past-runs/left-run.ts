@@ -1,12 +1,12 @@
 import { gzipSync, strFromU8, strToU8 } from 'fflate'
 import { metricLines } from '../../../cluster/index.ts'
-import { storedConfig } from '../../../engine/index.ts'
+import { toStoredConfig } from '../../../engine/index.ts'
 import { browserStorage } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { type RunArchive, readRun } from '../../record/past-runs/archive.ts'
-import { headerOf, type KeptRun } from '../../record/past-runs/kept-run.ts'
+import { type RunArchive, readArchivedRun } from '../../record/past-runs/archive.ts'
 import { readMetrics } from '../../record/past-runs/metrics-file.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
+import { type StoredRun, toMetricHeader } from '../../record/past-runs/stored-run.ts'
 
 /*
  * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes
@@ -19,13 +19,13 @@ const STASH_KEY = 'tabswarm-left-run'
 const MAX_EVENTS = 50_000
 
 /** Leaves a run that has ended to the next page, without its last predictions. */
-export function stashRun(run: KeptRun, metrics: MetricsStore): void {
+export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
-  const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
+  const file = gzipSync(strToU8(metricLines(toMetricHeader(run), metrics.events())), { level: 1 })
   browserStorage.setItem(
     STASH_KEY,
     JSON.stringify({
-      run: { ...run, config: storedConfig(run.config) },
+      run: { ...run, config: toStoredConfig(run.config) },
       file: strFromU8(file, true),
     }),
   )
@@ -36,7 +36,7 @@ export async function archiveStashedRun(archive: RunArchive): Promise<void> {
   const left = browserStorage.getItem(STASH_KEY)
   if (left === null) return
   const { run, file } = JSON.parse(left)
-  const [readable] = readRun(run)
+  const [readable] = readArchivedRun(run)
   // A newer release has left it, and can read it.
   if (!readable) return
   const before = (await archive.list()).find(({ id }) => id === readable.id)

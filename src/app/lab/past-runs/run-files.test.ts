@@ -3,9 +3,9 @@ import { metricLines } from '../../../cluster/index.ts'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
-import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
-import { headerOf, keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { useOpening } from '../../record/past-runs/opening.ts'
+import { toMetricHeader, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { useLab } from '../store.ts'
 import { useKeptRuns } from './kept-runs.ts'
 import { importRun, openSettings } from './run-files.ts'
@@ -19,8 +19,8 @@ const events = [...steps, finishedEvent(0, 2_000)]
 
 /** A recorded run of one worker, as a file. */
 function recording(id: string, broken = ''): File {
-  const run = keptRunOf(finishedRun(id), createMetricsStore(events), { tabs: [] }, 0)
-  return new File([metricLines(headerOf(run), events), broken], `${id}.jsonl`)
+  const run = toStoredRun(createFinishedRun(id), createMetricsStore(events), { tabs: [] }, 0)
+  return new File([metricLines(toMetricHeader(run), events), broken], `${id}.jsonl`)
 }
 const onScreen = () => useLab.getState().run?.id
 const kept = () => useKeptRuns.getState().runs?.map(({ id }) => id) ?? []

@@ -7,20 +7,25 @@ import {
   writeCheckpoint,
 } from '../../../cluster/index.ts'
 import {
-  chosenOf,
-  countedIn,
-  isComplete,
+  getProgressUnit,
+  isCompleteConfig,
+  listNoteTexts,
   messageOf,
+  parseChoices,
   readPastConfig,
   resolveStored,
-  textsOf,
 } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
-import { showOpening } from '../../record/past-runs/opening.ts'
+import { openWithProgress } from '../../record/past-runs/opening.ts'
+import {
+  formatRunTitle,
+  toImportedRun,
+  toMetricHeader,
+  toStoredRun,
+} from '../../record/past-runs/stored-run.ts'
 import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { loadInsight, refreshStoredRuns, storeRun, useKeptRuns } from './kept-runs.ts'
@@ -36,7 +41,10 @@ export const isCheckpoint = ({ name }: File) => /\.npz$/i.test(name)
 export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
-  const packed = await packMetrics(headerOf(keptRunOf(run, metrics, room, Date.now())), metrics)
+  const packed = await packMetrics(
+    toMetricHeader(toStoredRun(run, metrics, room, Date.now())),
+    metrics,
+  )
   const { id, config, simulation } = run
   const pieces = await writeCheckpoint({
     run: id,
@@ -47,7 +55,7 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
     metrics: packed,
   })
   download(
-    `${fileNameOf(runTitle(config), Date.now())} ${countedIn(config)} ${metrics.maxStep}.npz`,
+    `${fileNameOf(formatRunTitle(config), Date.now())} ${getProgressUnit(config)} ${metrics.maxStep}.npz`,
     new Blob(pieces),
   )
 }
@@ -81,12 +89,12 @@ export const isMetricsFile = ({ name }: File) => /\.jsonl(\.gz)?$/i.test(name)
  */
 export async function importRun(file: File): Promise<void> {
   try {
-    const read = await showOpening(file.name, (watch) => readMetrics(file, watch))
+    const read = await openWithProgress(file.name, (watch) => readMetrics(file, watch))
     if (!read) return
-    const { header, metrics, cutOff } = read
+    const { header, metrics, isTruncated: cutOff } = read
     await refreshStoredRuns()
     const known = useKeptRuns.getState().runs?.find(({ id }) => id === header.run)
-    const run = known ?? importedRun(header, metrics, file.lastModified)
+    const run = known ?? toImportedRun(header, metrics, file.lastModified)
     // Metrics files have no predictions, but a run that is stored already may have some.
     const insight = known ? await loadInsight(known) : null
     if (cutOff) addToLog('warning', pastRunTexts.keptRuns.cutOff(file.name))
@@ -120,13 +128,13 @@ export function openSettings(name: string, json: unknown): boolean {
   if (!isSummary && !isConfig) return false
   const settings = isSummary ? file.config : file
   if (!settings) return false
-  const { config, notes } = isComplete(chosenOf(settings))
+  const { config, notes } = isCompleteConfig(parseChoices(settings))
     ? { config: readPastConfig(settings), notes: [] }
     : resolveStored(settings, { frontEnd: 'file' })
   leaveStartPage()
   changeWithUndo(
     useLab,
-    { draft: findMinimalDraft(config), simulated: true, settingsNotes: textsOf(notes) },
+    { draft: findMinimalDraft(config), simulated: true, settingsNotes: listNoteTexts(notes) },
     pastRunTexts.keptRuns.tookSettings(name),
   )
   return true

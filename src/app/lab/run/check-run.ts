@@ -1,11 +1,11 @@
-import { hasClients, imagesPerWorker, nounsOf } from '../../../engine/index.ts'
+import { countImagesPerWorker, hasClients, nounsOf } from '../../../engine/index.ts'
 import {
   type CheckedDraft,
   checkDraft,
   type Draft,
   resolveDraftConfig,
 } from '../../../library/index.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
+import { listFreeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
 
@@ -42,7 +42,7 @@ export function checkRun(draft: Draft, workers: number | null): CheckedDraft {
 
 function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
   const { config } = checked
-  const shardSize = config ? imagesPerWorker(config) : 0
+  const shardSize = config ? countImagesPerWorker(config) : 0
   if (!config || hasClients(config) || config.batchSize <= shardSize) return checked
   return {
     config: null,
@@ -58,7 +58,7 @@ export const countTabWorkers = ({
   room,
   simulated,
 }: Pick<LabState, 'room' | 'simulated'>): number | null =>
-  simulated ? null : Math.max(1, freeTabs(room).length)
+  simulated ? null : Math.max(1, listFreeTabs(room).length)
 
 /**
  * Number of workers of the next simulated run, or the default while the field is invalid. Null for

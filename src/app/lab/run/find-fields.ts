@@ -1,11 +1,11 @@
-import { settings } from '../../../engine/index.ts'
+import { settingDefinitions } from '../../../engine/index.ts'
 import { asFlag, type FieldSpec, flagOf, nameOf } from '../../../library/index.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { hasWords } from '../../base/words.ts'
 
 /** Whether the form shows a field at once. */
 export const isBasicField = (path: string): boolean =>
-  Boolean(settings[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
+  Boolean(settingDefinitions[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
 
 /** What people call a setting, where neither its label nor its flag has these words. */
 const usualNames: Record<string, string> = {

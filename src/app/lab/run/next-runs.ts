@@ -5,13 +5,13 @@
  */
 
 import {
-  beforeMeasuring,
   hasClients,
   isSameConfig,
   optimizerOf,
   type RecipeName,
   type RunConfig,
   recipeNames,
+  resetMeasuredBatchSizes,
   userDataOf,
 } from '../../../engine/index.ts'
 import {
@@ -22,7 +22,7 @@ import {
   toDraft,
   withLength,
 } from '../../../library/index.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 
 export interface NextRun {
   kind: 'full' | 'iid' | 'withoutTracking'
@@ -37,7 +37,7 @@ interface Control {
 /** @param shown the run on screen, which is not suggested again if it is one of the controls */
 export function suggestNextRuns(original: RunConfig, shown = original): NextRun[] {
   if (!canRepeat(original)) return []
-  const same = draftWithRecipe(beforeMeasuring(original))
+  const same = draftWithRecipe(resetMeasuredBatchSizes(original))
   const recipe = same.recipe ? { recipe: same.recipe } : {}
   const runs: NextRun[] = listControls(original)
     .filter((control) => !isControl(shown, control))
@@ -53,8 +53,8 @@ export function suggestNextRuns(original: RunConfig, shown = original): NextRun[
  * control would differ from that original in two things.
  * @param kept newest first
  */
-export function findOriginalRun<Kept extends Pick<KeptRun, 'id' | 'config' | 'end'>>(
-  { id, config }: Pick<KeptRun, 'id' | 'config'>,
+export function findOriginalRun<Kept extends Pick<StoredRun, 'id' | 'config' | 'end'>>(
+  { id, config }: Pick<StoredRun, 'id' | 'config'>,
   kept: readonly Kept[],
 ): Kept | undefined {
   const earlier = kept.slice(kept.findIndex((run) => run.id === id) + 1)
@@ -75,11 +75,11 @@ const canRepeat = (config: RunConfig) =>
   !userDataOf(config) && !hasClients(config) && !config.parent
 
 const isControl = (config: RunConfig, { settings }: Control) =>
-  isSameConfig(beforeMeasuring(config), resolveDraftConfig(toDraft(settings)))
+  isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))
 
 function listControls(original: RunConfig): Control[] {
   if (original.workers === 1 || !canRepeat(original)) return []
-  const config = beforeMeasuring(original)
+  const config = resetMeasuredBatchSizes(original)
   const controls: Control[] = []
   if (config.partition !== 'iid')
     controls.push({ kind: 'iid', settings: { ...config, partition: 'iid' } })

@@ -134,11 +134,11 @@ function findRoomRun(coordinator: RunCoordinator): RunState | null {
 function showAfterReplay(view: RunState | null): void {
   useLab.setState(({ replay }) => {
     if (!replay) return {}
-    const { run, metrics } = replay.before
+    const { run, metrics } = replay.previousView
     return {
       replay: {
         ...replay,
-        before:
+        previousView:
           view && run?.id === view.id
             ? { run: { ...run, ...view }, metrics }
             : { run: view, metrics: new MetricsStore() },
@@ -189,7 +189,7 @@ function getWarningWatcher(metrics: MetricsStore, config: RunConfig) {
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
 export function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
-  const { metrics: own, run } = replay?.before ?? useLab.getState()
+  const { metrics: own, run } = replay?.previousView ?? useLab.getState()
   for (const event of events) {
     if (event.type === 'refused' && own.findLastRefusal(event.sender)?.reason !== event.reason)
       logRefusal(event)
@@ -210,7 +210,10 @@ function addHistory(events: MetricEvent[]): void {
       ? {
           replay: {
             ...replay,
-            before: { ...replay.before, metrics: replay.before.metrics.mergeEarlierEvents(events) },
+            previousView: {
+              ...replay.previousView,
+              metrics: replay.previousView.metrics.mergeEarlierEvents(events),
+            },
           },
         }
       : { metrics: metrics.mergeEarlierEvents(events), metricsVersion: metricsVersion + 1 },

@@ -1,4 +1,4 @@
-import type { Nouns, Origin } from '../../../engine/index.ts'
+import type { Nouns, SettingOrigin } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 /** The form of the next run. */
@@ -36,7 +36,7 @@ export const runTexts = {
     workers: 'for this many workers',
     user: 'your choice',
     implied: 'from another setting',
-  } satisfies Record<Origin, string>,
+  } satisfies Record<SettingOrigin, string>,
   backTo: (value: string) => `Back to ${value || 'nothing'}`,
   forget: 'Forget it',
   length: {

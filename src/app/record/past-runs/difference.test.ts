@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput, resolve } from '../../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../../engine/index.ts'
 import { withRuleName } from '../../../library/index.ts'
 import {
-  changeText,
-  differenceText,
-  differingFields,
-  namesAmong,
-  onlyDifference,
-  runNames,
+  describeChange,
+  describeDifferences,
+  findOnlyDifference,
+  listDifferingFields,
+  nameByDifferences,
+  nameRuns,
 } from './difference.ts'
-import { runTitle } from './kept-run.ts'
+import { formatRunTitle } from './stored-run.ts'
 
 const difference = (config: RunConfigInput, other: RunConfigInput) =>
-  differenceText(parseRunConfig(config), parseRunConfig(other))
+  describeDifferences(parseRunConfig(config), parseRunConfig(other))
 
 it('names the values in which a run differs from another, in the words of the form', () => {
   expect(difference({ alpha: 100 }, { alpha: 0.1 })).toBe('Dirichlet α 100')
@@ -24,7 +24,7 @@ it('names the values in which a run differs from another, in the words of the fo
   expect(difference({ ...clients, rounds: 5 }, { ...clients, rounds: 9 })).toBe('Rounds 5')
 })
 
-it('names an algorithm by its title, and of its own hyperparameters only the unusual ones', () => {
+it('names an algorithm by its title, and only those hyperparameters that differ from the defaults', () => {
   expect(difference({ algorithm: { id: 'd-sum' } }, { algorithm: { id: 'd-psgd' } })).toBe('D-SUM')
   expect(
     difference({ algorithm: { id: 'd-sum', localSteps: 8 } }, { algorithm: { id: 'd-psgd' } }),
@@ -32,7 +32,7 @@ it('names an algorithm by its title, and of its own hyperparameters only the unu
   expect(difference({ algorithm: { id: 'd-psgd' } }, { algorithm: { id: 'd-sum' } })).toBe('D-PSGD')
 })
 
-it('stays short', () => {
+it('lists at most three differences', () => {
   expect(difference({ seed: 1, steps: 10, alpha: 1, batchSize: 4, workers: 9 }, {})).toBe(
     'Dirichlet α 1, Workers 9, Steps per worker 10 …',
   )
@@ -44,7 +44,7 @@ it('says that nothing differs', () => {
 })
 
 it('lays the differing fields side by side, in the order of the form', () => {
-  const fields = differingFields([
+  const fields = listDifferingFields([
     parseRunConfig({ alpha: 1, algorithm: { id: 'd-psgd' } }),
     parseRunConfig({ alpha: 2, algorithm: { id: 'd-sum', localSteps: 8 } }),
   ])
@@ -53,13 +53,13 @@ it('lays the differing fields side by side, in the order of the form', () => {
     { label: 'Algorithm', values: ['D-PSGD', 'D-SUM'] },
   ])
   expect(fields).toContainEqual({ label: 'Local steps', values: [null, '8'] })
-  expect(differingFields([parseRunConfig({}), parseRunConfig({})])).toEqual([])
+  expect(listDifferingFields([parseRunConfig({}), parseRunConfig({})])).toEqual([])
 })
 
 it('finds the only setting in which two runs differ, and begins a sentence with it', () => {
   const change = (config: RunConfigInput, other: RunConfigInput) => {
-    const found = onlyDifference(parseRunConfig(config), parseRunConfig(other))
-    return found && changeText(found)
+    const found = findOnlyDifference(parseRunConfig(config), parseRunConfig(other))
+    return found && describeChange(found)
   }
   expect(change({ alpha: 0.1, evaluateEvery: 5, backend: 'simd' }, { alpha: 100 })).toBe(
     'With Dirichlet α 0.1 instead of 100',
@@ -94,12 +94,12 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   expect(change({ alpha: 3, seed: 7 }, {})).toBeNull()
 })
 
-it('says of a typed rule only what has changed', () => {
+it('describes only the lines of a typed rule that have changed', () => {
   const typed = (rule: string) => parseRunConfig({ algorithm: { id: 'own-rule', rule } })
   const text = 'm = beta m + g\nx = mix(x - eta m)\n\nbeta = 0.9'
   const change = (rule: string) => {
-    const found = onlyDifference(typed(rule), typed(text))
-    return found && changeText(found)
+    const found = findOnlyDifference(typed(rule), typed(text))
+    return found && describeChange(found)
   }
   const half = text.replace('0.9', '0.5')
   expect(change(half)).toBe('With “beta = 0.5” instead of “beta = 0.9”')
@@ -107,11 +107,11 @@ it('says of a typed rule only what has changed', () => {
     'With “x = average(x - eta m), beta = 0.5, every 4 steps: m = average(m)” instead of “x = mix(x - eta m), beta = 0.9”',
   )
   expect(change(`${text} # as usual\n`)).toBeNull()
-  expect(differenceText(typed(half), typed(text))).toBe('beta = 0.5')
-  expect(differingFields([typed(text), typed(half)])).toEqual([
+  expect(describeDifferences(typed(half), typed(text))).toBe('beta = 0.5')
+  expect(listDifferingFields([typed(text), typed(half)])).toEqual([
     { label: 'Rule', values: ['beta = 0.9', 'beta = 0.5'] },
   ])
-  expect(namesAmong([typed(text), typed(half), parseRunConfig({})])).toEqual([
+  expect(nameByDifferences([typed(text), typed(half), parseRunConfig({})])).toEqual([
     'Your own rule, beta = 0.9',
     'Your own rule, beta = 0.5',
     'D-SUM',
@@ -126,28 +126,26 @@ it('calls typed rules by their names, and says what differs where a name is not 
         rule: withRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name),
       },
     })
-  expect(namesAmong([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual([
+  expect(nameByDifferences([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual([
     'Light',
     'Heavy $& ball',
   ])
-  expect(namesAmong([ruleWith(0.5, 'Mine'), ruleWith(0.9, 'Mine'), ruleWith(0.7, '')])).toEqual([
-    'Mine: beta = 0.5',
-    'Mine: beta = 0.9',
-    'beta = 0.7',
-  ])
-  expect(runTitle(ruleWith(0.5, 'Light'))).toMatch(/^Light, ring/)
-  expect(onlyDifference(ruleWith(0.5, 'Light'), ruleWith(0.5, 'Renamed'))).toBeNull()
+  expect(
+    nameByDifferences([ruleWith(0.5, 'Mine'), ruleWith(0.9, 'Mine'), ruleWith(0.7, '')]),
+  ).toEqual(['Mine: beta = 0.5', 'Mine: beta = 0.9', 'beta = 0.7'])
+  expect(formatRunTitle(ruleWith(0.5, 'Light'))).toMatch(/^Light, ring/)
+  expect(findOnlyDifference(ruleWith(0.5, 'Light'), ruleWith(0.5, 'Renamed'))).toBeNull()
   expect(withRuleName(withRuleName('x = x - eta g', 'A'), '')).toBe('x = x - eta g')
 })
 
-it('runs are named by what was chosen for them, and no two alike', () => {
+it('names runs by the settings that the user has set, and gives no two the same name', () => {
   const config = parseRunConfig({})
   const [muon, vit] = [{ algorithm: 'gt-muon', seed: 1 }, { model: 'vit' }].map(
-    (choices) => resolve(choices).config,
+    (choices) => resolveConfig(choices).config,
   )
-  expect(runNames([{ config }, { config: muon }])).toEqual(['D-SUM, Seed 42', 'GT-Muon, Seed 1'])
+  expect(nameRuns([{ config }, { config: muon }])).toEqual(['D-SUM, Seed 42', 'GT-Muon, Seed 1'])
   expect(
-    runNames([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }]),
+    nameRuns([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }]),
   ).toEqual(['D-SUM', 'D-SUM (2)', 'D-SUM, a worker came or left', 'Mine'])
-  expect(runTitle(vit)).toMatch(/^D-SUM, .*ViT/)
+  expect(formatRunTitle(vit)).toMatch(/^D-SUM, .*ViT/)
 })

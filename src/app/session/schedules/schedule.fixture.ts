@@ -7,7 +7,7 @@ import {
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { isActive } from '../../../cluster/index.ts'
 import { trainedIn, workersFrom } from '../../../cluster/model-files/models-of-runs.ts'
-import { parseRunConfig, plainModelOf, type StepEvent } from '../../../engine/index.ts'
+import { buildBaseModel, parseRunConfig, type StepEvent } from '../../../engine/index.ts'
 import { uniformFrom } from '../../../p2p/wire/messages.fixture.ts'
 import { listStepNames, StorageAudit } from './audit.fixture.ts'
 import { Browser } from './browser.fixture.ts'
@@ -25,7 +25,7 @@ const runConfig = parseRunConfig({
   algorithm: { id: 'd-sum', localSteps: 1 },
 })
 const [firstState] = workersFrom(
-  trainedIn(runConfig, new Float32Array(plainModelOf(runConfig).size)),
+  trainedIn(runConfig, new Float32Array(buildBaseModel(runConfig).size)),
   runConfig,
 )
 const smallState = { ...firstState, algorithm: { vectors: {}, values: {} } }

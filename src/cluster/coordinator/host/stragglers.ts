@@ -3,7 +3,7 @@
  * the host lists all batches, and they prepare again.
  */
 
-import { batchSizesBySpeed } from '../../../engine/index.ts'
+import { chooseBatchSizesBySpeed } from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
 import { type RunStatus, readAbout } from '../plan.ts'
 
@@ -28,7 +28,7 @@ export function shrinkSlowBatches(
   const { computers, roster, workers } = status
   if (!computers || !stepMs.every((ms) => ms !== undefined)) return null
   const measured = computers.map((computer, worker) => ({ computer, stepMs: stepMs[worker] }))
-  const batchSizes = batchSizesBySpeed(status.config.batchSize, measured)
+  const batchSizes = chooseBatchSizesBySpeed(status.config.batchSize, measured)
   if (batchSizes === null) return null
   const config = { ...status.config, batchSizes, batchSizesMeasured: true }
   const slow = batchSizes

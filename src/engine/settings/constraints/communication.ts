@@ -1,4 +1,8 @@
-/* Constraints on what workers send, and to whom. */
+/*
+ * Constraints on what workers send, and to whom. Each names settings, and has a function that
+ * returns the reason why it applies to a run, or a falsy value. To drop a setting is to reset it to
+ * its default; constraint.ts says for which front ends that is an error.
+ */
 
 import { takesDownlink } from '../../algorithms/compressed/updates.ts'
 import { stepsPerRound } from '../../algorithms/index.ts'
@@ -6,110 +10,118 @@ import { hasUnevenShards } from '../../modalities/index.ts'
 import { isChanging, twoWayTopologies } from '../../topology/graphs.ts'
 import { ownGraphOf } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
-import { exchangeGraph, isCompressed } from '../rounds.ts'
+import { findExchangeGraph, usesCompressor } from '../rounds.ts'
 import {
-  algorithmsWith,
+  algorithmLacks,
+  type CheckedRun,
   type Constraint,
-  doubtful,
-  ignored,
-  inapplicable,
-  inert,
-  type Judged,
-  refused,
-  tolerated,
-  unlessAlgorithm,
-} from './row.ts'
+  dropIf,
+  dropLenientlyIf,
+  dropStrictlyIf,
+  listAlgorithmsWith,
+  noteNoEffectIf,
+  refuseIf,
+  warnIf,
+} from './constraint.ts'
 
-const unlessCompressible = unlessAlgorithm(
+const explainIncompressible = algorithmLacks(
   ({ compressible }) => compressible,
-  `has no dense updates that can be compressed (these have: ${algorithmsWith('compressible')})`,
+  `has no dense updates that can be compressed (these have: ${listAlgorithmsWith('compressible')})`,
 )
-const unlessGossip = unlessAlgorithm(({ partners }) => partners === 'neighbors', 'does not gossip')
+const explainNoGossip = algorithmLacks(
+  ({ partners }) => partners === 'neighbors',
+  'does not gossip',
+)
 
-function unlessCompressed(run: Judged): string | false {
-  const unless = run.definition.compressible ? `, unless ${run.name('compressUpdates')} is set` : ''
-  return !isCompressed(run) && `${run.named('algorithm.id')} sends without compression${unless}`
+function explainNoCompression(run: CheckedRun): string | false {
+  const hint = run.algorithmDefinition.compressible
+    ? `, unless ${run.formatName('compressUpdates')} is set`
+    : ''
+  return (
+    !usesCompressor(run) &&
+    `${run.formatWithValue('algorithm.id')} sends without compression${hint}`
+  )
 }
 
-export const ofCommunication: Constraint[] = [
-  inapplicable('compressUpdates', unlessCompressible),
-  refused(
+export const communicationConstraints: Constraint[] = [
+  dropStrictlyIf('compressUpdates', explainIncompressible),
+  refuseIf(
     'compressUpdates',
     (run) =>
       run.compressUpdates &&
       (run.dropRate > 0 || run.maxStaleRounds > 0) &&
       'allowed: false with dropRate or maxStaleRounds, because public copies need every message in its turn',
   ),
-  ignored(['compressor', 'valueBits'], unlessCompressed),
-  inapplicable(
+  dropIf(['compressor', 'valueBits'], explainNoCompression),
+  dropStrictlyIf(
     'valueBits',
     (run) =>
       ['byte', 'sign'].includes(run.compressor.id) &&
-      `${run.named('compressor.id')} has a quantizer of its own`,
+      `${run.formatWithValue('compressor.id')} has a quantizer of its own`,
   ),
-  ignored(
+  dropIf(
     'resetCompressor',
-    unlessAlgorithm(({ compressors }) => compressors > 1, 'has no error reset'),
+    algorithmLacks(({ compressors }) => compressors > 1, 'has no error reset'),
   ),
-  inapplicable(
+  dropStrictlyIf(
     'compressDownlink',
-    unlessAlgorithm(takesDownlink, 'gets no answer from a server that could be compressed'),
+    algorithmLacks(takesDownlink, 'gets no answer from a server that could be compressed'),
   ),
-  inapplicable('compressDownlink', unlessCompressed),
-  refused(
+  dropStrictlyIf('compressDownlink', explainNoCompression),
+  refuseIf(
     'compressDownlink',
     (run) =>
       run.compressDownlink &&
       hasClients(run) &&
       'allowed: false with clients, which have missed earlier answers and need the whole model',
   ),
-  ignored(
+  dropIf(
     'consensusStepSize',
-    (run) => unlessGossip(run) || unlessCompressible(run) || unlessCompressed(run),
+    (run) => explainNoGossip(run) || explainIncompressible(run) || explainNoCompression(run),
   ),
 
-  tolerated(
+  dropLenientlyIf(
     'aggregation',
-    unlessAlgorithm(({ partners }) => partners === 'everybody', 'computes no global averages'),
+    algorithmLacks(({ partners }) => partners === 'everybody', 'computes no global averages'),
   ),
-  refused(
+  refuseIf(
     'aggregation',
     (run) =>
       run.compressDownlink &&
       run.aggregation !== 'server' &&
       'allowed with a compressed downlink: server',
   ),
-  tolerated(
+  dropLenientlyIf(
     'float16',
-    unlessAlgorithm(({ partners }) => partners !== 'nobody', 'sends nothing'),
+    algorithmLacks(({ partners }) => partners !== 'nobody', 'sends nothing'),
   ),
-  inert(
+  noteNoEffectIf(
     ['aggregation', 'float16'],
     (run) => hasClients(run) && 'workers add up the updates of their clients exactly',
   ),
-  doubtful(
+  warnIf(
     'aggregation',
     (run) =>
       run.aggregation === 'ring' &&
-      exchangeGraph(run) === 'complete' &&
+      findExchangeGraph(run) === 'complete' &&
       'it is for dense vectors, so compressed ones go from everyone to everyone',
   ),
-  inert(
+  noteNoEffectIf(
     'float16',
     (run) =>
-      isCompressed(run) &&
+      usesCompressor(run) &&
       !('rule' in run.algorithm) &&
-      `it is for dense vectors, and compressed ones have ${run.name('valueBits')}`,
+      `it is for dense vectors, and compressed ones have ${run.formatName('valueBits')}`,
   ),
-  inert('links', (run) => run.isSimulated && 'simulated workers have no links'),
-  tolerated(['topology', 'graph'], unlessGossip),
-  refused('topology', (run) => {
-    const { title, topologies } = run.definition
+  noteNoEffectIf('links', (run) => run.isSimulated && 'simulated workers have no links'),
+  dropLenientlyIf(['topology', 'graph'], explainNoGossip),
+  refuseIf('topology', (run) => {
+    const { title, topologies } = run.algorithmDefinition
     if (!topologies) return null
-    const own = ownGraphOf(run)
-    if (own)
+    const userGraph = ownGraphOf(run)
+    if (userGraph)
       return (
-        topologies.own?.fits(own) === false &&
+        topologies.own?.fits(userGraph) === false &&
         `allowed with ${title}: ${topologies.own.needs}. ${topologies.reason}`
       )
     return (
@@ -117,92 +129,95 @@ export const ofCommunication: Constraint[] = [
       `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`
     )
   }),
-  inapplicable(
+  dropStrictlyIf(
     'graph',
-    (run) => run.topology !== 'own-graph' && `it is for ${run.name('topology')} own-graph`,
+    (run) => run.topology !== 'own-graph' && `it is for ${run.formatName('topology')} own-graph`,
   ),
-  refused(
+  refuseIf(
     'graph',
     (run) =>
       run.topology === 'own-graph' &&
       run.graph === '' &&
       'allowed with own-graph: edges such as 0 1;1 2, or the rows of a mixing matrix',
   ),
-  refused('workers', (run) => {
-    const nodes = ownGraphOf(run)?.links.length || run.workers
-    return nodes !== run.workers && `allowed: ${nodes}, one for each node of the graph`
+  refuseIf('workers', (run) => {
+    const nodeCount = ownGraphOf(run)?.links.length || run.workers
+    return nodeCount !== run.workers && `allowed: ${nodeCount}, one for each node of the graph`
   }),
-  doubtful('graph', (run) => ownGraphOf(run)?.remarks.join('; ')),
-  doubtful(
+  warnIf('graph', (run) => ownGraphOf(run)?.remarks.join('; ')),
+  warnIf(
     'graph',
     (run) =>
       ownGraphOf(run)?.eigenvalueFloor === -1 &&
-      !run.definition.mixesLazily &&
+      !run.algorithmDefinition.mixesLazily &&
       'its mixing matrix can have eigenvalues below -0.7, on which momentum and gradient tracking may diverge. (I + W) / 2 has none',
   ),
-  inapplicable(
+  dropStrictlyIf(
     'maxStaleRounds',
-    unlessAlgorithm(
+    algorithmLacks(
       ({ onStaleVectors }) => onStaleVectors,
-      `needs the vectors of all from the same round (these do not: ${algorithmsWith('onStaleVectors')})`,
+      `needs the vectors of all from the same round (these do not: ${listAlgorithmsWith('onStaleVectors')})`,
     ),
   ),
-  refused(
+  refuseIf(
     'maxStaleRounds',
     (run) =>
       run.maxStaleRounds > 0 &&
       isChanging(run.topology) &&
       `allowed: 0 on ${run.topology}, where a worker has other neighbors in the next round`,
   ),
-  inapplicable('dropRate', unlessGossip),
-  inapplicable(
+  dropStrictlyIf('dropRate', explainNoGossip),
+  dropStrictlyIf(
     'dropRate',
-    unlessAlgorithm(
+    algorithmLacks(
       ({ compressors }) => compressors === 0,
       'keeps copies of its neighbors, which would be wrong after a loss',
     ),
   ),
 
-  refused('participation', ({ participation, topology, graph, maxStaleRounds, definition }) => {
-    const { title, partners, onTimeVaryingTopologies, samplesWorkers } = definition
-    if (participation === 1) return null
-    if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
-    if (partners === 'everybody')
+  refuseIf(
+    'participation',
+    ({ participation, topology, graph, maxStaleRounds, algorithmDefinition }) => {
+      const { title, partners, onTimeVaryingTopologies, samplesWorkers } = algorithmDefinition
+      if (participation === 1) return null
+      if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
+      if (partners === 'everybody')
+        return (
+          !samplesWorkers &&
+          `allowed: 1 with ${title}, which needs something from every worker in each round`
+        )
+      if (!onTimeVaryingTopologies)
+        return `allowed: 1 with ${title}, which needs the same neighbors in every round`
+      if (maxStaleRounds > 0)
+        return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
+      // The mixing matrix must be symmetric: if a worker skips a round, it and each neighbor keep
+      // the weight that they would have given each other.
+      if (topology === 'own-graph')
+        return (
+          !ownGraphOf({ topology, graph })?.isSymmetric &&
+          'allowed: 1 with a mixing matrix that is not symmetric'
+        )
       return (
-        !samplesWorkers &&
-        `allowed: 1 with ${title}, which needs something from every worker in each round`
+        !twoWayTopologies.includes(topology) &&
+        `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
       )
-    if (!onTimeVaryingTopologies)
-      return `allowed: 1 with ${title}, which needs the same neighbors in every round`
-    if (maxStaleRounds > 0)
-      return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
-    // If a worker skips a round, its neighbors keep the weight that they would have given each
-    // other.
-    if (topology === 'own-graph')
-      return (
-        !ownGraphOf({ topology, graph })?.isSymmetric &&
-        'allowed: 1 with a mixing matrix that is not symmetric'
-      )
-    return (
-      !twoWayTopologies.includes(topology) &&
-      `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
-    )
-  }),
-  refused('speedRatio', (run) => {
+    },
+  ),
+  refuseIf('speedRatio', (run) => {
     if (run.speedRatio === 1) return null
-    if (!run.definition.samplesWorkers)
-      return `allowed: 1 with ${run.definition.title}, whose workers all take the same number of steps. They may differ with: ${algorithmsWith('samplesWorkers')}`
+    if (!run.algorithmDefinition.samplesWorkers)
+      return `allowed: 1 with ${run.algorithmDefinition.title}, whose workers all take the same number of steps. They may differ with: ${listAlgorithmsWith('samplesWorkers')}`
     return (
       stepsPerRound(run) === 1 &&
       'allowed: 1 with a single local step, which even the slowest worker takes. Or set algorithm.localSteps to 2 or more'
     )
   }),
-  refused(
+  refuseIf(
     'workers',
-    ({ workers, definition: { title, maxWorkers = workers } }) =>
+    ({ workers, algorithmDefinition: { title, maxWorkers = workers } }) =>
       workers > maxWorkers && `${title} takes at most ${maxWorkers}`,
   ),
-  doubtful(
+  warnIf(
     [
       'partition',
       'alpha',
@@ -218,5 +233,8 @@ export const ofCommunication: Constraint[] = [
     (run) =>
       run.workers === 1 && !hasClients(run) && 'it takes several workers to make a difference',
   ),
-  inert('algorithm.weighted', (run) => !hasUnevenShards(run) && 'all shards have the same size'),
+  noteNoEffectIf(
+    'algorithm.weighted',
+    (run) => !hasUnevenShards(run) && 'all shards have the same size',
+  ),
 ]

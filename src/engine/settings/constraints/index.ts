@@ -1,6 +1,8 @@
 /*
- * The table of constraints, and what it makes of a run's settings: errors, notes, and values that
- * are dropped.
+ * Checks a run's settings against all constraints (constraint.ts). The outcome is errors, notes for
+ * the user, and settings that are dropped, which means reset to their defaults because they have no
+ * effect. The settings come merged from layers, such as recipes and the user's choices
+ * (../layers.ts).
  */
 
 import { findAlgorithm } from '../../algorithms/index.ts'
@@ -8,246 +10,263 @@ import type { AlgorithmDefinition } from '../../algorithms/types.ts'
 import { shortened } from '../../base/errors.ts'
 import { modalityOf } from '../../modalities/index.ts'
 import { allowedNames, didYouMean } from '../../text/near-names.ts'
-import { choosableNames, isChoosable, pathOfName, type Values, writtenName } from '../chosen.ts'
-import { type ConfigIssue, issueAt } from '../errors.ts'
-import { hasClients } from '../fields/clients.ts'
-import { fieldsByName, type RunConfig, settingAt, settings } from '../fields/index.ts'
-import { stepsOf } from '../fields/training.ts'
-import type { Merged } from '../layers.ts'
+import { type ConfigIssue, createConfigIssue, type SettingNote } from '../errors.ts'
+import { settingNameByPath } from '../fields/index.ts'
+import { countRunSteps } from '../fields/training.ts'
+import type { MergedSettings } from '../layers.ts'
+import {
+  choosableSettingNames,
+  isChoosablePath,
+  type SettingValues,
+  toDocumentedName,
+  toSettingPath,
+} from '../paths.ts'
 import { recipeNames } from '../recipes/named.ts'
-import type { Note, ResolveOptions } from '../resolve.ts'
-import { standardValue } from '../versions/aliases.ts'
-import { type Edition, isComplete, ofVersionFields } from '../versions/versions.ts'
-import { ofCommunication } from './communication.ts'
-import { ofData } from './data.ts'
-import { ofProtection } from './protection.ts'
-import type { Constraint, Judged, Verdict } from './row.ts'
-import { ofTraining } from './training.ts'
+import type { ResolveOptions } from '../types.ts'
+import { toStandardValue } from '../versions/aliases.ts'
+import type { VersionRules } from '../versions/version-rules.ts'
+import { isCompleteConfig, versionSwitchConstraints } from '../versions/versions.ts'
+import { communicationConstraints } from './communication.ts'
+import type { CheckedRun, Constraint, ConstraintAction } from './constraint.ts'
+import { dataConstraints } from './data.ts'
+import {
+  findDefaultValue,
+  findOffValue,
+  listHyperparameters,
+  pathsBySettingName,
+} from './field-lookup.ts'
+import { protectionConstraints } from './protection.ts'
+import { trainingConstraints } from './training.ts'
 
 /**
- * A row sees the run without what the rows before it have dropped. Refusals see it without all of
- * that.
+ * The order matters: a constraint sees the run without the settings that earlier ones have dropped.
+ * Those with the action `refuse` are checked last, after all dropping.
  */
 const constraints: readonly Constraint[] = [
-  ...ofData,
-  ...ofTraining,
-  ...ofCommunication,
-  ...ofProtection,
-  ...ofVersionFields,
+  ...dataConstraints,
+  ...trainingConstraints,
+  ...communicationConstraints,
+  ...protectionConstraints,
+  ...versionSwitchConstraints,
 ]
 
-export function judgedOf(
-  { config, values }: Pick<Merged, 'config' | 'values'>,
-  { nameOf: name = writtenName, isSimulated, found = {} }: ResolveOptions = {},
-): Judged {
-  const named = (path: string) => `${name(path)} ${standardValue(path, values[path])}`
-  return {
-    ...config,
-    definition: findAlgorithm(config.algorithm) as AlgorithmDefinition,
-    modality: modalityOf(config),
-    isSimulated,
-    hasParent: 'parent' in found,
-    name,
-    named,
-  }
+interface CheckOptions extends ResolveOptions {
+  /** The settings that the user has given explicitly. */
+  choices: SettingValues
+  /** The part of `choices` that does not come from a configuration file. */
+  directChoices: SettingValues
+  versionRules: VersionRules
 }
 
-/** `typed` is the part of `chosen` that is not from a file. */
-type Choices = ResolveOptions & { chosen: Values; typed: Values; edition: Edition }
-
-/** A setting that a row has found to be without effect, or with less than its name promises. */
+/** A setting that has no effect, or less effect than its name promises. */
 interface Finding {
   path: string
-  verdict: Verdict
+  action: ConstraintAction
   reason: string
-  /** the run and what its layers said when the row looked at them */
-  run: Judged
-  given: Values
+  /** The run when the constraint was checked, before this setting was dropped. */
+  run: CheckedRun
+  /** The values of the layers at that time. */
+  layerValues: SettingValues
 }
 
-/**
- * @param mergeWithout resolves the run as if nobody had given these settings
- * @returns also `conflicts`: the issues, and the user's choices that have no effect
- */
-export function judge<Layered extends Merged>(
-  mergeWithout: (dropped: ReadonlySet<string>) => Layered,
-  options: Choices,
-) {
-  const first = mergeWithout(new Set())
-  const { merged, run, findings, unused } = withoutUnused(first, mergeWithout, options)
-  const told = findings.flatMap((finding) => toldOf(finding, options) ?? [])
-  const refusals = told.flatMap(({ refusal }) => refusal ?? [])
-  // A wrong value makes others look unused, so each kind of mistake is only told if there is none
-  // of the kinds before it.
-  const wrong = [...unknownIn(options.chosen), ...(isLenient(options) ? merged : first).issues]
-  const issues =
-    wrong.length > 0
-      ? wrong
-      : refusals.length > 0
-        ? refusals
-        : refusedIn(run, merged, options.edition)
-  const notes = told.flatMap(({ note }) => note ?? [])
+/** What the user is told about a finding: an error or a note. */
+interface FindingReport {
+  error?: ConfigIssue
+  note?: SettingNote
+  /** Accompanies the note if the user's choice has no effect at all. */
+  conflict?: ConfigIssue
+}
+
+export function toCheckedRun(
+  { config, values }: Pick<MergedSettings, 'config' | 'values'>,
+  { formatName = toDocumentedName, isSimulated, found: detectedValues = {} }: ResolveOptions = {},
+): CheckedRun {
   return {
-    ...merged,
-    issues,
-    notes,
-    unused,
-    conflicts: [...issues, ...told.flatMap(({ idle }) => idle ?? [])],
+    ...config,
+    algorithmDefinition: findAlgorithm(config.algorithm) as AlgorithmDefinition,
+    modality: modalityOf(config),
+    isSimulated,
+    hasParent: 'parent' in detectedValues,
+    formatName,
+    formatWithValue: (path) => `${formatName(path)} ${toStandardValue(path, values[path])}`,
   }
 }
 
 /**
- * Goes through the table. After a row that drops a setting, the run is resolved again, because
- * recipes may have followed that setting.
+ * Returns the merged settings with their errors (`issues`), notes and unused settings. `conflicts`
+ * holds the errors and the user's choices that have no effect.
+ * @param mergeWithout merges the run's layers as if none of them had set these paths
  */
-function withoutUnused<Layered extends Merged>(
-  first: Layered,
-  mergeWithout: (dropped: ReadonlySet<string>) => Layered,
-  options: Choices,
+export function applyConstraints<Merged extends MergedSettings>(
+  mergeWithout: (droppedPaths: ReadonlySet<string>) => Merged,
+  options: CheckOptions,
 ) {
-  const [dropped, unused] = [new Set<string>(), new Map<string, Verdict>()]
+  const beforeDropping = mergeWithout(new Set())
+  const { merged, run, findings, unused } = dropUnusedSettings(
+    beforeDropping,
+    mergeWithout,
+    options,
+  )
+  const reports = findings.flatMap((finding) => reportFinding(finding, options) ?? [])
+
+  // One invalid value makes other settings look unused or refused, so only the first kind of error
+  // that occurs is reported.
+  const schemaIssues = isLenientFrontEnd(options) ? merged.issues : beforeDropping.issues
+  let issues = [...findUnknownNames(options.choices), ...schemaIssues]
+  if (issues.length === 0) issues = reports.flatMap(({ error }) => error ?? [])
+  if (issues.length === 0) issues = findRefusals(run, merged, options.versionRules)
+
+  const notes = reports.flatMap(({ note }) => note ?? [])
+  const conflicts = [...issues, ...reports.flatMap(({ conflict }) => conflict ?? [])]
+  return { ...merged, issues, notes, unused, conflicts }
+}
+
+/**
+ * Checks all constraints but the refusals. After one drops a setting, the layers are merged again,
+ * because recipes may have depended on that setting.
+ */
+function dropUnusedSettings<Merged extends MergedSettings>(
+  beforeDropping: Merged,
+  mergeWithout: (droppedPaths: ReadonlySet<string>) => Merged,
+  options: CheckOptions,
+) {
+  const { choices, versionRules } = options
+  const droppedPaths = new Set<string>()
+  const unused = new Map<string, ConstraintAction>()
   const findings: Finding[] = []
-  let [merged, run] = [first, judgedOf(first, options)]
-  const found = (path: string, verdict: Verdict, reason: string) => {
-    findings.push({ path, verdict, reason, run, given: merged.given })
-    if (verdict !== 'doubtful') unused.set(path, verdict)
+  let merged = beforeDropping
+  let run = toCheckedRun(merged, options)
+  const addFinding = (path: string, action: ConstraintAction, reason: string) => {
+    findings.push({ path, action, reason, run, layerValues: merged.layerValues })
+    if (action !== 'warn') unused.set(path, action)
   }
-  for (const row of [...options.edition.constraints, ...constraints]) {
-    const reason = row.verdict !== 'refused' && row.why(run)
+
+  for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
+    if (constraint.action === 'refuse') continue
+    const reason = constraint.findReason(run)
     if (!reason) continue
-    const paths = row.subjects
-      .flatMap((subject) => pathsOf.get(subject) ?? (subject in merged.values ? subject : []))
-      .filter((path) => !unused.has(path))
-    for (const path of paths) found(path, row.verdict, reason)
-    const toDrop = paths.filter((path) => isDropped(row, path, merged, options.edition))
-    if (toDrop.length === 0) continue
-    for (const path of toDrop) dropped.add(path)
-    merged = mergeWithout(dropped)
-    run = judgedOf(merged, options)
+    const paths = listAffectedPaths(constraint, merged).filter((path) => !unused.has(path))
+    for (const path of paths) addFinding(path, constraint.action, reason)
+    const pathsToDrop = paths.filter((path) => shouldDrop(constraint, path, merged, versionRules))
+    if (pathsToDrop.length === 0) continue
+    for (const path of pathsToDrop) droppedPaths.add(path)
+    merged = mergeWithout(droppedPaths)
+    run = toCheckedRun(merged, options)
   }
-  for (const path of Object.keys(options.chosen))
-    if (settingAt.has(path) && !(path in merged.values) && !unused.has(path))
-      found(path, 'inapplicable', whyForeign(run, path))
+
+  for (const path of Object.keys(choices)) {
+    const isMissingHyperparameter = settingNameByPath.has(path) && !(path in merged.values)
+    if (isMissingHyperparameter && !unused.has(path))
+      addFinding(path, 'dropStrictly', explainMissingHyperparameter(run, path))
+  }
   return { merged, run, findings, unused }
 }
 
-/** Whether a setting that a row has found goes back to its default. */
-function isDropped(
-  row: Constraint,
+/** Expands a name such as `optimizer` to all its paths, and skips hyperparameters that the run lacks. */
+const listAffectedPaths = ({ settings }: Constraint, { values }: MergedSettings): string[] =>
+  settings.flatMap(
+    (nameOrPath) => pathsBySettingName.get(nameOrPath) ?? (nameOrPath in values ? nameOrPath : []),
+  )
+
+/** Whether a setting to which a constraint applies must be reset to its default. */
+function shouldDrop(
+  constraint: Constraint,
   path: string,
-  { config, given, origins }: Merged,
-  edition: Edition,
+  { config, layerValues, origins }: MergedSettings,
+  versionRules: VersionRules,
 ): boolean {
-  if (row.verdict === 'inert' || row.verdict === 'doubtful') return false
-  const isKept = edition.keepsUnused(row) && !['dataset', 'recipe'].includes(origins[path])
-  return path in given && !isKept && given[path] !== defaultIn(config, path)
+  if (constraint.action === 'noteNoEffect' || constraint.action === 'warn') return false
+  const isFromRecipe = ['dataset', 'recipe'].includes(origins[path])
+  if (versionRules.keepsUnusedSetting(constraint) && !isFromRecipe) return false
+  return path in layerValues && layerValues[path] !== findDefaultValue(config, path)
 }
 
-const isLenient = ({ frontEnd }: Choices) => frontEnd === 'form' || frontEnd === 'sweep'
+const isLenientFrontEnd = ({ frontEnd }: CheckOptions) =>
+  frontEnd === 'form' || frontEnd === 'sweep'
 
 /**
- * The table in row.ts. Programs and files may name a setting that does not apply as long as it has
- * its default.
+ * Implements the table of `ConstraintAction`. Programs and files may name a setting that does not
+ * apply, as long as it has its default.
  */
-function isError(verdict: Verdict, options: Choices, isDefault: boolean): boolean {
-  if (options.frontEnd === 'flags') return verdict === 'inapplicable' || verdict === 'ignored'
-  return verdict === 'inapplicable' && !isLenient(options) && !isDefault
+function isError(action: ConstraintAction, options: CheckOptions, isDefault: boolean): boolean {
+  if (options.frontEnd === 'flags') return action === 'dropStrictly' || action === 'drop'
+  return action === 'dropStrictly' && !isLenientFrontEnd(options) && !isDefault
 }
 
-/** What the user hears of a finding; null for a value that nobody has chosen. */
-function toldOf(
-  { path, verdict, reason, run, given }: Finding,
-  options: Choices,
-): { refusal?: ConfigIssue; note?: Note; idle?: ConfigIssue } | null {
-  const { chosen, typed, file } = options
-  const value = chosen[path] ?? (file?.origins[path] === 'user' ? given[path] : undefined)
-  const off = offValueOf(path)
-  if (value === undefined || value === off) return null
-  const isDefault = String(value) === String(path === 'steps' ? stepsOf(run) : defaultIn(run, path))
-  // A stored configuration names every setting.
-  const isDeliberate = path in chosen && !isComplete(chosen)
-  if (!isDeliberate && (isDefault || verdict === 'doubtful')) return null
-  const text = shortened(String(standardValue(path, value)))
-  if (path in typed && isError(verdict, options, isDefault))
-    return {
-      refusal: {
-        field: path,
-        message: `got ${text}, but ${reason}${off === undefined ? '' : `; allowed: ${off}`}`,
-      },
-    }
-  if (verdict === 'doubtful')
-    return { note: { field: path, text: `${run.name(path)} ${text}: ${reason}.` } }
+/** Returns what to tell the user about a finding, or null if the user has not asked for its value. */
+function reportFinding(
+  { path, action, reason, run, layerValues }: Finding,
+  options: CheckOptions,
+): FindingReport | null {
+  const { choices, directChoices, file } = options
+  const valueChosenInFile = file?.origins[path] === 'user' ? layerValues[path] : undefined
+  const value = choices[path] ?? valueChosenInFile
+  const offValue = findOffValue(path)
+  if (value === undefined || value === offValue) return null
+
+  const defaultValue = path === 'steps' ? countRunSteps(run) : findDefaultValue(run, path)
+  const isDefault = String(value) === String(defaultValue)
+  // A stored configuration names every setting, so naming one there shows no intent.
+  const isDeliberate = path in choices && !isCompleteConfig(choices)
+  if (!isDeliberate && (isDefault || action === 'warn')) return null
+
+  const valueText = shortened(String(toStandardValue(path, value)))
+  if (path in directChoices && isError(action, options, isDefault)) {
+    const remedy = offValue === undefined ? '' : `; allowed: ${offValue}`
+    return { error: { field: path, message: `got ${valueText}, but ${reason}${remedy}` } }
+  }
+  const settingText = `${run.formatName(path)} ${valueText}`
+  if (action === 'warn') return { note: { field: path, text: `${settingText}: ${reason}.` } }
   return {
-    note: { field: path, text: `${run.name(path)} ${text} has no effect: ${reason}.` },
-    idle: { field: path, message: reason },
+    note: { field: path, text: `${settingText} has no effect: ${reason}.` },
+    conflict: { field: path, message: reason },
   }
 }
 
-const pathsOf = new Map(
-  [...fieldsByName.keys()].map((name) => [
-    name,
-    [...settingAt.keys()].filter((path) => settingAt.get(path) === name),
-  ]),
-)
-
-/** The hyperparameters of a run's choice for a setting. */
-const partsIn = (run: RunConfig, name: string) =>
-  fieldsByName.get(name)?.variants?.get(run[name as 'algorithm'].id) ?? []
-
-function defaultIn(run: RunConfig, path: string): unknown {
-  const name = settingAt.get(path) ?? path
-  if (path === 'algorithm.localSteps' && hasClients(run)) return 1
-  return [fieldsByName.get(name), ...partsIn(run, name)].find((field) => field?.path === path)
-    ?.initial
-}
-
-function offValueOf(path: string): unknown {
-  const field = fieldsByName.get(settingAt.get(path) ?? '')
-  return field?.path === path
-    ? (settings[field.key].off ?? [0, false, 'none'].find((off) => off === field.initial))
-    : undefined
-}
-
-/** For a hyperparameter of another algorithm, compressor or optimizer. */
-function whyForeign(run: Judged, path: string): string {
-  const name = settingAt.get(path) ?? path
+/** Explains a hyperparameter that belongs to another algorithm, compressor, optimizer or protection. */
+function explainMissingHyperparameter(run: CheckedRun, path: string): string {
+  const name = settingNameByPath.get(path) ?? path
   if (name === 'privacy')
-    return `differential privacy is off; add ${run.name('differentialPrivacy')}`
-  const own = partsIn(run, name).map((part) => run.name(part.path))
-  const inRule =
+    return `differential privacy is off; add ${run.formatName('differentialPrivacy')}`
+  const availableNames = listHyperparameters(run, name).map((field) => run.formatName(field.path))
+  const updateRuleHint =
     name === 'algorithm' && 'rule' in run.algorithm ? ', whose lines set its numbers' : ''
-  return `${run.named(`${name}.id`)} has no such hyperparameter; it has ${own.join(', ') || 'none'}${inRule}`
+  return `${run.formatWithValue(`${name}.id`)} has no such hyperparameter; it has ${availableNames.join(', ') || 'none'}${updateRuleHint}`
 }
 
-/** Finding a similar name takes time, and there may be very many. */
-const MAX_UNKNOWN = 10
+/** Suggesting a similar name takes time, and the input may have very many unknown ones. */
+const MAX_REPORTED_UNKNOWN_NAMES = 10
 
-function unknownIn({ recipe = 'usual', ...chosen }: Values): ConfigIssue[] {
-  const unknown = Object.keys(chosen).filter((path) => !isChoosable(path))
-  const issues = unknown.slice(0, MAX_UNKNOWN).map((path) => ({
+/** Returns issues for an unknown recipe and for unknown settings. */
+function findUnknownNames({ recipe = 'usual', ...choices }: SettingValues): ConfigIssue[] {
+  const unknownPaths = Object.keys(choices).filter((path) => !isChoosablePath(path))
+  const issues = unknownPaths.slice(0, MAX_REPORTED_UNKNOWN_NAMES).map((path) => ({
     field: shortened(path),
-    message: `unknown field${didYouMean(path, choosableNames)}`,
+    message: `unknown field${didYouMean(path, choosableSettingNames)}`,
   }))
-  const names = recipeNames.map((name) => standardValue('recipe', name))
-  return recipeNames.some((name) => name === recipe)
-    ? issues
-    : [issueAt('recipe', recipe, allowedNames(recipe, names)), ...issues]
+  if (recipeNames.some((name) => name === recipe)) return issues
+  const standardNames = recipeNames.map((name) => toStandardValue('recipe', name))
+  return [createConfigIssue('recipe', recipe, allowedNames(recipe, standardNames)), ...issues]
 }
 
-/** Each setting is refused for its first reason. */
-function refusedIn(run: Judged, { values, origins }: Merged, edition: Edition): ConfigIssue[] {
-  const reasons = new Map(
-    (run.definition.wrong?.(run.algorithm) ?? []).map(({ field, message }) => [field, message]),
-  )
-  for (const { subjects, why } of [...edition.constraints, ...constraints].filter(
-    ({ verdict }) => verdict === 'refused',
-  )) {
-    const path = pathOfName(subjects[0])
-    const reason = !reasons.has(path) && why(run)
-    // Nobody has given a setting that fewer bits have implied.
-    if (reason && path === 'compressUpdates' && origins[path] === 'implied')
-      reasons.set('valueBits', reason.replace('false', '32'))
-    else if (reason) reasons.set(path, reason)
+/** Returns the issues of the algorithm's own checks and of `refuse` constraints, one per setting. */
+function findRefusals(
+  run: CheckedRun,
+  { values, origins }: MergedSettings,
+  versionRules: VersionRules,
+): ConfigIssue[] {
+  const algorithmIssues = run.algorithmDefinition.wrong?.(run.algorithm) ?? []
+  const reasonByPath = new Map(algorithmIssues.map(({ field, message }) => [field, message]))
+  for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
+    if (constraint.action !== 'refuse') continue
+    const path = toSettingPath(constraint.settings[0])
+    if (reasonByPath.has(path)) continue
+    const reason = constraint.findReason(run)
+    if (!reason) continue
+    // If `valueBits` has turned compression on, the error names that setting, which the user gave.
+    if (path === 'compressUpdates' && origins[path] === 'implied')
+      reasonByPath.set('valueBits', reason.replace('false', '32'))
+    else reasonByPath.set(path, reason)
   }
-  return [...reasons].map(([path, reason]) => issueAt(path, values[path], reason))
+  return [...reasonByPath].map(([path, reason]) => createConfigIssue(path, values[path], reason))
 }

@@ -1,6 +1,7 @@
 /*
- * Constraints of Byzantine attacks, robust aggregation, secure aggregation and differential
- * privacy.
+ * Constraints on Byzantine attacks, robust aggregation (the setting `defence`), secure aggregation
+ * and differential privacy. Each names settings, and has a function that returns the reason why it
+ * applies to a run, or a falsy value. constraint.ts explains the actions.
  */
 
 import { userDataOf } from '../../modalities/index.ts'
@@ -15,154 +16,180 @@ import {
 } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { isCompressed } from '../rounds.ts'
-import { type Constraint, doubtful, inert, type Judged, refused, tolerated } from './row.ts'
+import { usesCompressor } from '../rounds.ts'
+import {
+  type CheckedRun,
+  type Constraint,
+  dropLenientlyIf,
+  noteNoEffectIf,
+  refuseIf,
+  warnIf,
+} from './constraint.ts'
 
-const isAttacked = (run: Judged) => run.attack !== 'none'
-const isRobust = (run: Judged) => run.defence !== 'none'
-const isGossip = (run: Judged) => run.definition.partners === 'neighbors'
-const isMasked = (run: Judged) => hasSecureAggregation(run) && !hasClients(run)
-const nobodySends = ({ definition }: Judged) =>
-  definition.partners === 'nobody' &&
-  `allowed: none, for with ${definition.title} nobody sends anything`
+const hasAttack = (run: CheckedRun) => run.attack !== 'none'
+const hasRobustAggregation = (run: CheckedRun) => run.defence !== 'none'
+const isGossip = (run: CheckedRun) => run.algorithmDefinition.partners === 'neighbors'
+const usesSecureAggregation = (run: CheckedRun) => hasSecureAggregation(run) && !hasClients(run)
+const explainNoCommunication = ({ algorithmDefinition }: CheckedRun) =>
+  algorithmDefinition.partners === 'nobody' &&
+  `allowed: none, for with ${algorithmDefinition.title} nobody sends anything`
 
-/** Whether robust aggregation must withstand the attackers, on a graph on which it can. */
-const isChecked = (run: Judged) =>
-  isRobust(run) &&
+/**
+ * Whether the run must be checked to withstand its number of attackers. Topologies on which robust
+ * aggregation cannot work at all are refused by another constraint.
+ */
+const mustWithstandAttackers = (run: CheckedRun) =>
+  hasRobustAggregation(run) &&
   run.defendAgainst === 'attackers' &&
   (!isGossip(run) || robustTopologies.includes(run.topology))
-const needsAllNeighbors = (run: Judged, value: number) =>
-  isChecked(run) &&
+const explainNeedForAllNeighbors = (run: CheckedRun, allowedValue: number) =>
+  mustWithstandAttackers(run) &&
   isGossip(run) &&
   run.topology !== 'complete' &&
-  `allowed with robust aggregation on ${run.topology}: ${value}. A worker that hears only some of its neighbors cannot tell which of them are wrong; with the topology complete, it can`
+  `allowed with robust aggregation on ${run.topology}: ${allowedValue}. A worker that hears only some of its neighbors cannot tell which of them are wrong; with the topology complete, it can`
 
-/** Makes rows that say what a protection allows of a setting, and why. */
-const beside =
-  (protection: string, isOn: (run: Judged) => unknown) =>
-  (name: keyof RunConfig, isWrong: (run: Judged) => boolean, allowed: string) =>
-    refused(
+/** Returns a factory of constraints that refuse a setting's value while a protection is on. */
+const createRefusalFactory =
+  (protection: string, isOn: (run: CheckedRun) => unknown) =>
+  (name: keyof RunConfig, isWrong: (run: CheckedRun) => boolean, allowedText: string) =>
+    refuseIf(
       name,
-      (run) => Boolean(isOn(run)) && isWrong(run) && `allowed with ${protection}: ${allowed}`,
+      (run) => Boolean(isOn(run)) && isWrong(run) && `allowed with ${protection}: ${allowedText}`,
     )
-const withRobust = beside('robust aggregation', isRobust)
-const withDp = beside('differential privacy', differentialPrivacyOf)
-const withMasks = beside('secure aggregation', isMasked)
+const refuseWithRobustAggregation = createRefusalFactory('robust aggregation', hasRobustAggregation)
+const refuseWithDp = createRefusalFactory('differential privacy', differentialPrivacyOf)
+const refuseWithSecureAggregation = createRefusalFactory(
+  'secure aggregation',
+  usesSecureAggregation,
+)
 
-const WHOLE_NUMBERS = 'Masks need whole numbers, of 64 bits a value'
-const whyNoMasks = {
+const MASKS_NEED_INTEGERS = 'Masks need whole numbers, of 64 bits a value'
+/** Why secure aggregation is impossible, by whom the algorithm exchanges vectors with. */
+const noSecureAggregationReasons = {
   neighbors:
     'Its workers have to read what each neighbor sends. Secure aggregation needs global averages, as FedAvg and GMC make them',
   everybody: undefined,
   nobody: 'Nobody sends anything that masks could hide',
 }
 
-export const ofProtection: Constraint[] = [
-  refused(
+export const protectionConstraints: Constraint[] = [
+  refuseIf(
     'attack',
     ({ attack, dataset, modality: { whyNot } }) =>
       attack === 'wrong-labels' &&
       whyNot.labelFlip &&
       `allowed with ${dataset}: all but label-flip; ${whyNot.labelFlip}`,
   ),
-  refused('attack', (run) => isAttacked(run) && nobodySends(run)),
-  inert(
+  refuseIf('attack', (run) => hasAttack(run) && explainNoCommunication(run)),
+  noteNoEffectIf(
     'attackers',
     (run) =>
-      !isAttacked(run) &&
-      !isRobust(run) &&
-      `it is for runs with ${run.name('attack')} or ${run.name('defence')}`,
+      !hasAttack(run) &&
+      !hasRobustAggregation(run) &&
+      `it is for runs with ${run.formatName('attack')} or ${run.formatName('defence')}`,
   ),
-  inert('defendAgainst', (run) => !isRobust(run) && `it is for runs with ${run.name('defence')}`),
-  doubtful(
+  noteNoEffectIf(
+    'defendAgainst',
+    (run) => !hasRobustAggregation(run) && `it is for runs with ${run.formatName('defence')}`,
+  ),
+  warnIf(
     ['attackers', 'defendAgainst'],
     (run) =>
-      !isAttacked(run) &&
+      !hasAttack(run) &&
       run.defence === 'median' &&
       'the median is the same for any number of attackers, so this only decides whether a run may begin',
   ),
-  doubtful(
+  warnIf(
     'defence',
     (run) =>
       run.defence === 'median' &&
-      isCompressed(run) &&
+      usesCompressor(run) &&
       'ratio' in run.compressor &&
       run.compressor.id !== 'block' &&
       'workers send different positions, so most medians are zero',
   ),
-  refused('attackers', (run) => {
-    const most = Math.ceil(run.workers / 2) - 1
-    const limit = most > 0 ? `, so at most ${most}` : '; an attack takes at least 3'
+  refuseIf('attackers', (run) => {
+    const maxAttackers = Math.ceil(run.workers / 2) - 1
+    const limitText =
+      maxAttackers > 0 ? `, so at most ${maxAttackers}` : '; an attack takes at least 3'
     return (
-      isAttacked(run) &&
-      run.attackers > most &&
-      `allowed: fewer than half of the ${run.workers} workers${limit}`
+      hasAttack(run) &&
+      run.attackers > maxAttackers &&
+      `allowed: fewer than half of the ${run.workers} workers${limitText}`
     )
   }),
-  beside('an attack or robust aggregation', (run) => isAttacked(run) || isRobust(run))(
+  createRefusalFactory(
+    'an attack or robust aggregation',
+    (run) => hasAttack(run) || hasRobustAggregation(run),
+  )(
     'aggregation',
-    (run) => run.definition.partners === 'everybody' && run.aggregation === 'ring',
+    (run) => run.algorithmDefinition.partners === 'everybody' && run.aggregation === 'ring',
     'all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
   ),
-  withMasks(
+  refuseWithSecureAggregation(
     'defence',
-    isRobust,
+    hasRobustAggregation,
     'none. Robust aggregation compares what single workers send, which masks hide',
   ),
-  refused('defence', (run) => {
-    const { title, whyNoRobustAggregation: why } = run.definition
+  refuseIf('defence', (run) => {
+    const { title, whyNoRobustAggregation: reason } = run.algorithmDefinition
     return (
-      isRobust(run) &&
-      (nobodySends(run) ||
-        (why && `allowed with ${title}: none. ${why}`) ||
-        (isChecked(run) && weaknessOf(run)))
+      hasRobustAggregation(run) &&
+      (explainNoCommunication(run) ||
+        (reason && `allowed with ${title}: none. ${reason}`) ||
+        (mustWithstandAttackers(run) && weaknessOf(run)))
     )
   }),
-  withRobust(
+  refuseWithRobustAggregation(
     'topology',
     (run) => isGossip(run) && run.topology === 'own-graph',
     `${robustTopologies.join(', ')}. Most of its rules would ignore the weights of your own graph`,
   ),
-  withRobust(
+  refuseWithRobustAggregation(
     'topology',
     (run) =>
       isGossip(run) &&
-      !run.definition.whyNoRobustAggregation &&
+      !run.algorithmDefinition.whyNoRobustAggregation &&
       !robustTopologies.includes(run.topology),
     `${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
   ),
-  withRobust(
+  refuseWithRobustAggregation(
     'compressUpdates',
     (run) => run.compressUpdates,
     'false, because it compares whole models',
   ),
-  refused('participation', (run) => run.participation < 1 && needsAllNeighbors(run, 1)),
-  refused('dropRate', (run) => run.dropRate > 0 && needsAllNeighbors(run, 0)),
+  refuseIf('participation', (run) => run.participation < 1 && explainNeedForAllNeighbors(run, 1)),
+  refuseIf('dropRate', (run) => run.dropRate > 0 && explainNeedForAllNeighbors(run, 0)),
 
-  withDp(
+  refuseWithDp(
     'model',
     (run) => modelsWithBatchNorm.includes(run.model),
     'models without batch normalization, which mixes the images of a batch',
   ),
-  withDp(
+  refuseWithDp(
     'whitening',
     (run) => run.whitening,
     'false. Its filters follow from the images, and get no noise',
   ),
-  withDp(
+  refuseWithDp(
     'calibrationImages',
     (run) => run.calibrationImages > 0,
     '0. The sums follow from the images, and get no noise',
   ),
-  withDp('fineTuneSteps', (run) => run.fineTuneSteps > 0, '0, because these steps get no noise'),
-  refused('privacy', (run) => {
+  refuseWithDp(
+    'fineTuneSteps',
+    (run) => run.fineTuneSteps > 0,
+    '0, because these steps get no noise',
+  ),
+  refuseIf('privacy', (run) => {
     const {
       title,
       partners,
       clientsSendMore,
-      whyNoSecureAggregation: why = whyNoMasks[partners],
-    } = run.definition
-    if (!hasClients(run)) return isMasked(run) && why && `allowed with ${title}: none, dp. ${why}`
+      whyNoSecureAggregation: reason = noSecureAggregationReasons[partners],
+    } = run.algorithmDefinition
+    if (!hasClients(run))
+      return usesSecureAggregation(run) && reason && `allowed with ${title}: none, dp. ${reason}`
     if (hasSecureAggregation(run))
       return 'allowed with clients: none, dp. Workers add up what clients send before they send it'
     return (
@@ -171,49 +198,58 @@ export const ofProtection: Constraint[] = [
       `allowed with ${title} and clients: none. Its clients send more than a model, which gets no noise`
     )
   }),
-  withMasks(
+  refuseWithSecureAggregation(
     'workers',
     (run) => run.workers < MIN_SECURE_AGGREGATION_WORKERS,
     'at least 3. Of two workers each could subtract its own part from the sum',
   ),
-  doubtful(
+  warnIf(
     'participation',
     (run) =>
-      isMasked(run) &&
+      usesSecureAggregation(run) &&
       Math.round(run.participation * run.workers) < MIN_SECURE_AGGREGATION_WORKERS &&
       'with secure aggregation, at least 3 workers take part in each round, because a sum of fewer would reveal them',
   ),
-  inert(
+  noteNoEffectIf(
     'clipNorm',
     (run) =>
       dpSgdOf(run) &&
       shareOfNoise(run, run.workers) < 1 &&
       'each gradient has only a share of the noise, so clipping it again would break the guarantee',
   ),
-  tolerated(
+  dropLenientlyIf(
     'repeatableNoise',
     (run) =>
       !(differentialPrivacyOf(run) && userDataOf(run)) &&
       'it is for differential privacy on your own data',
   ),
-  inert(
+  noteNoEffectIf(
     'repeatableNoise',
     (run) => run.isSimulated === false && 'real tabs always have secret noise',
   ),
-  tolerated(
+  dropLenientlyIf(
     'parent',
     (run) =>
       !run.hasParent &&
       `settings do not contain the model from which their run began. This run starts without it, unless ${/\.onnx"/i.test(run.parent) ? '--model' : '--from'} names its file`,
   ),
-  withMasks('aggregation', (run) => run.aggregation === 'ring', 'all-gather, server'),
-  ...(['float16', 'compressUpdates', 'compressDownlink'] as const).map((name) =>
-    withMasks(name, (run) => run[name], `false. ${WHOLE_NUMBERS}`),
+  refuseWithSecureAggregation(
+    'aggregation',
+    (run) => run.aggregation === 'ring',
+    'all-gather, server',
   ),
-  withMasks('valueBits', (run) => run.valueBits < 32, `32. ${WHOLE_NUMBERS}`),
-  withMasks(
+  ...(['float16', 'compressUpdates', 'compressDownlink'] as const).map((name) =>
+    refuseWithSecureAggregation(name, (run) => run[name], `false. ${MASKS_NEED_INTEGERS}`),
+  ),
+  refuseWithSecureAggregation(
+    'valueBits',
+    (run) => run.valueBits < 32,
+    `32. ${MASKS_NEED_INTEGERS}`,
+  ),
+  refuseWithSecureAggregation(
     'compressor',
-    (run) => run.definition.compressors > 0 && !['block', 'identity'].includes(run.compressor.id),
+    (run) =>
+      run.algorithmDefinition.compressors > 0 && !['block', 'identity'].includes(run.compressor.id),
     'block, identity. With the others each worker sends other positions, which also tell something',
   ),
 ]

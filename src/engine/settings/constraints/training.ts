@@ -1,4 +1,9 @@
-/* Constraints on the model, its optimizer, the length of a run and its evaluations. */
+/*
+ * Constraints on the model, its optimizer, the length of a run and its evaluations. Each names
+ * settings, and has a function that returns the reason why it applies to a run, or a falsy value.
+ * To drop a setting is to reset it to its default; constraint.ts says for which front ends that is
+ * an error. `startFrom: 'photos'` is the stored name of the pretrained backbone.
+ */
 
 import { optimizerOf, stepsPerRound } from '../../algorithms/index.ts'
 import { LabError } from '../../base/errors.ts'
@@ -10,56 +15,64 @@ import { layersOfUser, modelsWithBatchNorm } from '../../models/index.ts'
 import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
-import { listedBatchSizes } from '../batch-sizes.ts'
+import { parseBatchSizeList } from '../batch-sizes.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { canLearn, hasTrainedStart, partsOfModel, plainModelOf } from '../fields/model.ts'
-import { MAX_STEPS, stepsOf } from '../fields/training.ts'
 import {
-  algorithmsWith,
+  buildBaseModel,
+  canModelLearnFrom,
+  canStartFromCifarWeights,
+  getModelBuildOptions,
+} from '../fields/model.ts'
+import { countRunSteps, MAX_STEPS } from '../fields/training.ts'
+import {
+  algorithmLacks,
   type Constraint,
-  doubtful,
-  ignored,
-  inapplicable,
-  inert,
-  refused,
-  tolerated,
-  unlessAlgorithm,
-  unlessImages,
-} from './row.ts'
+  dropIf,
+  dropLenientlyIf,
+  dropStrictlyIf,
+  explainNonImageData,
+  listAlgorithmsWith,
+  noteNoEffectIf,
+  refuseIf,
+  warnIf,
+} from './constraint.ts'
 
-const WITH_CLIENTS = 'with clients, which keep no model between their rounds'
-const NO_TRAINED_START =
+const CLIENTS_ARE_STATELESS = 'with clients, which keep no model between their rounds'
+const NO_CIFAR_WEIGHTS =
   'a trained model is there for own images only, with the model cnn, 32 x 32 pixels and no whitening'
 
-export const whyEqualBatches = (run: RunConfig) =>
+/** Returns why all workers must have the same batch size, or a falsy value if they need not. */
+export const explainEqualBatches = (run: RunConfig) =>
   hasClients(run)
     ? 'a client’s batch must not depend on who plays it'
     : differentialPrivacyOf(run) && 'differential privacy needs equal batches'
 
-export const ofTraining: Constraint[] = [
-  refused('model', (run) => {
-    const own = Object.values(modalities).find(({ models }) => models.includes(run.model))
+export const trainingConstraints: Constraint[] = [
+  refuseIf('model', (run) => {
+    const modalityOfModel = Object.values(modalities).find(({ models }) =>
+      models.includes(run.model),
+    )
     return (
-      !canLearn(run.model, run) &&
-      `allowed with ${run.modality.title}: ${run.modality.models.join(', ')}. ${run.model} learns from ${own?.title}`
+      !canModelLearnFrom(run.model, run) &&
+      `allowed with ${run.modality.title}: ${run.modality.models.join(', ')}. ${run.model} learns from ${modalityOfModel?.title}`
     )
   }),
-  inapplicable(
+  dropStrictlyIf(
     'layers',
     (run) =>
       run.model !== 'own-layers' &&
-      `only ${run.name('model')} own-layers has layers that you describe`,
+      `only ${run.formatName('model')} own-layers has layers that you describe`,
   ),
-  refused(
+  refuseIf(
     'model',
     (run) =>
       isImported(run) &&
-      unlessImages(run) &&
+      explainNonImageData(run) &&
       `an imported model learns from images, and this run has ${run.modality.title}`,
   ),
   ...(['whitening', 'identityStart'] as const).map((name) =>
-    refused(
+    refuseIf(
       name,
       (run) =>
         run[name] &&
@@ -67,8 +80,8 @@ export const ofTraining: Constraint[] = [
         'allowed with an imported model: false; its layers and weights are those of its file',
     ),
   ),
-  refused('layers', (run) => {
-    const model = layersOf(run)
+  refuseIf('layers', (run) => {
+    const model = tryBuildOwnLayers(run)
     if (typeof model === 'string') return model
     return (
       model?.normalizes &&
@@ -76,163 +89,175 @@ export const ofTraining: Constraint[] = [
       'allowed with differential privacy: no batch-norm, which mixes the images of a batch'
     )
   }),
-  inapplicable(
+  dropStrictlyIf(
     'whitening',
     (run) =>
       run.modality.needsBackbone && 'the rows of the pretrained backbone have no pixels to whiten',
   ),
-  ignored(['whitening', 'identityStart', 'testViews', 'biasRate', 'ownModelTests'], unlessImages),
-  ignored(
+  dropIf(
+    ['whitening', 'identityStart', 'testViews', 'biasRate', 'ownModelTests'],
+    explainNonImageData,
+  ),
+  dropIf(
     'labelSmoothing',
     (run) => run.modality.taskOf(run) !== 'classification' && 'this run has no class labels',
   ),
-  refused(
+  refuseIf(
     'whitening',
     (run) =>
       run.whitening &&
       isPretrained(run.model) &&
       `allowed with ${run.model}: false; it was trained without`,
   ),
-  inapplicable(
+  dropStrictlyIf(
     'startFrom',
-    (run) => run.startFrom !== 'photos' && !hasTrainedStart(run) && NO_TRAINED_START,
+    (run) => run.startFrom !== 'photos' && !canStartFromCifarWeights(run) && NO_CIFAR_WEIGHTS,
   ),
-  refused(
+  refuseIf(
     'startFrom',
     ({ startFrom, dataset, modality: { whyNot } }) =>
       startFrom === 'photos' &&
       whyNot.backbone &&
       `allowed with ${dataset}: scratch; ${whyNot.backbone}`,
   ),
-  ignored(
+  dropIf(
     ['loraRank', 'loraAlpha', 'loraTargets', 'loraBlocks', 'inputSize'],
-    (run) => !isPretrained(run.model) && `this is for ${run.name('model')} dinov2-small`,
+    (run) => !isPretrained(run.model) && `this is for ${run.formatName('model')} dinov2-small`,
   ),
-  ignored(
+  dropIf(
     ['loraAlpha', 'loraTargets', 'loraBlocks'],
-    (run) => run.loraRank === 0 && `${run.named('loraRank')} has no adapters`,
+    (run) => run.loraRank === 0 && `${run.formatWithValue('loraRank')} has no adapters`,
   ),
-  refused('personal', (run) =>
+  refuseIf('personal', (run) =>
     run.personal !== 'none' && hasClients(run)
-      ? `allowed: none ${WITH_CLIENTS}`
-      : wrongGroup('personal', run),
+      ? `allowed: none ${CLIENTS_ARE_STATELESS}`
+      : explainInvalidTensorGroup('personal', run),
   ),
-  refused('frozen', (run) => wrongGroup('frozen', run)),
-  refused(
+  refuseIf('frozen', (run) => explainInvalidTensorGroup('frozen', run)),
+  refuseIf(
     'fineTuneSteps',
-    (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${WITH_CLIENTS}`,
+    (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${CLIENTS_ARE_STATELESS}`,
   ),
-  ignored('fineTuneRate', (run) => run.fineTuneSteps === 0 && `${run.name('fineTuneSteps')} is 0`),
+  dropIf(
+    'fineTuneRate',
+    (run) => run.fineTuneSteps === 0 && `${run.formatName('fineTuneSteps')} is 0`,
+  ),
 
-  inapplicable('batchSizes', whyEqualBatches),
-  tolerated(
+  dropStrictlyIf('batchSizes', explainEqualBatches),
+  dropLenientlyIf(
     'batchSizesMeasured',
-    (run) => listedBatchSizes(run).length === 0 && `${run.name('batchSizes')} is no list`,
+    (run) => parseBatchSizeList(run).length === 0 && `${run.formatName('batchSizes')} is no list`,
   ),
-  refused('batchSizes', (run) => {
-    const sizes = listedBatchSizes(run)
+  refuseIf('batchSizes', (run) => {
+    const sizes = parseBatchSizeList(run)
     const isWrong =
       sizes.length > 0 && (sizes.length !== run.workers || Math.max(...sizes) > run.batchSize)
     return (
       isWrong &&
-      `allowed: equal, by-speed, or ${run.workers} numbers, one for each worker, and none above ${run.named('batchSize')}`
+      `allowed: equal, by-speed, or ${run.workers} numbers, one for each worker, and none above ${run.formatWithValue('batchSize')}`
     )
   }),
 
-  inert(
+  noteNoEffectIf(
     ['steps', 'epochs'],
-    (run) => hasClients(run) && run.rounds > 0 && `${run.name('rounds')} says how long the run is`,
+    (run) =>
+      hasClients(run) && run.rounds > 0 && `${run.formatName('rounds')} says how long the run is`,
   ),
-  inert(
+  noteNoEffectIf(
     'quickEvaluations',
-    (run) => run.evaluateEvery === 0 && `${run.named('evaluateEvery')} evaluates only at the end`,
+    (run) =>
+      run.evaluateEvery === 0 &&
+      `${run.formatWithValue('evaluateEvery')} evaluates only at the end`,
   ),
-  inert('steps', (run) => run.epochs > 0 && `${run.name('epochs')} says how long the run is`),
-  refused(
+  noteNoEffectIf(
+    'steps',
+    (run) => run.epochs > 0 && `${run.formatName('epochs')} says how long the run is`,
+  ),
+  refuseIf(
     'epochs',
     (run) =>
-      stepsOf(run) > MAX_STEPS &&
-      `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed`,
+      countRunSteps(run) > MAX_STEPS &&
+      `these are ${countRunSteps(run)} steps, and at most ${MAX_STEPS} are allowed`,
   ),
-  inapplicable(
+  dropStrictlyIf(
     'optimizer',
-    unlessAlgorithm(
+    algorithmLacks(
       ({ takesOptimizer }) => takesOptimizer,
-      `has a step of its own (these take any optimizer: ${algorithmsWith('takesOptimizer')})`,
+      `has a step of its own (these take any optimizer: ${listAlgorithmsWith('takesOptimizer')})`,
     ),
   ),
-  refused(
+  refuseIf(
     'optimizer',
     (run) =>
       isPretrained(run.model) &&
       run.optimizer.id === 'muon-sgd' &&
       'allowed with LoRA: all others. This one scales matrices to a fixed norm, and adapters must begin at zero',
   ),
-  ignored(
+  dropIf(
     ['algorithm.beta', 'algorithm.nesterov'],
     (run) =>
-      run.definition.takesOptimizer &&
+      run.algorithmDefinition.takesOptimizer &&
       run.optimizer.id !== 'sgd' &&
-      `${run.named('optimizer.id')} takes the place of the algorithm’s own momentum`,
+      `${run.formatWithValue('optimizer.id')} takes the place of the algorithm’s own momentum`,
   ),
-  inert(
+  noteNoEffectIf(
     'biasRate',
     (run) =>
       optimizers[optimizerOf(run).id].isAdaptive &&
       `${optimizerOf(run).id} gives every weight a learning rate of its own`,
   ),
-  doubtful('schedule', (run) => {
-    const isFlat =
+  warnIf('schedule', (run) => {
+    const isConstant =
       ['cosine', 'step'].includes(run.schedule) &&
-      stepsOf(run) <= stepsOf({ ...run, epochs: 1, rounds: 0 })
+      countRunSteps(run) <= countRunSteps({ ...run, epochs: 1, rounds: 0 })
     return (
-      isFlat &&
+      isConstant &&
       'it changes between epochs, so the learning rate of this single one stays constant; linear and triangle change with every step'
     )
   }),
 
-  ignored(
+  dropIf(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],
     (run) =>
       ![...modelsWithBatchNorm, 'own-layers'].includes(run.model) &&
-      `${run.named('model')} has no BatchNorm`,
+      `${run.formatWithValue('model')} has no BatchNorm`,
   ),
-  ignored(
+  dropIf(
     'calibrateEvaluations',
-    (run) => run.calibrationImages === 0 && `${run.name('calibrationImages')} is 0`,
+    (run) => run.calibrationImages === 0 && `${run.formatName('calibrationImages')} is 0`,
   ),
-  inert(
+  noteNoEffectIf(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],
-    (run) => layersLackBatchNorm(run) && 'these layers have no BatchNorm',
+    (run) => hasOwnLayersWithoutBatchNorm(run) && 'these layers have no BatchNorm',
   ),
-  refused(
+  refuseIf(
     'calibrationImages',
     (run) =>
       run.calibrationImages > 0 &&
       hasClients(run) &&
       'allowed with clients: 0, because it takes a round of everybody for each layer',
   ),
-  doubtful(
+  warnIf(
     'identityStart',
     (run) =>
       run.identityStart &&
-      lacks(run, (layer) => layer.op === 'conv' && layer.weight.shape[0] === 3) &&
-      `${run.named('model')} has no 3x3 convolutions`,
+      modelLacksLayer(run, (layer) => layer.op === 'conv' && layer.weight.shape[0] === 3) &&
+      `${run.formatWithValue('model')} has no 3x3 convolutions`,
   ),
-  doubtful(
+  warnIf(
     'biasRate',
     (run) =>
       run.biasRate > 1 &&
-      lacks(run, (layer) => 'scale' in layer) &&
-      `${run.named('model')} has no normalization layers`,
+      modelLacksLayer(run, (layer) => 'scale' in layer) &&
+      `${run.formatWithValue('model')} has no normalization layers`,
   ),
-  doubtful(
+  warnIf(
     'ownModelTests',
     (run) =>
       (hasClients(run) || run.ownModelTests >= (run.heldOutImages || run.testImages)) &&
       'every model is tested on all examples',
   ),
-  tolerated(
+  dropLenientlyIf(
     'splitLocalTests',
     (run) =>
       (hasClients(run) ||
@@ -240,7 +265,7 @@ export const ofTraining: Constraint[] = [
         !(run.ownModelTests || run.quickEvaluations)) &&
       'every local model is tested on all of its test examples',
   ),
-  doubtful(
+  warnIf(
     'evaluateBetweenRounds',
     (run) =>
       (hasClients(run) ||
@@ -248,66 +273,77 @@ export const ofTraining: Constraint[] = [
         run.evaluateEvery < stepsPerRound(run)) &&
       'no evaluation of this run would be postponed',
   ),
-  doubtful('evaluateAveraged', (run) => {
-    const isCommon =
-      run.definition.partners === 'everybody' &&
-      (run.evaluateBetweenRounds || run.definition.commonModel || hasClients(run))
+  warnIf('evaluateAveraged', (run) => {
+    const hasCommonModel =
+      run.algorithmDefinition.partners === 'everybody' &&
+      (run.evaluateBetweenRounds || run.algorithmDefinition.commonModel || hasClients(run))
     return (
-      (isCommon || run.workers === 1 || run.evaluateEvery === 0) &&
+      (hasCommonModel || run.workers === 1 || run.evaluateEvery === 0) &&
       'it only matters for evaluations before the last, at which the workers’ models differ'
     )
   }),
-  ignored('preferInt16', (run) => run.backend !== 'auto' && `${run.name('backend')} is not auto`),
+  dropIf(
+    'preferInt16',
+    (run) => run.backend !== 'auto' && `${run.formatName('backend')} is not auto`,
+  ),
 ]
 
-function lacks(
+/** Whether the run's model can be built, and has no layer that matches. */
+function modelLacksLayer(
   run: RunConfig,
-  isWanted: (layer: Model['nodes'][number]['layer']) => boolean,
+  matches: (layer: Model['nodes'][number]['layer']) => boolean,
 ): boolean {
-  const model = canLearn(run.model, run) && orRefusal(() => plainModelOf(run))
-  return typeof model === 'object' && !model.nodes.some(({ layer }) => isWanted(layer))
+  const model = canModelLearnFrom(run.model, run) && catchLabError(() => buildBaseModel(run))
+  return typeof model === 'object' && !model.nodes.some(({ layer }) => matches(layer))
 }
 
-/** The model of a run's own layers, or what is wrong with them; null for other models. */
-function layersOf(run: RunConfig): Model | string | null {
+/**
+ * Builds the model `own-layers`, or returns what is wrong with its layers. Returns null for other
+ * models.
+ */
+function tryBuildOwnLayers(run: RunConfig): Model | string | null {
   if (run.model !== 'own-layers') return null
-  // Layers that are being typed stay out of the cache of models.
-  return orRefusal(() =>
+  // Typed layers change with every keystroke, so they bypass the model cache of `buildBaseModel`.
+  return catchLabError(() =>
     isImported(run)
-      ? plainModelOf(run)
-      : layersOfUser(partsOfModel(run).data, partsOfModel(run).extras),
+      ? buildBaseModel(run)
+      : layersOfUser(getModelBuildOptions(run).data, getModelBuildOptions(run).extras),
   )
 }
 
-export const layersLackBatchNorm = (run: RunConfig): boolean =>
-  run.model === 'own-layers' && !(layersOf(run) as Model).normalizes
+export const hasOwnLayersWithoutBatchNorm = (run: RunConfig): boolean =>
+  run.model === 'own-layers' && !(tryBuildOwnLayers(run) as Model).normalizes
 
-/** Returns the message instead if the lab refuses. */
-function orRefusal<T>(make: () => T): T | string {
+/** Returns the function's result, or the message of the `LabError` that it throws. */
+function catchLabError<T>(compute: () => T): T | string {
   try {
-    return make()
+    return compute()
   } catch (error) {
     if (error instanceof LabError) return error.message
     throw error
   }
 }
 
-function wrongGroup(group: Group, run: RunConfig): string | null {
+/**
+ * Returns what is wrong with the tensors that the setting `personal` or `frozen` selects, or null.
+ */
+function explainInvalidTensorGroup(group: Group, run: RunConfig): string | null {
   if (run[group] === 'none') return null
-  // What is wrong with the model or the other group is told there.
-  const model: Model | string = orRefusal(() => plainModelOf(run))
+  // Errors in the model or in the other group are reported by their own constraints.
+  const model: Model | string = catchLabError(() => buildBaseModel(run))
   if (typeof model === 'string') return null
-  const [own, other] = [run[group], run[group === 'frozen' ? 'personal' : 'frozen']].map((one) =>
-    orRefusal(() => tensorsChosenBy(model, one)),
+  const otherGroup = group === 'frozen' ? 'personal' : 'frozen'
+  const [tensors, otherTensors] = [run[group], run[otherGroup]].map((selector) =>
+    catchLabError(() => tensorsChosenBy(model, selector)),
   )
-  if (typeof own === 'string') return own
-  if (typeof other === 'string') return null
-  const both = [...own].find((name) => other.has(name))
-  if (both) return `${both} cannot be both personal and frozen`
-  const { fixed = [] } = model
-  if (group === 'personal' && [...own].every((name) => fixed.includes(name)))
+  if (typeof tensors === 'string') return tensors
+  if (typeof otherTensors === 'string') return null
+  const tensorInBoth = [...tensors].find((name) => otherTensors.has(name))
+  if (tensorInBoth) return `${tensorInBoth} cannot be both personal and frozen`
+  const { fixed: frozenByImport = [] } = model
+  if (group === 'personal' && [...tensors].every((name) => frozenByImport.includes(name)))
     return 'the imported model freezes all of these tensors'
-  return new Set([...own, ...other, ...fixed]).size < model.parameters.length
+  return new Set([...tensors, ...otherTensors, ...frozenByImport]).size < model.parameters.length
     ? null
     : 'allowed: a choice that leaves a tensor shared. To share nothing, take the algorithm local'
 }

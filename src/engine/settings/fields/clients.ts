@@ -1,45 +1,49 @@
 /*
- * Client sampling: many clients, of which a few take part in each round, as in federated learning
- * with phones. The run's workers play them.
+ * The settings of client sampling, as in cross-device federated learning: there are many clients,
+ * of which a few take part in each round. The run's workers simulate them.
  */
 
 import { z } from 'zod'
 import { dealtImages } from '../../modalities/index.ts'
-import { batchSizeOf } from '../batch-sizes.ts'
+import { getWorkerBatchSize } from '../batch-sizes.ts'
 import { MAX_WORKERS } from './communication.ts'
 import type { Setting } from './setting.ts'
 
 const MAX_CLIENTS = 100_000
 const MAX_LOCAL_EPOCHS = 1_000
 
-/** What decides who learns in each round. */
-export interface Clients {
+export interface ClientSampling {
   clients: number
   clientsPerRound: number
   localEpochs: number
 }
 
-/** Whether a run has clients, which its workers play. */
-export const hasClients = ({ clients }: Pick<Clients, 'clients'>): boolean => clients > 0
+/** Whether a run samples clients. */
+export const hasClients = ({ clients }: Pick<ClientSampling, 'clients'>): boolean => clients > 0
 
-/** Most workers that have clients to play in each round. */
-export const maxPlayers = ({ clientsPerRound }: Pick<Clients, 'clientsPerRound'>): number =>
-  Math.min(MAX_WORKERS, clientsPerRound)
+/** Returns the largest number of workers that each have a client to simulate in every round. */
+export const getMaxWorkersForClients = ({
+  clientsPerRound,
+}: Pick<ClientSampling, 'clientsPerRound'>): number => Math.min(MAX_WORKERS, clientsPerRound)
 
-/**
- * What a run's length and its progress are counted in. With clients, each step is a whole round.
- */
+/** The unit of a run's length and progress. With client sampling, each step is a whole round. */
 export type StepOrRound = 'step' | 'round'
-export const countedIn = (run: Pick<Clients, 'clients'>): StepOrRound =>
+export const getProgressUnit = (run: Pick<ClientSampling, 'clients'>): StepOrRound =>
   hasClients(run) ? 'round' : 'step'
 
-/** Number of rounds after which each client has learned from its images once, on average. */
-export const roundsPerEpoch = ({ clients, clientsPerRound, localEpochs }: Clients): number =>
-  clients / (clientsPerRound * localEpochs)
+/** Returns the number of rounds in which each client goes through its images once, on average. */
+export const countRoundsPerEpoch = ({
+  clients,
+  clientsPerRound,
+  localEpochs,
+}: ClientSampling): number => clients / (clientsPerRound * localEpochs)
 
-/** Number of images that a worker learns from in a step; with clients, in a round on average. */
-export const imagesPerStep = (
-  run: Clients & {
+/**
+ * Returns the number of images that a worker trains on in a step; with clients, the mean for a
+ * round.
+ */
+export const countImagesPerStep = (
+  run: ClientSampling & {
     workers: number
     batchSize: number
     batchSizes: string
@@ -48,9 +52,11 @@ export const imagesPerStep = (
   },
   worker: number,
 ): number =>
-  hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : batchSizeOf(run, worker)
+  hasClients(run)
+    ? dealtImages(run) / countRoundsPerEpoch(run) / run.workers
+    : getWorkerBatchSize(run, worker)
 
-export const clients = {
+export const clientSettings = {
   clients: {
     schema: z.int().min(0).max(MAX_CLIENTS).default(0),
     help: 'Cross-device federated learning: number of clients among which the images are divided, such as phones, of which a few are sampled in each round. The workers simulate them; 0: every worker is a client itself',

@@ -1,11 +1,14 @@
-/* The algorithm of a run, what its workers send to each other, and how many they are. */
+/*
+ * The settings for a run's algorithm, for what its workers send to each other, and for their
+ * number.
+ */
 
 import { z } from 'zod'
 import { type AlgorithmConfig, algorithms } from '../../algorithms/index.ts'
 import { topologyNames } from '../../topology/graphs.ts'
 import { readGraph } from '../../topology/own-graph.ts'
-import { compression } from './compression.ts'
-import { fileContent, type Setting } from './setting.ts'
+import { compressionSettings } from './compression.ts'
+import { createFileContentSchema, type Setting } from './setting.ts'
 
 export const DEFAULT_ALGORITHM = 'd-sum'
 export const MAX_WORKERS = 128
@@ -21,13 +24,13 @@ const algorithmSchema = z.discriminatedUnion(
   ) as unknown as [z.ZodObject<{ id: z.ZodLiteral<string> }>],
 ) as unknown as z.ZodType<AlgorithmConfig, AlgorithmConfig>
 
-export const communication = {
+export const communicationSettings = {
   algorithm: {
     schema: algorithmSchema.prefault({ id: DEFAULT_ALGORITHM }),
     help: 'Learning algorithm',
     isBasic: true,
   },
-  ...compression,
+  ...compressionSettings,
   aggregation: {
     schema: z.enum(aggregationNames).default('all-gather'),
     help: 'How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only)',
@@ -59,7 +62,7 @@ export const communication = {
     isBasic: true,
   },
   graph: {
-    schema: fileContent(readGraph),
+    schema: createFileContentSchema(readGraph),
     help: 'The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them',
     isBasic: true,
   },

@@ -1,11 +1,13 @@
-/* How workers compress what they send. */
+/*
+ * The settings for how workers compress what they send.
+ */
 
 import { z } from 'zod'
 import { compressorSchema, resetCompressorSchema } from '../../compression/index.ts'
 import { valueBitCounts } from '../../compression/quantizer.ts'
 import type { Setting } from './setting.ts'
 
-export const compression = {
+export const compressionSettings = {
   compressUpdates: {
     schema: z.boolean().default(false),
     help: 'Send compressed changes of the model instead of the model: with error feedback in global averages, and over public copies (CHOCO) in gossip',
@@ -23,7 +25,7 @@ export const compression = {
     help: 'Quantization: bits for each value that is sent; 1 sends only its sign. Fewer than 32 turn on compressed updates, with all values unless a compressor is chosen',
     label: 'Compression',
     isBasic: true,
-    off: 32,
+    offValue: 32,
   },
   compressDownlink: {
     schema: z.boolean().default(false),

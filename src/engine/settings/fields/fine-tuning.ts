@@ -1,4 +1,7 @@
-/* Which tensors are trained and sent: LoRA, parameter groups and local fine-tuning. */
+/*
+ * The settings for which tensors are trained and sent: LoRA, personal and frozen tensors, and local
+ * fine-tuning.
+ */
 
 import { z } from 'zod'
 import { BLOCKS, DEFAULT_LORA, loraTargetNames, PATCH, targetsIn } from '../../models/dinov2.ts'
@@ -21,7 +24,10 @@ export const loraSettings = {
       .string()
       .max(100)
       .refine(
-        (list) => targetsIn(list).every((name) => loraTargetNames.some((known) => known === name)),
+        (list) =>
+          targetsIn(list).every((name) =>
+            loraTargetNames.some((targetName) => targetName === name),
+          ),
         `allowed, with commas between them: ${loraTargetNames.join(', ')}`,
       )
       .default(DEFAULT_LORA.loraTargets),
@@ -49,18 +55,18 @@ export const loraSettings = {
 export const isPersonalized = (run: { personal: string; fineTuneSteps: number }): boolean =>
   run.personal !== 'none' || run.fineTuneSteps > 0
 
-const tensors = z.string().min(1).max(1_000).default('none')
+const tensorSelectorSchema = z.string().min(1).max(1_000).default('none')
 
-export const fineTuning = {
+export const fineTuningSettings = {
   ...loraSettings,
   personal: {
-    schema: tensors,
+    schema: tensorSelectorSchema,
     help: 'Personalization: tensors that each worker trains for itself, and never sends. fedper: the head. fedbn: normalization layers with their statistics. Or body, or names with * and commas',
     label: 'Personal tensors',
     suggestions: ['none', 'fedper', 'fedbn', 'body'],
   },
   frozen: {
-    schema: tensors,
+    schema: tensorSelectorSchema,
     help: 'Tensors that are neither trained nor sent. ffa-lora: the A of each adapter, which makes averages exact. Or body, head, normalization, or names with * and commas',
     label: 'Frozen tensors',
     suggestions: ['none', 'ffa-lora', 'body', 'head', 'normalization'],

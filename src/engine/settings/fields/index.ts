@@ -1,87 +1,97 @@
 /*
- * All settings of a run. A setting has a path: its name, or for a choice with settings of its own,
- * `algorithm.id` and `algorithm.beta`.
+ * Collects all settings of a run, and derives the schema and lookup tables from them. Every value
+ * has a path. That is the setting's name, such as `alpha`, unless the setting has variants with
+ * their own hyperparameters. Those have paths such as `algorithm.id` and `algorithm.beta`.
  */
 
 import { z } from 'zod'
-import { clients } from './clients.ts'
-import { communication } from './communication.ts'
-import { data } from './data.ts'
-import { fineTuning } from './fine-tuning.ts'
-import { model } from './model.ts'
-import { protection } from './protection.ts'
+import { clientSettings } from './clients.ts'
+import { communicationSettings } from './communication.ts'
+import { dataSettings } from './data.ts'
+import { fineTuningSettings } from './fine-tuning.ts'
+import { modelSettings } from './model.ts'
+import { protectionSettings } from './protection.ts'
 import type { Setting } from './setting.ts'
-import { groupNames } from './setting.ts'
-import { training } from './training.ts'
+import { settingGroupNames } from './setting.ts'
+import { trainingSettings } from './training.ts'
 
-const all = {
-  ...data,
-  ...model,
-  ...fineTuning,
-  ...communication,
-  ...clients,
-  ...protection,
-  ...training,
+const allSettings = {
+  ...dataSettings,
+  ...modelSettings,
+  ...fineTuningSettings,
+  ...communicationSettings,
+  ...clientSettings,
+  ...protectionSettings,
+  ...trainingSettings,
 }
 
-const groups = {
-  Workers: clients,
-  Data: data,
-  Communication: { ...communication, ...protection },
-  Training: all,
+/**
+ * A setting is in the first of these groups of the form that contains it, unless it names its own.
+ */
+const settingsByGroup = {
+  Workers: clientSettings,
+  Data: dataSettings,
+  Communication: { ...communicationSettings, ...protectionSettings },
+  Training: allSettings,
 }
 
-export const settings: Readonly<Record<string, Setting>> = Object.fromEntries(
-  Object.entries(all).map(([name, setting]) => [
+export const settingDefinitions: Readonly<Record<string, Setting>> = Object.fromEntries(
+  Object.entries(allSettings).map(([name, setting]) => [
     name,
-    { group: groupNames.find((group) => name in groups[group]), ...setting },
+    { group: settingGroupNames.find((group) => name in settingsByGroup[group]), ...setting },
   ]),
 )
 
-type Schemas = { [Name in keyof typeof all]: (typeof all)[Name]['schema'] }
+type Schemas = { [Name in keyof typeof allSettings]: (typeof allSettings)[Name]['schema'] }
 
-export const configFields = z.strictObject(
+export const runConfigSchema = z.strictObject(
   Object.fromEntries(
-    Object.entries(all).map(([name, { schema, help }]) => [name, schema.describe(help)]),
+    Object.entries(allSettings).map(([name, { schema, help }]) => [name, schema.describe(help)]),
   ) as Schemas,
 )
 
-export type RunConfig = Required<z.output<typeof configFields>>
-export type RunConfigInput = z.input<typeof configFields>
+export type RunConfig = Required<z.output<typeof runConfigSchema>>
+export type RunConfigInput = z.input<typeof runConfigSchema>
 
+/** A single value of the configuration: a setting, or a hyperparameter of one. */
 export interface Field {
   path: string
-  /** its key in the object that has it */
+  /** The name of the setting, or the last part of a hyperparameter's path. */
   key: string
   schema: z.ZodType
-  initial: unknown
-  /** for a choice with settings of its own: these, for each option */
+  defaultValue: unknown
+  /** For a setting such as `algorithm`: the hyperparameters of each variant, by its id. */
   variants?: ReadonlyMap<unknown, Field[]>
 }
 
-function fieldOf(key: string, schema: z.ZodType, path = key): Field {
-  const initial = schema.parse(undefined)
-  if (!(schema instanceof z.ZodPrefault)) return { path, key, schema, initial }
+function createField(key: string, schema: z.ZodType, path = key): Field {
+  const defaultValue = schema.parse(undefined)
+  // Only settings with variants use `prefault`, around a union of objects that each have an `id`.
+  if (!(schema instanceof z.ZodPrefault)) return { path, key, schema, defaultValue }
   const { options } = schema.unwrap() as z.ZodUnion<z.ZodObject[]>
-  const partsOf = ({ id, ...parts }: z.ZodObject['shape']) =>
-    Object.entries(parts).map(([part, own]) => fieldOf(part, own, `${key}.${part}`))
-  const variants = new Map(options.map(({ shape }) => [shape.id.value as string, partsOf(shape)]))
+  const createHyperparameterFields = ({ id, ...hyperparameters }: z.ZodObject['shape']) =>
+    Object.entries(hyperparameters).map(([name, hyperparameterSchema]) =>
+      createField(name, hyperparameterSchema, `${key}.${name}`),
+    )
+  const variants = new Map(
+    options.map(({ shape }) => [shape.id.value as string, createHyperparameterFields(shape)]),
+  )
   return {
     path: `${key}.id`,
     key,
     schema: z.enum([...variants.keys()]),
-    initial: (initial as { id: string }).id,
+    defaultValue: (defaultValue as { id: string }).id,
     variants,
   }
 }
 
-/** By the name of their setting, in the order of the schema. */
+/** The field of each setting, in the order of the schema. */
 export const fieldsByName: ReadonlyMap<string, Field> = new Map(
-  Object.entries(all).map(([name, { schema }]) => [name, fieldOf(name, schema)]),
+  Object.entries(allSettings).map(([name, { schema }]) => [name, createField(name, schema)]),
 )
 
 /** The name of the setting to which each path belongs. */
-export const settingAt: ReadonlyMap<string, string> = new Map(
+export const settingNameByPath: ReadonlyMap<string, string> = new Map(
   [...fieldsByName].flatMap(([name, field]) =>
     [field, ...(field.variants?.values() ?? [])].flat().map(({ path }) => [path, name] as const),
   ),

@@ -1,50 +1,54 @@
 import { z } from 'zod'
 
 /** The groups of the dashboard's form. */
-export const groupNames = ['Workers', 'Data', 'Communication', 'Training'] as const
+export const settingGroupNames = ['Workers', 'Data', 'Communication', 'Training'] as const
 
 /**
- * One setting of a run, as the form, links, flags, sweeps and the manual show it. How it goes with
- * others is in `../constraints`.
+ * The definition of a setting, from which the form, links, flags, sweeps and the manual are
+ * derived. Its interactions with other settings are in `../constraints`.
  */
 export interface Setting<Schema extends z.ZodType = z.ZodType> {
-  /** its values and its default */
+  /** The allowed values and the default. */
   schema: Schema
   help: string
-  /** where the form and the help list it, if not with the other settings of its file */
-  group?: (typeof groupNames)[number]
-  /** its name on the screen, where that is more than the words of the field's name */
+  /**
+   * The group in the form and the help, if it differs from that of the other settings in its file.
+   */
+  group?: (typeof settingGroupNames)[number]
+  /** The name in the form. The default is made from the words of the setting's key. */
   label?: string
-  /** what a number counts, where the label does not say it */
+  /** The unit of a number, if the label does not say it. */
   unit?: string
-  /** for a text: values that the form offers */
+  /** For a text setting, the values that the form offers. */
   suggestions?: readonly string[]
-  /** the form shows it at once; all others are behind “Advanced” */
+  /** Whether the form always shows it. All other settings are behind “Advanced”. */
   isBasic?: boolean
   /**
-   * its other values only repeat the runs of earlier releases, so the form hides it at its default
+   * Its other values only reproduce runs of earlier releases, so the form hides it at its default.
    */
   isForOldRuns?: true
   /**
-   * the value that asks for nothing, if it is not a default of 0, false or none. No run is told
-   * that it has no use for this one
+   * The value that turns the setting off, unless that is a default of 0, false or none. This value
+   * never gets a note that it has no effect.
    */
-  off?: string | number | boolean
+  offValue?: string | number | boolean
 }
 
 /**
- * The schema of a setting that is the content of a file, which settings keep in a short form. It is
- * empty by default.
- * @param read returns that form, or says what is wrong
+ * Creates the schema of a setting that holds the content of a file, normalized to a short form. Its
+ * default is the empty string.
+ * @param parseContent returns an object with the short form, or an error message
  */
-export const fileContent = (read: (text: string) => { text: string } | string) =>
+export const createFileContentSchema = (
+  parseContent: (text: string) => { text: string } | string,
+) =>
   z
     .string()
-    .refine((text) => text === '' || typeof read(text) !== 'string', {
-      error: ({ input }) => String(read(String(input))),
+    .refine((text) => text === '' || typeof parseContent(text) !== 'string', {
+      error: ({ input }) => String(parseContent(String(input))),
     })
     .overwrite((text) => {
-      const content = read(text)
+      const content = parseContent(text)
       return typeof content === 'string' ? text : content.text
     })
     .default('')

@@ -1,23 +1,28 @@
-/** The smallest value of `trainImages`, and the largest unless the user asks for more. */
-const [MIN_EPOCH_EXAMPLES, MAX_EPOCH_EXAMPLES] = [10, 60_000]
+/** The smallest value that the setting `trainImages` allows. */
+const MIN_EPOCH_EXAMPLES = 10
+/** The largest `trainImages` that is suggested. The user may choose more. */
+const MAX_EPOCH_EXAMPLES = 60_000
 
-/** How many of a user's examples are learned from. */
-export const learnedOf = (count: number): number => Math.round((1 - SET_ASIDE) * count)
+/** Returns how many of the user's examples are left for training after the test split. */
+export const countTrainingExamples = (count: number): number =>
+  Math.round((1 - USER_DATA_TEST_SHARE) * count)
 
 /**
- * An epoch is one pass over what there is to learn from, and at least one batch for each worker.
+ * Returns `trainImages` for the user's data: one pass over the training examples, and at least one
+ * batch for each worker.
+ * @param hasTestSet whether the files have their own test set, so that `count` needs no split
  */
-export const epochOf = (
+export const countEpochExamples = (
   count: number,
   workers: number,
   batchSize: number,
   hasTestSet = false,
 ): number =>
   Math.max(
-    Math.min(hasTestSet ? count : learnedOf(count), MAX_EPOCH_EXAMPLES),
+    Math.min(hasTestSet ? count : countTrainingExamples(count), MAX_EPOCH_EXAMPLES),
     workers * batchSize,
     MIN_EPOCH_EXAMPLES,
   )
 
-/** Share of the examples of each class that is only used to evaluate. */
-export const SET_ASIDE = 1 / 5
+/** The share of each class of the user's data that is set aside as the test set. */
+export const USER_DATA_TEST_SHARE = 1 / 5

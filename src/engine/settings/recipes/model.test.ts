@@ -3,8 +3,8 @@ import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { modalities } from '../../modalities/index.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { parseRunConfig, resolve } from '../resolve.ts'
-import { resolveStored, storedConfig } from '../versions/stored.ts'
+import { parseRunConfig, resolveConfig } from '../resolve.ts'
+import { resolveStored, toStoredConfig } from '../versions/stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
 const recipeIn = ({
@@ -20,7 +20,7 @@ const recipeIn = ({
 const plain = recipeIn(parseRunConfig({}))
 const imageModels = modalities.images.models
 
-it('a model brings its recipe for what a run leaves out, and only for that', () => {
+it('a model’s recipe fills in only the settings that the user leaves out', () => {
   const vit = parseRunConfig({ dataset: 'cifar10', model: 'vit' })
   expect(vit).toMatchObject({
     trainImages: 50_000,
@@ -35,9 +35,12 @@ it('a model brings its recipe for what a run leaves out, and only for that', () 
   expect(parseRunConfig({ dataset: 'cifar10', model: 'vit', learningRate: undefined })).toEqual(vit)
 })
 
-it.each(['cnn-tiny', 'mlp', 'logistic', 'own-layers'])('%s keeps the plain defaults', (model) => {
-  expect(recipeIn(parseRunConfig({ dataset: 'cifar10', model }))).toEqual(plain)
-})
+it.each(['cnn-tiny', 'mlp', 'logistic', 'own-layers'])(
+  '%s keeps the schema’s defaults',
+  (model) => {
+    expect(recipeIn(parseRunConfig({ dataset: 'cifar10', model }))).toEqual(plain)
+  },
+)
 
 it('the learning rate follows the family of the optimizer', () => {
   const rate = (id: string, optimizer = 'sgd') =>
@@ -52,7 +55,7 @@ it('the learning rate follows the family of the optimizer', () => {
   expect(rate('gt-muon')).toBe(rate('d-psgd', 'muon'))
 })
 
-it('a length or size that somebody gives is not replaced by an epoch of all CIFAR', () => {
+it('keeps a chosen length or data size instead of an epoch of all of CIFAR', () => {
   const run = (settings: object) =>
     parseRunConfig({ dataset: 'cifar100', model: 'fast-bn', ...settings })
   expect(run({ steps: 30 })).toMatchObject({
@@ -112,23 +115,26 @@ it.each(['gt-dsum', 'gmc'])('the ViT with %s keeps the rate of its family in ver
   ).toBe(0.05)
 })
 
-it.each(['d-sum', 'gt-dsum'])('%s gossips every two steps in ResNet20’s main job only', (id) => {
-  const findLocalSteps = (settings: object, version?: number) =>
-    resolve({ recipe: 'cifar10-resnet20', algorithm: id, ...settings }, { version }).values[
-      'algorithm.localSteps'
-    ]
-  expect(findLocalSteps({})).toBe(2)
-  expect(findLocalSteps({ localSteps: 8 })).toBe(8)
-  expect(findLocalSteps({ model: 'cnn' })).toBe(4)
-  expect(findLocalSteps({ recipe: 'demo' })).toBe(4)
-  expect(findLocalSteps({}, 8)).toBe(4)
-})
+it.each(['d-sum', 'gt-dsum'])(
+  '%s gossips every two steps only in the recipe cifar10-resnet20',
+  (id) => {
+    const findLocalSteps = (settings: object, version?: number) =>
+      resolveConfig({ recipe: 'cifar10-resnet20', algorithm: id, ...settings }, { version }).values[
+        'algorithm.localSteps'
+      ]
+    expect(findLocalSteps({})).toBe(2)
+    expect(findLocalSteps({ localSteps: 8 })).toBe(8)
+    expect(findLocalSteps({ model: 'cnn' })).toBe(4)
+    expect(findLocalSteps({ recipe: 'demo' })).toBe(4)
+    expect(findLocalSteps({}, 8)).toBe(4)
+  },
+)
 
 it.each(['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'])(
   'in the demo, %s has the length and the learning rate of its sweep, and in version 9 the former ones',
   (algorithm) => {
     const resolveDemo = (settings: object, version?: number) =>
-      resolve({ recipe: 'demo', algorithm, ...settings }, { version }).config
+      resolveConfig({ recipe: 'demo', algorithm, ...settings }, { version }).config
     const { table } = JSON.parse(readFileSync('docs/results/sweeps/demo.json', 'utf8')) as {
       table: { config: RunConfig }[]
     }
@@ -140,7 +146,7 @@ it.each(['d-sum', 'gt-dsum', 'pr-sgd-m', 'gmc', 'gmc-plus'])(
   },
 )
 
-it('the main job keeps its learning rate and its early freeze for GT-Muon', () => {
+it('the recipe cifar10-resnet20 uses its learning rate and early BatchNorm freeze only with GT-Muon', () => {
   const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })
   expect(of('gt-muon')).toMatchObject({
     learningRate: 0.015,
@@ -154,7 +160,7 @@ it('the main job keeps its learning rate and its early freeze for GT-Muon', () =
   })
 })
 
-it('images are not whitened where that would share something that is protected or private', () => {
+it('turns whitening off with privacy or the user’s own data, because it shares pixel statistics', () => {
   const whitens = (settings: object) =>
     parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)
@@ -187,12 +193,12 @@ it.each(modelsWithRecipe)(
   (model) => {
     const config = resolveStored({ version: 6, dataset: 'cifar10', model }).config
     expect(recipeIn(config)).not.toEqual(plain)
-    expect(storedConfig(config).version).toBe(3)
-    expect(resolveStored(storedConfig(config)).config).toEqual(config)
+    expect(toStoredConfig(config).version).toBe(3)
+    expect(resolveStored(toStoredConfig(config)).config).toEqual(config)
   },
 )
 
-it('QG-GUTm and DPA bring their own rates and schedules, which give way to those of a run', () => {
+it('QG-GUTm and DPA have their own learning rates and schedules, which the user can override', () => {
   const of = (id: string, others = {}) => parseRunConfig({ algorithm: { id }, ...others })
   expect(of('qg-gutm')).toMatchObject({ learningRate: 0.0125, schedule: 'linear' })
   expect(of('dpa-1g')).toMatchObject({ learningRate: 0.1, schedule: 'constant' })

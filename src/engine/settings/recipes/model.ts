@@ -1,7 +1,7 @@
 /*
- * The recipe of a model: hyperparameters under which it learns, which take the place of the plain
- * defaults for every setting that a run leaves out. The learning rate also depends on the family of
- * the optimizer. Models that are not listed here learn with the plain defaults.
+ * A model's recipe is its default hyperparameters. They replace the schema's defaults for every
+ * setting that the user leaves out. The learning rate also depends on the optimizer's family.
+ * Models that are not listed here train with the schema's defaults.
  *
  * The values were tuned on held-out training images of CIFAR-10; docs/guides/resnet-vit.md has the
  * trials. They are defaults, so changing one after a release begins a new version of the settings
@@ -18,20 +18,25 @@ import type { OptimizerFamily } from '../../optimizers/types.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import type { Layer, Stage, StageInput } from '../layers.ts'
+import type { SettingsLayer } from '../layers.ts'
+import type { StageInput, StageLayers } from './stage.ts'
 
 type Recipe = Partial<RunConfig>
 
-type ModelRecipe = { all: Recipe & { batchSize: number }; onCifar?: Recipe } & Record<
+/**
+ * `common` applies to every run, `onCifar` to runs on all of CIFAR, and the other keys by
+ * optimizer.
+ */
+type ModelRecipe = { common: Recipe & { batchSize: number }; onCifar?: Recipe } & Record<
   OptimizerFamily,
   Recipe
 >
 
 /**
- * For short runs on small images, from K. Jordan, "94% on CIFAR-10 in 3.29 Seconds on a Single GPU"
- * (arXiv 2404.00498).
+ * The settings for short runs on small images, from K. Jordan, "94% on CIFAR-10 in 3.29 Seconds on
+ * a Single GPU" (arXiv 2404.00498).
  */
-const shortRuns = {
+const shortRunSettings = {
   whitening: true,
   schedule: 'triangle',
   mirroring: 'alternate',
@@ -39,16 +44,16 @@ const shortRuns = {
   cropFill: 'reflection',
 } as const
 
-const resnetParts = {
-  ...shortRuns,
+const resnetSettings = {
+  ...shortRunSettings,
   identityStart: true,
   labelSmoothing: 0.1,
   batchSize: 16,
   weightDecay: 0.0005,
 }
 
-const resnetBn: ModelRecipe = {
-  all: resnetParts,
+const resnetBnRecipe: ModelRecipe = {
+  common: resnetSettings,
   momentum: { learningRate: 0.08, clipNorm: 2 },
   sgd: { learningRate: 0.3, clipNorm: 2 },
   adam: { learningRate: 0.004, weightDecay: 0.0001 },
@@ -57,8 +62,8 @@ const resnetBn: ModelRecipe = {
   'muon-sgd': { learningRate: 0.1, batchSize: 64 },
 }
 
-const resnetGn: ModelRecipe = {
-  all: resnetParts,
+const resnetGnRecipe: ModelRecipe = {
+  common: resnetSettings,
   momentum: { learningRate: 0.012, clipNorm: 3, batchSize: 8 },
   sgd: { learningRate: 0.1, clipNorm: 3 },
   adam: { learningRate: 0.002, weightDecay: 0.0001 },
@@ -67,8 +72,14 @@ const resnetGn: ModelRecipe = {
   'muon-sgd': { learningRate: 0.05, clipNorm: 3, batchSize: 64 },
 }
 
-const vit: ModelRecipe = {
-  all: { ...shortRuns, labelSmoothing: 0.1, batchSize: 16, weightDecay: 0.0001, preferInt16: true },
+const vitRecipe: ModelRecipe = {
+  common: {
+    ...shortRunSettings,
+    labelSmoothing: 0.1,
+    batchSize: 16,
+    weightDecay: 0.0001,
+    preferInt16: true,
+  },
   momentum: { learningRate: 0.05, clipNorm: 1 },
   sgd: { learningRate: 0.2, clipNorm: 1 },
   adam: { learningRate: 0.001 },
@@ -78,19 +89,19 @@ const vit: ModelRecipe = {
 }
 
 /**
- * What makes the networks of Jordan's paper learn fast. The recipe `fast` gives it to models that
- * have none of their own.
+ * The settings that make the CNNs of Jordan's paper train fast. The named recipe `fastRecipe` also
+ * applies them to models that have no recipe.
  */
-export const fastParts = {
-  ...shortRuns,
+export const fastCnnSettings = {
+  ...shortRunSettings,
   identityStart: true,
   biasRate: 64,
   labelSmoothing: 0.2,
   weightDecay: 0.00133,
 } as const
 
-const fast: ModelRecipe = {
-  all: { ...fastParts, batchSize: 64, preferInt16: true },
+const fastRecipe: ModelRecipe = {
+  common: { ...fastCnnSettings, batchSize: 64, preferInt16: true },
   momentum: { learningRate: 0.2 },
   sgd: { learningRate: 1 },
   adam: { learningRate: 0.003, weightDecay: 0.0001 },
@@ -99,11 +110,14 @@ const fast: ModelRecipe = {
   'muon-sgd': { learningRate: 0.3 },
 }
 
-const fastBn: ModelRecipe = { ...fast, all: { ...fast.all, calibrationImages: 512 } }
+const fastBnRecipe: ModelRecipe = {
+  ...fastRecipe,
+  common: { ...fastRecipe.common, calibrationImages: 512 },
+}
 
 /** A quarter of an epoch repeats no image, so nothing is gained by cropping. */
-const pretrained: ModelRecipe = {
-  all: {
+const pretrainedRecipe: ModelRecipe = {
+  common: {
     schedule: 'triangle',
     batchSize: 16,
     cropBy: 0,
@@ -120,37 +134,43 @@ const pretrained: ModelRecipe = {
   'muon-sgd': {},
 }
 
-const recipes: Partial<Record<ModelName, ModelRecipe>> = {
-  'resnet20-gn': resnetGn,
-  'resnet20-bn': resnetBn,
-  'resnet20-evonorm': resnetGn,
-  'resnet56-gn': resnetGn,
-  'resnet56-bn': resnetBn,
-  vit,
-  'vit-sl': vit,
-  'dinov2-small': pretrained,
-  'fast-gn': fast,
-  'fast-bn': fastBn,
-  'fast-wide-bn': fastBn,
-  'fast-narrow-bn': fastBn,
+const recipeByModel: Partial<Record<ModelName, ModelRecipe>> = {
+  'resnet20-gn': resnetGnRecipe,
+  'resnet20-bn': resnetBnRecipe,
+  'resnet20-evonorm': resnetGnRecipe,
+  'resnet56-gn': resnetGnRecipe,
+  'resnet56-bn': resnetBnRecipe,
+  vit: vitRecipe,
+  'vit-sl': vitRecipe,
+  'dinov2-small': pretrainedRecipe,
+  'fast-gn': fastRecipe,
+  'fast-bn': fastBnRecipe,
+  'fast-wide-bn': fastBnRecipe,
+  'fast-narrow-bn': fastBnRecipe,
 }
 
 /**
- * An imported model gets the rates of the built-in one that is most like it, without the parts that
- * would change its layers or weights.
+ * Returns the recipe of the built-in model that is most like an imported one, without the settings
+ * that would change its layers or weights.
+ * @param graphJson the imported model's graph
  */
-function recipeOfGraph(layers: string): ModelRecipe {
-  const has = (op: string) => layers.includes(`"op":"${op}"`)
-  const hasLearningNorm = /"follow":(?!0[,}])/.test(layers)
-  const like = has('attention') ? vit : hasLearningNorm ? resnetBn : resnetGn
-  return { ...like, all: { ...like.all, whitening: false, identityStart: false } }
+function findImportedModelRecipe(graphJson: string): ModelRecipe {
+  const hasOperation = (op: string) => graphJson.includes(`"op":"${op}"`)
+  // `follow` is the momentum of a BatchNorm's running statistics, which is 0 if they are frozen.
+  const hasTrainableBatchNorm = /"follow":(?!0[,}])/.test(graphJson)
+  const resnetRecipe = hasTrainableBatchNorm ? resnetBnRecipe : resnetGnRecipe
+  const similarRecipe = hasOperation('attention') ? vitRecipe : resnetRecipe
+  return {
+    ...similarRecipe,
+    common: { ...similarRecipe.common, whitening: false, identityStart: false },
+  }
 }
 
 /**
- * The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near
- * chance, so they get the one of its paper.
+ * The CNNs of published benchmarks. With the default learning rate, Adam leaves them at or near
+ * chance, so they get the rate of Adam's paper.
  */
-const withoutNormalization: readonly unknown[] = [
+const modelsWithoutNormalization: readonly unknown[] = [
   'cnn-niid',
   'cnn-dropout',
   'cnn-leaf',
@@ -158,92 +178,97 @@ const withoutNormalization: readonly unknown[] = [
 ] satisfies ModelName[]
 
 /**
- * What held-out trials with all of CIFAR-10 have chosen in version 7, where it is not the rate of
- * the algorithm's family.
+ * By model and algorithm, the learning rates that held-out trials on all of CIFAR-10 chose for
+ * version 7, where they differ from the rate of the optimizer's family.
  */
-const ratesOnCifar: Partial<Record<ModelName, Partial<Record<string, number>>>> = {
+const cifarLearningRates: Partial<Record<ModelName, Partial<Record<string, number>>>> = {
   'resnet20-bn': { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 },
   vit: { 'gt-dsum': 0.1, gmc: 0.2, 'gmc-plus': 0.2, 'qg-gutm': 0.4, 'gt-muon': 0.012 },
 }
 
-function tunedOnCifar({ model, algorithm }: RunConfig): Recipe {
-  const learningRate = ratesOnCifar[model]?.[algorithm.id]
+function getCifarTuning({ model, algorithm }: RunConfig): Recipe {
+  const learningRate = cifarLearningRates[model]?.[algorithm.id]
   return {
     ...(model === 'resnet20-bn' && { freezeBatchNorm: 0.3, calibrationImages: 512 }),
     ...(learningRate && { learningRate }),
   }
 }
 
-export const modelsWithRecipe = Object.keys(recipes) as ModelName[]
+export const modelsWithRecipe = Object.keys(recipeByModel) as ModelName[]
 
 const CIFAR_IMAGES = 50_000
 /**
- * The plain default. A batch must fit into a shard, so a larger one could refuse a run on little
- * data.
+ * The default of `batchSize`. A batch must fit into a shard, so with a larger one, a run on little
+ * data could be refused.
  */
 const MAX_BATCH_OF_SMALL_SHARDS = 32
 /**
- * Each worker learns from this many images between two evaluations, which then take about a tenth
- * of the time.
+ * Each worker trains on this many images between two evaluations, which then take about a tenth of
+ * the time.
  */
 const IMAGES_PER_EVALUATION = 1_600
 
 /**
- * The layers of CIFAR's size and length, of the model, and of algorithms that need other learning
- * rates than momentum SGD.
+ * Returns up to three layers of settings: the size and length of a run on all of CIFAR, the model's
+ * recipe, and the learning rate of an algorithm that needs another one than momentum SGD.
  */
-export const modelRecipe: Stage = (input) => {
-  const { run, given, chosen, edition } = input
-  if (!edition.hasModelRecipes(chosen)) return []
-  const table = tableOf(input)
-  if (!table) return withoutTable(input)
-  // Whoever chooses fewer images, or clients, keeps the plain size and length.
+export function suggestForModel(input: StageInput): StageLayers {
+  const { run, layerValues, choices, versionRules } = input
+  if (!versionRules.hasModelRecipes(choices)) return []
+  const modelRecipe = findModelRecipe(input)
+  if (!modelRecipe) return suggestWithoutModelRecipe(input)
+  // A run with fewer images, or with client sampling, keeps the default size and length.
   const isWholeCifar =
     run.dataset in cifarFormats &&
-    (given.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES &&
+    (layerValues.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES &&
     !hasClients(run)
-  const tuned = isWholeCifar && edition.isTunedByAlgorithm ? tunedOnCifar(run) : {}
-  const recipe = { ...table.all, ...table[familyOf(run)], ...tuned }
-  const own = findAlgorithm(run.algorithm.id)?.recipe
-  const learningRate =
-    tuned.learningRate ?? (own && recipe.learningRate && own.rateFactor * recipe.learningRate)
-  // A named recipe brings its model's along, also over a file.
-  const above = (chosen.recipe ?? 'usual') === 'usual' ? undefined : 'file'
-  return [
-    isWholeCifar && {
-      origin: 'dataset',
-      values: onAllOfCifar(input, table.onCifar ?? {}, recipe.batchSize),
-    },
-    { origin: 'model', above, values: usableIn(run, recipe, isWholeCifar) },
-    own && { origin: 'algorithm', above, values: { learningRate, schedule: own.schedule } },
-  ]
+  const cifarTuning = isWholeCifar && versionRules.hasCifarTuning ? getCifarTuning(run) : {}
+  const recipe = { ...modelRecipe.common, ...modelRecipe[getOptimizerFamily(run)], ...cifarTuning }
+  // A named recipe also brings its model's recipe, which then overrides a configuration file.
+  const hasNamedRecipe = (choices.recipe ?? 'usual') !== 'usual'
+  const above = hasNamedRecipe ? 'file' : undefined
+
+  const layers: SettingsLayer[] = []
+  if (isWholeCifar) {
+    const values = getCifarRunSize(input, modelRecipe.onCifar ?? {}, recipe.batchSize)
+    layers.push({ origin: 'dataset', values })
+  }
+  layers.push({ origin: 'model', above, values: keepApplicableSettings(run, recipe, isWholeCifar) })
+  const algorithmRecipe = findAlgorithm(run.algorithm.id)?.recipe
+  if (algorithmRecipe) {
+    const scaledRate = recipe.learningRate && algorithmRecipe.rateFactor * recipe.learningRate
+    const learningRate = cifarTuning.learningRate ?? scaledRate
+    const values = { learningRate, schedule: algorithmRecipe.schedule }
+    layers.push({ origin: 'algorithm', above, values })
+  }
+  return layers
 }
 
-function tableOf({ run, chosen }: StageInput): ModelRecipe | undefined {
-  if (isImported(run)) return recipeOfGraph(run.layers)
-  return (
-    recipes[run.model] ??
-    (chosen.recipe === 'fast' && !modalityOf(run).whyNot.pixelSettings ? fast : undefined)
-  )
+function findModelRecipe({ run, choices }: StageInput): ModelRecipe | undefined {
+  if (isImported(run)) return findImportedModelRecipe(run.layers)
+  if (recipeByModel[run.model]) return recipeByModel[run.model]
+  const learnsFromPixels = !modalityOf(run).whyNot.pixelSettings
+  return choices.recipe === 'fast' && learnsFromPixels ? fastRecipe : undefined
 }
 
-/**
- * A model without a recipe keeps the plain defaults, except where its optimizer or algorithm would
- * not learn with them.
- */
-function withoutTable({ run, edition, data }: StageInput): Layer[] {
-  if (withoutNormalization.includes(run.model) && ['adam', 'adamw'].includes(familyOf(run)))
+/** Overrides the schema's defaults only where the optimizer or algorithm would not learn with them. */
+function suggestWithoutModelRecipe({ run, versionRules, data }: StageInput): SettingsLayer[] {
+  const usesAdam = ['adam', 'adamw'].includes(getOptimizerFamily(run))
+  if (modelsWithoutNormalization.includes(run.model) && usesAdam)
     return [{ origin: 'model', values: { learningRate: 0.001 } }]
-  const own = findAlgorithm(run.algorithm.id)?.recipe
-  // The rates of tables follow from their columns.
-  if (!own || data?.modality === 'tabular') return []
-  return [
-    { origin: 'algorithm', values: { ...own.plain, ...edition.plainRecipes[run.algorithm.id] } },
-  ]
+  const algorithmRecipe = findAlgorithm(run.algorithm.id)?.recipe
+  // The learning rate for tables follows from their columns (tables.ts).
+  if (!algorithmRecipe || data?.modality === 'tabular') return []
+  const formerValues = versionRules.formerAlgorithmRecipes[run.algorithm.id]
+  return [{ origin: 'algorithm', values: { ...algorithmRecipe.plain, ...formerValues } }]
 }
 
-/** The parts of a recipe that this run has a use for. The others keep their plain defaults. */
-function usableIn(run: RunConfig, recipe: ModelRecipe['all'], isWholeCifar: boolean): Recipe {
+/** Returns the settings of a recipe that apply to this run. The others keep their defaults. */
+function keepApplicableSettings(
+  run: RunConfig,
+  recipe: ModelRecipe['common'],
+  isWholeCifar: boolean,
+): Recipe {
   const {
     batchSize,
     whitening,
@@ -253,16 +278,16 @@ function usableIn(run: RunConfig, recipe: ModelRecipe['all'], isWholeCifar: bool
     mirroring,
     calibrationImages,
     preferInt16,
-    ...always
+    ...unconditionalSettings
   } = recipe
   const communicates = findAlgorithm(run.algorithm.id)?.partners !== 'nobody'
   return {
-    ...always,
+    ...unconditionalSettings,
     batchSize: isWholeCifar ? batchSize : Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS),
-    // Workers share moments of their pixels to whiten them, which neither secure aggregation nor
-    // noise covers.
+    // For whitening, workers share the moments of their pixels, which neither secure aggregation
+    // nor differential privacy covers.
     ...(!userDataOf(run) && run.privacy.id === 'none' && { whitening }),
-    // It takes a round of everybody, and is worth its time only in a run of some length.
+    // BatchNorm calibration needs an exchange among all workers, which pays off only in longer runs.
     ...(isWholeCifar && !differentialPrivacyOf(run) && communicates && { calibrationImages }),
     ...(!optimizers[optimizerOf(run).id].isAdaptive && { biasRate }),
     ...(run.backend === 'auto' && { preferInt16 }),
@@ -270,28 +295,30 @@ function usableIn(run: RunConfig, recipe: ModelRecipe['all'], isWholeCifar: bool
   }
 }
 
-/** The size of such a run, and unless steps are given its length. */
-function onAllOfCifar(
-  { given, chosen, edition }: StageInput,
-  ofModel: Recipe,
+/** Returns the data sizes of a run on all of CIFAR, and its length unless `steps` is given. */
+function getCifarRunSize(
+  { layerValues, choices, versionRules }: StageInput,
+  modelOverrides: Recipe,
   batchSize: number,
 ): Recipe {
   const {
     epochs = 1,
     evaluateEvery = IMAGES_PER_EVALUATION / batchSize,
     ownModelTests = 250,
-  } = ofModel
-  const size = { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests }
-  if ('steps' in given) return size
+  } = modelOverrides
+  const dataSizes = { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests }
+  if ('steps' in layerValues) return dataSizes
+  const evaluatesBetweenRounds = versionRules.recipesFollowChoices && !('evaluateEvery' in choices)
   return {
-    ...size,
+    ...dataSizes,
     epochs,
     evaluateEvery,
-    ...(edition.followsChoices && !('evaluateEvery' in chosen) && { evaluateBetweenRounds: true }),
+    ...(evaluatesBetweenRounds && { evaluateBetweenRounds: true }),
   }
 }
 
-export function familyOf(run: RunConfig): OptimizerFamily {
+/** Returns the family of the run's optimizer. SGD counts as `momentum` if the algorithm adds that. */
+export function getOptimizerFamily(run: RunConfig): OptimizerFamily {
   const { family } = optimizers[optimizerOf(run).id]
   return family === 'sgd' && !findAlgorithm(run.algorithm.id)?.lacksMomentum ? 'momentum' : family
 }

@@ -1,66 +1,70 @@
 /*
- * Recipes that people choose by name. Whatever is given beside one wins, and the rest follows:
- * another algorithm brings its own learning rate.
+ * The named recipes: presets that users choose with `recipe`. A setting that the user gives beside
+ * one overrides it, and dependent settings adapt, so that another algorithm brings its own learning
+ * rate. named-stages.ts applies them.
  */
 
-import { findAlgorithm } from '../../algorithms/index.ts'
-import { chosenOf, writtenName } from '../chosen.ts'
-import type { RunConfig, RunConfigInput } from '../fields/index.ts'
-import { stepsOf } from '../fields/training.ts'
-import type { Layer, Stage, StageInput } from '../layers.ts'
+import type { RunConfigInput } from '../fields/index.ts'
 
 export interface NamedRecipe {
   title: string
   help: string
-  /** what it chooses for every run */
+  /** The settings that apply to every run of this recipe. */
   choices: RunConfigInput
-  /** for algorithms whose updates can be compressed */
+  /** Applies if the run's algorithm can compress its updates. */
   compression?: RunConfigInput
-  /** how often a run is evaluated, however long it is */
-  evaluations?: number
-  /** for its own algorithm, with any model */
-  forAlgorithm?: RunConfigInput
-  /** what was tuned for its own model and algorithm, and holds only for these */
-  tuned?: RunConfigInput
-  /** takes the place of parts of `tuned` in a run of at most one epoch */
-  tunedShort?: RunConfigInput
-  /** what was tuned for its own model with other algorithms, by their ids */
-  tunedForOthers?: Partial<Record<string, RunConfigInput>>
-  /** Each of these gives way if it does not go with the user's choices. */
-  extras?: RunConfigInput
-  /** whether the rules of workers.ts apply */
-  followsWorkers?: true
-  /** whether the global batch size stays at its four-worker value, where `tuned` holds */
+  /** The number of evaluations in a run, however long it is. */
+  evaluationCount?: number
+  /** Applies if the run has the algorithm of `choices`, with any model. */
+  forOwnAlgorithm?: RunConfigInput
+  /** Applies only if the run has both the model and the algorithm of `choices`. */
+  tuning?: RunConfigInput
+  /** Overrides parts of `tuning` in a run of at most one epoch. */
+  shortRunTuning?: RunConfigInput
+  /** By algorithm id, what applies to the model of `choices` with another algorithm. */
+  tuningByAlgorithm?: Partial<Record<string, RunConfigInput>>
+  /** Each of these settings is left out if it conflicts with the user's choices. */
+  optionalSettings?: RunConfigInput
+  /** Whether batch sizes, topology and learning rate adapt to the workers (workers.ts). */
+  adaptsToWorkers?: true
+  /** Whether the global batch size stays at its value for four workers, where `tuning` applies. */
   keepsGlobalBatch?: true
 }
 
-const signsToAServer = {
+const sparseSignCompression = {
   compressUpdates: true,
   compressor: { id: 'chunk-top-k', ratio: 0.1, chunkSize: 4_096 },
   valueBits: 1,
   aggregation: 'server',
   compressDownlink: true,
 } as const
-const onSigns = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } as const
+const signTuning = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } as const
 
-/** The signs of a gradient's largest entries go to a server, and those of the mean come back. */
-export const forSlowNetworks = { ...onSigns, ...signsToAServer }
+/**
+ * The signs of a gradient's largest entries go to a parameter server, and those of the mean come
+ * back.
+ */
+export const slowNetworkSettings = { ...signTuning, ...sparseSignCompression }
 
-const twoBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBits: 2 } as const
-const fourBits = { ...twoBits, valueBits: 4 } as const
-const mainJob = {
+const twoBitCompression = {
+  compressUpdates: true,
+  compressor: { id: 'identity' },
+  valueBits: 2,
+} as const
+const fourBitCompression = { ...twoBitCompression, valueBits: 4 } as const
+const nonIidCifarChoices = {
   dataset: 'cifar10',
   algorithm: { id: 'gt-muon' },
   alpha: 0.1,
   evaluateBetweenRounds: true,
 } as const
 
-const resnetJob = {
-  compression: fourBits,
+const resnetRecipeBase = {
+  compression: fourBitCompression,
   // Momentum SGD loses 7 to 10 points if BatchNorm freezes this early.
-  forAlgorithm: { freezeBatchNorm: 0.75 },
-  tuned: { schedule: 'linear', learningRate: 0.015 },
-  followsWorkers: true,
+  forOwnAlgorithm: { freezeBatchNorm: 0.75 },
+  tuning: { schedule: 'linear', learningRate: 0.015 },
+  adaptsToWorkers: true,
 } as const
 
 export const namedRecipes = {
@@ -70,11 +74,11 @@ export const namedRecipes = {
     choices: {},
   },
   demo: {
-    ...resnetJob,
+    ...resnetRecipeBase,
     title: 'Demo on built-in images',
     help: 'the main job in about a minute, on built-in images, without a download',
     choices: {
-      ...mainJob,
+      ...nonIidCifarChoices,
       dataset: 'shapes10',
       model: 'resnet20-bn',
       trainImages: 4_000,
@@ -85,65 +89,66 @@ export const namedRecipes = {
     },
     // Momentum SGD needs three times as many steps as Muon. docs/results/sweeps/demo.yaml has tuned
     // the learning rates.
-    tunedForOthers: {
+    tuningByAlgorithm: {
       'd-sum': { steps: 144, learningRate: 0.32 },
       'gt-dsum': { steps: 144, learningRate: 0.16 },
       'pr-sgd-m': { steps: 144, learningRate: 0.16 },
       gmc: { steps: 144, learningRate: 0.16 },
       'gmc-plus': { steps: 144, learningRate: 0.64 },
     },
-    evaluations: 2,
-    extras: { calibrationImages: 128, calibrateEvaluations: true },
+    evaluationCount: 2,
+    optionalSettings: { calibrationImages: 128, calibrateEvaluations: true },
   },
   'cifar10-resnet20': {
-    ...resnetJob,
+    ...resnetRecipeBase,
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
-    choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
-    // So few images are worth more as twice the steps, and BatchNorm needs half of them to settle.
-    tunedShort: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
+    choices: { ...nonIidCifarChoices, model: 'resnet20-bn', epochs: 7, preferInt16: true },
+    // With so few images, half the batch for twice the steps is better, and BatchNorm needs half of
+    // the steps to settle.
+    shortRunTuning: { batchSize: 32, learningRate: 0.018, freezeBatchNorm: 0.5 },
     keepsGlobalBatch: true,
-    // Under strong skew, gossip every four steps lets the models drift too far.
-    tunedForOthers: {
+    // Under strong label skew, gossip every four steps lets the local models drift too far apart.
+    tuningByAlgorithm: {
       'd-sum': { algorithm: { id: 'd-sum', localSteps: 2 } },
       'gt-dsum': { algorithm: { id: 'gt-dsum', localSteps: 2 } },
     },
-    evaluations: 7,
-    extras: { calibrationImages: 512, calibrateEvaluations: true },
+    evaluationCount: 7,
+    optionalSettings: { calibrationImages: 512, calibrateEvaluations: true },
   },
   'cifar10-vit': {
     title: 'CIFAR-10: ViT',
     help: 'a ViT on the same shards',
-    choices: { ...mainJob, model: 'vit', epochs: 4 },
-    compression: fourBits,
+    choices: { ...nonIidCifarChoices, model: 'vit', epochs: 4 },
+    compression: fourBitCompression,
     // Bytes are sent for each step, so large batches save them.
-    tuned: { batchSize: 192, learningRate: 0.012 },
-    evaluations: 8,
-    followsWorkers: true,
+    tuning: { batchSize: 192, learningRate: 0.012 },
+    evaluationCount: 8,
+    adaptsToWorkers: true,
   },
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
     help: 'LoRA on a pretrained ViT, which is by far the most accurate',
     choices: {
-      ...mainJob,
+      ...nonIidCifarChoices,
       model: 'dinov2-small',
       epochs: 0.5,
-      // Each is tested twice, and takes half as long as a training image.
+      // Each test image is evaluated twice, and takes half as long as a training image.
       testImages: 5_000,
       batchSize: 32,
       evaluateAveraged: 'always',
     },
-    compression: twoBits,
-    evaluations: 3,
-    followsWorkers: true,
+    compression: twoBitCompression,
+    evaluationCount: 3,
+    adaptsToWorkers: true,
   },
   fast: {
     title: 'Fast CNN',
     help: 'most accuracy in about a minute, on images',
     choices: { model: 'fast-bn', trainImages: 50_000, steps: 160, batchSize: 64 },
-    extras: { whitening: true },
+    optionalSettings: { whitening: true },
   },
-  // The leaderboard's first entry.
+  // This is the leaderboard's first entry.
   'slow-network': {
     title: 'Few bytes',
     help: 'most accuracy for few bytes, by D-Muon with sparse 1-bit gradients',
@@ -155,11 +160,12 @@ export const namedRecipes = {
       batchSize: 48,
       freezeBatchNorm: 0.65,
     },
-    compression: signsToAServer,
-    tuned: onSigns,
-    extras: { calibrationImages: 512, whitening: true },
+    compression: sparseSignCompression,
+    tuning: signTuning,
+    optionalSettings: { calibrationImages: 512, whitening: true },
   },
-  // Other sizes would keep the backbone busy for a quarter of an hour.
+  // This is the stored name of `linear-probe`. With the default data sizes, computing the
+  // embeddings would take a quarter of an hour.
   photos: {
     title: 'Linear probe',
     help: 'a linear head on a pretrained backbone, which starting from the backbone also chooses',
@@ -169,75 +175,3 @@ export const namedRecipes = {
 
 export type RecipeName = keyof typeof namedRecipes
 export const recipeNames = Object.keys(namedRecipes) as RecipeName[]
-
-export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRecipe> {
-  const isProbe =
-    chosen.startFrom === 'photos' &&
-    edition.backboneHasRecipe &&
-    file?.config.startFrom !== 'photos'
-  const name = recipeNames.find((known) => known === (chosen.recipe ?? (isProbe && 'photos')))
-  return name ? (edition.namedRecipes[name] ?? namedRecipes[name]) : {}
-}
-
-/** Whether a run has the model and the algorithm for which its recipe was tuned. */
-export const isTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
-  run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
-
-export const isShortRun = ({ run, chosen }: StageInput): boolean =>
-  run.epochs > 0 && run.epochs <= 1 && !('steps' in chosen)
-
-export const namedChoices: Stage = (input) => {
-  const { choices } = recipeIn(input)
-  // The user's own data takes the place of the recipe's.
-  const own = input.data && { dataset: undefined, trainImages: undefined }
-  return [choices && { origin: 'recipe', values: chosenOf({ ...choices, ...own }) }]
-}
-
-/** This comes after the stages that decide how long the run is. */
-export const namedEvaluations: Stage = (input) => {
-  const { evaluations } = recipeIn(input)
-  if (evaluations === undefined) return []
-  // Whoever says when to evaluate gets exactly that.
-  const isQuick =
-    input.edition.evaluatesQuickly &&
-    !('evaluateEvery' in input.chosen || 'evaluateAveraged' in input.chosen)
-  return [
-    {
-      origin: 'recipe',
-      values: {
-        evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations),
-        ...(isQuick && { quickEvaluations: true }),
-      },
-    },
-  ]
-}
-
-export const namedTuning: Stage = (input) => {
-  const { run, chosen } = input
-  const recipe = recipeIn(input)
-  const { choices, compression, forAlgorithm, tuned, tunedShort, extras = {} } = recipe
-  const part = (values: object, optional?: string): Layer => ({
-    origin: 'recipe',
-    values: chosenOf(values),
-    optional,
-  })
-  const isDense =
-    chosen.valueBits === 32 &&
-    (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
-  const tunedForOther = run.model === choices?.model && recipe.tunedForOthers?.[run.algorithm.id]
-  const hasItsAlgorithm = run.algorithm.id === choices?.algorithm?.id
-  return [
-    choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
-    forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
-    tuned && isTunedFor(recipe, run) && part(tuned),
-    tunedShort && isShortRun(input) && isTunedFor(recipe, run) && part(tunedShort),
-    tunedForOther && part(tunedForOther),
-    ...Object.entries(extras).map(([name, value]) =>
-      part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
-    ),
-    compression &&
-      findAlgorithm(run.algorithm)?.compressible &&
-      !isDense &&
-      part(compression, 'The recipe’s compression is left out'),
-  ]
-}

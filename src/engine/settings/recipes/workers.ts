@@ -1,99 +1,107 @@
 /*
- * Recipes are tuned for four workers on a ring. With more of them and nothing else changed, a run
- * would have fewer steps, on a graph that mixes ever more slowly. These rules make it follow their
- * number. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
+ * Recipes are presets that are tuned for four workers on a ring. With more workers and nothing else
+ * changed, a run would have fewer steps, on a graph that mixes ever more slowly. These recipe
+ * stages (stage.ts) adapt batch size, topology and learning rate to the number of workers.
+ * docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
 import { findAlgorithm, findPartnerKind } from '../../algorithms/index.ts'
 import { isImported } from '../../models/imported.ts'
 import { isChanging } from '../../topology/graphs.ts'
 import { knownGapOf } from '../../topology/spectral-gap.ts'
-import { writtenName } from '../chosen.ts'
-import { whyEqualBatches } from '../constraints/training.ts'
+import { explainEqualBatches } from '../constraints/training.ts'
+import type { SettingNote } from '../errors.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { stepsOf } from '../fields/training.ts'
-import type { Layer, Stage, StageInput } from '../layers.ts'
-import type { Note } from '../resolve.ts'
-import { isShortRun, isTunedFor, recipeIn } from './named.ts'
+import { countRunSteps } from '../fields/training.ts'
+import { toDocumentedName } from '../paths.ts'
+import { findNamedRecipe, isRecipeTunedFor, isShortRun } from './named-stages.ts'
+import type { StageInput, StageLayers } from './stage.ts'
 
 const TUNED_WORKERS = 4
-/** A ring of eight is below this. */
-const MIN_GAP = 0.25
-const MIN_BATCH = 8
-/** A run with fewer steps has none to spare. */
+/** A graph with a smaller spectral gap, such as a ring of eight, gets a warning. */
+const MIN_SPECTRAL_GAP = 0.25
+const MIN_BATCH_SIZE = 8
+/** A run with fewer steps than this cannot afford to lose any to a larger global batch. */
 const FEW_STEPS = 200
-/** More workers are usually a class on one Wi-Fi, where every step of a long run costs seconds. */
+/**
+ * More workers are usually a classroom on one Wi-Fi, where every step of a long run costs seconds.
+ */
 const MAX_WORKERS_OF_SMALL_ROOM = 16
 
 /**
- * A tracker has the noise of the few small batches nearby. More momentum averages over the steps
- * that gossip needs to bring the others.
+ * GT-Muon's momentum with many workers. A gradient tracker has the noise of the few small batches
+ * nearby. More momentum averages over the steps that gossip needs to bring in the other batches.
  */
 const MUON_BETA = 0.9
 /** With that momentum and the same global batch, a lower learning rate is better. */
 const LEARNING_RATE_FACTOR = 0.85
 
 /**
- * The global batch, as a multiple of that of four workers. Workers send the same bytes in every
- * step, so in a long run, each further one adds a sixth of a batch, which saves steps.
+ * Returns the global batch size as a multiple of that of four workers. Workers send the same bytes
+ * in every step, so in a long run, each further worker adds a sixth of a batch, which saves steps.
  */
 function findBatchGrowth(run: RunConfig, tunedBatch: number): number {
-  const tunedSteps = stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tunedBatch })
+  const tunedSteps = countRunSteps({ ...run, workers: TUNED_WORKERS, batchSize: tunedBatch })
   if (run.epochs > 0 && tunedSteps < FEW_STEPS) return 1
   return (TUNED_WORKERS + (run.workers - TUNED_WORKERS) / 6) / TUNED_WORKERS
 }
 
-/** Each worker's part of a global batch, in multiples of four examples. */
-function divideBatch(tunedBatch: number, growth: number, workers: number): number {
+/** Returns each worker's part of the global batch, rounded to a multiple of four examples. */
+function divideGlobalBatch(tunedBatch: number, growth: number, workers: number): number {
   const batch = (tunedBatch * TUNED_WORKERS * growth) / workers
-  return Math.min(tunedBatch, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
+  return Math.min(tunedBatch, Math.max(MIN_BATCH_SIZE, 4 * Math.round(batch / 4)))
 }
 
-export const forWorkers: Stage = (input) => {
-  const { run, edition, suggested } = input
-  const recipe = recipeIn(input)
-  const hasMuon = run.algorithm.id === 'gt-muon'
-  const followsWorkers = recipe.followsWorkers || (isImported(run) && hasMuon)
-  if (!followsWorkers || run.workers <= TUNED_WORKERS || hasClients(run)) return []
+export function suggestForWorkerCount(input: StageInput): StageLayers {
+  const { run, versionRules, getSuggestedConfig } = input
+  const recipe = findNamedRecipe(input)
+  const usesGtMuon = run.algorithm.id === 'gt-muon'
+  const adaptsToWorkers = recipe.adaptsToWorkers || (isImported(run) && usesGtMuon)
+  if (!adaptsToWorkers || run.workers <= TUNED_WORKERS || hasClients(run)) return []
 
-  const tuned = suggested()
+  const { batchSize: tunedBatch, learningRate: tunedRate } = getSuggestedConfig()
   const canAffordSteps = run.workers <= MAX_WORKERS_OF_SMALL_ROOM || isShortRun(input)
-  const keepsGlobalBatch = recipe.keepsGlobalBatch && isTunedFor(recipe, run) && canAffordSteps
-  const growth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tuned.batchSize)
-  const batchSize = divideBatch(tuned.batchSize, growth, run.workers)
-  // The square-root scaling rule of adaptive optimizers.
-  const scaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize))
-  const learningRate = tuned.learningRate * (keepsGlobalBatch ? LEARNING_RATE_FACTOR : scaling)
-  const forMuon = {
+  const keepsGlobalBatch =
+    recipe.keepsGlobalBatch && isRecipeTunedFor(recipe, run) && canAffordSteps
+  const batchGrowth = keepsGlobalBatch ? 1 : findBatchGrowth(run, tunedBatch)
+  const batchSize = divideGlobalBatch(tunedBatch, batchGrowth, run.workers)
+  // This is the square-root scaling rule of adaptive optimizers.
+  const sqrtScaling = Math.sqrt((run.workers * batchSize) / (TUNED_WORKERS * tunedBatch))
+  const learningRate = tunedRate * (keepsGlobalBatch ? LEARNING_RATE_FACTOR : sqrtScaling)
+  const muonSettings = {
     'algorithm.beta': MUON_BETA,
     learningRate: Number(learningRate.toPrecision(2)),
   }
-  const gossips = findPartnerKind(run) === 'neighbors' && allowsKautz(run)
-  const values = { batchSize, ...(gossips && { topology: 'kautz' }), ...(hasMuon && forMuon) }
-  const layer: Layer = {
-    origin: 'workers',
-    above: recipe.followsWorkers ? undefined : 'algorithm',
-    values: edition.followsWorkers ? values : {},
+  const usesKautz = findPartnerKind(run) === 'neighbors' && allowsKautzGraph(run)
+  const values = {
+    batchSize,
+    ...(usesKautz && { topology: 'kautz' }),
+    ...(usesGtMuon && muonSettings),
   }
-  return [{ ...layer, warnings: (final) => warningsOf(final, values, input) }]
+  return [
+    {
+      origin: 'workers',
+      above: recipe.adaptsToWorkers ? undefined : 'algorithm',
+      values: versionRules.adaptsToWorkers ? values : {},
+      findWarnings: (finalRun) => warnOfPoorScaling(finalRun, values, input),
+    },
+  ]
 }
 
-export const forStragglers: Stage = (input) => [
-  recipeIn(input).followsWorkers &&
-    input.edition.followsWorkers &&
-    !whyEqualBatches(input.run) && {
-      origin: 'recipe',
-      above: 'algorithm',
-      values: { batchSizes: 'by-speed' },
-    },
-]
+/** Lets the room give stragglers smaller batches (../batch-sizes.ts). */
+export function suggestBatchSizesBySpeed(input: StageInput): StageLayers {
+  if (!findNamedRecipe(input).adaptsToWorkers || !input.versionRules.adaptsToWorkers) return []
+  const needsEqualBatches = Boolean(explainEqualBatches(input.run))
+  if (needsEqualBatches) return []
+  return [{ origin: 'recipe', above: 'algorithm', values: { batchSizes: 'by-speed' } }]
+}
 
 /**
- * Its links go one way, which some algorithms and partial participation cannot have, and robust
- * aggregation needs equal weights.
+ * The Kautz graph is directed, which some algorithms and partial participation do not support.
+ * Robust aggregation cannot use it because it needs equal weights.
  */
-function allowsKautz(run: RunConfig): boolean {
+function allowsKautzGraph(run: RunConfig): boolean {
   return (
     run.participation === 1 &&
     run.defence === 'none' &&
@@ -101,40 +109,39 @@ function allowsKautz(run: RunConfig): boolean {
   )
 }
 
-/** For a run that has another graph or batch than the rules give it. */
-function warningsOf(
+/** Returns a warning if the run's topology or batch size is much worse than the suggested one. */
+function warnOfPoorScaling(
   run: RunConfig,
-  better: { batchSize: number; topology?: string },
-  { nameOf = writtenName }: StageInput,
-): Note[] {
-  const { workers, batchSize, epochs } = run
+  suggestion: { batchSize: number; topology?: string },
+  { formatName = toDocumentedName }: StageInput,
+): SettingNote[] {
   const causes = {
-    topology: findPartnerKind(run) === 'neighbors' && whySlow(run),
-    batchSize:
-      (epochs > 0 &&
-        batchSize >= 2 * better.batchSize &&
-        `with ${workers} workers, the run has only ${run.steps} steps`) ||
-      (2 * batchSize < better.batchSize && 'each worker’s gradient is very noisy'),
+    topology: findPartnerKind(run) === 'neighbors' && explainSlowMixing(run),
+    batchSize: explainPoorBatchSize(run, suggestion.batchSize),
   }
-  return (['topology', 'batchSize'] as const).flatMap((field) => {
-    const cure = `${nameOf(field)} ${better[field] ?? 'complete'}`
-    return causes[field]
-      ? {
-          field,
-          text: `${nameOf(field)} ${run[field]}: ${causes[field]}, so expect a lower accuracy. Take ${cure}.`,
-        }
-      : []
-  })
+  return (['topology', 'batchSize'] as const)
+    .filter((field) => causes[field])
+    .map((field) => {
+      const remedy = `${formatName(field)} ${suggestion[field] ?? 'complete'}`
+      const text = `${formatName(field)} ${run[field]}: ${causes[field]}, so expect a lower accuracy. Take ${remedy}.`
+      return { field, text }
+    })
 }
 
-function whySlow(run: RunConfig): string | false {
+function explainPoorBatchSize(run: RunConfig, suggestedBatchSize: number): string | false {
+  if (run.epochs > 0 && run.batchSize >= 2 * suggestedBatchSize)
+    return `with ${run.workers} workers, the run has only ${run.steps} steps`
+  return 2 * run.batchSize < suggestedBatchSize && 'each worker’s gradient is very noisy'
+}
+
+function explainSlowMixing(run: RunConfig): string | false {
   if (isChanging(run.topology))
     return (
       run.algorithm.id === 'gt-muon' && 'a single neighbor in each round leaves the trackers noisy'
     )
-  const gap = knownGapOf(run) ?? 1
+  const spectralGap = knownGapOf(run) ?? 1
   return (
-    gap < MIN_GAP &&
-    `${run.workers} workers mix slowly on it (spectral gap ${gap.toPrecision(2)}) and drift apart`
+    spectralGap < MIN_SPECTRAL_GAP &&
+    `${run.workers} workers mix slowly on it (spectral gap ${spectralGap.toPrecision(2)}) and drift apart`
   )
 }

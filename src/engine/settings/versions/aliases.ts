@@ -4,7 +4,7 @@
  * between tabs keep it, and so does `RunConfig`. People may write either, everywhere.
  */
 
-/** Each standard name with its stored one. */
+/** Maps each standard name to its stored name. */
 export const aliases = {
   settings: {
     robustAggregation: 'defence',
@@ -44,27 +44,31 @@ export const aliases = {
   },
 } as const
 
-type Names = Readonly<Record<string, string>>
+type StoredByStandardName = Readonly<Record<string, string>>
 
-const storedIn = (names: Names, standard: string) =>
+const lookUpStoredName = (names: StoredByStandardName, standard: string) =>
   Object.hasOwn(names, standard) ? names[standard] : standard
-const standardIn = (names: Names, stored: string) =>
+const lookUpStandardName = (names: StoredByStandardName, stored: string) =>
   Object.keys(names).find((name) => names[name] === stored)
 
-const values = new Map<string, Names>(Object.entries(aliases.values))
-const valuesOf = (path: string) => values.get(path === 'privacy.id' ? 'privacy' : path) ?? {}
+const valueAliasesBySetting = new Map<string, StoredByStandardName>(Object.entries(aliases.values))
+const getValueAliases = (path: string) =>
+  valueAliasesBySetting.get(path === 'privacy.id' ? 'privacy' : path) ?? {}
 
 /** `privacy.noise` -> `noiseMultiplier`; undefined for a setting or flag with a single name. */
-export const standardName = (path: string): string | undefined =>
-  standardIn(aliases.settings, path) ?? standardIn(aliases.flags, path)
+export const findStandardName = (path: string): string | undefined =>
+  lookUpStandardName(aliases.settings, path) ?? lookUpStandardName(aliases.flags, path)
 
-export const storedValue = <Value>(path: string, value: Value): Value | string =>
-  typeof value === 'string' ? storedIn(valuesOf(path), value) : value
+export const toStoredValue = <Value>(path: string, value: Value): Value | string =>
+  typeof value === 'string' ? lookUpStoredName(getValueAliases(path), value) : value
 
-export const standardValue = <Value>(path: string, value: Value): Value | string =>
-  typeof value === 'string' ? (standardIn(valuesOf(path), value) ?? value) : value
+export const toStandardValue = <Value>(path: string, value: Value): Value | string =>
+  typeof value === 'string' ? (lookUpStandardName(getValueAliases(path), value) ?? value) : value
 
-/** Switches for the two halves of the setting `privacy`, with their help. */
+/**
+ * The setting `privacy` combines two protections. These boolean switches, with their help texts,
+ * turn each of them on or off.
+ */
 export const privacySwitches = {
   secureAggregation:
     'Secure aggregation: pairwise masks hide what each worker sends, and cancel in the sum',
@@ -78,11 +82,14 @@ export const isPrivacySwitch = (name: string): name is PrivacySwitch =>
   Object.hasOwn(privacySwitches, name)
 
 /**
- * Returns `privacy.id` with one half switched on or off, and the other as it is. An unknown id
- * stays, for the schema to refuse.
+ * Returns `privacy.id` with one protection turned on or off, and the other unchanged. An unknown id
+ * is returned unchanged, for the schema to refuse.
  */
-export function switchedPrivacy<Id>(id: Id, name: PrivacySwitch, isOn: boolean): Id | string {
+export function applyPrivacySwitch<Id>(id: Id, name: PrivacySwitch, isOn: boolean): Id | string {
+  // An id's index is a bit set: 1 for secure aggregation, and 2 for differential privacy.
   const ids = ['none', 'masks', 'noise', 'masks-and-noise']
-  const [halves, half] = [ids.indexOf(String(id ?? 'none')), name === 'secureAggregation' ? 1 : 2]
-  return halves < 0 ? id : ids[isOn ? halves | half : halves & ~half]
+  const bits = ids.indexOf(String(id ?? 'none'))
+  if (bits < 0) return id
+  const switchBit = name === 'secureAggregation' ? 1 : 2
+  return ids[isOn ? bits | switchBit : bits & ~switchBit]
 }

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { ConfigError } from '../errors.ts'
-import { parseRunConfig, resolve } from '../resolve.ts'
-import { readPastConfig, resolveStored, storedConfig } from './stored.ts'
+import { parseRunConfig, resolveConfig } from '../resolve.ts'
+import { readPastConfig, resolveStored, toStoredConfig } from './stored.ts'
 import { CONFIG_VERSION } from './versions.ts'
 
 /** A field of the form as it was in the release. */
@@ -30,7 +30,7 @@ const fieldAt = (path: string) => fields.find((field) => field.path === path) as
  */
 const anyMethod = { workers: 1, topology: 'chain' }
 
-it('what settings of 41407ff leave out means what it meant', () => {
+it('settings of commit 41407ff keep the defaults of that commit', () => {
   const config: Record<string, unknown> = resolveStored({}).config
   for (const { path, kind, initial } of fields)
     if (kind !== 'variant' && kind !== 'names')
@@ -40,7 +40,7 @@ it('what settings of 41407ff leave out means what it meant', () => {
 })
 
 it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))(
-  '%s of 41407ff has the hyperparameters that it had',
+  '%s keeps its hyperparameters of commit 41407ff',
   (id, own) => {
     const { algorithm } = resolveStored({ ...anyMethod, algorithm: { id } }).config
     expect(algorithm).toMatchObject({
@@ -53,7 +53,7 @@ it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))(
 )
 
 it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))(
-  'so has the compressor %s',
+  'the compressor %s keeps its hyperparameters of commit 41407ff',
   (id, own) => {
     const { compressor } = resolveStored({ compressor: { id } }).config
     expect(compressor).toMatchObject({
@@ -81,7 +81,7 @@ it('a recording may have every value that its release allowed', () => {
   ).toBe('exponential')
 })
 
-it('a configuration of c548bf4 lacks what came later, and ran without it', () => {
+it('a configuration of commit c548bf4 has the later settings turned off', () => {
   const config = readPastConfig(read('c548bf4/config.json'))
   expect(config).toMatchObject({
     model: 'cnn',
@@ -117,7 +117,7 @@ it('SparseLoCo averages over the senders in new settings only', () => {
     (version) => resolveStored({ version, algorithm: { id: 'sparse-loco' } }).config,
   )
   expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
-  expect(configs.map((config) => storedConfig(config).version)).toEqual([3, 3, 6])
+  expect(configs.map((config) => toStoredConfig(config).version)).toEqual([3, 3, 6])
 })
 
 it('FedAdagrad has no momentum in new settings only', () => {
@@ -129,7 +129,7 @@ it('FedAdagrad has no momentum in new settings only', () => {
 it('small shards and candidates are drawn as in the version of the settings', () => {
   const drawn = (settings: object) => {
     const config = resolveStored({ algorithm: { id: 'fedavg' }, ...settings }).config
-    return [config.drawVersion, storedConfig(config).version]
+    return [config.drawVersion, toStoredConfig(config).version]
   }
   // 10,000 images are 10 for each of 1,000 clients.
   for (const settings of [
@@ -143,17 +143,17 @@ it('small shards and candidates are drawn as in the version of the settings', ()
     expect(drawn({ ...settings, version: 5 })).toEqual([5, 3])
 })
 
-it('is stored with its version, and refused where that is newer', () => {
+it('stores a configuration with its version, and refuses a newer version', () => {
   const config = parseRunConfig({ seed: 7 })
-  expect(storedConfig(config)).toEqual({ version: 3, ...config })
+  expect(toStoredConfig(config)).toEqual({ version: 3, ...config })
   const newer = [
     { algorithm: { id: 'diloco' } },
     { defence: 'median', topology: 'complete' },
     { algorithm: { id: 'fedadagrad' } },
   ].map(parseRunConfig)
-  expect(newer.map((settings) => storedConfig(settings).version)).toEqual([4, 4, 5])
+  expect(newer.map((settings) => toStoredConfig(settings).version)).toEqual([4, 4, 5])
   for (const settings of [config, ...newer])
-    expect(resolveStored(storedConfig(settings)).config).toEqual(settings)
+    expect(resolveStored(toStoredConfig(settings)).config).toEqual(settings)
   for (const version of [CONFIG_VERSION + 1, -1, 'one', '', null]) {
     expect(() => resolveStored({ version })).toThrow(ConfigError)
     expect(() => resolveStored({ version })).toThrow(
@@ -168,7 +168,7 @@ it('reads a version in quotes as its number', () => {
 })
 
 it('warns if a configuration is reused with so many workers that its draw gives one an IID shard', () => {
-  const stored = storedConfig(parseRunConfig({ recipe: 'cifar10-resnet20' }))
+  const stored = toStoredConfig(parseRunConfig({ recipe: 'cifar10-resnet20' }))
   const listWarned = (changes: object) =>
     resolveStored({ ...stored, ...changes }).notes.filter(({ field }) => field === 'drawVersion')
   expect(listWarned({ workers: 11 })).toMatchObject([
@@ -178,7 +178,7 @@ it('warns if a configuration is reused with so many workers that its draw gives 
   expect(listWarned({ workers: 10 })).toEqual([])
 })
 
-it('refuses what is no configuration', () => {
+it('refuses input that is not a configuration', () => {
   for (const value of [null, 3, 'text', ['dataset']])
     expect(() => resolveStored(value)).toThrow(/^configuration: got /)
   expect(() => resolveStored(JSON.parse('{"__proto__": {"steps": 3}}'))).toThrow(
@@ -193,15 +193,15 @@ it.each([
   { algorithm: 'fedavg', optimizer: 'adam', biasRate: 4 },
   { startFrom: 'backbone', labelSmoothing: 0.1 },
 ])(
-  '%j means something else than in version 6, and each meaning is stored as what it is',
+  '%j resolves differently in version 6, and both results keep their meaning when stored',
   (chosen) => {
     const [before, now] = [6, 7].map(
-      (version) => resolve(chosen, { version, frontEnd: 'form' }).config,
+      (version) => resolveConfig(chosen, { version, frontEnd: 'form' }).config,
     )
     expect(now).not.toEqual(before)
-    expect([before, now].map((config) => storedConfig(config).version)).toEqual([3, 7])
+    expect([before, now].map((config) => toStoredConfig(config).version)).toEqual([3, 7])
     for (const config of [before, now])
-      expect(resolveStored(storedConfig(config), { frontEnd: 'file' })).toMatchObject({
+      expect(resolveStored(toStoredConfig(config), { frontEnd: 'file' })).toMatchObject({
         config,
         notes: config.biasRate > 1 ? [{}] : [],
       })

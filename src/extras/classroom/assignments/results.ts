@@ -2,7 +2,7 @@ import { useEffect, useState } from 'react'
 import { z } from 'zod'
 import { loadMetrics, useKeptRuns } from '../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
-import { averagedCurveOf, hasDiverged, resultText } from '../../../app/api/records.ts'
+import { formatRunScore, hasDiverged, listAveragedEvaluations } from '../../../app/api/records.ts'
 import { evaluationSchema, MAX_POINTS, scoresSchema } from '../../../cluster/index.ts'
 import {
   backendNames,
@@ -74,7 +74,7 @@ export const readResult = (result: z.output<typeof resultSchema>): RowResult => 
 
 /** How good the averaged model is. */
 export const outcomeOf = ({ config, accuracy, loss, diverged }: RowResult): string =>
-  diverged ? handInTexts.table.diverged : (resultText(config, { accuracy, loss }) ?? '–')
+  diverged ? handInTexts.table.diverged : (formatRunScore(config, { accuracy, loss }) ?? '–')
 
 /**
  * What all workers of a run have computed with: a backend, several, or `auto` if that is unknown.
@@ -110,7 +110,7 @@ async function summed(run: ArchivedRun): Promise<RowResult> {
     accuracy,
     ...(loss && { loss }),
     shards: hasClients(run.config) ? null : run.shards,
-    curve: averagedCurveOf(metrics, run.config),
+    curve: listAveragedEvaluations(metrics, run.config),
   }
 }
 

@@ -7,7 +7,12 @@ import {
 } from '../../../app/api/base.ts'
 import { describeParticipant, type Status } from '../../../app/api/lab.ts'
 import type { MetricsStore, WorkerMetrics } from '../../../app/api/records.ts'
-import { freeTabs, type Participant, participants, waitingFor } from '../../../app/api/records.ts'
+import {
+  findAwaitedNeighbor,
+  listFreeTabs,
+  listParticipants,
+  type Participant,
+} from '../../../app/api/records.ts'
 import type { Assignment } from '../../../cluster/index.ts'
 import {
   type BackendChoice,
@@ -71,9 +76,9 @@ export function tilesOf(
   metrics: MetricsStore,
 ): ClassTile[] {
   const run = shown?.simulation ? null : shown
-  const all = participants(room, run)
+  const all = listParticipants(room, run)
   const workers = all.filter(({ rank }) => rank !== null)
-  const nextRanks = new Map(freeTabs(room).map(({ id }, rank) => [id, rank]))
+  const nextRanks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
   return all.map((participant): ClassTile => {
     const { id, name, rank, lost, coming, tab } = participant
     const worker = run && rank !== null ? metrics.workers.get(rank) : undefined
@@ -136,7 +141,7 @@ function waitingText(
   workers: Participant[],
 ): string | null {
   if (!isActive(run) || rank === null || lost) return null
-  const other = waitingFor(rank, run, metrics, workers)
+  const other = findAwaitedNeighbor(rank, run, metrics, workers)
   return other && pageTexts.waitingFor(other.name)
 }
 

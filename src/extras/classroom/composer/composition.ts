@@ -12,15 +12,15 @@ import {
   listTrialConfigs,
 } from '../../../app/api/lessons.ts'
 import {
-  chosenOf,
-  differences,
+  filterValues,
+  findConfigVersion,
+  findDifferingPaths,
+  parseChoices,
   type RunConfig,
   readPastConfig,
-  storedConfig,
-  tryResolve,
-  type Values,
-  valuesWhere,
-  versionOfNew,
+  type SettingValues,
+  toStoredConfig,
+  tryResolveConfig,
 } from '../../../engine/index.ts'
 import { composerTexts } from './texts.ts'
 
@@ -82,7 +82,7 @@ export const useComposition = create<Composition>()(
   persist(() => empty, {
     name: 'tabswarm-lesson',
     storage: createJSONStorage(() => browserStorage),
-    partialize: (composition) => withConfigs(composition, storedConfig),
+    partialize: (composition) => withConfigs(composition, toStoredConfig),
     merge: (kept, composition) => ({
       ...composition,
       ...withConfigs(withQuestions(kept as Composition), readPastConfig),
@@ -220,7 +220,7 @@ export function lessonOf({
       ? FIRST_WITH_COMPARE
       : 0,
     audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
-    ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
+    ...steps.flatMap(({ runs }) => runs.map(({ config }) => findConfigVersion(config))),
   )
   return {
     version,
@@ -279,15 +279,20 @@ const partsOf = (text: string, between: RegExp) =>
  * The whole fields that must be put over `beneath` to get `config`. A field can bring a recipe,
  * which makes more of them necessary.
  */
-function partOf(config: RunConfig, beneath: Values, version: number, part: Values = {}): Values {
-  const { values } = tryResolve(chosenOf({ ...beneath, ...part }), { version })
-  const names = differences(chosenOf(config), values).map((path) => path.split('.')[0])
+function partOf(
+  config: RunConfig,
+  beneath: SettingValues,
+  version: number,
+  part: SettingValues = {},
+): SettingValues {
+  const { values } = tryResolveConfig(parseChoices({ ...beneath, ...part }), { version })
+  const names = findDifferingPaths(parseChoices(config), values).map((path) => path.split('.')[0])
   if (names.every((name) => name in part)) return part
   return partOf(
     config,
     beneath,
     version,
-    valuesWhere(config, (name) => name in part || names.includes(name)),
+    filterValues(config, (name) => name in part || names.includes(name)),
   )
 }
 

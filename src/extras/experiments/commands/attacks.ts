@@ -23,13 +23,13 @@ import {
   openBackend,
   type RunConfig,
   readPastConfig,
-  resolve,
+  resolveConfig,
   resolveStored,
   robustAggregationNames,
   type StoredConfig,
-  storedConfig,
   topologyNames,
-  tryResolve,
+  toStoredConfig,
+  tryResolveConfig,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../../own-data/loader/index.ts'
 
@@ -148,10 +148,10 @@ export function attacksCommand(): Command {
     for (const cell of wanted) configOf(config, cell, defaults)
     if (!flags.defaults && !earlier)
       for (const id of flags.algorithms)
-        tellDefaults(tryResolve({ 'algorithm.id': id }, { frontEnd: 'flags' }))
+        tellDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
     const cells = earlier && (earlier.defaults ?? 1) === defaults ? earlier.cells : []
-    const table: AttackTable = { schema: SCHEMA, config: storedConfig(config), defaults, cells }
+    const table: AttackTable = { schema: SCHEMA, config: toStoredConfig(config), defaults, cells }
     const signal = interruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
     const progress = progressLine('attacks')
@@ -196,7 +196,7 @@ function configOf(
   defaults: number,
 ): RunConfig {
   const { defendAgainst, trainerVersion, ...shared } = config
-  return resolve(
+  return resolveConfig(
     { ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) },
     { version: defaults },
   ).config

@@ -7,7 +7,7 @@ import { builtLabFolder } from '../../../cli/system/paths.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
 import { makeReady } from '../../../cli/system/set-up.ts'
 import { writeSafetensors } from '../../../cluster/index.ts'
-import { ConfigError, logIgnored, usesBackbone, valuesWhere } from '../../../engine/index.ts'
+import { ConfigError, filterValues, logIgnored, usesBackbone } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
 import { peftFiles } from '../../models/export/peft.ts'
 import { torchFiles } from '../../models/export/torch.ts'
@@ -61,7 +61,7 @@ export function exportCommand(): Command {
     .action(async (file: string, { partition, dataset, owners, ...formats }: ExportFlags) => {
       const { onnx, html, half, peft, torch, tensorboard } = formats
       const [other] = Object.keys(
-        partition ? formats : valuesWhere({ dataset, owners }, (_, value) => value),
+        partition ? formats : filterValues({ dataset, owners }, (_, value) => value),
       )
       if (other)
         throw new ConfigError([

@@ -1,6 +1,6 @@
 import { unzlibSync } from 'fflate'
 import { expect, it } from 'vitest'
-import { parseRunConfig, storedConfig } from '../../../engine/index.ts'
+import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { svgOf } from './drawing.ts'
 import { drawFigure, figureWidths } from './figure.ts'
@@ -45,7 +45,7 @@ const rowOf = (algorithm: string): SweepSummary['table'][number] => ({
   accuracy: null,
   localAccuracy: null,
   sentBytes: null,
-  config: storedConfig(parseRunConfig({ algorithm: { id: algorithm }, seed: 1, workers: 8 })),
+  config: toStoredConfig(parseRunConfig({ algorithm: { id: algorithm }, seed: 1, workers: 8 })),
 })
 const sweep: SweepSummary = {
   schema: 'tabswarm/sweep/1',

@@ -1,7 +1,7 @@
 import type { Evaluation } from '../../../cluster/index.ts'
 import {
+  countEvaluations,
   datasetFormats,
-  evaluationCount,
   findAlgorithm,
   hasClients,
   meanOf,
@@ -230,7 +230,7 @@ const MANY = 50
 
 const isSparse = ({ config, runs }: Method) =>
   config !== null &&
-  runs.some(({ curve }) => curve.length < Math.min(MANY, 0.8 * evaluationCount(config)))
+  runs.some(({ curve }) => curve.length < Math.min(MANY, 0.8 * countEvaluations(config)))
 
 /** What the lines and bands of a figure are. */
 function averagedText(methods: readonly Method[]): string {

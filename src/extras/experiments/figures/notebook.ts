@@ -1,4 +1,4 @@
-import { scores, storedConfig, taskOf } from '../../../engine/index.ts'
+import { scores, taskOf, toStoredConfig } from '../../../engine/index.ts'
 import { IN_CHECKOUT, type PastRun, repetitionOf } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { colors } from './figure.ts'
@@ -156,7 +156,7 @@ const looks = colors.map((color, i) => [color, ['-', '--', ':', '-.'][i % 4], 'o
 /** The settings that all runs share. */
 function settingsOf(runs: readonly NotebookRun[]): object {
   const [first, ...others] = runs.map(({ config }): [string, unknown][] =>
-    Object.entries(storedConfig(config)),
+    Object.entries(toStoredConfig(config)),
   )
   const written = others.map(
     (settings) => new Map(settings.map(([name, value]) => [name, JSON.stringify(value)])),

@@ -3,7 +3,7 @@
  * quotes, `steps = 3`.
  */
 
-import { isPrivacySwitch, shortened, storedValue } from '../../../engine/index.ts'
+import { isPrivacySwitch, shortened, toStoredValue } from '../../../engine/index.ts'
 import { allFields, fieldAt, numberIn, runFields } from '../../../library/index.ts'
 
 /** As many runs as a sweep can have. */
@@ -65,5 +65,5 @@ export function settingOf(name: string, value: unknown): string | boolean {
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
   const word = withoutQuotes(String(value))
   if (kind === 'switch') return switches.get(word.toLowerCase()) ?? word
-  return String(numberIn(name, word) ?? storedValue(name, word))
+  return String(numberIn(name, word) ?? toStoredValue(name, word))
 }

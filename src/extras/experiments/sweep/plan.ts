@@ -3,25 +3,25 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import {
+  type ChangedDefault,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  type CorrectedDefault,
-  correctedDefaults,
+  filterValues,
   findAlgorithm,
   findPartnerKind,
-  frontEndBehaviorOf,
-  identityOf,
+  getFrontEndBehavior,
+  getRunIdentity,
   isImported,
-  isKept,
   isPrivacySwitch,
-  type Resolved,
+  isSettingKept,
+  listChangedDefaults,
+  listNoteTexts,
+  type ResolvedSettings,
   type ResolveOptions,
   type RunConfig,
-  resolve,
-  textsOf,
-  tryResolve,
-  valuesWhere,
+  resolveConfig,
+  tryResolveConfig,
 } from '../../../engine/index.ts'
 import { chosenIn, type Draft, issueText, toDraft, without } from '../../../library/index.ts'
 import { controls } from './controls.ts'
@@ -76,7 +76,7 @@ export interface SweepPlan {
    * what the file leaves out although the default has changed since that version, or since the
    * first one if it is today's
    */
-  corrected: CorrectedDefault[]
+  corrected: ChangedDefault[]
 }
 
 const MAX_RUNS = 20_000
@@ -141,7 +141,7 @@ export function planOfSweep(
 class Planner {
   readonly complaints: Complaints
   readonly notes = new Set<string>()
-  readonly corrected = new Map<string, CorrectedDefault>()
+  readonly corrected = new Map<string, ChangedDefault>()
   /** the settings that some run has a use for */
   readonly used = new Set<string>()
   private readonly options: ResolveOptions
@@ -165,7 +165,7 @@ class Planner {
       isSimulated: true,
     }
     this.baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
-    this.growsGrids = frontEndBehaviorOf(defaults).growsGrids || file.trialLength !== undefined
+    this.growsGrids = getFrontEndBehavior(defaults).growsGrids || file.trialLength !== undefined
   }
 
   /**
@@ -186,7 +186,7 @@ class Planner {
     // Trials and controls differ from the runs only in what the lab itself has chosen.
     if (!Number(extra.heldOutImages) && !control)
       for (const text of [
-        ...textsOf(resolved.notes),
+        ...listNoteTexts(resolved.notes),
         ...((isImported(config) && imported?.notesFor(config)) || []),
       ])
         this.notes.add(text)
@@ -273,15 +273,15 @@ class Planner {
   }
 
   /** The settings of these entries that the run has a use for. */
-  private activeIn(resolved: Resolved, entries: readonly SweepEntry[]): string[] {
+  private activeIn(resolved: ResolvedSettings, entries: readonly SweepEntry[]): string[] {
     const ofRule = ruleSettings(resolved.config)
     const isDense =
-      frontEndBehaviorOf(this.defaults).namesDenseRows &&
-      resolved.chosen.valueBits === 32 &&
+      getFrontEndBehavior(this.defaults).namesDenseRows &&
+      resolved.choices.valueBits === 32 &&
       !('compressUpdates' in this.baseline)
     return Object.keys(draftIn(entries)).filter(
       (path) =>
-        isKept(resolved, path) ||
+        isSettingKept(resolved, path) ||
         (isDense && path === 'valueBits') ||
         path in ofRule ||
         path === 'recipe' ||
@@ -294,12 +294,12 @@ class Planner {
     const draft = draftIn(entries)
     if (this.file.data || 'recipe' in draft) return
     const inVersion = (version: number) =>
-      tryResolve(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), {
+      tryResolveConfig(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), {
         ...this.options,
         version,
       })
     const since = this.defaults === CONFIG_VERSION ? 1 : this.defaults
-    for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
+    for (const one of listChangedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
       this.corrected.set(one.path, one)
   }
 }
@@ -337,7 +337,7 @@ function shortened({ steps, rounds }: RunConfig, share: number): Draft {
  * @param ofRows a hash of the rows of people's own tables
  */
 export function keyOf(config: RunConfig, ofRows?: string): string {
-  return bytesToHex(sha256(utf8ToBytes(sortedJson(identityOf(config, ofRows))))).slice(0, 32)
+  return bytesToHex(sha256(utf8ToBytes(sortedJson(getRunIdentity(config, ofRows))))).slice(0, 32)
 }
 
 function sortedJson(value: unknown): string {
@@ -350,10 +350,13 @@ const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) =>
   String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
-function settingsAt({ config, values, chosen }: Resolved, varied: string[]): Settings {
+function settingsAt(
+  { config, values, choices: chosen }: ResolvedSettings,
+  varied: string[],
+): Settings {
   const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
   const draft = {
-    ...toDraft(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))),
+    ...toDraft(filterValues({ ...chosen, ...values }, (path) => paths.includes(path))),
     ...ruleSettings(config, paths),
   }
   return Object.fromEntries(
@@ -390,7 +393,7 @@ class Complaints {
   constructor(private readonly sweep: string) {}
 
   /** Null if the settings are invalid. */
-  check(entries: SweepEntry[], draft: Draft, options: ResolveOptions): Resolved | null {
+  check(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
     const placeOf = (field: string) =>
       entries
         .flatMap((entry) => [entry, ...(entry.inner ?? [])])
@@ -407,7 +410,7 @@ class Complaints {
             message: `got ${draft.epochs}, but steps say already how long runs are`,
           },
         ])
-      return resolve(chosenIn(withRuleNumbers(draft)), options)
+      return resolveConfig(chosenIn(withRuleNumbers(draft)), options)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {

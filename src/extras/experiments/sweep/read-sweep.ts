@@ -6,16 +6,16 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  choosableNames,
+  choosableSettingNames,
   didYouMean,
-  isChoosable,
+  isChoosablePath,
+  isConfigVersion,
   isOnnxFile,
-  isVersion,
   joinNames,
   modalities,
-  pathOfName,
   shortened,
   TextError,
+  toSettingPath,
 } from '../../../engine/index.ts'
 import { checkDraft, fieldAt, numberIn, numberNote } from '../../../library/index.ts'
 import { tableWords } from '../../own-data/tables/table-words.ts'
@@ -30,15 +30,18 @@ const MAX_ISSUES = 10
 
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
-  ...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames)),
+  ...new Set(
+    [...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
+  ),
 ]
 /** As people write it: `algorithm`, not `algorithm.id` */
-const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
+const nameIn = (written: string) =>
+  fieldAt.has(`${written}.id`) ? written : toSettingPath(written)
 
 /** The source, because the name of a column may look like a number. */
 const typedIn = (node: unknown) =>
   isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : ''
-const isField = (name: string) => isChoosable(pathOfName(name)) || isRuleNumber(name)
+const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
 const userDataIn = (typed: string) =>
   Object.values(modalities).some(
@@ -168,7 +171,7 @@ class SweepReader {
     const node = parts.get('defaults')
     if (node === undefined) return undefined
     const version = isScalar(node) ? Number(node.value) : 0
-    if (version >= 1 && isVersion(version)) return version
+    if (version >= 1 && isConfigVersion(version)) return version
     const place = node?.range ? `${this.at(node.range[0])} defaults` : 'defaults'
     this.complain(
       place,

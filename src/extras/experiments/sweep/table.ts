@@ -1,5 +1,5 @@
 import { type Evaluation, type RunSummary, sentByClients } from '../../../cluster/index.ts'
-import { isPersonalized, meanOf, storedConfig } from '../../../engine/index.ts'
+import { isPersonalized, meanOf, toStoredConfig } from '../../../engine/index.ts'
 import { csvOf, markdownTable, ruleInOneLine } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan.ts'
 import type { SweepSummary } from './sweep-summary.ts'
@@ -41,7 +41,7 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
         ),
       }),
       sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
-      config: chosen && storedConfig(chosen.runs[0].config),
+      config: chosen && toStoredConfig(chosen.runs[0].config),
     }
   })
 }

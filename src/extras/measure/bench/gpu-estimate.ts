@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { nodeCompilingFor } from '../../../../setup/gpu-drivers.mjs'
 import {
+  buildBaseModel,
   buildModel,
   type DispatchWork,
   isOnnxFile,
   loadEstimate,
   type Model,
   type ModelName,
-  plainModelOf,
-  resolve,
+  resolveConfig,
   shapes10,
   type WgslName,
 } from '../../../engine/index.ts'
@@ -27,7 +27,7 @@ export interface StepSettings {
 
 export const modelNamed = async (model: string): Promise<Model> =>
   isOnnxFile(model)
-    ? plainModelOf(resolve((await readOnnx(model)).settings).config)
+    ? buildBaseModel(resolveConfig((await readOnnx(model)).settings).config)
     : buildModel(model as ModelName, shapes10.manifest)
 
 /** The estimated time of a training step on one GPU. */

@@ -4,10 +4,10 @@ import type { PlanePoint } from '../../../app/api/charts.ts'
 import { runQuadratic, type WorkerPull } from '../../../cluster/index.ts'
 import {
   type Algorithm,
-  compressedAlgorithmOf,
   directionOf,
   exactTopK,
   findAlgorithm,
+  getAlgorithmWithCompression,
   meanOf,
   mixingMatrix,
   parseRunConfig,
@@ -60,7 +60,7 @@ export async function play(
   const kept = DIMENSION - scene.dropped
   const compressUpdates = kept < DIMENSION && findAlgorithm({ id })?.compressible !== undefined
   // The ratio sets the consensus step size of compressed gossip.
-  const definition = compressedAlgorithmOf({
+  const definition = getAlgorithmWithCompression({
     ...plain,
     algorithm: { id },
     compressUpdates,

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PbfWriter } from 'pbf'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { resolve, storedConfig } from '../../../engine/index.ts'
+import { resolveConfig, toStoredConfig } from '../../../engine/index.ts'
 import { withNotes, withSettings } from '../../../library/api/settings.ts'
 import { repetitionOf, sweepOf } from '../../../library/index.ts'
 import { exporterCommand } from './exporter.ts'
@@ -102,7 +102,7 @@ it('reads external data beside the file, and nowhere else', async () => {
   await copyFile(path.join(folder, 'model', 'm.data'), path.join(folder, 'outside.data'))
   const imported = await withWeightsIn('m.data')
   expect(
-    imported.startOf(resolve({ dataset: 'mnist', ...imported.settings }).config).weights,
+    imported.startOf(resolveConfig({ dataset: 'mnist', ...imported.settings }).config).weights,
   ).toEqual(values.subarray(2, 42))
   for (const place of ['../outside.data', path.join(folder, 'outside.data'), '..'])
     await expect(withWeightsIn(place)).rejects.toThrow(/allowed: a file beside it/)
@@ -134,7 +134,7 @@ it('the library takes the bytes of the file, and begins with the weights that th
 
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
   const { settings, found } = await readOnnx(vit, '0.5/0.25')
-  const { config } = resolve(settings, { found })
+  const { config } = resolveConfig(settings, { found })
   expect(repetitionOf({ config })).toEqual({
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
     note: expect.stringContaining('path of its file'),
@@ -147,7 +147,7 @@ it('the command and the sweep that repeat a run name the file, and not the graph
 it('--config brings the normalization of its run', async () => {
   const { settings, found } = await readOnnx(vit, 'imagenet')
   const config = path.join(folder, 'config.json')
-  await writeFile(config, JSON.stringify(storedConfig(resolve(settings, { found }).config)))
+  await writeFile(config, JSON.stringify(toStoredConfig(resolveConfig(settings, { found }).config)))
   expect((await importedBy({ model: vit, config }))?.settings).toEqual(settings)
 })
 

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest'
 import { trainedIn } from '../../../cluster/index.ts'
 import {
+  buildBaseModel,
   initialParameters,
   initialState,
   joinWeights,
   listTensors,
-  plainModelOf,
-  resolve,
+  resolveConfig,
 } from '../../../engine/index.ts'
 import { tensorsIn } from '../import/cases.fixture.ts'
 import { torchFiles } from './torch.ts'
 
 function exported(settings: object) {
-  const { config } = resolve(settings)
-  const model = plainModelOf(config)
+  const { config } = resolveConfig(settings)
+  const model = buildBaseModel(config)
   const weights = joinWeights(initialParameters(model, 1), initialState(model))
   const files = torchFiles(trainedIn(config, weights))
   return {

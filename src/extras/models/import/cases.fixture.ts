@@ -11,7 +11,7 @@ import {
   joinWeights,
   listTensors,
   readLayerGraph,
-  resolve,
+  resolveConfig,
   type Tensor,
 } from '../../../engine/index.ts'
 import { permuted, writeStateDict } from '../export/state-dict.ts'
@@ -59,7 +59,7 @@ export async function errorsAgainstPytorch(
   const expected = tensorsIn(computed)
   const of = (name: string) => expected.get(name) as Tensor
   const imported = await importOnnx(onnx, { name: 'case.onnx' })
-  const { config } = resolve({ dataset: 'shapes10', ...imported.settings })
+  const { config } = resolveConfig({ dataset: 'shapes10', ...imported.settings })
   const trained = imported.startOf(config)
   const graph = readLayerGraph(trained.layers)
   // The case has no dropout, and its images have the model's own size.

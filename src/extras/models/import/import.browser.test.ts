@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
-import { plainModelOf, resolve, withGroups } from '../../../engine/index.ts'
+import { buildBaseModel, resolveConfig, withGroups } from '../../../engine/index.ts'
 import { errorsAgainstPytorch } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
@@ -34,10 +34,10 @@ it.each(['fine-tuned', 'tied', 'norms'])(
       name,
       backend,
     })
-    const { config } = resolve(settings)
+    const { config } = resolveConfig(settings)
     expect(notesFor(config).join()).toMatch(/e-[4-9] in the worst gradient/)
     expect(
-      (await backend.runner(withGroups(plainModelOf(config), config)).prepare(10))?.gradient,
+      (await backend.runner(withGroups(buildBaseModel(config), config)).prepare(10))?.gradient,
     ).toBeLessThan(1e-3)
   },
 )

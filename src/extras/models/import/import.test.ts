@@ -7,14 +7,14 @@ import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
 import { computeMaxFrameBytes } from '../../../cluster/worker/worker-exchange.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import {
+  buildBaseModel,
   buildTrainedModel,
   LabError,
   listTensors,
-  plainModelOf,
   readLayerGraph,
-  resolve,
-  storedConfig,
-  tryResolve,
+  resolveConfig,
+  toStoredConfig,
+  tryResolveConfig,
   withoutSteps,
 } from '../../../engine/index.ts'
 import { OnnxGraph } from '../export/onnx-graph.ts'
@@ -113,7 +113,7 @@ describe('what both of PyTorch’s exporters write', () => {
     const imported = await opened(
       g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'y', shape: [10] }, {}),
     )
-    expect(imported.notesFor(resolve(imported.settings).config).at(-1)).toMatch(
+    expect(imported.notesFor(resolveConfig(imported.settings).config).at(-1)).toMatch(
       /softmax at the model’s end is left out/,
     )
   })
@@ -122,7 +122,7 @@ describe('what both of PyTorch’s exporters write', () => {
 describe('a run of an imported model', () => {
   it('gets the recipe of its kind, but never another architecture', async () => {
     const [cnn, vit] = await Promise.all([open('mixed.good'), open('vit.good')])
-    const configOf = (settings: object) => resolve({ dataset: 'cifar10', ...settings }).config
+    const configOf = (settings: object) => resolveConfig({ dataset: 'cifar10', ...settings }).config
     const untouched = { whitening: false, identityStart: false }
     expect(configOf(cnn.settings)).toMatchObject({
       ...untouched,
@@ -137,20 +137,21 @@ describe('a run of an imported model', () => {
       ...untouched,
       freezeBatchNorm: 0.75,
     })
-    expect(storedConfig(configOf({ ...vit.settings, splitLocalTests: false })).version).toBe(7)
-    expect(tryResolve({ ...cnn.settings, whitening: true }).issues).toMatchObject([
+    expect(toStoredConfig(configOf({ ...vit.settings, splitLocalTests: false })).version).toBe(7)
+    expect(tryResolveConfig({ ...cnn.settings, whitening: true }).issues).toMatchObject([
       { field: 'whitening' },
     ])
     expect(
-      tryResolve({ ...cnn.settings, layers: withoutSteps(cnn.settings.layers) }).issues[0].message,
+      tryResolveConfig({ ...cnn.settings, layers: withoutSteps(cnn.settings.layers) }).issues[0]
+        .message,
     ).toMatch(/open "mixed.good.onnx" again/)
   })
 
   it('scales the images, normalizes them as asked, and says so', async () => {
     const imported = await open('mixed.good', '0.5/0.25')
-    const { config } = resolve({ dataset: 'mnist', ...imported.settings })
+    const { config } = resolveConfig({ dataset: 'mnist', ...imported.settings })
     const { mean, std } = imported.startOf(config)
-    expect(plainModelOf(config).nodes[1].layer).toEqual({
+    expect(buildBaseModel(config).nodes[1].layer).toEqual({
       op: 'resize',
       side: 8,
       factors: new Array(3).fill(std[0] / 0.25),
@@ -167,7 +168,7 @@ describe('a run of an imported model', () => {
   it('has a fresh head for another number of classes, and all other weights of its file', async () => {
     const imported = await open('vit.good')
     const [ten, hundred] = ['cifar10', 'cifar100'].map(
-      (dataset) => resolve({ dataset, ...imported.settings }).config,
+      (dataset) => resolveConfig({ dataset, ...imported.settings }).config,
     )
     const [before, after] = [ten, hundred].map((config) =>
       tensorsIn(writeStateDict(imported.startOf(config))),
@@ -188,7 +189,7 @@ describe('a run of an imported model', () => {
     const { settings } = await open('mixed.good')
     const limitWith = (hidden: number) =>
       computeMaxFrameBytes(
-        resolve({
+        resolveConfig({
           ...settings,
           layers: settings.layers.replace('"op":"dense","out":6,', `"op":"dense","out":${hidden},`),
         }).config,
@@ -201,7 +202,7 @@ describe('a run of an imported model', () => {
 
   it('leaves a model file that needs nothing else, with PyTorch’s names', async () => {
     const imported = await open('mixed.legacy')
-    const trained = imported.startOf(resolve(imported.settings).config)
+    const trained = imported.startOf(resolveConfig(imported.settings).config)
     const again = readSafetensors(writeSafetensors(trained))
     expect(writeStateDict(again)).toEqual(writeStateDict(trained))
     expect(listTensors(buildTrainedModel(again), again.weights).map(({ name }) => name)).toContain(
@@ -280,7 +281,7 @@ describe('what is refused', () => {
     )
     // The same holds for settings that another tab has sent.
     const { layers } = (await open('mixed.good')).settings
-    const issues = tryResolve({
+    const issues = tryResolveConfig({
       model: 'own-layers',
       layers: layers.replace('"op":"dense","out":6,', '"op":"dense","out":1000000,'),
     }).issues

@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest'
 import { simulate, trainedIn } from '../../../cluster/index.ts'
 import {
+  buildTableRecipe,
   chooseBackend,
   meanOf,
   openBackend,
   parseRunConfig,
-  tableRecipe,
 } from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { aloneAndTogether } from '../tables/alone-and-together.ts'
@@ -43,7 +43,7 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
   const { layout } = agreeHere(parts, { label })
   const gains = parts.map((): number[] => [])
   for (const seed of [1, 2, 3, 4, 5]) {
-    const config = parseRunConfig({ ...tableRecipe(layout, parts.length), seed })
+    const config = parseRunConfig({ ...buildTableRecipe(layout, parts.length), seed })
     let weights: Float32Array = new Float32Array()
     await simulate({
       run: 'hospitals',

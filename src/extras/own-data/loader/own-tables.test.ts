@@ -10,13 +10,13 @@ import {
 } from '../../../cluster/index.ts'
 import { withEvents } from '../../../cluster/results/events.fixture.ts'
 import {
+  buildTableRecipe,
   chooseBackend,
   type Insight,
   openBackend,
   parseRunConfig,
   type RunConfigInput,
   sum,
-  tableRecipe,
 } from '../../../engine/index.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
@@ -38,7 +38,7 @@ const towns = [flats('Ada', 300, 1), flats('Ben', 200, 2, 50), flats('Cem', 250,
 
 async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
   const { layout } = agreeHere(towns, choice)
-  const config = parseRunConfig({ ...tableRecipe(layout, towns.length), ...changes })
+  const config = parseRunConfig({ ...buildTableRecipe(layout, towns.length), ...changes })
   const insights: Insight[] = []
   const { events } = await withEvents(simulate, {
     run: 'own-tables',
@@ -107,7 +107,7 @@ it('learns a number as least squares do, and reports the explained variance in p
   expect([...encodeTable(rows, layout).images].sort()).toEqual([...test.images].sort())
 
   const other = parseRunConfig(
-    tableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3),
+    buildTableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3),
   )
   expect(() => workersFrom(trained, other)).toThrow(
     'predicts rent from area, district, floor, and this run predicts rent from area, district;',

@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from 'vitest'
 import { freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
-import { type TableLayout, tableRecipe } from '../../../engine/index.ts'
+import { buildTableRecipe, type TableLayout } from '../../../engine/index.ts'
 import { Room } from '../../../p2p/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { flats } from '../tables/tables.fixture.ts'
@@ -112,7 +112,7 @@ it('uses the columns that any tab has chosen, and trains only with tables that h
     'district',
     'floor',
   ])
-  await pages[0].coordinator.start(tableRecipe(layout, 3))
+  await pages[0].coordinator.start(buildTableRecipe(layout, 3))
   await world.settle(3_000)
   expect(pages.map(({ state }) => state.participates)).toEqual([true, true, true, false])
   expect(await agreed(pages[0])).toBe('A run is under way. Stop it first.')

@@ -5,14 +5,14 @@
 
 import { simulate } from '../../../cluster/index.ts'
 import {
+  buildTableRecipe,
   chooseBackend,
-  imagesPerWorker,
+  countImagesPerWorker,
   meanOf,
   openBackend,
   parseRunConfig,
   type RunConfig,
   type TableLayout,
-  tableRecipe,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../loader/index.ts'
 import { encodeTable, rowsSetAside } from './encode.ts'
@@ -133,9 +133,9 @@ async function weightsAlone(
   await simulate({
     run: 'alone',
     config: parseRunConfig({
-      ...tableRecipe(layout, 1),
+      ...buildTableRecipe(layout, 1),
       ...own,
-      trainImages: Math.max(10, imagesPerWorker(config)),
+      trainImages: Math.max(10, countImagesPerWorker(config)),
       evaluateEvery: 0,
     }),
     backend: await openBackend(await chooseBackend('simd')),

@@ -1,4 +1,4 @@
-import { forSlowNetworks } from '../../../../engine/index.ts'
+import { slowNetworkSettings } from '../../../../engine/index.ts'
 import type { LessonInput } from '../schema.ts'
 
 export const megabyte: LessonInput = {
@@ -85,7 +85,7 @@ export const megabyte: LessonInput = {
       watch: 'where this curve ends, compared with GMC and with the first run.',
       seen: 'D-Muon reaches about 99 % for 0.33 MB per worker, less than a thirtieth of the full price.',
       axis: 'megabytes',
-      config: { ...forSlowNetworks, schedule: 'triangle' },
+      config: { ...slowNetworkSettings, schedule: 'triangle' },
     },
   ],
   conclusion:

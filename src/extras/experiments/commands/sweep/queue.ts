@@ -6,7 +6,7 @@ import {
   logIgnored,
   type RunConfig,
   readPastConfig,
-  storedConfig,
+  toStoredConfig,
 } from '../../../../engine/index.ts'
 import type { Database, Query } from './database.ts'
 
@@ -134,7 +134,7 @@ export class SweepQueue {
       jobs.map(({ key, config, turn }) => ({
         id: key,
         name: QUEUE,
-        data: { config: storedConfig(config) },
+        data: { config: toStoredConfig(config) },
         priority: -turn,
       })),
     )

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/kept-runs.ts'
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
 import { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
-import { importedRun } from '../../../../app/record/past-runs/kept-run.ts'
+import { toImportedRun } from '../../../../app/record/past-runs/stored-run.ts'
 import { metricHeader } from '../../../../cluster/index.ts'
 import { runCluster } from '../../../../cluster/worker/cluster.fixture.ts'
 import {
@@ -12,7 +12,7 @@ import {
   optimizerOf,
   parseRunConfig,
   type RunConfig,
-  resolve,
+  resolveConfig,
 } from '../../../../engine/index.ts'
 import { controlIds } from '../../sweep/controls.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
@@ -43,12 +43,12 @@ function planFor(config: RunConfig, variation: Partial<Variation>): SweepPlan {
   return plan as SweepPlan
 }
 const firstRuns = ({ rows }: SweepPlan) => rows.map(({ choices }) => choices[0].runs[0].config)
-const mainJob = resolve({ recipe: 'cifar10-resnet20' }).config
+const mainJob = resolveConfig({ recipe: 'cifar10-resnet20' }).config
 
 it('repeats the run itself, and gives another algorithm its own learning rate', () => {
   const [same, other] = firstRuns(planFor(mainJob, { values: ['gt-muon', 'd-sum'] }))
   expect(same).toEqual(mainJob)
-  expect(other).toEqual(resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)
+  expect(other).toEqual(resolveConfig({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)
 })
 
 it('controls take one thing away from the run, even if its own value is not ticked', () => {
@@ -136,7 +136,7 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
     await storeRun(
-      importedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i),
+      toImportedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i),
       metrics,
       null,
     )

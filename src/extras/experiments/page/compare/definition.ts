@@ -4,7 +4,7 @@ import { algorithmChoices, isBasicField } from '../../../../app/api/lab.ts'
 import {
   ConfigError,
   isImported,
-  isKept,
+  isSettingKept,
   LabError,
   type RunConfig,
   readAllowed,
@@ -66,7 +66,7 @@ export function sweepTextOf(
     (other) =>
       /\.(?!id$)/.test(other) &&
       !controls.includes('iid') &&
-      !resolved.some((one) => isKept(one, other)),
+      !resolved.some((one) => isSettingKept(one, other)),
   )
   return sweepText(
     withOnnxFile(without(base, ...idle), { config }),

@@ -1,4 +1,4 @@
-import { parseRunConfig, storedConfig } from '../../../../engine/index.ts'
+import { parseRunConfig, toStoredConfig } from '../../../../engine/index.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 
 /** Accuracy of each seed after 10 and after 20 steps. */
@@ -43,7 +43,7 @@ const rowOf = (
   sentBytes,
   accuracy: { mean, interval: [mean - 0.05, mean + 0.05] },
   localAccuracy: { mean, interval: null },
-  config: storedConfig(parseRunConfig({ algorithm: { id: algorithm }, seed: 1, steps: 20 })),
+  config: toStoredConfig(parseRunConfig({ algorithm: { id: algorithm }, seed: 1, steps: 20 })),
 })
 
 /**

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import sharp from 'sharp'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { storedConfig } from '../../../../engine/index.ts'
+import { toStoredConfig } from '../../../../engine/index.ts'
 import { dealtTests, givenSplitOf } from '../../pipeline/given-split.ts'
 import { prepare } from '../../pipeline/prepare.ts'
 import { splitExamples } from '../../pipeline/split.ts'
@@ -68,7 +68,7 @@ it.each(['pets', 'saved', 'saved/mnist'])(
   async (place) => {
     const run = await preparedBy({ ...flags, dataset: `folder:${root}/${place}` })
     expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
-    expect(storedConfig(run.config)).toMatchObject({
+    expect(toStoredConfig(run.config)).toMatchObject({
       version: 7,
       pipelineVersion: 7,
       trainImages: 20,
@@ -95,7 +95,7 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   tags: 'long',
 }, async () => {
   const old = await preparedBy({ ...flags, defaults: 6 })
-  expect(storedConfig(old.config)).toMatchObject({
+  expect(toStoredConfig(old.config)).toMatchObject({
     version: 6,
     pipelineVersion: 6,
     trainImages: 24,
@@ -103,7 +103,7 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   expect(sidesOf(old).allLearned).toHaveLength(24)
   expect(old.notes.join()).toContain('are used together; a fifth of all is set aside to test')
   const config = path.join(root, 'config.json')
-  writeFileSync(config, JSON.stringify(storedConfig(old.config)))
+  writeFileSync(config, JSON.stringify(toStoredConfig(old.config)))
   expect(sidesOf(await preparedBy({ dataset: flags.dataset, config }))).toEqual(sidesOf(old))
   writeFileSync(config, JSON.stringify({ version: 7, workers: 2, partition: 'iid' }))
   const today = await preparedBy({ dataset: flags.dataset, config })

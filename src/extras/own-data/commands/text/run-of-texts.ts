@@ -3,8 +3,8 @@ import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import {
   byName,
   ConfigError,
+  countEpochExamples,
   type Examples,
-  epochOf,
   joinNames,
   MIN_EXAMPLES,
   modalities,
@@ -81,7 +81,7 @@ export async function runOfTexts(
       classNames,
       partition,
       workers,
-      trainImages: epochOf(all.labels.length, workers, numberOf('batchSize')),
+      trainImages: countEpochExamples(all.labels.length, workers, numberOf('batchSize')),
     },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
     source: { modality: 'text', classNames, count: all.labels.length, ownerCount: 0, notes, load },

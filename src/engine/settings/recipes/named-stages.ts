@@ -1,0 +1,93 @@
+/*
+ * The recipe stages (stage.ts) that apply a named recipe, which is a preset (named.ts). Each returns
+ * layers of settings with a lower priority than the user's choices.
+ */
+
+import { findAlgorithm } from '../../algorithms/index.ts'
+import type { RunConfig } from '../fields/index.ts'
+import { countRunSteps } from '../fields/training.ts'
+import type { SettingsLayer } from '../layers.ts'
+import { parseChoices, toDocumentedName } from '../paths.ts'
+import { type NamedRecipe, namedRecipes, recipeNames } from './named.ts'
+import type { StageInput, StageLayers } from './stage.ts'
+
+/** The size of CIFAR-10's test set. */
+const DEFAULT_TEST_IMAGES = 10_000
+
+const createRecipeLayer = (values: object, omissionNote?: string): SettingsLayer => ({
+  origin: 'recipe',
+  values: parseChoices(values),
+  omissionNote,
+})
+
+/** Returns the run's named recipe as its version defines it, or an empty one. */
+export function findNamedRecipe({ choices, file, versionRules }: StageInput): Partial<NamedRecipe> {
+  // `photos` is the stored name of both the pretrained backbone and the linear-probe recipe.
+  const impliesLinearProbe =
+    choices.startFrom === 'photos' &&
+    versionRules.backboneHasRecipe &&
+    file?.config.startFrom !== 'photos'
+  const chosenName = choices.recipe ?? (impliesLinearProbe ? 'photos' : undefined)
+  const name = recipeNames.find((recipeName) => recipeName === chosenName)
+  if (!name) return {}
+  return versionRules.formerNamedRecipes[name] ?? namedRecipes[name]
+}
+
+/** Whether a run has the model and the algorithm for which its recipe was tuned. */
+export const isRecipeTunedFor = ({ choices }: Partial<NamedRecipe>, run: RunConfig): boolean =>
+  run.algorithm.id === choices?.algorithm?.id && run.model === choices?.model
+
+/** Whether the run's length is given in epochs, and is at most one. */
+export const isShortRun = ({ run, choices }: StageInput): boolean =>
+  run.epochs > 0 && run.epochs <= 1 && !('steps' in choices)
+
+/** Applies the settings that the recipe has for every run. */
+export function suggestRecipeChoices(input: StageInput): StageLayers {
+  const { choices: recipeChoices } = findNamedRecipe(input)
+  if (!recipeChoices) return []
+  // The user's own data replaces the recipe's data set.
+  const withoutDataset = input.data && { dataset: undefined, trainImages: undefined }
+  return [createRecipeLayer({ ...recipeChoices, ...withoutDataset })]
+}
+
+/** Spreads the recipe's evaluations over the run, so it must follow the stages that set its length. */
+export function suggestRecipeEvaluations(input: StageInput): StageLayers {
+  const { run, choices, versionRules } = input
+  const { evaluationCount } = findNamedRecipe(input)
+  if (evaluationCount === undefined) return []
+  // A user who says when to evaluate gets exactly those evaluations.
+  const hasChosenEvaluations = 'evaluateEvery' in choices || 'evaluateAveraged' in choices
+  const usesQuickEvaluations = versionRules.usesQuickEvaluations && !hasChosenEvaluations
+  const values = {
+    evaluateEvery: Math.ceil(countRunSteps(run) / evaluationCount),
+    ...(usesQuickEvaluations && { quickEvaluations: true }),
+  }
+  return [{ origin: 'recipe', values }]
+}
+
+/** Applies the parts of the recipe that depend on the run's data set, model and algorithm. */
+export function suggestRecipeTuning(input: StageInput): StageLayers {
+  const { run, choices, formatName = toDocumentedName } = input
+  const recipe = findNamedRecipe(input)
+  const layers: SettingsLayer[] = []
+  const addLayer = (values: object | undefined, omissionNote?: string) => {
+    if (values) layers.push(createRecipeLayer(values, omissionNote))
+  }
+
+  if (run.dataset === recipe.choices?.dataset)
+    addLayer({ testImages: recipe.choices.testImages ?? DEFAULT_TEST_IMAGES })
+  if (run.algorithm.id === recipe.choices?.algorithm?.id) addLayer(recipe.forOwnAlgorithm)
+  if (isRecipeTunedFor(recipe, run)) {
+    addLayer(recipe.tuning)
+    if (isShortRun(input)) addLayer(recipe.shortRunTuning)
+  }
+  if (run.model === recipe.choices?.model) addLayer(recipe.tuningByAlgorithm?.[run.algorithm.id])
+  for (const [name, value] of Object.entries(recipe.optionalSettings ?? {}))
+    addLayer({ [name]: value }, `The recipe’s ${formatName(name)} is left out`)
+
+  const compressorId = choices['compressor.id'] ?? recipe.compression?.compressor?.id
+  const asksForDenseUpdates = choices.valueBits === 32 && compressorId === 'identity'
+  if (findAlgorithm(run.algorithm)?.compressible && !asksForDenseUpdates)
+    addLayer(recipe.compression, 'The recipe’s compression is left out')
+  return layers
+}
