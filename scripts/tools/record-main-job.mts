@@ -13,11 +13,11 @@ import {
   recordedRunIds,
   recordedRuns,
 } from '../../src/app/dashboard/pull/recorded-runs.ts'
-import { pullFrameOf } from '../../src/app/record/pull/plane.ts'
+import { projectPullFrame } from '../../src/app/record/pull/plane.ts'
 import { labScript, projectFolder } from '../../src/cli/system/paths.ts'
-import { readMetricHeader, readMetricLine, sketchedStepsIn } from '../../src/cluster/index.ts'
+import { listSketchedSteps, readMetricHeader, readMetricLine } from '../../src/cluster/index.ts'
 import { findFreezeStep } from '../../src/engine/index.ts'
-import { commandOf, repetitionOf } from '../../src/library/index.ts'
+import { buildRepeatCommand, formatRepeatCommand } from '../../src/library/index.ts'
 import { readFlags } from '../support/harness.mts'
 
 const FILE = path.join(projectFolder, 'src/app/dashboard/pull/recorded-main-job.json')
@@ -42,10 +42,10 @@ function readRecordedRun(folder: string): RecordedRun {
   const finished = events.find((event) => event.type === 'finished')
   if (!finished) throw new Error(`${folder}: this run has not finished`)
   return {
-    command: commandOf(repetitionOf({ config }), 'lab'),
+    command: formatRepeatCommand(buildRepeatCommand({ config }), 'lab'),
     parametersSha256: finished.parametersSha256,
     freezeStep: findFreezeStep(config),
-    frames: sketchedStepsIn(events).map((step) => pullFrameOf(step, config.workers)),
+    frames: listSketchedSteps(events).map((step) => projectPullFrame(step, config.workers)),
     evaluations: events.flatMap((event) =>
       event.type === 'evaluation' && event.rank === 0
         ? {

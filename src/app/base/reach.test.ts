@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { type IceRoute, UNREACHABLE_REASONS } from '../../p2p/index.ts'
-import { reachTexts } from '../dashboard/room/reach-words.ts'
+import { reachTexts } from '../dashboard/room/reach-texts.ts'
 import {
   type DeviceFacts,
   findingOf,

@@ -4,7 +4,7 @@ import { findMainClasses } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
 import { isKeptOutOffline } from '../base/reach.ts'
 import { workerColor } from '../base/theme.ts'
-import { reachTexts } from '../dashboard/room/reach-words.ts'
+import { reachTexts } from '../dashboard/room/reach-texts.ts'
 import { WindowButton } from '../dashboard/room/WindowButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { AlphaSlider } from '../dashboard/shards/AlphaSlider.tsx'
@@ -53,7 +53,7 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
               <WorkerName
                 rank={rank}
                 name={isAlone ? words.simulatedWorker(rank) : tabs[rank].name}
-                self={!isAlone && tabs[rank].self}
+                isSelf={!isAlone && tabs[rank].self}
               />
               <span className="planned-images">
                 {[...new Set(samples[rank]?.flat())].map((url) => (
@@ -103,7 +103,7 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
 /** Without it, a second tab would only look as if it were alone. */
 function OfflineNote() {
   const isOffline = useLab(({ reach }) => isKeptOutOffline(reach.device))
-  const { says, do: advice } = reachTexts.findings.offline
+  const { diagnosis: says, remedy: advice } = reachTexts.findings.offline
   return (
     isOffline && (
       <p className="problem" role="alert">

@@ -9,7 +9,7 @@ import {
   selectExamples,
   shapes10,
 } from '../../engine/index.ts'
-import { bitmapUrl } from '../dashboard/shards/bitmap.ts'
+import { toBitmapUrl } from '../dashboard/shards/bitmap.ts'
 import { apportionSamples } from '../lab/run/planned-shards.ts'
 import { createRaceConfig, type Moment } from '../lab/run/race.ts'
 
@@ -57,7 +57,7 @@ async function deal(alpha: number): Promise<Dealt> {
       const shown = apportionSamples(counts, SHOWN)
       const images = await loadShardSample(shapes10, partition, worker, (label) => shown[label])
       return images.flatMap((some, label) =>
-        some.map((image) => ({ url: bitmapUrl(image, imageShape), label })),
+        some.map((image) => ({ url: toBitmapUrl(image, imageShape), label })),
       )
     }),
   )
@@ -74,7 +74,7 @@ export async function askedPictures(): Promise<Asked[]> {
   )
   const size = images.length / labels.length
   return Array.from(labels, (label, i) => ({
-    url: bitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape),
+    url: toBitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape),
     label,
   }))
 }

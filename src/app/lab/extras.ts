@@ -9,7 +9,7 @@ import type { Tab } from '../../cluster/index.ts'
 import type { RunConfig, TrainedModel } from '../../engine/index.ts'
 import type { ViewName } from '../base/state.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
-import type { KeptRun } from '../record/past-runs/kept-run.ts'
+import type { StoredRun } from '../record/past-runs/stored-run.ts'
 import type { LabActions, Launch, SimulationControls } from './action-types.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 import type { PageState, ScreenName } from './page-state.ts'
@@ -91,7 +91,7 @@ export interface SlotProps {
   runLength: { config: RunConfig }
   aboveViews: object
   belowCharts: object
-  runButtons: { run: KeptRun }
+  runButtons: { run: StoredRun }
   lessonMenu: object
   lessonStep: { place: LessonPosition }
   /** in place of the button that ends a lesson */
@@ -104,7 +104,7 @@ export interface SlotProps {
 
 /** A run to export, with all its metrics. */
 export interface Exportable {
-  run: KeptRun
+  run: StoredRun
   metrics: MetricsStore
 }
 

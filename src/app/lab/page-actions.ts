@@ -6,7 +6,12 @@
 
 import type { StoreApi } from 'zustand'
 import { type AlgorithmConfig, resetMeasuredBatchSizes } from '../../engine/index.ts'
-import { changed, type Draft, findMinimalDraft, without } from '../../library/index.ts'
+import {
+  type Draft,
+  findMinimalDraft,
+  removeDraftFields,
+  setDraftField,
+} from '../../library/index.ts'
 import type { PaperId } from '../base/papers.ts'
 import { isOneArea } from '../base/phone.ts'
 import type { ViewName } from '../base/state.ts'
@@ -43,9 +48,10 @@ export const setDraft = (draft: Draft): void => set({ draft, settingsNotes: [] }
 export const showChartsFor = (draft: Draft, settingsNotes: string[]): void =>
   set({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
 export const setField = (path: string, value: string | boolean): void =>
-  setDraft(changed(useLab.getState().draft, path, value))
+  setDraft(setDraftField(useLab.getState().draft, path, value))
 /** Takes a choice back, so that the field has the value of its recipe or its default again. */
-export const resetField = (path: string): void => setDraft(without(useLab.getState().draft, path))
+export const resetField = (path: string): void =>
+  setDraft(removeDraftFields(useLab.getState().draft, path))
 export const setSimulated = (simulated: boolean): void => set({ simulated })
 export const setCores = (cores: number): void => set({ cores })
 export const setAxis = (xAxis: XAxis): void => set({ xAxis })
@@ -62,7 +68,7 @@ export function copySettingsToForm({
   set({
     draft: simulated
       ? findMinimalDraft(config)
-      : without(findMinimalDraft(resetMeasuredBatchSizes(config)), 'workers'),
+      : removeDraftFields(findMinimalDraft(resetMeasuredBatchSizes(config)), 'workers'),
     simulated,
     settingsNotes: [],
   })

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { metricHeader } from '../../cluster/index.ts'
+import { createMetricHeader } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { checkDraft, resolveDraftConfig, toCsv, toDraft } from '../../library/index.ts'
-import { readRun } from '../record/past-runs/archive.ts'
-import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
+import { checkDraft, formatEventsCsv, resolveDraftConfig, toDraft } from '../../library/index.ts'
+import { readArchivedRun } from '../record/past-runs/archive.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
+import { toImportedRun, toReplayedRun } from '../record/past-runs/stored-run.ts'
 import { decodeLesson } from './lessons/code.ts'
 import { listTrialDrafts } from './lessons/position.ts'
 import { readRunFile } from './past-runs/run-files.ts'
@@ -35,20 +35,24 @@ describe('the page opens what releases have stored', () => {
       },
     ],
   ])('recordings of %s', async (release, config) => {
-    const { header, metrics, cutOff } = await readMetrics(
-      new Blob([stored(`${release}/metrics.jsonl`)]),
-    )
+    const {
+      header,
+      metrics,
+      isTruncated: cutOff,
+    } = await readMetrics(new Blob([stored(`${release}/metrics.jsonl`)]))
     expect({ cutOff, events: metrics.eventCount }).toEqual({ cutOff: false, events: 14 })
-    const run = replayedRun(importedRun(header, metrics, 0))
+    const run = toReplayedRun(toImportedRun(header, metrics, 0))
     expect(run.config).toMatchObject(config)
     expect(Object.keys(run.config)).toEqual(Object.keys(parseRunConfig({})))
   })
 
   it.each(['c548bf4', '41407ff'])('runs that the browser kept for %s', (release) => {
-    const [run] = readRun(JSON.parse(stored(`${release}/kept-run.json`).toString()))
+    const [run] = readArchivedRun(JSON.parse(stored(`${release}/kept-run.json`).toString()))
     expect(Object.keys(run.config)).toEqual(Object.keys(parseRunConfig({})))
     expect(run.figures.steps).toBe(4)
-    expect(readRun({ ...run, config: { ...run.config, version: 99 } as RunConfig })).toEqual([])
+    expect(
+      readArchivedRun({ ...run, config: { ...run.config, version: 99 } as RunConfig }),
+    ).toEqual([])
   })
 
   it('checkpoints', async () => {
@@ -93,6 +97,9 @@ describe('the page opens what releases have stored', () => {
 it('the CSV begins with the columns of 071fe518, in their order: programs may find them by place', () => {
   const columns = stored('071fe518/columns.csv').toString().trim()
   const config = parseRunConfig({})
-  const [, now] = toCsv(metricHeader({ run: 'r', simulated: true, config }), []).split('\r\n')
+  const [, now] = formatEventsCsv(
+    createMetricHeader({ run: 'r', simulated: true, config }),
+    [],
+  ).split('\r\n')
   expect(`${now},`).toMatch(new RegExp(`^${columns},`))
 })

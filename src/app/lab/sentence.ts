@@ -9,7 +9,7 @@ import {
   type RunConfig,
   taskOf,
 } from '../../engine/index.ts'
-import { fieldAdvice } from '../../library/index.ts'
+import { formatFieldAdvice } from '../../library/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
@@ -97,7 +97,7 @@ function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): st
 
 /** What a field needs, which may be out of sight. Its reasons stand beside it. */
 const adviseOnField = (path: string, issues: Record<string, string>) =>
-  fieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
+  formatFieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
 
 function describeBeforeRun(
   room: LabState['room'],

@@ -9,7 +9,7 @@ import { Outcome } from '../dashboard/charts/Outcome.tsx'
 import { RunLegend, useComparedRuns } from '../dashboard/charts/RunLegend.tsx'
 import { PullCard } from '../dashboard/pull/PullCard.tsx'
 import { Tabs } from '../dashboard/room/Tabs.tsx'
-import { OwnPart } from '../dashboard/shards/OwnPart.tsx'
+import { OwnWorkerCard } from '../dashboard/shards/OwnWorkerCard.tsx'
 import { Shards } from '../dashboard/shards/Shards.tsx'
 import { Swarm } from '../dashboard/swarm/Swarm.tsx'
 import { followsLesson, getLessonStep } from '../lab/lessons/position.ts'
@@ -57,7 +57,9 @@ export default function StepPanels({
     if (Panel) return <Panel key={name} />
     const chart = charts.find((chart) => chart.name === name)
     return (
-      chart && <LiveChart key={name} chart={chart} workers={workers} earlier={compared.earlier} />
+      chart && (
+        <LiveChart key={name} chart={chart} workerLines={workers} earlierRuns={compared.earlier} />
+      )
     )
   })
   const hasWorkerLines = charts.some(
@@ -76,7 +78,7 @@ export default function StepPanels({
         <RunLegend {...compared} />
         <ChartBar workers={hasWorkerLines ? workers : []} />
       </div>
-      {follows && <OwnPart />}
+      {follows && <OwnWorkerCard />}
     </>
   )
 }

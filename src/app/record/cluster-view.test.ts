@@ -5,12 +5,12 @@ import { resolveDraftConfig } from '../../library/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
 import {
-  edgesOf,
+  createSimulatedWorkers,
+  findAwaitedNeighbor,
   isNextRunDifferent,
-  participants,
-  simulatedWorkers,
-  waitingFor,
-  workersOf,
+  listEdges,
+  listParticipants,
+  listShownWorkers,
 } from './cluster-view.ts'
 import { MetricsStore } from './metrics/metrics-store.ts'
 
@@ -23,16 +23,19 @@ const runOf = (
   lost: string[] = [],
 ) => without(runWith(ids, phase, { config: parseRunConfig(config) }), lost)
 
-describe('participants', () => {
-  it('are the tabs of the room before a run', () => {
-    expect(participants(roomOf('a', 'b'), null).map(({ id, rank }) => [id, rank])).toEqual([
+describe('listParticipants', () => {
+  it('lists the tabs of the room before a run', () => {
+    expect(listParticipants(roomOf('a', 'b'), null).map(({ id, rank }) => [id, rank])).toEqual([
       ['a', 0],
       ['b', 1],
     ])
   })
 
-  it('keep their numbers when others go, and list newcomers as watching', () => {
-    const all = participants(roomOf('b', 'c', 'd'), runOf(['a', 'b', 'c'], 'running', {}, ['a']))
+  it('keeps the ranks of workers when others leave, and lists newcomers as watching', () => {
+    const all = listParticipants(
+      roomOf('b', 'c', 'd'),
+      runOf(['a', 'b', 'c'], 'running', {}, ['a']),
+    )
     expect(all.map(({ id, rank, lost }) => [id, rank, lost])).toEqual([
       ['a', 0, true],
       ['b', 1, false],
@@ -41,18 +44,18 @@ describe('participants', () => {
     ])
   })
 
-  it('keep their ranks when the run is over, because charts and numbers are by rank', () => {
+  it('keeps the ranks after the run has ended, because charts and numbers depend on them', () => {
     const run = runOf(['a', 'b'], 'finished', {}, ['a'])
-    expect(participants(roomOf('b', 'd'), run).map(({ id, rank }) => [id, rank])).toEqual([
+    expect(listParticipants(roomOf('b', 'd'), run).map(({ id, rank }) => [id, rank])).toEqual([
       ['a', 0],
       ['b', 1],
       ['d', null],
     ])
-    expect(workersOf(roomOf('b', 'd'), run).map(({ id }) => id)).toEqual(['a', 'b'])
+    expect(listShownWorkers(roomOf('b', 'd'), run).map(({ id }) => id)).toEqual(['a', 'b'])
   })
 })
 
-describe('what the host has arranged', () => {
+describe('the host’s assignment of tabs', () => {
   const arranged = roomOf('a', 'b', 'c')
   arranged.tabs = arranged.tabs.map((tab) => ({
     ...tab,
@@ -60,8 +63,8 @@ describe('what the host has arranged', () => {
     sitsOut: tab.id === 'b',
   }))
 
-  it('gives the ranks of the next run; who sits out watches', () => {
-    expect(participants(arranged, null).map(({ id, rank }) => [id, rank])).toEqual([
+  it('determines the ranks of the next run, and lists tabs that sit out as watching', () => {
+    expect(listParticipants(arranged, null).map(({ id, rank }) => [id, rank])).toEqual([
       ['c', 0],
       ['a', 1],
       ['b', null],
@@ -83,12 +86,12 @@ describe('participants of a simulated run', () => {
   it('are its workers by rank, then the tabs, whether it is to come or on screen', () => {
     const run: ShownRun = {
       ...runOf([], 'running'),
-      workers: simulatedWorkers(3),
+      workers: createSimulatedWorkers(3),
       simulation: { backend: null, preparing: null },
     }
     for (const all of [
-      participants(roomOf('a', 'b'), null, 3),
-      participants(roomOf('a', 'b'), run, null),
+      listParticipants(roomOf('a', 'b'), null, 3),
+      listParticipants(roomOf('a', 'b'), run, null),
     ])
       expect(all.map(({ name, rank, simulated }) => [name, rank, simulated])).toEqual([
         ...workers,
@@ -97,10 +100,10 @@ describe('participants of a simulated run', () => {
       ])
   })
 
-  it('leave a tab that is busy with them out of what the room would start', () => {
+  it('exclude a tab that is busy simulating from the room’s next run', () => {
     const room = roomOf('a', 'b', 'c')
     const busy = { ...room, tabs: room.tabs.map((tab) => ({ ...tab, busy: tab.id === 'a' })) }
-    expect(participants(busy, null).map(({ id, rank }) => [id, rank])).toEqual([
+    expect(listParticipants(busy, null).map(({ id, rank }) => [id, rank])).toEqual([
       ['b', 0],
       ['c', 1],
       ['a', null],
@@ -109,10 +112,10 @@ describe('participants of a simulated run', () => {
 })
 
 describe('isNextRunDifferent', () => {
-  it('looks at the number of simulated workers', () => {
+  it('compares the number of simulated workers', () => {
     const over: ShownRun = {
       ...runOf([], 'finished'),
-      workers: simulatedWorkers(3),
+      workers: createSimulatedWorkers(3),
       simulation: { backend: null, preparing: null },
     }
     expect(isNextRunDifferent(roomOf('a'), over, gossip('ring'), 3)).toBe(false)
@@ -129,7 +132,7 @@ describe('isNextRunDifferent', () => {
     ).toBe(true)
   })
 
-  it('looks at who is here and at the topology, once a run is over', () => {
+  it('compares the tabs and the topology once a run has ended', () => {
     const over = runOf(['a', 'b'], 'finished')
     expect(isNextRunDifferent(roomOf('a', 'b'), over, gossip('ring'))).toBe(false)
     expect(isNextRunDifferent(roomOf('a', 'b'), over, gossip('chain'))).toBe(true)
@@ -143,7 +146,7 @@ describe('isNextRunDifferent', () => {
 })
 
 describe('plannedIn', () => {
-  it('reads what the form says of the exchange, whatever else is wrong in it', () => {
+  it('reads the algorithm and topology of the form, even if other fields are invalid', () => {
     const { algorithm, topology } = resolveDraftConfig({
       'algorithm.id': 'd-psgd',
       topology: 'chain',
@@ -152,85 +155,87 @@ describe('plannedIn', () => {
     expect([algorithm.id, topology]).toEqual(['d-psgd', 'chain'])
   })
 
-  it('reads it of an algorithm for one worker, too', () => {
+  it('reads them for a single-worker algorithm too', () => {
     expect(resolveDraftConfig({ 'algorithm.id': 'centralized' }).algorithm.id).toBe('centralized')
   })
 
-  it('is the default while that is not valid itself', () => {
+  it('returns the defaults while these fields are invalid themselves', () => {
     expect(resolveDraftConfig({ topology: 'moebius' })).toEqual(parseRunConfig({}))
   })
 })
 
-describe('edgesOf', () => {
-  it('links those who are left, each pair once', () => {
-    const workers = participants(
+describe('listEdges', () => {
+  it('links the remaining workers, each pair once', () => {
+    const workers = listParticipants(
       roomOf('b', 'c', 'd'),
       runOf(['a', 'b', 'c', 'd'], 'running', {}, ['a']),
     )
-    expect(edgesOf('ring', workers).edges.sort()).toEqual([
+    expect(listEdges('ring', workers).edges.sort()).toEqual([
       [1, 2],
       [1, 3],
       [2, 3],
     ])
   })
 
-  it('links all who ever talk where the links change, or those of one round', () => {
-    const workers = participants(roomOf('a', 'b', 'c', 'd'), null)
-    expect(edgesOf('random-matching', workers).edges).toHaveLength(6)
-    expect(edgesOf('random-matching', workers, { seed: 1, round: 3 }).edges).toHaveLength(2)
-    expect(edgesOf('one-peer-exponential', workers, { seed: 1, round: 1 }).edges.sort()).toEqual([
+  it('lists all links of a time-varying topology, or those of one round', () => {
+    const workers = listParticipants(roomOf('a', 'b', 'c', 'd'), null)
+    expect(listEdges('random-matching', workers).edges).toHaveLength(6)
+    expect(listEdges('random-matching', workers, { seed: 1, round: 3 }).edges).toHaveLength(2)
+    expect(listEdges('one-peer-exponential', workers, { seed: 1, round: 1 }).edges.sort()).toEqual([
       [0, 2],
       [1, 3],
     ])
   })
 
-  it('links nobody where nobody talks', () => {
-    expect(edgesOf(null, participants(roomOf('a', 'b'), null))).toEqual({
+  it('lists no links if the workers exchange nothing', () => {
+    expect(listEdges(null, listParticipants(roomOf('a', 'b'), null))).toEqual({
       edges: [],
       problem: null,
     })
   })
 
   it('says why a topology does not exist', () => {
-    expect(edgesOf('torus', participants(roomOf('a', 'b', 'c', 'd', 'e'), null)).problem).toMatch(
-      /torus/,
-    )
+    expect(
+      listEdges('torus', listParticipants(roomOf('a', 'b', 'c', 'd', 'e'), null)).problem,
+    ).toMatch(/torus/)
   })
 })
 
-describe('waitingFor', () => {
+describe('findAwaitedNeighbor', () => {
   it('names the neighbor that is furthest behind, at the end of a round only', () => {
     const run = runOf(['a', 'b', 'c'], 'running', {
       topology: 'chain',
       algorithm: { id: 'd-sum', localSteps: 2 },
     })
-    const workers = participants(roomOf('a', 'b', 'c'), run)
+    const workers = listParticipants(roomOf('a', 'b', 'c'), run)
     const metrics = new MetricsStore()
     for (const event of [stepEvent(0, 4), stepEvent(1, 3), stepEvent(2, 1)]) metrics.add(event)
     const laterMs = performance.now() + 5_000
-    expect(waitingFor(0, run, metrics, workers, laterMs)?.id).toBe('b')
-    expect(waitingFor(1, run, metrics, workers, laterMs)).toBeNull()
-    expect(waitingFor(0, { ...run, phase: 'paused' }, metrics, workers, laterMs)).toBeNull()
+    expect(findAwaitedNeighbor(0, run, metrics, workers, laterMs)?.id).toBe('b')
+    expect(findAwaitedNeighbor(1, run, metrics, workers, laterMs)).toBeNull()
+    expect(
+      findAwaitedNeighbor(0, { ...run, phase: 'paused' }, metrics, workers, laterMs),
+    ).toBeNull()
   })
 
-  it('names the neighbor of this round where they change', () => {
+  it('names the neighbor of the current round in a time-varying topology', () => {
     const run = runOf(['a', 'b', 'c', 'd'], 'running', {
       topology: 'one-peer-exponential',
       algorithm: { id: 'd-psgd' },
     })
-    const workers = participants(roomOf('a', 'b', 'c', 'd'), run)
+    const workers = listParticipants(roomOf('a', 'b', 'c', 'd'), run)
     const metrics = new MetricsStore()
     // After one round, every worker exchanges with the one two ranks further.
     for (const event of [stepEvent(0, 3), stepEvent(1, 0), stepEvent(2, 2), stepEvent(3, 3)])
       metrics.add(event)
-    expect(waitingFor(0, run, metrics, workers, performance.now() + 5_000)?.id).toBe('c')
-    expect(waitingFor(3, run, metrics, workers, performance.now() + 5_000)?.id).toBe('b')
+    expect(findAwaitedNeighbor(0, run, metrics, workers, performance.now() + 5_000)?.id).toBe('c')
+    expect(findAwaitedNeighbor(3, run, metrics, workers, performance.now() + 5_000)?.id).toBe('b')
   })
 
-  it('takes news that is only late for no waiting', () => {
+  it('does not mistake delayed metrics for waiting', () => {
     const run = runOf(['a', 'b'], 'running')
     const metrics = new MetricsStore()
     for (const event of [stepEvent(0, 2), stepEvent(1, 1)]) metrics.add(event)
-    expect(waitingFor(0, run, metrics, participants(roomOf('a', 'b'), run))).toBeNull()
+    expect(findAwaitedNeighbor(0, run, metrics, listParticipants(roomOf('a', 'b'), run))).toBeNull()
   })
 })

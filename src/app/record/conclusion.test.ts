@@ -7,9 +7,9 @@ import {
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
-import { conclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
+import { describeConclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
 import { createMetricsStore } from './metrics/store.fixture.ts'
-import { figuresOf } from './past-runs/kept-run.ts'
+import { computeRunFigures } from './past-runs/stored-run.ts'
 
 interface Numbers {
   /** accuracy of each worker's local model */
@@ -77,11 +77,11 @@ function kept(
 
 const four = (accuracy: number): Numbers => ({ own: tenClasses(accuracy).slice(0, 4) })
 
-it('says what changed with the only setting that is different, and what explains it', () => {
+it('describes the effect of the only setting that differs, and adds an observation', () => {
   const byClass = [0, 1, 2, 3].map((rank) => tenClasses(0.7).with(4, rank === 3 ? 0.02 : 0.8))
   const shards = [0, 1, 2, 3].map((rank) => tenClasses(50).with(4, rank === 3 ? 0 : 50))
   expect(
-    conclusion(ended({ alpha: 0.1 }, { ...four(0.69), byClass }, { shards }), [
+    describeConclusion(ended({ alpha: 0.1 }, { ...four(0.69), byClass }, { shards }), [
       kept({ alpha: 100 }, 0.92),
     ]),
   ).toBe(
@@ -90,7 +90,7 @@ it('says what changed with the only setting that is different, and what explains
   )
 })
 
-it('compares with the newest run that differs in one setting only, and was whole', () => {
+it('compares with the newest finished run that differs in one setting and kept all its workers', () => {
   const run = ended({ alpha: 0.1 }, four(0.5))
   const lost = [{ id: 'a', name: 'A', lost: true }]
   const earlier = [
@@ -101,11 +101,13 @@ it('compares with the newest run that differs in one setting only, and was whole
     kept({ alpha: 6, testImages: 300, backend: 'simd' }, 0.9),
     kept({ alpha: 7 }, 0.9),
   ]
-  expect(conclusion(run, earlier)).toMatch(/^With Dirichlet α 0.1 instead of 6, you lost 40 points/)
-  expect(conclusion(run, [{ ...kept({ alpha: 100 }, 0.9), id: 'now' }])).toMatch(
+  expect(describeConclusion(run, earlier)).toMatch(
+    /^With Dirichlet α 0.1 instead of 6, you lost 40 points/,
+  )
+  expect(describeConclusion(run, [{ ...kept({ alpha: 100 }, 0.9), id: 'now' }])).toMatch(
     /^The averaged model reaches 50 %/,
   )
-  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: lost }), earlier)).toMatch(
+  expect(describeConclusion(ended({ alpha: 0.1 }, four(0.5), { workers: lost }), earlier)).toMatch(
     /^The averaged model/,
   )
   const joined = Array.from({ length: 5 }, (_, rank) => ({
@@ -113,54 +115,57 @@ it('compares with the newest run that differs in one setting only, and was whole
     name: `Tab ${rank}`,
     lost: false,
   }))
-  expect(conclusion(ended({ alpha: 0.1 }, four(0.5), { workers: joined }), earlier)).toMatch(
-    /^The averaged model/,
-  )
-  expect(conclusion(run, [kept({ alpha: 100 }, 0.9, { seats: joined })])).toMatch(
+  expect(
+    describeConclusion(ended({ alpha: 0.1 }, four(0.5), { workers: joined }), earlier),
+  ).toMatch(/^The averaged model/)
+  expect(describeConclusion(run, [kept({ alpha: 100 }, 0.9, { seats: joined })])).toMatch(
     /^The averaged model/,
   )
 })
 
-it('sees no difference where there may be none', () => {
+it('reports no difference if it is within noise', () => {
   const earlier = [kept({ algorithm: { id: 'dmsgd' } }, 0.95, { megabytes: 28 })]
   expect(
-    conclusion(ended({ algorithm: { id: 'gmc' } }, { ...four(0.93), megabytes: 0.35 }), earlier),
+    describeConclusion(
+      ended({ algorithm: { id: 'gmc' } }, { ...four(0.93), megabytes: 0.35 }),
+      earlier,
+    ),
   ).toBe(
     'With GMC instead of DMSGD, accuracy is about the same, for 1/80 of the bytes: 93 % and 95 %. Chance alone can make that difference.',
   )
   const run = ended({ topology: 'torus' }, four(0.58))
   const [ring, again] = [kept({}, 0.5), kept({ seed: 1 }, 0.59)]
-  expect(conclusion(run, [ring])).toMatch(
+  expect(describeConclusion(run, [ring])).toMatch(
     /gained 8 points: .* not 50 %, though some of that may be chance\.$/,
   )
   // The ring with another seed is as good as the torus.
-  expect(conclusion(run, [ring, again])).toMatch(
+  expect(describeConclusion(run, [ring, again])).toMatch(
     /^With topology torus instead of ring, accuracy is about the same: 58 % and 50 %/,
   )
   // The ring was tested on so few images that it may be much better than it seems.
-  expect(conclusion(run, [kept({ testImages: 20 }, 0.4)])).toMatch(
+  expect(describeConclusion(run, [kept({ testImages: 20 }, 0.4)])).toMatch(
     /accuracy is about the same: 58 % and 40 %/,
   )
-  expect(conclusion(ended({ seed: 1 }, four(0.5)), [kept({}, 0.56)])).toMatch(
+  expect(describeConclusion(ended({ seed: 1 }, four(0.5)), [kept({}, 0.56)])).toMatch(
     /^With another seed, the same settings give 50 % instead of 56 %/,
   )
 })
 
-it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () => {
+it('relates the change of accuracy to the change of bytes', { tags: 'long' }, () => {
   const local = (localSteps: number) => ({ algorithm: { id: 'd-sum', localSteps } })
   expect(
-    conclusion(ended(local(10), { ...four(0.7), megabytes: 1 }), [
+    describeConclusion(ended(local(10), { ...four(0.7), megabytes: 1 }), [
       kept(local(1), 0.95, { megabytes: 10 }),
     ]),
   ).toMatch(/^With 10 local steps instead of 1, you lost 25 points, for a tenth of the bytes:/)
   expect(
-    conclusion(ended(local(1), { ...four(0.95), megabytes: 10 }), [
+    describeConclusion(ended(local(1), { ...four(0.95), megabytes: 10 }), [
       kept(local(4), 0.7, { megabytes: 2.5 }),
     ]),
   ).toMatch(/^With 1 local step instead of 4, you gained 25 points, for 4 times the bytes:/)
   const price = (now: number, before: number) =>
     /(?:, for (.*) the bytes)?:/.exec(
-      conclusion(ended(local(1), { ...four(0.95), megabytes: now }), [
+      describeConclusion(ended(local(1), { ...four(0.95), megabytes: now }), [
         kept(local(4), 0.7, { megabytes: before }),
       ]) ?? '',
     )?.[1]
@@ -173,42 +178,47 @@ it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () =
   ])
 })
 
-it('looks at the workers’ local models where they train no common one', () => {
+it('compares the local models if the workers train no common model', () => {
   const attacked = ended({ attack: 'sign-flip' }, { ...four(0.3), averaged: 0.8 })
-  expect(conclusion(attacked, [])).toBe(
+  expect(describeConclusion(attacked, [])).toBe(
     'Under attack, the local models reach 30 % test accuracy on average, and the worst of them 30 %.',
   )
-  expect(conclusion(attacked, [kept({}, 0.9)])).toBe(
+  expect(describeConclusion(attacked, [kept({}, 0.9)])).toBe(
     'With the attack “send the opposite”, you lost 60 points: the local models on average reach 30 % test accuracy, not 90 %.',
   )
   expect(
-    conclusion(ended({ algorithm: { id: 'local' } }, { own: [0.4, 0.2], averaged: 0.1 }), []),
+    describeConclusion(
+      ended({ algorithm: { id: 'local' } }, { own: [0.4, 0.2], averaged: 0.1 }),
+      [],
+    ),
   ).toMatch(/^Without exchanging anything, the local models reach 30 % .* worst of them 20 %\.$/)
 })
 
-it('tells what workers have learned from each other', () => {
+it('reports a class that a worker has learned from the others', () => {
   const shards = [tenClasses(50).with(0, 0), tenClasses(50)]
-  expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
+  expect(describeConclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
     /Worker 0 never saw an image of “circle”, and still reaches 80 % accuracy on that class: it learned that from the others\.$/,
   )
   expect(
-    conclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []),
+    describeConclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []),
     '25 images of a class',
   ).not.toContain('circle')
   // Nobody is good at it, so the missing pictures explain nothing.
   const byClass = [tenClasses(0.8).with(0, 0.1), tenClasses(0.8).with(0, 0.2)]
-  expect(conclusion(ended({}, { own: [0.8, 0.8], byClass }, { shards }), [])).not.toContain('never')
+  expect(describeConclusion(ended({}, { own: [0.8, 0.8], byClass }, { shards }), [])).not.toContain(
+    'never',
+  )
   const workers = [0, 1].map((rank) => ({
     id: String(rank),
     name: `Tab ${rank}`,
     lost: rank === 1,
   }))
-  expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards, workers }), [])).toMatch(
+  expect(describeConclusion(ended({}, { own: [0.8, 0.8] }, { shards, workers }), [])).toMatch(
     /Tab 1 left during the run, and nobody else had images of “circle”\.$/,
   )
 })
 
-it('claims nothing about own images on which a worker was not tested', () => {
+it('says nothing about a class of the user’s images on which a worker was not tested', () => {
   const byClass = [
     [0.9, 0],
     [0, 0.9],
@@ -222,42 +232,44 @@ it('claims nothing about own images on which a worker was not tested', () => {
     { own: [0.7, 0.7], averaged: 0.9, byClass },
     { shards },
   )
-  expect(conclusion(run, [])).toBe(
+  expect(describeConclusion(run, [])).toBe(
     'The averaged model reaches 90 % test accuracy, with an upload of 2.0 MB per worker.',
   )
 })
 
-it('knows equal models, models that have drifted apart, and runs that end between two exchanges', () => {
-  expect(conclusion(ended({}, { own: [0.9, 0.9], consensusDistance: 1e-7 }), [])).toMatch(
+it('distinguishes equal models, drifted models, and runs that end between two exchanges', () => {
+  expect(describeConclusion(ended({}, { own: [0.9, 0.9], consensusDistance: 1e-7 }), [])).toMatch(
     /All workers end with the same model\.$/,
   )
   const apart = { own: [0.5, 0.6], averaged: 0.75 }
-  expect(conclusion(ended({}, apart), [])).toMatch(
+  expect(describeConclusion(ended({}, apart), [])).toMatch(
     /local models are at 55 % on average: together they know more than each of them\.$/,
   )
-  expect(conclusion(ended({ steps: 202 }, apart), [])).toMatch(
+  expect(describeConclusion(ended({ steps: 202 }, apart), [])).toMatch(
     /at 55 %, because the run ended in the middle of a round/,
   )
 })
 
-it('says what a run without a good result has shown', () => {
-  expect(conclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(
+it('describes a run that has no good result', () => {
+  expect(describeConclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(
     /^Hardly anything has been learned yet: test accuracy is 12 %, and guessing gives 10 %/,
   )
-  expect(conclusion(ended({}, { own: [0.8] }), [])).toBe(
+  expect(describeConclusion(ended({}, { own: [0.8] }), [])).toBe(
     'One worker, which trained alone, reaches 80 % test accuracy.',
   )
-  expect(conclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(
+  expect(describeConclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(
     /^Stopped after 200 of 200 steps/,
   )
   const rounds = ended({}, four(0.4), { end: 'stopped' })
-  expect(conclusion({ ...rounds, config: { ...rounds.config, clients: 30 } }, [])).toMatch(
+  expect(describeConclusion({ ...rounds, config: { ...rounds.config, clients: 30 } }, [])).toMatch(
     /^Stopped after 200 of 200 rounds. At round 200, /,
   )
-  expect(conclusion({ ...ended({}, four(0.4)), metrics: createMetricsStore([]) }, [])).toBeNull()
+  expect(
+    describeConclusion({ ...ended({}, four(0.4)), metrics: createMetricsStore([]) }, []),
+  ).toBeNull()
 })
 
-it('speaks of clients, and not of the workers who play them', () => {
+it('describes the clients, and not the workers that simulate them', () => {
   const input = {
     clients: 100,
     clientsPerRound: 10,
@@ -283,19 +295,22 @@ it('speaks of clients, and not of the workers who play them', () => {
     }
   }
   const first = run({}, 0.7, 4)
-  expect(conclusion(first, [])).toBe(
+  expect(describeConclusion(first, [])).toBe(
     'The global model reaches 70 % test accuracy, for which clients would send 4.0 MB. ' +
       'On the clients’ own images, the median accuracy is 75 %, and the 10th percentile is 25 %.',
   )
-  const before = { ...kept({ ...input, workers: 3 }, 0.7), figures: figuresOf(first.metrics) }
-  expect(conclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
+  const before = {
+    ...kept({ ...input, workers: 3 }, 0.7),
+    figures: computeRunFigures(first.metrics),
+  }
+  expect(describeConclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
     /^With 50 clients in a round instead of 10, you gained 10 points, for 5 times the bytes: the global model reaches 80 % test accuracy, not 70 %/,
   )
-  expect(conclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(
+  expect(describeConclusion(run({ rounds: 10 }, 0.5, 2), [before])).toMatch(
     /^With 10 rounds instead of 20, you lost 20 points, for half the bytes/,
   )
   const hidden = { rounds: 20, privacy: { id: 'noise' }, augment: false } as const
-  expect(conclusion(run(hidden, 0.5, 2), [])).toMatch(
+  expect(describeConclusion(run(hidden, 0.5, 2), [])).toMatch(
     /The run can have revealed at most ε = [\d.,]+ about any one client\.$/,
   )
 })
@@ -321,16 +336,16 @@ it('names the setting with which training diverged', async () => {
   )
   const failed = { ...ended({}, { own: [0.1, 0.1] }), end: 'failed', config, message } as const
   const earlier = { ...kept({}, 0.9), config: { ...config, learningRate: 0.01 } }
-  expect(conclusion(failed, [earlier])).toBe(
+  expect(describeConclusion(failed, [earlier])).toBe(
     'With learning rate 100 instead of 0.01, training diverged.',
   )
-  expect(conclusion(failed, [])).toBeNull()
-  expect(conclusion({ ...failed, message: 'no data' }, [earlier])).toBeNull()
+  expect(describeConclusion(failed, [])).toBeNull()
+  expect(describeConclusion({ ...failed, message: 'no data' }, [earlier])).toBeNull()
 })
 
-it('says how private a run with noise was', () => {
+it('states the privacy budget of a run with differential privacy', () => {
   const private_ = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks-and-noise' } } as const
-  expect(conclusion(ended(private_, four(0.8)), [])).toMatch(
+  expect(describeConclusion(ended(private_, four(0.8)), [])).toMatch(
     /at most ε = [\d.]+ about any one image\.$/,
   )
   const hardly = {
@@ -338,12 +353,12 @@ it('says how private a run with noise was', () => {
     privacy: { id: 'masks-and-noise', noise: 0.1 },
     steps: 5_000,
   } as const
-  expect(conclusion(ended(hardly, four(0.8)), [])).toMatch(
+  expect(describeConclusion(ended(hardly, four(0.8)), [])).toMatch(
     /too little noise to limit what the run can have revealed/,
   )
 })
 
-it('speaks of bits a character where the models learn text', () => {
+it('uses bits per character for language models', () => {
   const text: RunConfigInput = {
     trainImages: 10_000,
     dataset: 'speeches',
@@ -369,27 +384,30 @@ it('speaks of bits a character where the models learn text', () => {
     ),
   })
   const together = run(text, [2.5, 2.5], 2.5, 3e6)
-  expect(conclusion(together, [])).toBe(
+  expect(describeConclusion(together, [])).toBe(
     'The averaged model has a test loss of 2.50 bits per character, with an upload of 3.0 MB per worker.',
   )
   const alone: RunConfigInput = { ...text, algorithm: { id: 'local' } }
   const apart = run(alone, [3, 3.2], 3.6, 0)
-  expect(conclusion(apart, [])).toBe(
+  expect(describeConclusion(apart, [])).toBe(
     'The local models have a test loss of 3.10 bits per character on average, and the worst of them has 3.20.',
   )
-  const before = { ...kept(alone, 0.3), figures: figuresOf(apart.metrics) }
-  expect(conclusion(together, [before])).toBe(
+  const before = { ...kept(alone, 0.3), figures: computeRunFigures(apart.metrics) }
+  expect(describeConclusion(together, [before])).toBe(
     'With DiLoCo instead of Local only, the averaged model has a test loss of 2.50 bits per character, not 3.10.',
   )
   const withFewer = {
     ...kept({ ...text, trainImages: 400 }, 0.3),
-    figures: figuresOf(run(text, [3, 3], 3, 3e6).metrics),
+    figures: computeRunFigures(run(text, [3, 3], 3, 3e6).metrics),
   }
-  expect(conclusion(together, [withFewer])).toMatch(
+  expect(describeConclusion(together, [withFewer])).toMatch(
     /^With 10,000 training passages instead of 400, /,
   )
   expect(
-    conclusion({ ...together, end: 'stopped', config: { ...together.config, steps: 200 } }, []),
+    describeConclusion(
+      { ...together, end: 'stopped', config: { ...together.config, steps: 200 } },
+      [],
+    ),
   ).toBe(
     'Stopped after 100 of 200 steps. At step 100, the local models have a test loss of 2.50 bits per character on average.',
   )

@@ -7,7 +7,7 @@
  * cross-device run (`hasClients`), the workers only simulate clients that train one global model.
  */
 
-import { classNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
+import { listClassNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   computePrivacyBudget,
@@ -83,7 +83,7 @@ export function describeConclusion(
   if (layout)
     return joinSentences([
       describeTabularResult(run, evaluation, layout),
-      ...classNotes(evaluation.classification, config),
+      ...listClassNotes(evaluation.classification, config),
       describePrivacyLoss(run),
     ])
   const { personalizedAccuracy, accuracy } = evaluation
@@ -358,13 +358,13 @@ const fractionWords = new Map([
 function describeBytesRatio(
   { config, metrics }: EndedRun,
   sentBytes: number,
-  otherRun: RunFigures,
+  otherFigures: RunFigures,
 ): string {
   // With clients, what counts is what they would send to a server, not what the workers send each
   // other.
   const ratio = hasClients(config)
-    ? countClientBytes(metrics) / (otherRun.serverBytes ?? 0)
-    : sentBytes / otherRun.sentBytes
+    ? countClientBytes(metrics) / (otherFigures.serverBytes ?? 0)
+    : sentBytes / otherFigures.sentBytes
   const isAboutEqual = ratio > 0.75 && ratio < 1.33
   if (!Number.isFinite(ratio) || ratio === 0 || isAboutEqual) return ''
   return `, for ${ratio > 1 ? formatMultiple(ratio) : formatFraction(ratio)} the bytes`

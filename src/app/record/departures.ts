@@ -4,37 +4,45 @@ import { isolated } from '../base/format.ts'
 import type { ShownRun } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 
-/** With less than this share of a class, nobody learns it. */
-const NEARLY_NONE = 0.02
+/** A class counts as lost once the remaining workers have less than this share of its examples. */
+const MIN_CLASS_SHARE = 0.02
 
 /**
- * The workers that are gone, in order: the last step of each, and the classes that it took along.
+ * Lists the workers that left during a run, in order. Each has its last step, and a label for the
+ * chart that names the classes that were lost with its shard.
  */
-export function departuresOf(
+export function listDepartures(
   { workers, shards, config }: ShownRun,
   metrics: MetricsStore,
 ): { step: number; text: string }[] {
-  const gone = metrics
+  const departedWorkers = metrics
     .listWorkers()
     .filter(({ rank, step }) => workers[rank]?.lost && step > 0 && step < config.steps)
-  const counts = (taskOf(config) === 'classification' && !hasClients(config) && shards) || []
-  const classes = counts.length > 0 ? classNamesOf(config, counts[0].length) : []
-  const all = classes.map((_, label) => sum(counts.map((own) => own[label])))
-  let left = all
-  return gone
+  const hasClassShards = taskOf(config) === 'classification' && !hasClients(config)
+  // The number of examples, as `[rank][label]`.
+  const shardCounts = hasClassShards && shards ? shards : []
+  const classNames = shardCounts.length > 0 ? classNamesOf(config, shardCounts[0].length) : []
+  const totalCounts = classNames.map((_, label) => sum(shardCounts.map((shard) => shard[label])))
+  let remainingCounts = totalCounts
+  return departedWorkers
     .sort((a, b) => a.step - b.step)
     .map(({ rank, step }) => {
-      const before = left
-      left = left.map((count, label) => count - (counts[rank]?.[label] ?? 0))
-      const lost = [...classes.keys()].filter(
-        (label) =>
-          left[label] < NEARLY_NONE * all[label] && before[label] >= NEARLY_NONE * all[label],
+      const countsBefore = remainingCounts
+      remainingCounts = remainingCounts.map(
+        (count, label) => count - (shardCounts[rank]?.[label] ?? 0),
       )
-      const who = lost.every((label) => left[label] === 0) ? 'nobody' : 'hardly anybody'
-      const loss =
-        lost.length > 0
-          ? `: ${who} has ${named(lost.map((label) => `“${classes[label]}”`))} now`
+      const lostLabels = [...classNames.keys()].filter(
+        (label) =>
+          remainingCounts[label] < MIN_CLASS_SHARE * totalCounts[label] &&
+          countsBefore[label] >= MIN_CLASS_SHARE * totalCounts[label],
+      )
+      const subject = lostLabels.every((label) => remainingCounts[label] === 0)
+        ? 'nobody'
+        : 'hardly anybody'
+      const lostClassesClause =
+        lostLabels.length > 0
+          ? `: ${subject} has ${named(lostLabels.map((label) => `“${classNames[label]}”`))} now`
           : ''
-      return { step, text: `${isolated(workers[rank].name)} left${loss}` }
+      return { step, text: `${isolated(workers[rank].name)} left${lostClassesClause}` }
     })
 }

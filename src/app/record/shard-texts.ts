@@ -1,3 +1,8 @@
+/*
+ * The texts of the card that shows each worker's shard of the training data. `shardTexts` speaks of
+ * images; runs on text or tables override some of its entries.
+ */
+
 import { type DataChoice, type Modality, modalityOf } from '../../engine/index.ts'
 import { formatCount } from '../base/format.ts'
 
@@ -7,10 +12,10 @@ export const shardTexts = {
   help: 'Each column is a worker, with some of the images that it learns from: the more images in a cell, the more it has of that class. Once the workers have been tested, the numbers are the test accuracy of each local model on that class. The smaller the Dirichlet α, the more uneven the shards.',
   choice: 'What the table shows',
   choices: { counts: 'Counts', accuracies: 'Accuracy' },
-  perWorker: (least: number, most: number) =>
-    least === most
-      ? `${formatCount(least)} images each`
-      : `${formatCount(least)} to ${formatCount(most)} images each`,
+  perWorker: (minCount: number, maxCount: number) =>
+    minCount === maxCount
+      ? `${formatCount(minCount)} images each`
+      : `${formatCount(minCount)} to ${formatCount(maxCount)} images each`,
   wholeOwners: 'whole owners',
   clients: {
     title: 'What the clients have',
@@ -20,7 +25,7 @@ export const shardTexts = {
     classes: 'Classes of a client',
   },
   nextRun: (data: string | undefined) => (data ? `next run: ${data}` : 'next run'),
-  accuracyUnit: (at: string) => `% of test images, after ${at}`,
+  accuracyUnit: (stepText: string) => `% of test images, after ${stepText}`,
   label: 'Images by class and worker',
   accuracyLabel: 'Test accuracy by class and worker',
   alpha: (alpha: string) => `α = ${alpha}`,
@@ -29,7 +34,7 @@ export const shardTexts = {
   slider: 'Dirichlet α of the next run: left is nearly IID, right is strong label skew',
   cell: (name: string, count: number, worker: string) =>
     `${name}: ${formatCount(count)} images at ${worker}`,
-  accuracyCell: (percent: string, whose: string) => `Test accuracy of ${whose}: ${percent}`,
+  accuracyCell: (percent: string, modelName: string) => `Test accuracy of ${modelName}: ${percent}`,
   averaged: 'the averaged model of all workers',
   averagedShort: 'all',
   own: {
@@ -47,14 +52,14 @@ export const shardTexts = {
   emptyOver: 'This run ended before the images were handed out.',
 } as const
 
-/** The same for runs that learn from text. */
+/** The overrides for runs on text. */
 export const passageTexts = {
   title: 'Who has which texts',
   help: 'Each worker learns only from the texts of its own authors, which are cut into passages of 256 characters. You see a few words of the author of whom it has most. The smaller the Dirichlet α, the more uneven the shards.',
-  perWorker: (least: number, most: number) =>
-    least === most
-      ? `${formatCount(least)} passages each`
-      : `${formatCount(least)} to ${formatCount(most)} passages each`,
+  perWorker: (minCount: number, maxCount: number) =>
+    minCount === maxCount
+      ? `${formatCount(minCount)} passages each`
+      : `${formatCount(minCount)} to ${formatCount(maxCount)} passages each`,
   wholeOwners: 'whole authors',
   label: 'Authors by worker',
   cell: (name: string, count: number) => `${name}: ${formatCount(count)} passages`,
@@ -63,25 +68,25 @@ export const passageTexts = {
   emptyOver: 'This run ended before the texts were handed out.',
 } as const
 
-const rowTexts = {
+const tabularTexts = {
   title: 'Who has which rows',
   help: 'Each column is a worker. A cell says how many rows it has of that class, or with a target near that number. Once the workers of a classification have been tested, the numbers are the recall: the share of a class’s test rows that each local model predicts correctly.',
-  perWorker: (least: number, most: number) =>
-    `${formatCount(least)}${least === most ? '' : ` to ${formatCount(most)}`} rows each`,
-  accuracyUnit: (at: string) => `% of test rows, after ${at}`,
+  perWorker: (minCount: number, maxCount: number) =>
+    `${formatCount(minCount)}${minCount === maxCount ? '' : ` to ${formatCount(maxCount)}`} rows each`,
+  accuracyUnit: (stepText: string) => `% of test rows, after ${stepText}`,
   label: 'Rows by class and worker',
   empty: 'When a run starts, you can see here who has which rows.',
   emptyOver: 'This run ended before the rows were handed out.',
 }
 
-const ofModality = {
+const overridesByModality = {
   images: {},
   embeddings: {},
   text: passageTexts,
-  tabular: rowTexts,
+  tabular: tabularTexts,
 } satisfies Record<Modality['id'], object>
 
-export const shardTextsOf = (choice: DataChoice) => ({
+export const getShardTexts = (choice: DataChoice) => ({
   ...shardTexts,
-  ...ofModality[modalityOf(choice).id],
+  ...overridesByModality[modalityOf(choice).id],
 })

@@ -1,10 +1,10 @@
 import {
   type AutomationState,
-  base64Of,
+  encodeBase64,
   type LabAutomation,
   packWorker,
   type RunSummary,
-  summarize,
+  summarizeRun,
   unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
@@ -112,7 +112,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         backends: backendsOf(run, backends),
       }
       const isRunning: boolean = isActive(run)
-      return summarize(
+      return summarizeRun(
         { ...facts, notes: (replay?.storedRun ?? run).notes },
         replay?.storedRun.end ?? (isRunning ? 'unfinished' : toRunEnd(run.phase)),
         [...whole.lastEvents(), ...whole.notes],
@@ -122,7 +122,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { run, replay } = useLab.getState()
       const last = run && (findModels(run.id) ?? replay?.models)
       if (!run || !last) return null
-      return base64Of(
+      return encodeBase64(
         writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)),
       )
     },

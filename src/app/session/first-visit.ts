@@ -174,6 +174,6 @@ function hideFromCompany(): void {
   const stop = useLab.subscribe(({ room, replay }) => {
     if (room.tabs.length <= 1) return
     stop()
-    if (replay?.unasked) leaveReplay()
+    if (replay?.isAutoOpened) leaveReplay()
   })
 }

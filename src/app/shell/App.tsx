@@ -205,7 +205,7 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
  * example starts, unless somebody is typing.
  */
 function useArea(): Area {
-  const run = useLab(({ run, replay }) => (isActive(run) || replay?.example ? run?.id : null))
+  const run = useLab(({ run, replay }) => (isActive(run) || replay?.isExample ? run?.id : null))
   useEffect(() => {
     if (
       run &&

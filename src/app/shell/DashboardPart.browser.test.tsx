@@ -4,8 +4,8 @@ import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { openReplay } from '../lab/past-runs/replay.ts'
 import { useLab } from '../lab/store.ts'
 import { createMetricsStore } from '../record/metrics/store.fixture.ts'
-import { finishedRun } from '../record/past-runs/finished-run.fixture.ts'
-import { keptRunOf } from '../record/past-runs/kept-run.ts'
+import { createFinishedRun } from '../record/past-runs/finished-run.fixture.ts'
+import { toStoredRun } from '../record/past-runs/stored-run.ts'
 import { DashboardPart } from './DashboardPart.tsx'
 
 /** A part that cannot draw a run without workers. */
@@ -32,7 +32,7 @@ it('a part that cannot show a recording says so, leaves the others alone, and co
   await expect.poll(page).toContain('no run')
 
   const metrics = createMetricsStore([stepEvent(0, 1)])
-  const broken = keptRunOf(finishedRun('broken'), metrics, { tabs: [] }, 0)
+  const broken = toStoredRun(createFinishedRun('broken'), metrics, { tabs: [] }, 0)
   openReplay(broken, metrics, null)
   await expect.poll(page).toContain('“Workers” cannot be shown.')
   expect(page()).toContain("reading 'name'")

@@ -23,7 +23,7 @@ export function DashboardPart({ name, way, children }: Props) {
   const shows = useLab(
     useShallow(({ run, replay, view, lesson, screen }) => [
       run?.id,
-      replay?.kept,
+      replay?.storedRun,
       view,
       lesson,
       screen,

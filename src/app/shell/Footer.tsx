@@ -16,7 +16,7 @@ import { describeSituation } from '../lab/sentence.ts'
 import { useLab } from '../lab/store.ts'
 import { chartTexts } from '../record/charts/texts.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
-import { keptRunOf } from '../record/past-runs/kept-run.ts'
+import { toStoredRun } from '../record/past-runs/stored-run.ts'
 import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
 import { DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
@@ -150,10 +150,10 @@ function ExportButton() {
 /** A recording is exported as a whole, whichever moment of it is on screen. */
 function runOnScreen(): Exportable {
   const { run, metrics, room, replay } = useLab.getState()
-  if (replay) return { run: replay.kept, metrics: replay.cursor.recording.whole }
+  if (replay) return { run: replay.storedRun, metrics: replay.cursor.recording.allMetrics }
   if (!run) throw new Error(chartTexts.empty)
   const kept = useKeptRuns.getState().runs?.find(({ id }) => id === run.id)
-  return { run: kept ?? keptRunOf(run, metrics, room, Date.now()), metrics }
+  return { run: kept ?? toStoredRun(run, metrics, room, Date.now()), metrics }
 }
 
 /**
@@ -169,8 +169,8 @@ function Exports({ run }: { run: ShownRun }) {
   const { save, unsaveable } = pastRunTexts.checkpoint
   return (
     <ExportItems
-      find={() => runOnScreen().run}
-      load={async () => runOnScreen()}
+      getRun={() => runOnScreen().run}
+      loadRun={async () => runOnScreen()}
       model={model}
       owner={owner}
     >

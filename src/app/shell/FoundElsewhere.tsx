@@ -41,7 +41,7 @@ function entryOf({ name, label }: ExtraView): Entry {
 }
 
 export default function FoundElsewhere({ search }: { search: string }) {
-  const { start, allowed } = useStart()
+  const { start, hasPermission: allowed } = useStart()
   const { stop } = useActions()
   const isTraining = useLab(({ run }) => isActive(run))
   const onCifar = useLab(hasCifar)

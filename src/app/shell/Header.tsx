@@ -6,7 +6,7 @@ import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { SiteNav } from '../base/widgets/SiteNav.tsx'
-import { WhyButton } from '../dashboard/room/WhyButton.tsx'
+import { ConnectionHelpButton } from '../dashboard/room/ConnectionHelpButton.tsx'
 import { Controls } from '../dashboard/run/Controls.tsx'
 import { RunProgress } from '../dashboard/run/RunProgress.tsx'
 import { showPaper, showScreen } from '../lab/page-actions.ts'
@@ -119,7 +119,7 @@ function RoomLine() {
   if (!canReachOthers)
     return (
       <p className="room-line">
-        {headerTexts.alone} <WhyButton plain />
+        {headerTexts.alone} <ConnectionHelpButton isInline />
       </p>
     )
   return (
@@ -134,7 +134,7 @@ function RoomLine() {
             ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}
-      {isFailing && <WhyButton plain />}
+      {isFailing && <ConnectionHelpButton isInline />}
       {room.phase === 'open' && !room.isHome && (
         <button type="button" className="plain" onClick={() => enterRoom('')}>
           {swarmTexts.room.leave}

@@ -1,3 +1,8 @@
+/*
+ * The main view of the dashboard: the outcome of the run, its charts, the drawing of the workers
+ * ("swarm"), and their shards. All charts share one x axis, and each earlier run adds one line.
+ */
+
 import { useEffect } from 'react'
 import { hasClients, isPersonalized, nounsOf, taskOf } from '../../../engine/index.ts'
 import { axisNames } from '../../base/texts/labels.ts'
@@ -15,14 +20,14 @@ import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
 import { listCharts, listEmbeddableCharts } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
-import { ownRank } from '../../record/cluster-view.ts'
+import { findOwnRank } from '../../record/cluster-view.ts'
 import { type Smoothing, smoothings } from '../../record/metrics/smoothing.ts'
 import { PULL_TITLE, PullCard } from '../pull/PullCard.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
-import { OwnPart } from '../shards/OwnPart.tsx'
+import { OwnWorkerCard } from '../shards/OwnWorkerCard.tsx'
 import { Shards } from '../shards/Shards.tsx'
 import { Swarm } from '../swarm/Swarm.tsx'
-import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
+import { getShownProgressUnit, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
 import { Conclusion, Outcome } from './Outcome.tsx'
 import { RunLegend, useComparedRuns } from './RunLegend.tsx'
@@ -30,50 +35,55 @@ import './charts.css'
 import { Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
-/** Accuracy and communication. A run has only some of these. */
-const mainCharts = ['accuracy', 'personalized', 'testBits', 'bytes']
+/**
+ * The names of the charts that come first: accuracy and communication. A run has only some of them.
+ */
+const MAIN_CHART_NAMES = ['accuracy', 'personalized', 'testBits', 'bytes']
 
 /**
- * The charts and the latest numbers, over a common x axis. Accuracy and communication come first,
- * or what a lesson speaks of, above the swarm. Each earlier run adds one line.
+ * The first two charts stand above the swarm. They are the main charts, or those that the current
+ * step of a lesson asks for.
  * @param only the names of the only charts to show, where there is little room
  */
 export function Charts({ only }: { only?: readonly string[] }) {
-  const workers = useWorkerLines()
+  const workerLines = useWorkerLines()
   const task = useLab((state) => taskOf(getChartedSettings(state)))
-  const compared = useComparedRuns(task)
-  const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
-  const isPersonal = useLab(({ run, earlier }) =>
-    [run, ...earlier].some((one) => one && isPersonalized(one.config)),
+  const comparedRuns = useComparedRuns(task)
+  const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
+  const hasPersonalizedRun = useLab(({ run, earlier }) =>
+    [run, ...earlier].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
   )
-  const step = useLab(({ lesson }) => lesson && getLessonStep(lesson))
+  const lessonStep = useLab(({ lesson }) => lesson && getLessonStep(lesson))
   const charts = useMemo(() => {
-    const all = listCharts(task, hasMany, isPersonal && !hasMany)
-    const named = listEmbeddableCharts(task, hasMany)
-    const watched = step && (step.panels ?? step.charts ?? [])
-    const wanted = (only ?? watched)?.flatMap((name) => named.filter((one) => one.name === name))
-    const first = wanted ?? all.filter(({ name }) => mainCharts.includes(name))
-    return only && first.length > 0 ? first : [...new Set([...first, ...all])]
-  }, [task, hasMany, isPersonal, step, only])
-  const id = useLab(({ run }) => run?.id)
+    const defaultCharts = listCharts(task, isCrossDevice, hasPersonalizedRun && !isCrossDevice)
+    const embeddableCharts = listEmbeddableCharts(task, isCrossDevice)
+    const lessonChartNames = lessonStep && (lessonStep.panels ?? lessonStep.charts ?? [])
+    const requestedNames = only ?? lessonChartNames
+    const leadingCharts = requestedNames
+      ? requestedNames.flatMap((name) => embeddableCharts.filter((chart) => chart.name === name))
+      : defaultCharts.filter(({ name }) => MAIN_CHART_NAMES.includes(name))
+    if (only && leadingCharts.length > 0) return leadingCharts
+    return [...new Set([...leadingCharts, ...defaultCharts])]
+  }, [task, isCrossDevice, hasPersonalizedRun, lessonStep, only])
+  const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
-  useEffect(() => resetAxes, [id])
+  useEffect(() => resetAxes, [runId])
   const intro = useLab((state) => chartTexts.intro(nounsOf(getChartedSettings(state).dataset)))
-  const drawn = charts.map((chart, i) => (
+  const chartElements = charts.map((chart, i) => (
     <LiveChart
       key={chart.name}
       chart={chart}
-      workers={workers}
-      earlier={compared.earlier}
+      workerLines={workerLines}
+      earlierRuns={comparedRuns.earlier}
       intro={i === 0 && !only ? intro : undefined}
     />
   ))
   if (only)
     return (
       <Stack className="charts" gap={10}>
-        <div className="chart-grid">{drawn.slice(0, 2)}</div>
-        <RunLegend {...compared} />
-        <ChartBar workers={workers} />
+        <div className="chart-grid">{chartElements.slice(0, 2)}</div>
+        <RunLegend {...comparedRuns} />
+        <ChartBar workers={workerLines} />
         <Conclusion />
       </Stack>
     )
@@ -81,8 +91,8 @@ export function Charts({ only }: { only?: readonly string[] }) {
     <Stack className="charts" gap={10}>
       <div className="main-view">
         <Outcome />
-        <div className="chart-grid">{drawn.slice(0, 2)}</div>
-        <RunLegend {...compared} />
+        <div className="chart-grid">{chartElements.slice(0, 2)}</div>
+        <RunLegend {...comparedRuns} />
         <div className="chart-grid">
           <Part name={swarmTexts.title}>
             <Swarm />
@@ -92,12 +102,12 @@ export function Charts({ only }: { only?: readonly string[] }) {
           </Part>
         </div>
       </div>
-      <ChartBar workers={workers} />
-      <OwnPart />
+      <ChartBar workers={workerLines} />
+      <OwnWorkerCard />
       <Shards />
       <Slot name="belowCharts" />
       <div className="chart-grid">
-        {drawn.slice(2)}
+        {chartElements.slice(2)}
         <Numbers />
       </div>
     </Stack>
@@ -105,8 +115,8 @@ export function Charts({ only }: { only?: readonly string[] }) {
 }
 
 /**
- * What has been trained decides about the charts, and the next run only if there is nothing else to
- * draw.
+ * Returns the settings that determine which charts are shown: those of the run on screen, else
+ * those of the last earlier run, else the form's.
  */
 export const getChartedSettings = ({ run, earlier, draft }: LabState) =>
   run?.config ?? earlier[0]?.config ?? draft
@@ -131,13 +141,15 @@ function SmoothingControl() {
 }
 
 /** With more workers than this, the legend shortens their names. */
-const MAX_NAMED = 6
+const MAX_FULL_NAMES = 6
 
+/** The legend of the workers, and the controls for smoothing and the x axis. */
 export function ChartBar({ workers }: { workers: ChartLine[] }) {
   const axis = useLab((state) => state.xAxis)
-  const own = useLab(ownRank)
-  const counted = useLab(countedOnScreen)
-  const all = Object.entries(axisNames(chartTexts.xAxis, counted)) as [XAxis, string][]
+  const ownRank = useLab(findOwnRank)
+  const stepOrRound = useLab(getShownProgressUnit)
+  const axisLabels = Object.entries(axisNames(chartTexts.xAxis, stepOrRound)) as [XAxis, string][]
+  const availableAxes = axisLabels.filter(([name]) => resolveXAxis(name, stepOrRound) === name)
   return (
     <div className="chart-bar">
       <ul className="worker-legend" aria-label={pageTexts.regions.workers}>
@@ -146,8 +158,8 @@ export function ChartBar({ workers }: { workers: ChartLine[] }) {
             <WorkerName
               rank={rank}
               name={name}
-              self={rank === own}
-              short={workers.length > MAX_NAMED}
+              isSelf={rank === ownRank}
+              isAbbreviated={workers.length > MAX_FULL_NAMES}
             />
           </li>
         ))}
@@ -155,12 +167,8 @@ export function ChartBar({ workers }: { workers: ChartLine[] }) {
       <SmoothingControl />
       <Choice
         label={pageTexts.regions.xAxis}
-        options={
-          Object.fromEntries(
-            all.filter(([name]) => resolveXAxis(name, counted) === name),
-          ) as Record<XAxis, string>
-        }
-        value={resolveXAxis(axis, counted)}
+        options={Object.fromEntries(availableAxes) as Record<XAxis, string>}
+        value={resolveXAxis(axis, stepOrRound)}
         onChange={setAxis}
       />
     </div>

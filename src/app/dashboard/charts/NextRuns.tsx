@@ -1,8 +1,14 @@
+/*
+ * Suggests runs to start after one has finished: the full-length version of a short run, and
+ * control runs that differ in one respect. If the finished run is itself such a control, the
+ * suggestions are derived from the original run.
+ */
+
 import { Button, Group } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo } from 'react'
 import { logIgnored } from '../../../engine/index.ts'
-import { without } from '../../../library/index.ts'
+import { removeDraftFields } from '../../../library/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
@@ -17,42 +23,43 @@ import { useAnnounceSuggestion, useNextStep } from '../run/use-next-step.ts'
 /** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
 export function NextRuns({ run }: { run: ShownRun }) {
   const { trainTogether } = useActions()
-  const kept = useKeptRuns(({ runs }) => runs)
+  const storedRuns = useKeptRuns(({ runs }) => runs)
   const tabCount = useLab(({ room }) => listAvailableTabs(room).length)
-  const original = useMemo(() => findOriginalRun(run, kept ?? []), [run, kept])
-  const config = original?.config ?? run.config
+  const originalRun = useMemo(() => findOriginalRun(run, storedRuns ?? []), [run, storedRuns])
+  const config = originalRun?.config ?? run.config
   const nextRuns = useMemo(() => suggestNextRuns(config, run.config), [config, run.config])
   useAnnounceSuggestion(nextRuns.length > 0)
   const primaryRun = useNextStep() === 'suggested-run' ? nextRuns[0] : null
   if (nextRuns.length === 0) return null
 
-  const wasSimulated = original?.simulated ?? run.simulation !== null
-  // In a room, every tab is a worker. With another number of them, a control would differ in that too.
+  const wasSimulated = originalRun?.simulated ?? run.simulation !== null
+  // Every tab is one worker. With another number of tabs, a control run would differ in that too,
+  // so it is simulated instead.
   const hasOtherTabCount = !wasSimulated && tabCount !== config.workers
-  const start = ({ kind, draft }: NextRun) => {
+  const startRun = ({ kind, draft }: NextRun) => {
     const simulated = wasSimulated || (kind === 'full' ? tabCount <= 1 : hasOtherTabCount)
     const { replay, metrics } = useLab.getState()
     if (replay) compareWithNext(run, metrics)
-    setDraft(simulated ? draft : without(draft, 'workers'))
+    setDraft(simulated ? draft : removeDraftFields(draft, 'workers'))
     // A refusal is already on the screen.
     trainTogether(simulated).catch(logIgnored('run', 'starting a run'))
   }
   const hasControls = nextRuns.some(({ kind }) => kind !== 'full')
   const notes = [
-    original && runTexts.next.ofOriginal(original.name),
+    originalRun && runTexts.next.ofOriginal(originalRun.name),
     hasControls && hasOtherTabCount && runTexts.next.simulatedControls(config.workers, tabCount),
   ].filter(Boolean)
   return (
     <Group role="group" className="next-runs" gap="2px 8px" aria-label={runTexts.next.label}>
-      {nextRuns.map((next) => (
+      {nextRuns.map((nextRun) => (
         <Button
-          key={next.kind}
+          key={nextRun.kind}
           size="compact-xs"
-          variant={next === primaryRun ? 'filled' : 'light'}
+          variant={nextRun === primaryRun ? 'filled' : 'light'}
           leftSection={<PlayIcon size={12} />}
-          onClick={() => start(next)}
+          onClick={() => startRun(nextRun)}
         >
-          {runTexts.next[next.kind]}
+          {runTexts.next[nextRun.kind]}
         </Button>
       ))}
       {notes.length > 0 && <p className="dim small">{notes.join(' ')}</p>}

@@ -1,4 +1,9 @@
-import { computeSpectralGap, testedOn } from '../../../cluster/index.ts'
+/*
+ * The card with the latest numbers of a run: its scores, consensus distance, privacy budget and
+ * traffic.
+ */
+
+import { computeSpectralGap, describeTestSets } from '../../../cluster/index.ts'
 import {
   computePrivacyBudget,
   describePrivacyCaveats,
@@ -26,28 +31,27 @@ import {
   formatRunScore,
   listSecondaryMetrics,
 } from '../../record/past-runs/stored-run.ts'
-import { emptyText } from './LiveChart.tsx'
+import { explainMissingData } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
 
-/** The latest figures of the run. */
 export function Numbers() {
   const run = useLab((state) => state.run)
-  const empty = useLab(emptyText)
+  const emptyReason = useLab(explainMissingData)
   const { metrics } = useLiveMetrics()
-  const facts = run && !metrics.isEmpty ? factsOf(run, metrics) : []
+  const facts = run && !metrics.isEmpty ? listFacts(run, metrics) : []
   return (
     <Card
       title={chartTexts.numbers}
       help={chartTexts.numbersHelp}
       className="numbers"
-      empty={facts.length === 0 && empty}
+      empty={facts.length === 0 && emptyReason}
     >
       <dl>
         {facts.map(({ name, value, note }) => (
           <div key={name} data-part={Array.isArray(value) || undefined}>
             <dt>{name}</dt>
-            <dd>{Array.isArray(value) ? <Parts parts={value} /> : value}</dd>
+            <dd>{Array.isArray(value) ? <CommaList parts={value} /> : value}</dd>
             {note && <dd className="about">{note}</dd>}
           </div>
         ))}
@@ -57,7 +61,7 @@ export function Numbers() {
 }
 
 /** A list whose lines break only between its parts. */
-function Parts({ parts }: { parts: string[] }) {
+function CommaList({ parts }: { parts: string[] }) {
   return parts.map((part, i) => (
     <Fragment key={part}>
       {i > 0 && ' '}
@@ -68,51 +72,53 @@ function Parts({ parts }: { parts: string[] }) {
 
 interface Fact {
   name: string
-  /** a list splits up the fact before it */
+  /** a list is a breakdown of the preceding fact */
   value: string | string[]
-  /** what the figure is of */
+  /** a remark, such as the test set on which the value was measured */
   note?: string | null
 }
 
-function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
+function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const result = findLatestResult(metrics)
   const facts: Fact[] = []
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
-  const earlier =
+  // The averaged model may have been evaluated last at an earlier step than the local models.
+  const averagedStepSuffix =
     averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
   const figures = computeRunFigures(metrics)
-  const names = chartTexts.results[taskOf(run.config)]
-  const resultOf = (which: keyof typeof names) => formatRunScore(run.config, figures, which) ?? '–'
-  const tested = testedOn(result?.tested, run.config)
-  const many = hasClients(run.config)
+  const labels = chartTexts.results[taskOf(run.config)]
+  const formatScore = (statistic: keyof typeof labels) =>
+    formatRunScore(run.config, figures, statistic) ?? '–'
+  const testSets = describeTestSets(result?.tested, run.config)
+  const isCrossDevice = hasClients(run.config)
   if (result)
     facts.push({
-      name: names.averaged,
-      value: `${resultOf('averaged')}${earlier}`,
-      note: tested.averaged && `on ${tested.averaged}`,
+      name: labels.averaged,
+      value: `${formatScore('averaged')}${averagedStepSuffix}`,
+      note: testSets.averaged && `on ${testSets.averaged}`,
     })
   for (const [name, value] of listSecondaryMetrics(result ?? {})) facts.push({ name, value })
-  const missed = resolveInputFormat(run.config).classNames.filter(
+  const neverPredictedClasses = resolveInputFormat(run.config).classNames.filter(
     (_, label) => result?.classification?.recall[label] === 0,
   )
-  if (missed.length > 0 && step === run.config.steps)
-    facts.push({ name: 'Never found', value: [named(missed)] })
-  // Workers that play clients all have the same model, and so do all before the first step.
-  if (step > 0 && !many)
+  if (neverPredictedClasses.length > 0 && step === run.config.steps)
+    facts.push({ name: 'Never found', value: [named(neverPredictedClasses)] })
+  // All workers have the same model before the first step, and always if they simulate clients.
+  if (step > 0 && !isCrossDevice)
     facts.push(
-      { name: names.mean, value: resultOf('mean') },
+      { name: labels.mean, value: formatScore('mean') },
       {
-        name: names.worst,
-        value: resultOf('worst'),
-        note: tested.own && `local models, on ${tested.own}`,
+        name: labels.worst,
+        value: formatScore('worst'),
+        note: testSets.own && `local models, on ${testSets.own}`,
       },
     )
-  if (consensusDistance !== null && metrics.workers.size > 1 && !many)
+  if (consensusDistance !== null && metrics.workers.size > 1 && !isCrossDevice)
     facts.push({
       name: 'Consensus distance',
       value: isExactConsensus(consensusDistance)
         ? chartTexts.exactConsensus
-        : `${formatNumber(consensusDistance)}${earlier}`,
+        : `${formatNumber(consensusDistance)}${averagedStepSuffix}`,
     })
   const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
   if (budget)
@@ -123,24 +129,25 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
     })
   facts.push(
     { name: 'Sent per worker', value: formatBytes(figures.sentBytes) },
-    ...partsOf(metrics),
+    ...listUploadBreakdown(metrics),
     {
       name: 'Sent by all',
       value: formatBytes(sum(metrics.listWorkers().map(({ sentBytes }) => sentBytes))),
     },
   )
-  if (many && figures.serverBytes)
+  if (isCrossDevice && figures.serverBytes)
     facts.push({ name: chartTexts.sentByClients, value: formatBytes(figures.serverBytes) })
   if (run.parameters !== null)
     facts.push({ name: 'Model parameters', value: formatCount(run.parameters) })
-  const gap = findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
-  if (gap !== null)
-    facts.push({ name: capitalized(getSpectralGapLabel(run)), value: formatNumber(gap) })
+  const spectralGap =
+    findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
+  if (spectralGap !== null)
+    facts.push({ name: capitalized(getSpectralGapLabel(run)), value: formatNumber(spectralGap) })
   return facts
 }
 
-/** What the sent bytes of a worker consist of. */
-function partsOf(metrics: MetricsStore): Fact[] {
+/** Lists the bytes that a worker has sent by kind, as one fact. */
+function listUploadBreakdown(metrics: MetricsStore): Fact[] {
   const workers = metrics.listWorkers()
   const columns = [...payloadKinds, 'framingBytes'] as const
   const parts = columns

@@ -1,6 +1,6 @@
 /*
- * The top of the dashboard: the run's test accuracy and, once it is over, what it has shown and
- * what to train next.
+ * The top of the dashboard: the run's test accuracy and, once it has ended, a concluding sentence
+ * and suggestions for the next run.
  */
 
 import { useMemo } from 'react'
@@ -14,7 +14,7 @@ import { getShownOutcome } from '../../lab/past-runs/replay.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { getPartitionChoice, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
-import { conclusion } from '../../record/conclusion.ts'
+import { describeConclusion } from '../../record/conclusion.ts'
 import { findLatestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { NextRuns } from './NextRuns.tsx'
@@ -27,19 +27,19 @@ export function Outcome() {
   )
   const isFinished = useLab((state) => getShownOutcome(state) === 'finished')
   // The example and the start page's recordings are not among the user's runs.
-  const isKept = useKeptRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
-  const hasNextRuns = mayChooseNext && isFinished && (run?.phase !== 'replay' || isKept)
+  const isStored = useKeptRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
+  const hasNextRuns = mayChooseNext && isFinished && (run?.phase !== 'replay' || isStored)
   return (
     <div className="outcome">
-      {run && taskOf(run.config) === 'classification' && <Accuracy run={run} />}
+      {run && taskOf(run.config) === 'classification' && <HeadlineAccuracy run={run} />}
       <Conclusion />
       {run && hasNextRuns && <NextRuns run={run} />}
     </div>
   )
 }
 
-function Accuracy({ run: { config } }: { run: ShownRun }) {
-  const { metrics } = useLiveMetrics(evaluationsOf)
+function HeadlineAccuracy({ run: { config } }: { run: ShownRun }) {
+  const { metrics } = useLiveMetrics(countEvaluations)
   const headline = chooseHeadline(config, findLatestResult(metrics))
   return (
     <p className="outcome-accuracy">
@@ -54,8 +54,8 @@ function Accuracy({ run: { config } }: { run: ShownRun }) {
 }
 
 /**
- * The average of unrelated or personal models says little, so such runs show the mean of their
- * local models.
+ * Chooses the accuracy to show. The average of unrelated or personalized models means little, so
+ * such runs show the mean accuracy of their local models.
  */
 function chooseHeadline(config: RunConfig, result: RunResult | null) {
   if (!result) return null
@@ -67,19 +67,19 @@ function chooseHeadline(config: RunConfig, result: RunResult | null) {
   return { model: 'averaged model', accuracy: accuracy.averaged, step: averagedStep ?? step }
 }
 
-const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
+const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 
 /**
- * What a run has shown, once it is over. The element is always there, because screen readers only
- * announce what changes inside it.
+ * The sentence that sums up a run once it has ended. The element is always rendered, because screen
+ * readers announce only changes inside an existing one.
  */
 export function Conclusion() {
   const run = useLab((state) => state.run)
   const end = useLab(getShownOutcome)
-  const earlier = useKeptRuns(({ runs }) => runs)
-  const { metrics, revision } = useLiveMetrics(evaluationsOf)
-  // Recordings may lack the shards, which follow from the settings.
-  const { shards: derived } = usePlannedShards(
+  const storedRuns = useKeptRuns(({ runs }) => runs)
+  const { metrics, revision } = useLiveMetrics(countEvaluations)
+  // Recordings may lack the shards, which are then derived from the settings.
+  const { shards: derivedShards } = usePlannedShards(
     run && end && !run.shards ? getPartitionChoice(run.config) : null,
   )
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
@@ -87,11 +87,17 @@ export function Conclusion() {
     () =>
       run &&
       end &&
-      conclusion(
-        { ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics },
-        earlier ?? [],
+      describeConclusion(
+        {
+          ...run,
+          simulated: run.simulation !== null,
+          end,
+          shards: run.shards ?? derivedShards,
+          metrics,
+        },
+        storedRuns ?? [],
       ),
-    [run, end, derived, metrics, revision, earlier],
+    [run, end, derivedShards, metrics, revision, storedRuns],
   )
   return (
     <p className="conclusion" role="status">

@@ -1,3 +1,7 @@
+/*
+ * The legend of the earlier runs that the charts compare with the run on screen.
+ */
+
 import { Group } from '@mantine/core'
 import { useMemo } from 'react'
 import type { Task } from '../../../engine/index.ts'
@@ -7,23 +11,28 @@ import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { type ComparedRuns, nameComparedRuns } from '../../record/past-runs/earlier-runs.ts'
-import { RunSample } from '../../record/past-runs/RunSample.tsx'
+import { RunLineSample } from '../../record/past-runs/RunLineSample.tsx'
 
-/** The run on screen, and the earlier runs that have the same charts. */
+/** Returns the names of the run on screen and of the earlier runs that have the same task. */
 export function useComparedRuns(task: Task): ComparedRuns {
-  const earlier = useLab((state) => state.earlier)
-  const id = useLab((state) => state.run?.id)
+  const earlierRuns = useLab((state) => state.earlier)
+  const runId = useLab((state) => state.run?.id)
   const config = useLab((state) => state.run?.config)
-  const kept = useKeptRuns(({ runs }) => runs)
+  const storedRuns = useKeptRuns(({ runs }) => runs)
   return useMemo(
-    () => nameComparedRuns(earlier, id !== undefined && config ? { id, config } : null, task, kept),
-    [earlier, id, config, task, kept],
+    () =>
+      nameComparedRuns(
+        earlierRuns,
+        runId !== undefined && config ? { id: runId, config } : null,
+        task,
+        storedRuns,
+      ),
+    [earlierRuns, runId, config, task, storedRuns],
   )
 }
 
-/** Names the line of each compared run. */
-export function RunLegend({ earlier, currentName }: ComparedRuns) {
-  if (earlier.length === 0) return null
+export function RunLegend({ earlier: earlierRuns, currentName }: ComparedRuns) {
+  if (earlierRuns.length === 0) return null
   return (
     <section className="earlier-runs" aria-label={chartTexts.runs.earlier}>
       <Group component="span" className="dim" gap={0} wrap="nowrap">
@@ -31,14 +40,14 @@ export function RunLegend({ earlier, currentName }: ComparedRuns) {
         <HelpMark label={chartTexts.runs.earlier} help={chartTexts.runs.help} />
       </Group>
       <ul>
-        {earlier.map(({ id, name, look }) => (
+        {earlierRuns.map(({ id, name, lineStyle }) => (
           <li key={id}>
-            <RunSample look={look} />
+            <RunLineSample lineStyle={lineStyle} />
             <span dir="auto">{name}</span>
             <button
               type="button"
               className="plain"
-              aria-label={chartTexts.runs.remove(`${look.letter}: ${name}`)}
+              aria-label={chartTexts.runs.remove(`${lineStyle.letter}: ${name}`)}
               onClick={() => endComparison(id)}
             >
               ×

@@ -10,13 +10,13 @@ import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { accuracyChart, testBitsChart } from '../../record/charts/accuracy.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
-import { withChosen } from '../../record/past-runs/earlier-runs.ts'
-import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
+import { addPinnedRun } from '../../record/past-runs/earlier-runs.ts'
+import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { Charts } from './Charts.tsx'
 
 const firstTitle = () => document.querySelector('.chart-grid h2')?.textContent
 
-it('has the charts of what has been trained, whatever the next run will learn from', async () => {
+it('shows the charts of the trained run, whichever data set the next run will use', async () => {
   const root = createRoot(document.body.appendChild(document.createElement('div')))
   root.render(
     <MantineProvider>
@@ -33,8 +33,8 @@ it('has the charts of what has been trained, whatever the next run will learn fr
     metrics: createMetricsStore([evaluationEvent(0, 10), evaluationEvent(1, 10)]),
   })
   await expect.poll(firstTitle).toContain(accuracyChart.title)
-  const text = finishedRun('text', parseRunConfig({ dataset: 'speeches' }))
-  useLab.setState({ run: null, earlier: withChosen([], text, useLab.getState().metrics) })
+  const text = createFinishedRun('text', parseRunConfig({ dataset: 'speeches' }))
+  useLab.setState({ run: null, earlier: addPinnedRun([], text, useLab.getState().metrics) })
   setDraft({ dataset: 'mnist' })
   await expect.poll(firstTitle).toContain(testBitsChart.title)
   root.unmount()

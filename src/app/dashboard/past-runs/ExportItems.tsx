@@ -1,3 +1,8 @@
+/*
+ * The items of the menu that exports a run. The code that writes the files (export-files.ts) is
+ * loaded when an item is chosen. A `Slot` is a place where optional extras add their own items.
+ */
+
 import { Box, Menu } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
@@ -9,51 +14,60 @@ import {
   type TrainedModel,
   taskOf,
 } from '../../../engine/index.ts'
-import { commandOf, repetitionOf, sweepOf } from '../../../library/index.ts'
+import {
+  buildRepeatCommand,
+  formatRepeatCommand,
+  formatRepeatSweep,
+} from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import type { Exportable, RunExports, SlotProps } from '../../lab/extras.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { listCharts } from '../../record/charts/index.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
-import { SheetForms } from './SheetForms.tsx'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
+import { CsvDialectItems } from './CsvDialectItems.tsx'
 import { exportTexts } from './texts.ts'
 
 interface ExportItemsProps {
   /** Returns the run without its metrics. */
-  find(): KeptRun
+  getRun(): StoredRun
   /** Called when a format is chosen. If it rejects, the error is logged for the user. */
-  load(): Promise<Exportable>
+  loadRun(): Promise<Exportable>
   model?: SlotProps['modelExports']['model']
-  /** whose model it is, if it is a personal one */
+  /** the worker whose model it is, if the run has personalized models */
   owner?: string
-  /** more items, which stand before the files */
+  /** further items, which are listed under “More”, ahead of the file formats */
   children?: ReactNode
 }
 
-/** Menu items with the formats for exporting a run. */
-export function ExportItems({ find, load, model = null, owner, children }: ExportItemsProps) {
-  const [{ config }] = useState(find)
+export function ExportItems({ getRun, loadRun, model = null, owner, children }: ExportItemsProps) {
+  const [{ config }] = useState(getRun)
   const [showsMore, setShowsMore] = useState(false)
-  const titles = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
+  const chartTitles = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
     ({ title }) => title,
   )
   const save: RunExports['save'] = async (write) => {
     try {
-      const exported = await load()
-      await write(exported, fileNameOf(exported.run.name, exported.run.endedAtMs))
+      const exportable = await loadRun()
+      await write(exportable, fileNameOf(exportable.run.name, exportable.run.endedAtMs))
     } catch (error) {
       addToLog('error', messageOf(error))
     }
   }
   const saveAs = (
-    format: Exclude<keyof typeof import('./export-files.ts'), 'saveAll'>,
+    writerName: Exclude<keyof typeof import('./export-files.ts'), 'saveZip'>,
     title: string | null = null,
   ) =>
-    save(async (exported, name) =>
-      (await import('./export-files.ts'))[format](exported, name, title),
-    )
+    save(async (exportable, name) => {
+      const writers = await import('./export-files.ts')
+      return writers[writerName](exportable, name, title)
+    })
+  const saveEverything = () =>
+    save(async (exportable, name) => {
+      const writers = await import('./export-files.ts')
+      return writers.saveZip(exportable, name, model?.trained)
+    })
   return (
     <>
       <Menu.Item onClick={() => void saveAs('saveSvg')}>{exportTexts.figure}</Menu.Item>
@@ -62,21 +76,13 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
       </Menu.Item>
       <ModelItem
         model={model}
-        save={(name, trained) =>
-          download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))
+        save={(name, trainedModel) =>
+          download(`${name}.safetensors`, new Blob([writeSafetensors(trainedModel)]))
         }
       >
         {exportTexts.safetensors(owner)}
       </ModelItem>
-      <Menu.Item
-        onClick={() =>
-          void save(async (...run) =>
-            (await import('./export-files.ts')).saveAll(...run, model?.trained),
-          )
-        }
-      >
-        {exportTexts.everything}
-      </Menu.Item>
+      <Menu.Item onClick={() => void saveEverything()}>{exportTexts.everything}</Menu.Item>
       <Menu.Divider />
       <Menu.Item
         closeMenuOnClick={false}
@@ -88,29 +94,35 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
       </Menu.Item>
       {showsMore && (
         <div className="more-exports">
-          <CopyItems find={find} />
+          <CopyItems getRun={getRun} />
           {children}
-          <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
+          <Menu.Item onClick={() => void saveAs('saveWorkerTable')}>
+            {exportTexts.workers}
+          </Menu.Item>
           <Menu.Sub floatingStrategy="fixed">
             <Menu.Sub.Target>
               <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
             </Menu.Sub.Target>
             <Menu.Sub.Dropdown>
-              <SheetForms />
+              <CsvDialectItems />
             </Menu.Sub.Dropdown>
           </Menu.Sub>
-          <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
-          <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
+          <Menu.Item onClick={() => void saveAs('saveJsonLines')}>{exportTexts.lines}</Menu.Item>
+          <Menu.Item onClick={() => void saveAs('saveCsvWithSettings')}>
+            {exportTexts.csv}
+          </Menu.Item>
           <Slot name="dataExports" given={{ save }} />
           <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
-          <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
-          <Pictures
-            titles={titles}
+          <Menu.Item onClick={() => void saveAs('saveTensorBoardEvents')}>
+            {exportTexts.tensorBoard}
+          </Menu.Item>
+          <ChartImageMenu
+            chartTitles={chartTitles}
             label={exportTexts.svg}
             save={(title) => void saveAs('saveSvg', title)}
           />
-          <Pictures
-            titles={titles}
+          <ChartImageMenu
+            chartTitles={chartTitles}
             label={exportTexts.png}
             save={(title) => void saveAs('savePng', title)}
           />
@@ -121,18 +133,18 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
   )
 }
 
-interface PicturesProps {
-  /** of the charts that this kind of run has */
-  titles: readonly string[]
+interface ChartImageMenuProps {
+  /** the titles of the run's charts */
+  chartTitles: readonly string[]
   label: string
   save(title: string | null): void
 }
 
 /**
- * Menu items for all charts in one picture, for which `save` gets null, and for each chart, for
- * which it gets the title.
+ * A submenu that saves one chart, whose title `save` gets, or all charts in one image, for which it
+ * gets null.
  */
-function Pictures({ titles, label, save }: PicturesProps) {
+function ChartImageMenu({ chartTitles, label, save }: ChartImageMenuProps) {
   return (
     <Menu.Sub floatingStrategy="fixed">
       <Menu.Sub.Target>
@@ -140,7 +152,7 @@ function Pictures({ titles, label, save }: PicturesProps) {
       </Menu.Sub.Target>
       <Menu.Sub.Dropdown>
         <Menu.Item onClick={() => save(null)}>{exportTexts.all}</Menu.Item>
-        {titles.map((title) => (
+        {chartTitles.map((title) => (
           <Menu.Item key={title} onClick={() => save(title)}>
             {title}
           </Menu.Item>
@@ -151,23 +163,28 @@ function Pictures({ titles, label, save }: PicturesProps) {
 }
 
 /**
- * Menu items that copy how the command line repeats a run: with `lab simulate`, or with several
- * seeds in a sweep.
+ * Menu items that copy a way to repeat the run on the command line: a `lab simulate` command, or a
+ * sweep over several seeds.
  */
-function CopyItems({ find }: { find(): KeptRun }) {
+function CopyItems({ getRun }: { getRun(): StoredRun }) {
   const [{ command, sweep, note }] = useState(() => {
-    const repetition = repetitionOf(find())
+    const repetition = buildRepeatCommand(getRun())
     return {
-      command: commandOf(repetition, useLab.getState().meeting.command),
-      sweep: sweepOf(find()),
+      command: formatRepeatCommand(repetition, useLab.getState().meeting.command),
+      sweep: formatRepeatSweep(getRun()),
       note: repetition.note,
     }
   })
-  const item = (text: string, label: string, done: string, hint: string | null) => (
+  const renderCopyItem = (
+    text: string,
+    label: string,
+    copiedLabel: string,
+    hint: string | null,
+  ) => (
     <CopyButton value={text}>
       {({ copied, copy }) => (
         <Menu.Item closeMenuOnClick={false} title={text} onClick={copy}>
-          {copied ? done : label}
+          {copied ? copiedLabel : label}
           {hint && (
             <Box className="dim small" maw={280}>
               {hint}
@@ -179,14 +196,14 @@ function CopyItems({ find }: { find(): KeptRun }) {
   )
   return (
     <>
-      {item(command, exportTexts.command, exportTexts.copied, note)}
-      {item(sweep, exportTexts.sweep, exportTexts.sweepCopied, exportTexts.sweepHint)}
+      {renderCopyItem(command, exportTexts.command, exportTexts.copied, note)}
+      {renderCopyItem(sweep, exportTexts.sweep, exportTexts.sweepCopied, exportTexts.sweepHint)}
     </>
   )
 }
 
 interface ModelItemProps extends Pick<SlotProps['modelExports'], 'model'> {
-  save(name: string, trained: TrainedModel): unknown
+  save(name: string, trainedModel: TrainedModel): unknown
   children: ReactNode
 }
 

@@ -2,26 +2,27 @@ import { Box } from '@mantine/core'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
-const otherNames: Partial<Record<string, string>> = {
+const otherHostnames: Partial<Record<string, string>> = {
   localhost: '127.0.0.1',
   '127.0.0.1': 'localhost',
 }
 
 /**
- * A lab on this computer answers to two names, for which browsers store separately. A page cannot
- * see what the other name has, and a redirect would hide it for good, so each links to the other.
+ * Links to the same page under its other host name. A local server answers to both localhost and
+ * 127.0.0.1, for which browsers keep separate storage. A page cannot see the runs stored under the
+ * other name, and a redirect would hide them for good.
  */
 export function OtherAddress() {
   const isServedByLab = useLab(({ meeting }) => meeting.through === null)
-  const otherName = otherNames[location.hostname]
-  if (!otherName || !isServedByLab) return null
-  const other = new URL(location.pathname, location.href)
-  other.hostname = otherName
+  const otherHostname = otherHostnames[location.hostname]
+  if (!otherHostname || !isServedByLab) return null
+  const otherUrl = new URL(location.pathname, location.href)
+  otherUrl.hostname = otherHostname
   return (
     <Box component="p" className="dim small" mt={8}>
       {pastRunTexts.keptRuns.otherAddress}{' '}
-      <a href={other.href} target="_blank" rel="noreferrer">
-        {other.host}
+      <a href={otherUrl.href} target="_blank" rel="noreferrer">
+        {otherUrl.host}
       </a>
       .
     </Box>

@@ -1,3 +1,8 @@
+/*
+ * The bar that controls the replay of a stored run: play, pause, seek and speed. The example run
+ * that new visitors see gets a simpler bar.
+ */
+
 import { formatDateTime, formatDuration } from '../../base/format.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { atStep } from '../../base/texts/labels.ts'
@@ -7,7 +12,7 @@ import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { leaveReplay, playReplay, seekReplay, setReplaySpeed } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { type Replay, type Speed, speeds } from '../../record/past-runs/recording.ts'
+import { type Replay, type ReplaySpeed, replaySpeeds } from '../../record/past-runs/recording.ts'
 import './replay-bar.css'
 import { Button, Group, Tooltip } from '@mantine/core'
 import { PauseIcon, PlayIcon, SkipForwardIcon } from 'lucide-react'
@@ -16,28 +21,28 @@ import { useEffect, useRef } from 'react'
 /** Time between two updates of a playing recording. */
 const TICK_MS = 100
 /**
- * The example plays while the page opens, and each update draws most of the page. So there are as
- * few as during a run.
+ * The example plays while the page loads, and each update redraws most of the page. So it is
+ * updated only as often as a live run.
  */
 const EXAMPLE_TICK_MS = 250
-/** Positions of the slider. The pointer moves by one of them, an arrow key by `KEY_PLACES`. */
-const PLACES = 1_000
-const KEY_PLACES = 5
-
 /**
- * Says that a recording is on screen, and moves through it. Draws nothing for a run of this page.
+ * The number of steps of the slider. The pointer moves it by one, and an arrow key by
+ * `ARROW_KEY_STEPS`.
  */
+const SLIDER_STEPS = 1_000
+const ARROW_KEY_STEPS = 5
+
+/** Renders nothing unless a recording is on screen. */
 export function ReplayBar() {
   const replay = useLab((state) => state.replay)
-  return (
-    replay &&
-    (replay.example ? <ExampleBar replay={replay} /> : <Bar key={replay.kept.id} replay={replay} />)
-  )
+  if (!replay) return null
+  if (replay.isExample) return <ExampleBar replay={replay} />
+  return <StoredRunBar key={replay.storedRun.id} replay={replay} />
 }
 
 /** Says that this run is an example. It plays until somebody starts a run or closes it. */
-function ExampleBar({ replay: { playing, speed } }: { replay: Replay }) {
-  usePlaying(playing, speed, EXAMPLE_TICK_MS)
+function ExampleBar({ replay: { isPlaying, speed } }: { replay: Replay }) {
+  usePlaybackTimer(isPlaying, speed, EXAMPLE_TICK_MS)
   return (
     <section className="replay-bar" aria-label={pastRunTexts.example.title}>
       <p className="replay-title">
@@ -45,10 +50,10 @@ function ExampleBar({ replay: { playing, speed } }: { replay: Replay }) {
         <strong>{pastRunTexts.example.text}</strong>
       </p>
       <div className="replay-buttons">
-        <Button size="compact-xs" variant="default" onClick={() => playReplay(!playing)}>
-          {playing ? pastRunTexts.replay.pause : pastRunTexts.example.again}
+        <Button size="compact-xs" variant="default" onClick={() => playReplay(!isPlaying)}>
+          {isPlaying ? pastRunTexts.replay.pause : pastRunTexts.example.again}
         </Button>
-        <Button size="compact-xs" variant="default" onClick={leave}>
+        <Button size="compact-xs" variant="default" onClick={closeReplay}>
           {pastRunTexts.example.leave}
         </Button>
       </div>
@@ -56,18 +61,20 @@ function ExampleBar({ replay: { playing, speed } }: { replay: Replay }) {
   )
 }
 
-function Bar({ replay }: { replay: Replay }) {
-  const { kept, playing, speed } = replay
-  const name = useKeptRuns(({ runs }) => runs?.find(({ id }) => id === kept.id)?.name ?? kept.name)
-  usePlaying(playing, speed, TICK_MS)
+function StoredRunBar({ replay }: { replay: Replay }) {
+  const { storedRun, isPlaying, speed } = replay
+  const name = useKeptRuns(
+    ({ runs }) => runs?.find(({ id }) => id === storedRun.id)?.name ?? storedRun.name,
+  )
+  usePlaybackTimer(isPlaying, speed, TICK_MS)
   return (
     <section className="replay-bar" aria-label={pastRunTexts.replay.title}>
       <p className="replay-title">
         <span className="tag">{pastRunTexts.replay.title}</span>
         <strong dir="auto">{name}</strong>
         <span className="dim">
-          {headerTexts.runPhase[kept.end].toLowerCase()} {formatDateTime(kept.endedAtMs)}
-          {kept.message && `: ${kept.message}`}
+          {headerTexts.runPhase[storedRun.end].toLowerCase()} {formatDateTime(storedRun.endedAtMs)}
+          {storedRun.message && `: ${storedRun.message}`}
         </span>
       </p>
       <div className="replay-buttons">
@@ -75,12 +82,12 @@ function Bar({ replay }: { replay: Replay }) {
           <Button
             size="compact-xs"
             variant="default"
-            onClick={() => copySettingsToForm(replay.kept)}
+            onClick={() => copySettingsToForm(replay.storedRun)}
           >
             {pastRunTexts.replay.settings}
           </Button>
         </Tooltip>
-        <Button size="compact-xs" variant="default" onClick={leave}>
+        <Button size="compact-xs" variant="default" onClick={closeReplay}>
           {pastRunTexts.replay.leave}
         </Button>
       </div>
@@ -90,57 +97,61 @@ function Bar({ replay }: { replay: Replay }) {
 }
 
 function ReplaySlider({
-  replay: { kept, cursor, unasked, seconds, playing, speed },
+  replay: { storedRun, cursor, isAutoOpened, seconds, isPlaying, speed },
 }: {
   replay: Replay
 }) {
   const { duration } = cursor.recording
   const slider = useRef<HTMLInputElement>(null)
-  // The slider is at the top of the view, so focusing it need not scroll. Whoever opens the page
-  // starts at its beginning instead.
+  // The slider is at the top of the view, so focusing it need not scroll. If the page has opened
+  // the recording by itself, the focus stays at the top of the page.
   // biome-ignore lint/correctness/useExhaustiveDependencies: each recording that is opened has a cursor of its own
   useEffect(() => {
-    if (!unasked) slider.current?.focus({ preventScroll: true })
+    if (!isAutoOpened) slider.current?.focus({ preventScroll: true })
   }, [cursor])
-  // While it plays, a screen reader would read every new place.
-  const place = pastRunTexts.replay.place(
+  // Screen readers get this text only during a pause, because they would read every new position.
+  const positionText = pastRunTexts.replay.place(
     formatDuration(seconds),
     formatDuration(duration),
-    atStep(kept.config, cursor.metrics.maxStep),
+    atStep(storedRun.config, cursor.metrics.maxStep),
   )
   return (
     <Group className="replay-slider" gap={10} w="100%" wrap="nowrap">
       <Button
         size="compact-xs"
         variant="default"
-        aria-label={playing ? pastRunTexts.replay.pause : pastRunTexts.replay.play}
-        onClick={() => playReplay(!playing)}
+        aria-label={isPlaying ? pastRunTexts.replay.pause : pastRunTexts.replay.play}
+        onClick={() => playReplay(!isPlaying)}
       >
-        {playing ? <PauseIcon size={13} /> : <PlayIcon size={13} />}
+        {isPlaying ? <PauseIcon size={13} /> : <PlayIcon size={13} />}
       </Button>
       <input
         ref={slider}
         type="range"
         aria-label={pastRunTexts.replay.slider}
-        aria-valuetext={playing ? pastRunTexts.replay.playing(formatDuration(duration)) : place}
+        aria-valuetext={
+          isPlaying ? pastRunTexts.replay.playing(formatDuration(duration)) : positionText
+        }
         min={0}
-        max={PLACES}
+        max={SLIDER_STEPS}
         step={1}
-        value={duration > 0 ? Math.round((PLACES * seconds) / duration) : PLACES}
-        onChange={(event) => seekReplay((duration * Number(event.currentTarget.value)) / PLACES)}
+        value={duration > 0 ? Math.round((SLIDER_STEPS * seconds) / duration) : SLIDER_STEPS}
+        onChange={(event) =>
+          seekReplay((duration * Number(event.currentTarget.value)) / SLIDER_STEPS)
+        }
         onKeyDown={(event) => {
-          const direction = directions[event.key]
+          const direction = directionByKey[event.key]
           if (!direction) return
           event.preventDefault()
-          seekReplay(seconds + (direction * duration * KEY_PLACES) / PLACES)
+          seekReplay(seconds + (direction * duration * ARROW_KEY_STEPS) / SLIDER_STEPS)
         }}
       />
-      <output className="number">{place}</output>
+      <output className="number">{positionText}</output>
       <Choice
         label={pastRunTexts.replay.speed}
-        options={Object.fromEntries(speeds.map((value) => [value, `${value}×`]))}
+        options={Object.fromEntries(replaySpeeds.map((value) => [value, `${value}×`]))}
         value={String(speed)}
-        onChange={(value) => setReplaySpeed(Number(value) as Speed)}
+        onChange={(value) => setReplaySpeed(Number(value) as ReplaySpeed)}
       />
       <Tooltip label={pastRunTexts.replay.end}>
         <Button
@@ -157,16 +168,17 @@ function ReplaySlider({
 }
 
 /** Direction of each arrow key. Page, Home and End keys work as in every slider. */
-const directions: Record<string, 1 | -1 | undefined> = {
+const directionByKey: Record<string, 1 | -1 | undefined> = {
   ArrowRight: 1,
   ArrowUp: 1,
   ArrowLeft: -1,
   ArrowDown: -1,
 }
 
-function usePlaying(playing: boolean, speed: Speed, tickMs: number): void {
+/** Advances the replay in real time while it is playing. */
+function usePlaybackTimer(isPlaying: boolean, speed: ReplaySpeed, tickMs: number): void {
   useEffect(() => {
-    if (!playing) return
+    if (!isPlaying) return
     let lastMs = performance.now()
     const timer = setInterval(() => {
       const nowMs = performance.now()
@@ -175,13 +187,14 @@ function usePlaying(playing: boolean, speed: Speed, tickMs: number): void {
       lastMs = nowMs
     }, tickMs)
     return () => clearInterval(timer)
-  }, [playing, speed, tickMs])
+  }, [isPlaying, speed, tickMs])
 }
 
 /**
- * The button disappears together with its focus, so the selected tab of the view takes the focus.
+ * Closes the replay. The button that had the focus disappears, so the selected tab of the view
+ * takes it.
  */
-function leave(): void {
+function closeReplay(): void {
   leaveReplay()
   document.querySelector<HTMLElement>('.views [role="tab"][aria-selected="true"]')?.focus()
 }

@@ -1,3 +1,8 @@
+/*
+ * One row of the table of stored runs, with the run's editable name, its results, and buttons to
+ * replay, compare, export and delete it.
+ */
+
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
 import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
 import { useState } from 'react'
@@ -17,12 +22,13 @@ import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
-import { MAX_COMPARED } from '../../record/past-runs/earlier-runs.ts'
-import { resultText } from '../../record/past-runs/kept-run.ts'
-import { showOpening } from '../../record/past-runs/opening.ts'
-import { RunSample } from '../../record/past-runs/RunSample.tsx'
+import { MAX_COMPARED_RUNS } from '../../record/past-runs/earlier-runs.ts'
+import { openWithProgress } from '../../record/past-runs/opening.ts'
+import { RunLineSample } from '../../record/past-runs/RunLineSample.tsx'
+import { formatRunScore } from '../../record/past-runs/stored-run.ts'
 import { ExportItems } from './ExportItems.tsx'
 
+/** @param difference what sets the run's settings apart from those of the other listed runs */
 export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
   const { name, endedAtMs, end, config, simulated, figures } = run
   const facts = [
@@ -35,13 +41,13 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
     facts.push(chartTexts.runs.workersChanged)
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
   if (hasModel) facts.push(pastRunTexts.keptRuns.hasModel)
-  const look = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.look)
+  const lineStyle = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.lineStyle)
   return (
     <tr>
       <th scope="row">
         <RunName key={name} run={run} />
         <div className="dim small run-facts">
-          {look && <RunSample look={look} />} {facts.join(' · ')}
+          {lineStyle && <RunLineSample lineStyle={lineStyle} />} {facts.join(' · ')}
         </div>
       </th>
       <td className="when">
@@ -51,29 +57,31 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
         {config.workers}
       </td>
       <td className="figure" data-label={pastRunTexts.keptRuns.columns.accuracy}>
-        {resultText(config, figures) ?? '–'}
+        {formatRunScore(config, figures) ?? '–'}
       </td>
       <td className="figure" data-label={pastRunTexts.keptRuns.columns.sent}>
-        {figures.sentBytes < 1e8
-          ? (figures.sentBytes / 1e6).toFixed(1)
-          : formatCount(figures.sentBytes / 1e6)}
+        {formatMegabytes(figures.sentBytes)}
       </td>
       <td>
-        <Buttons run={run} />
+        <RunButtons run={run} />
       </td>
     </tr>
   )
 }
+
+/** Formats bytes as a number of megabytes, with one decimal below 100. */
+const formatMegabytes = (bytes: number) =>
+  bytes < 1e8 ? (bytes / 1e6).toFixed(1) : formatCount(bytes / 1e6)
 
 /**
  * A text field that looks like text. Enter or leaving the field accepts the new name; Escape
  * restores the old one.
  */
 function RunName({ run: { id, name } }: { run: ArchivedRun }) {
-  const [typed, setTyped] = useState(name)
-  const done = () => {
-    const newName = typed.trim()
-    if (newName === '' || newName === name) setTyped(name)
+  const [typedName, setTypedName] = useState(name)
+  const commitName = () => {
+    const newName = typedName.trim()
+    if (newName === '' || newName === name) setTypedName(name)
     else void renameRun(id, newName)
   }
   return (
@@ -83,47 +91,45 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
       aria-label={pastRunTexts.keptRuns.nameOf(name)}
       title={name}
       maxLength={120}
-      value={typed}
-      onChange={(event) => setTyped(event.currentTarget.value)}
-      onBlur={done}
+      value={typedName}
+      onChange={(event) => setTypedName(event.currentTarget.value)}
+      onBlur={commitName}
       onKeyDown={(event) => {
         const key = typedKey(event)
-        if (key === 'Enter') done()
-        if (key === 'Escape') setTyped(name)
+        if (key === 'Enter') commitName()
+        if (key === 'Escape') setTypedName(name)
       }}
     />
   )
 }
 
-function Buttons({ run }: { run: ArchivedRun }) {
+function RunButtons({ run }: { run: ArchivedRun }) {
   const { id, name } = run
-  const active = useLab((state) => isActive(state.run))
-  const onScreen = useLab((state) => state.run?.id === id)
-  const compared = useLab((state) => state.earlier.some((other) => other.id === id))
-  const full = useLab((state) => state.earlier.length >= MAX_COMPARED) && !compared
-  const replay = async () => {
-    const recording = await showOpening(name, (watch) => loadRecording(run, watch))
+  const isRunActive = useLab((state) => isActive(state.run))
+  const isOnScreen = useLab((state) => state.run?.id === id)
+  const isCompared = useLab((state) => state.earlier.some((other) => other.id === id))
+  const isComparisonFull =
+    useLab((state) => state.earlier.length >= MAX_COMPARED_RUNS) && !isCompared
+  let compareLabel = pastRunTexts.keptRuns.compare(name)
+  if (isOnScreen) compareLabel = pastRunTexts.keptRuns.onScreen(name)
+  else if (isComparisonFull) compareLabel = chartTexts.runs.fullFor(name)
+  const startReplay = async () => {
+    const recording = await openWithProgress(name, (readOptions) => loadRecording(run, readOptions))
     if (recording) watchReplay(run, recording.metrics, recording.insight)
   }
   return (
     <Group className="run-buttons" gap={2} justify="flex-end" wrap="nowrap">
       <RunAction
-        label={active ? pastRunTexts.replay.busy : pastRunTexts.keptRuns.replay(name)}
-        disabled={active}
-        onClick={() => logFailure(replay())}
+        label={isRunActive ? pastRunTexts.replay.busy : pastRunTexts.keptRuns.replay(name)}
+        disabled={isRunActive}
+        onClick={() => logFailure(startReplay())}
       >
         <PlayIcon size={15} />
       </RunAction>
       <RunAction
-        label={
-          onScreen
-            ? pastRunTexts.keptRuns.onScreen(name)
-            : full
-              ? chartTexts.runs.fullFor(name)
-              : pastRunTexts.keptRuns.compare(name)
-        }
-        disabled={onScreen || full}
-        pressed={compared && !onScreen}
+        label={compareLabel}
+        disabled={isOnScreen || isComparisonFull}
+        pressed={isCompared && !isOnScreen}
         onClick={() => logFailure(toggleComparison(run))}
       >
         <ChartSplineIcon size={15} />
@@ -142,8 +148,8 @@ function Buttons({ run }: { run: ArchivedRun }) {
         </Menu.Target>
         <Menu.Dropdown>
           <ExportItems
-            find={() => run}
-            load={async () => ({ run, metrics: await loadMetrics(run) })}
+            getRun={() => run}
+            loadRun={async () => ({ run, metrics: await loadMetrics(run) })}
           />
         </Menu.Dropdown>
       </Menu>

@@ -1,5 +1,10 @@
+/*
+ * The list of the runs that this browser has stored. They can be replayed, compared, renamed,
+ * exported and deleted, and files of other runs can be imported.
+ */
+
 import { useMemo, useState } from 'react'
-import { namesAmong } from '../../record/past-runs/difference.ts'
+import { nameByDifferences } from '../../record/past-runs/difference.ts'
 import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
@@ -17,26 +22,25 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { OtherAddress } from './OtherAddress.tsx'
 import { RunRow } from './RunRow.tsx'
 
-/** Runs that are listed at a time. */
-const PAGE = 40
+/** The number of runs that are listed at first, and added by each click on “more”. */
+const PAGE_SIZE = 40
 
-interface Opening {
-  /** called with a file that may be a run or something else */
+interface OpenFileProps {
+  /** called with the chosen file, which may hold a run or something else, such as a model */
   onOpen(file: File): void
 }
 
-/**
- * The runs that this browser has stored. They can be replayed, compared, renamed, exported and
- * deleted.
- */
-export function Runs({ onOpen }: Opening) {
+export function Runs({ onOpen }: OpenFileProps) {
   // Other tabs of this browser add their runs to the same list.
   useEffect(() => void refreshStoredRuns(), [])
   const runs = useKeptRuns((state) => state.runs)
-  const refusal = useKeptRuns((state) => state.refusal)
-  const [count, setCount] = useState(PAGE)
-  const listed = useMemo(() => runs?.slice(0, count) ?? [], [runs, count])
-  const differences = useMemo(() => namesAmong(listed.map(({ config }) => config)), [listed])
+  const storageError = useKeptRuns((state) => state.refusal)
+  const [listedCount, setListedCount] = useState(PAGE_SIZE)
+  const listedRuns = useMemo(() => runs?.slice(0, listedCount) ?? [], [runs, listedCount])
+  const differences = useMemo(
+    () => nameByDifferences(listedRuns.map(({ config }) => config)),
+    [listedRuns],
+  )
   return (
     <Stack className="runs" gap={10}>
       <Card
@@ -44,11 +48,11 @@ export function Runs({ onOpen }: Opening) {
         help={pastRunTexts.keptRuns.help}
         legend={<OpenButtons onOpen={onOpen} />}
       >
-        {refusal && <p className="problem">{pastRunTexts.keptRuns.refused(refusal)}</p>}
-        {!refusal && runs && runs.length > 0 && forgetsAfterAWeek() && (
+        {storageError && <p className="problem">{pastRunTexts.keptRuns.refused(storageError)}</p>}
+        {!storageError && runs && runs.length > 0 && forgetsAfterAWeek() && (
           <p className="dim">{pastRunTexts.keptRuns.forgotten}</p>
         )}
-        <Deleted />
+        <UndoDelete />
         {runs && runs.length > 0 ? (
           <table className="run-table">
             <thead>
@@ -70,7 +74,7 @@ export function Runs({ onOpen }: Opening) {
               </tr>
             </thead>
             <tbody>
-              {listed.map((run, i) => (
+              {listedRuns.map((run, i) => (
                 <Part
                   key={run.id}
                   name={run.name}
@@ -78,7 +82,7 @@ export function Runs({ onOpen }: Opening) {
                     label: pastRunTexts.keptRuns.delete(run.name),
                     go: () => void deleteRun(run),
                   }}
-                  wrap={inRow}
+                  wrap={wrapInRow}
                 >
                   <RunRow run={run} difference={differences[i]} />
                 </Part>
@@ -90,9 +94,9 @@ export function Runs({ onOpen }: Opening) {
             {runs ? pastRunTexts.keptRuns.empty : pastRunTexts.keptRuns.loading}
           </p>
         )}
-        {runs && runs.length > count && (
-          <Button variant="subtle" onClick={() => setCount(count + PAGE)}>
-            {pastRunTexts.keptRuns.more(runs.length - count)}
+        {runs && runs.length > listedCount && (
+          <Button variant="subtle" onClick={() => setListedCount(listedCount + PAGE_SIZE)}>
+            {pastRunTexts.keptRuns.more(runs.length - listedCount)}
           </Button>
         )}
         <OtherAddress />
@@ -101,13 +105,14 @@ export function Runs({ onOpen }: Opening) {
   )
 }
 
-const inRow = (problem: ReactNode) => (
+/** Wraps the error message of a row that has failed to render, so that it fits into the table. */
+const wrapInRow = (problem: ReactNode) => (
   <tr>
     <td colSpan={6}>{problem}</td>
   </tr>
 )
 
-function OpenButtons({ onOpen }: Opening) {
+function OpenButtons({ onOpen }: OpenFileProps) {
   return (
     <Group className="run-buttons" gap={2}>
       <Button size="compact-xs" variant="subtle" component="a" href="sweep.html" target="_blank">
@@ -118,17 +123,17 @@ function OpenButtons({ onOpen }: Opening) {
   )
 }
 
-function OpenButton({ onOpen }: Opening) {
+function OpenButton({ onOpen }: OpenFileProps) {
   // Browsers do not report a file that is chosen twice in a row, unless the input has been reset.
-  const forget = useRef<() => void>(null)
-  const open = (file: File | null) => {
-    forget.current?.()
+  const resetInput = useRef<() => void>(null)
+  const openFile = (file: File | null) => {
+    resetInput.current?.()
     if (file) onOpen(file)
   }
   return (
     <FileButton
-      onChange={open}
-      resetRef={forget}
+      onChange={openFile}
+      resetRef={resetInput}
       accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx"
     >
       {(props) => (
@@ -151,15 +156,15 @@ function OpenButton({ onOpen }: Opening) {
  * Offers to restore the run that was deleted last. The button takes the focus, because the delete
  * button is gone.
  */
-function Deleted() {
-  const deleted = useKeptRuns((state) => state.deleted)
+function UndoDelete() {
+  const deletion = useKeptRuns((state) => state.deleted)
   return (
     <div role="status">
-      {deleted && (
+      {deletion && (
         <Group gap={10} py={6}>
-          {pastRunTexts.keptRuns.deleted(deleted.run.name)}
+          {pastRunTexts.keptRuns.deleted(deletion.run.name)}
           <Button
-            key={deleted.run.id}
+            key={deletion.run.id}
             size="compact-xs"
             variant="light"
             autoFocus

@@ -1,9 +1,15 @@
 /* Writes a run in each format of the export menu. The menu loads this when one is chosen. */
 
 import { strToU8, zipSync } from 'fflate'
-import { metricLines, writeSafetensors } from '../../../cluster/index.ts'
+import { formatMetricLines, writeSafetensors } from '../../../cluster/index.ts'
 import { type TrainedModel, toStoredConfig } from '../../../engine/index.ts'
-import { eventTable, forSpreadsheets, toCsv, traceOf, workerTable } from '../../../library/index.ts'
+import {
+  buildEventTable,
+  buildWorkerTable,
+  formatEventsCsv,
+  formatSpreadsheetCsv,
+  generatePerfettoTrace,
+} from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import type { Exportable } from '../../lab/extras.ts'
 import type { SvgFile } from '../../record/charts/drawing/chart-file.tsx'
@@ -29,8 +35,8 @@ export async function saveZip(
   const events = metrics.sortedEvents()
   const contentsByName = {
     'config.json': JSON.stringify(toStoredConfig(run.config), null, 2),
-    'metrics.jsonl': metricLines(toMetricHeader(run), events),
-    'table.csv': forSpreadsheets(eventTable(events), useCsvDialect.getState().form),
+    'metrics.jsonl': formatMetricLines(toMetricHeader(run), events),
+    'table.csv': formatSpreadsheetCsv(buildEventTable(events), useCsvDialect.getState().form),
     'figure.svg': (await renderSvg({ run, metrics }, null)).svg,
     ...(trained && { 'model.safetensors': writeSafetensors(trained) }),
   }
@@ -47,7 +53,7 @@ export async function saveZip(
 export function saveJsonLines({ run, metrics }: Exportable, name: string): void {
   download(
     `${name}.jsonl`,
-    new Blob([metricLines(toMetricHeader(run), metrics.sortedEvents())], {
+    new Blob([formatMetricLines(toMetricHeader(run), metrics.sortedEvents())], {
       type: 'application/jsonl',
     }),
   )
@@ -55,23 +61,23 @@ export function saveJsonLines({ run, metrics }: Exportable, name: string): void 
 
 export async function saveTrace({ metrics }: Exportable, name: string): Promise<void> {
   const pieces: string[] = []
-  for await (const piece of traceOf(metrics.sortedEvents())) pieces.push(piece)
+  for await (const piece of generatePerfettoTrace(metrics.sortedEvents())) pieces.push(piece)
   download(`${name} trace.json`, new Blob(pieces, { type: 'application/json' }))
 }
 
 export function saveCsvWithSettings({ run, metrics }: Exportable): void {
   download(
     `${toStableFileName(run)}.csv`,
-    new Blob([toCsv(toMetricHeader(run), metrics.sortedEvents())], { type: 'text/csv' }),
+    new Blob([formatEventsCsv(toMetricHeader(run), metrics.sortedEvents())], { type: 'text/csv' }),
   )
 }
 
 export function saveSpreadsheet({ metrics }: Exportable, name: string): void {
-  saveCsvTable(name, eventTable(metrics.sortedEvents()))
+  saveCsvTable(name, buildEventTable(metrics.sortedEvents()))
 }
 
 export function saveWorkerTable({ run, metrics }: Exportable, name: string): void {
-  saveCsvTable(`${name} workers`, workerTable(run.config, metrics.evaluationEvents()))
+  saveCsvTable(`${name} workers`, buildWorkerTable(run.config, metrics.evaluationEvents()))
 }
 
 export async function saveSvg(

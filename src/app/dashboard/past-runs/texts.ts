@@ -1,4 +1,4 @@
-/** What is exported of a run. */
+/** The texts of the menu that exports a run. */
 export const exportTexts = {
   export: 'Export',
   figure: 'Figure (.svg)',

@@ -1,3 +1,8 @@
+/*
+ * The card with the confusion matrix of a worker's local model or of the averaged model, and its
+ * most frequent mistakes. Few classes are shown as a table, and many as a heat map.
+ */
+
 import { Box } from '@mantine/core'
 import { type PointerEvent, useMemo, useState } from 'react'
 import type { JointPredictions } from '../../../engine/index.ts'
@@ -8,53 +13,53 @@ import { chartTexts } from '../../record/charts/texts.ts'
 import {
   Confusion,
   type ConfusionCell,
-  type MatrixProps,
-  movedCell,
-  shareOf,
+  type ConfusionViewProps,
+  computeCellShare,
+  findAdjacentCell,
 } from '../../record/predictions/confusion.ts'
 import { ConfusionTable } from './ConfusionTable.tsx'
-import { predictionTexts as words } from './texts.ts'
+import { predictionTexts as texts } from './texts.ts'
 
 /** With more classes than this, cells are too small for numbers. */
-const MAX_NUMBERED = 16
-const MISTAKES = 6
+const MAX_TABLE_CLASSES = 16
+const MAX_LISTED_MISTAKES = 6
 
 interface Props {
   predictions: JointPredictions
   classes: string[]
+  /** the worker's name */
   name: string
   /** there is no averaged model to compare with */
-  alone: boolean
+  isOnlyModel: boolean
 }
 
-/** Which classes the models predict for the test images of each class. */
-export function ConfusionCard({ predictions, classes, name, alone }: Props) {
-  const [whose, setWhose] = useState<'worker' | 'averaged'>('worker')
-  const counts =
-    (whose === 'averaged' && !alone && predictions.averagedConfusion) || predictions.confusion
+export function ConfusionCard({ predictions, classes, name, isOnlyModel }: Props) {
+  const [shownModel, setShownModel] = useState<'worker' | 'averaged'>('worker')
+  const showsAveraged = shownModel === 'averaged' && !isOnlyModel
+  const counts = (showsAveraged && predictions.averagedConfusion) || predictions.confusion
   const confusion = useMemo(() => new Confusion(counts), [counts])
-  const [at, setAt] = useState<[number, number] | null>(null)
-  const cell =
-    at && at[0] < confusion.classes && at[1] < confusion.classes ? confusion.at(...at) : null
-  const describe = (cell: ConfusionCell) =>
-    words.cell(
+  const [selection, setSelection] = useState<[actual: number, predicted: number] | null>(null)
+  const isSelectionValid = selection?.every((label) => label < confusion.classCount)
+  const cell = selection && isSelectionValid ? confusion.at(...selection) : null
+  const describeCell = (cell: ConfusionCell) =>
+    texts.cell(
       formatCount(cell.count),
       formatCount(cell.total),
       classes[cell.actual],
       classes[cell.predicted],
     )
-  const mistakes = confusion.worst(MISTAKES)
-  const Matrix = confusion.classes > MAX_NUMBERED ? ConfusionMap : ConfusionTable
+  const mistakes = confusion.listTopMistakes(MAX_LISTED_MISTAKES)
+  const Matrix = confusion.classCount > MAX_TABLE_CLASSES ? ConfusionMap : ConfusionTable
   return (
     <Card
-      title={words.confusion}
-      help={words.confusionHelp}
+      title={texts.confusion}
+      help={texts.confusionHelp}
       legend={
-        !alone && (
+        !isOnlyModel && (
           <Choice
-            label={words.confusionOf}
-            value={whose}
-            onChange={setWhose}
+            label={texts.modelChoice}
+            value={shownModel}
+            onChange={setShownModel}
             options={{ worker: name, averaged: chartTexts.lines.averaged }}
           />
         )
@@ -66,25 +71,27 @@ export function ConfusionCard({ predictions, classes, name, alone }: Props) {
             confusion={confusion}
             classes={classes}
             cell={cell}
-            onCell={({ actual, predicted }) => setAt([actual, predicted])}
+            onCell={({ actual, predicted }) => setSelection([actual, predicted])}
           />
           <Box component="p" className="dim small" mih="2.8em" mt={4} aria-live="polite">
-            {cell ? `${describe(cell)}: ${formatPercent(shareOf(cell))}` : words.cellHint}
+            {cell
+              ? `${describeCell(cell)}: ${formatPercent(computeCellShare(cell))}`
+              : texts.cellHint}
           </Box>
         </div>
         <div>
-          <h3>{words.mistakes}</h3>
+          <h3>{texts.mistakes}</h3>
           {mistakes.length === 0 ? (
-            <p className="dim">{words.noMistakes}</p>
+            <p className="dim">{texts.noMistakes}</p>
           ) : (
             <ol className="rows small">
               {mistakes.map((mistake) => (
                 <li key={`${mistake.actual} ${mistake.predicted}`}>
                   {classes[mistake.actual]} <span aria-hidden="true">→</span>
-                  <span className="visually-hidden">{words.takenFor}</span>{' '}
+                  <span className="visually-hidden">{texts.mistakenFor}</span>{' '}
                   {classes[mistake.predicted]}{' '}
                   <span className="dim number">
-                    {words.of(formatCount(mistake.count), formatCount(mistake.total))}
+                    {texts.countOfTotal(formatCount(mistake.count), formatCount(mistake.total))}
                   </span>
                 </li>
               ))}
@@ -97,44 +104,50 @@ export function ConfusionCard({ predictions, classes, name, alone }: Props) {
 }
 
 /** Number of different shades of a cell. */
-const SHADES = 10
+const SHADE_COUNT = 10
 
 /**
  * A confusion matrix for many classes. It has no numbers, and draws only cells that are not empty.
  * Arrow keys and the pointer move from cell to cell.
  */
-function ConfusionMap({ confusion, cell, onCell }: MatrixProps) {
-  const { classes: side } = confusion
-  const point = ({ currentTarget, clientX, clientY }: PointerEvent<SVGSVGElement>) => {
-    const box = currentTarget.getBoundingClientRect()
-    const at = (place: number, length: number) =>
-      Math.min(side - 1, Math.max(0, Math.floor((place / length) * side)))
-    onCell(confusion.at(at(clientY - box.top, box.height), at(clientX - box.left, box.width)))
+function ConfusionMap({ confusion, cell, onCell }: ConfusionViewProps) {
+  const { classCount } = confusion
+  const selectCellAtPointer = ({
+    currentTarget,
+    clientX,
+    clientY,
+  }: PointerEvent<SVGSVGElement>) => {
+    const bounds = currentTarget.getBoundingClientRect()
+    const toLabel = (offsetPx: number, sizePx: number) =>
+      Math.min(classCount - 1, Math.max(0, Math.floor((offsetPx / sizePx) * classCount)))
+    const actual = toLabel(clientY - bounds.top, bounds.height)
+    const predicted = toLabel(clientX - bounds.left, bounds.width)
+    onCell(confusion.at(actual, predicted))
   }
   return (
     <>
-      <p className="dim axes">{words.mapAxes}</p>
+      <p className="dim axes">{texts.mapAxes}</p>
       <svg
         className="confusion-map"
-        viewBox={`0 0 ${side} ${side}`}
+        viewBox={`0 0 ${classCount} ${classCount}`}
         shapeRendering="crispEdges"
         role="application"
-        aria-label={words.matrix}
-        aria-roledescription={words.map}
+        aria-label={texts.matrix}
+        aria-roledescription={texts.map}
         // biome-ignore lint/a11y/noNoninteractiveTabindex: the arrow keys go from cell to cell
         tabIndex={0}
-        onPointerMove={point}
-        onPointerDown={point}
+        onPointerMove={selectCellAtPointer}
+        onPointerDown={selectCellAtPointer}
         onKeyDown={(event) => {
-          const next = movedCell(confusion, cell, event.key)
-          if (!next) return
+          const nextCell = findAdjacentCell(confusion, cell, event.key)
+          if (!nextCell) return
           event.preventDefault()
-          onCell(next)
+          onCell(nextCell)
         }}
       >
-        <path className="diagonal" d={`M0 0L${side} ${side}`} />
-        {shadesOf(confusion).map(({ shade, path }) => (
-          <path key={shade} d={path} fill="var(--heat)" fillOpacity={shade / SHADES} />
+        <path className="diagonal" d={`M0 0L${classCount} ${classCount}`} />
+        {buildShadePaths(confusion).map(({ shade, path }) => (
+          <path key={shade} d={path} fill="var(--heat)" fillOpacity={shade / SHADE_COUNT} />
         ))}
         {cell && (
           <rect
@@ -150,14 +163,16 @@ function ConfusionMap({ confusion, cell, onCell }: MatrixProps) {
   )
 }
 
-/** All cells of the same shade form one path. */
-function shadesOf(confusion: MatrixProps['confusion']): { shade: number; path: string }[] {
-  const paths = Array.from({ length: SHADES }, () => '')
-  for (let actual = 0; actual < confusion.classes; actual++)
-    for (let predicted = 0; predicted < confusion.classes; predicted++) {
-      const share = shareOf(confusion.at(actual, predicted))
+/** Builds one SVG path for all cells of each shade. The square root makes rare mistakes visible. */
+function buildShadePaths(
+  confusion: ConfusionViewProps['confusion'],
+): { shade: number; path: string }[] {
+  const paths = Array.from({ length: SHADE_COUNT }, () => '')
+  for (let actual = 0; actual < confusion.classCount; actual++)
+    for (let predicted = 0; predicted < confusion.classCount; predicted++) {
+      const share = computeCellShare(confusion.at(actual, predicted))
       if (share > 0)
-        paths[Math.ceil(Math.sqrt(share) * SHADES) - 1] += `M${predicted} ${actual}h1v1h-1z`
+        paths[Math.ceil(Math.sqrt(share) * SHADE_COUNT) - 1] += `M${predicted} ${actual}h1v1h-1z`
     }
   return paths.flatMap((path, i) => (path === '' ? [] : [{ shade: i + 1, path }]))
 }

@@ -3,42 +3,42 @@ import { useRef } from 'react'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import {
   type ConfusionCell,
-  type MatrixProps,
-  movedCell,
-  shareOf,
+  type ConfusionViewProps,
+  computeCellShare,
+  findAdjacentCell,
 } from '../../record/predictions/confusion.ts'
-import { predictionTexts as words } from './texts.ts'
+import { predictionTexts as texts } from './texts.ts'
 
 /**
  * A confusion matrix with a number in each cell. Cells are darker the larger their share of the row
  * is. Arrow keys move from cell to cell.
  */
-export function ConfusionTable({ confusion, classes, cell, onCell }: MatrixProps) {
+export function ConfusionTable({ confusion, classes, cell, onCell }: ConfusionViewProps) {
   const table = useRef<HTMLTableElement>(null)
-  const labels = Array.from({ length: confusion.classes }, (_, label) => label)
-  const current = cell ?? confusion.at(0, 0)
+  const labels = Array.from({ length: confusion.classCount }, (_, label) => label)
+  const currentCell = cell ?? confusion.at(0, 0)
   return (
     <table
       ref={table}
       className="heat-table confusion-table"
       // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: a table whose cells the arrow keys reach is a grid
       role="grid"
-      aria-label={words.matrix}
+      aria-label={texts.matrix}
       onKeyDown={(event) => {
-        const next = movedCell(confusion, current, event.key)
-        if (!next) return
+        const nextCell = findAdjacentCell(confusion, currentCell, event.key)
+        if (!nextCell) return
         event.preventDefault()
-        onCell(next)
+        onCell(nextCell)
         table.current
-          ?.querySelector<HTMLElement>(`[data-at="${next.actual} ${next.predicted}"]`)
+          ?.querySelector<HTMLElement>(`[data-at="${nextCell.actual} ${nextCell.predicted}"]`)
           ?.focus()
       }}
     >
       <thead>
         <tr>
           <th scope="col" className="axes">
-            <div className="axis">{words.takenForAxis}</div>
-            <div>{words.actualAxis}</div>
+            <div className="axis">{texts.predictedAxis}</div>
+            <div>{texts.actualAxis}</div>
           </th>
           {labels.map((label) => (
             <th scope="col" key={label}>
@@ -59,7 +59,7 @@ export function ConfusionTable({ confusion, classes, cell, onCell }: MatrixProps
               <Cell
                 key={predicted}
                 cell={confusion.at(actual, predicted)}
-                isCurrent={current.actual === actual && current.predicted === predicted}
+                isCurrent={currentCell.actual === actual && currentCell.predicted === predicted}
                 onCell={onCell}
               />
             ))}
@@ -79,7 +79,7 @@ interface CellProps {
 
 function Cell({ cell, isCurrent, onCell }: CellProps) {
   const { actual, predicted, count } = cell
-  const strength = Math.round(100 * Math.sqrt(shareOf(cell)))
+  const heatPercent = Math.round(100 * Math.sqrt(computeCellShare(cell)))
   return (
     <td
       // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the table is a grid, whose cells the arrow keys reach
@@ -88,8 +88,8 @@ function Cell({ cell, isCurrent, onCell }: CellProps) {
       data-at={`${actual} ${predicted}`}
       data-right={actual === predicted}
       style={{
-        background: `color-mix(in oklab, var(--heat) ${strength}%, var(--card))`,
-        color: strength > 55 ? 'var(--on-heat)' : undefined,
+        background: `color-mix(in oklab, var(--heat) ${heatPercent}%, var(--card))`,
+        color: heatPercent > 55 ? 'var(--on-heat)' : undefined,
       }}
       onFocus={() => onCell(cell)}
       onPointerEnter={() => onCell(cell)}

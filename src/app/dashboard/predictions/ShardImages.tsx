@@ -5,10 +5,10 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import { Picture } from '../../base/widgets/Picture.tsx'
 import { splitImages } from '../../lab/predictions/insight-store.ts'
-import { predictionTexts as words } from './texts.ts'
+import { predictionTexts as texts } from './texts.ts'
 
 interface Props {
-  pictures: Examples
+  images: Examples
   shape: ImageShape
   classes: string[]
   name: string
@@ -17,20 +17,22 @@ interface Props {
 }
 
 /** A few of the images that a worker trains on. */
-export function OwnPictures({ pictures, shape, classes, name, shard }: Props) {
-  const total = shard?.reduce((sum, count) => sum + count, 0)
+export function ShardImages({ images, shape, classes, name, shard }: Props) {
+  const shardSize = shard?.reduce((sum, count) => sum + count, 0)
   return (
     <Card
-      title={words.own(name)}
+      title={texts.shardTitle(name)}
       unit={
-        total === undefined ? undefined : words.ownUnit(pictures.labels.length, formatCount(total))
+        shardSize === undefined
+          ? undefined
+          : texts.shardUnit(images.labels.length, formatCount(shardSize))
       }
-      help={words.ownHelp}
+      help={texts.shardHelp}
     >
       <Group component="ul" gap={8} mt={6} fz={11}>
-        {splitImages(pictures).map(({ key, bytes, label }) => (
+        {splitImages(images).map(({ key, bytes, label }) => (
           <Stack component="li" key={key} gap={0} w={52} align="center">
-            <Picture bytes={bytes} shape={shape} label={words.picture(classes[label])} />
+            <Picture bytes={bytes} shape={shape} label={texts.imageLabel(classes[label])} />
             <ClassName name={classes[label]} />
           </Stack>
         ))}

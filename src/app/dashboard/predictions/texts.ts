@@ -1,3 +1,4 @@
+/** The texts of the view that shows predictions on test images. */
 export const predictionTexts = {
   title: 'Predictions',
   help: 'What this worker’s model and the averaged model see in the test images, and some of the images that the worker learns from.',
@@ -7,8 +8,8 @@ export const predictionTexts = {
   noClasses: 'A regression has no classes to confuse. Its R², RMSE and MAE are under Charts.',
   emptyRecording:
     'This recording has no images or predictions. They stay in the browser that did the training, and are not part of metrics files.',
-  whose: 'Whose predictions',
-  after: (at: string) => `after ${at}`,
+  workerChoice: 'Whose predictions',
+  after: (stepText: string) => `after ${stepText}`,
   noneYet: 'no evaluation yet',
   averaged: 'the averaged model',
   averagedShort: 'avg',
@@ -16,18 +17,18 @@ export const predictionTexts = {
   stripUnit: 'the same for all workers',
   stripHelp:
     'No worker trains on these images. Below each one: the answer of this worker’s model, then that of the averaged model, and how sure each is. ✓ is correct, ✗ is wrong.',
-  picture: (name: string) => `picture of class ${name}`,
+  imageLabel: (name: string) => `picture of class ${name}`,
   right: 'right',
   wrong: 'wrong',
-  verdict: (whose: string, name: string, sure: string, right: boolean) =>
-    `${whose}: ${name}, ${sure} sure, ${right ? 'right' : 'wrong'}`,
+  prediction: (modelName: string, name: string, confidence: string, isCorrect: boolean) =>
+    `${modelName}: ${name}, ${confidence} sure, ${isCorrect ? 'right' : 'wrong'}`,
   confusion: 'Confusion matrix',
-  confusionOf: 'Whose confusion matrix',
+  modelChoice: 'Whose confusion matrix',
   confusionHelp:
     'Each row stands for the test images of one class, each column for an answer of the model. Correct answers are on the diagonal; a dark cell elsewhere is a common mistake.',
   matrix: 'Test images by actual and predicted class; use the arrow keys to move between cells',
   map: 'map of a matrix',
-  takenForAxis: 'said →',
+  predictedAxis: 'said →',
   actualAxis: 'actual ↓',
   mapAxes: 'Rows: the true class. Columns: what the model says.',
   cell: (count: string, total: string, actual: string, predicted: string) =>
@@ -37,10 +38,10 @@ export const predictionTexts = {
   cellHint: 'Point at a cell, or use the arrow keys to move between cells.',
   mistakes: 'Most frequent mistakes',
   noMistakes: 'None.',
-  takenFor: 'mistaken for',
-  of: (count: string, total: string) => `${count} of ${total}`,
-  own: (name: string) => `Images of ${name}`,
-  ownUnit: (count: number, total: string) => `${count} of ${total}, chosen at random`,
-  ownHelp:
+  mistakenFor: 'mistaken for',
+  countOfTotal: (count: string, total: string) => `${count} of ${total}`,
+  shardTitle: (name: string) => `Images of ${name}`,
+  shardUnit: (count: number, total: string) => `${count} of ${total}, chosen at random`,
+  shardHelp:
     'Some of the images that this worker trains on, with their labels. They never leave its tab.',
 } as const

@@ -1,3 +1,8 @@
+/*
+ * The card "Where they pull": a drawing of each worker's gradient and update direction in the run
+ * on screen, and two sentences that interpret the angles between them.
+ */
+
 import type { Disagreement } from '../../../cluster/index.ts'
 import { findAlgorithm, findPartnerKind, sum } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
@@ -11,8 +16,8 @@ import { gradientAnglesChart } from '../../record/charts/angles.ts'
 import { listCompleteSketchedSteps } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
-import { pullFrameOf } from '../../record/pull/plane.ts'
-import { emptyText } from '../charts/LiveChart.tsx'
+import { projectPullFrame } from '../../record/pull/plane.ts'
+import { explainMissingData } from '../charts/LiveChart.tsx'
 import { RecordingButton } from './RecordingButton.tsx'
 
 export const PULL_TITLE = 'Where they pull'
@@ -20,41 +25,40 @@ const INTRO =
   'Each worker is a point around the mean model. Its dashed arrow is where its own data pulls it, and its bold arrow is the direction that it takes.'
 const HELP = `${INTRO} Both are means over ten steps, from count sketches. The drawing is a projection in which the common direction points up. The angles are measured before it: 0° is the same way, 90° is unrelated, and more is opposed.`
 
-const sketchesOf = ({ sketchCount }: MetricsStore) => sketchCount
-const takeMainJob = () => showChartsFor({ recipe: 'cifar10-resnet20' }, [])
+const countSketches = ({ sketchCount }: MetricsStore) => sketchCount
+const chooseCifar10Run = () => showChartsFor({ recipe: 'cifar10-resnet20' }, [])
 
 export function PullCard() {
   const run = useLab((state) => state.run)
-  const empty = useLab((state) =>
-    state.run
-      ? (gradientAnglesChart.explainEmpty?.(state.run, state.metrics) ?? emptyText(state))
-      : INTRO,
-  )
+  const emptyReason = useLab((state) => {
+    if (!state.run) return INTRO
+    return gradientAnglesChart.explainEmpty?.(state.run, state.metrics) ?? explainMissingData(state)
+  })
   const mayStart = useLab(({ run, room }) => !isActive(run) && !isLockedByOtherTab(room))
-  const steps = listCompleteSketchedSteps(useLiveMetrics(sketchesOf).metrics)
-  const last = run && steps.at(-1)
+  const sketchedSteps = listCompleteSketchedSteps(useLiveMetrics(countSketches).metrics)
+  const lastStep = run && sketchedSteps.at(-1)
   return (
     <Card
       title={PULL_TITLE}
-      unit={last && atStep(run.config, last.step)}
+      unit={lastStep && atStep(run.config, lastStep.step)}
       help={HELP}
       legend={
         !isEmbedded && (
           <RecordingButton
             label="With and without tracking"
-            onRun={mayStart ? takeMainJob : undefined}
+            onRun={mayStart ? chooseCifar10Run : undefined}
           />
         )
       }
-      empty={!last && empty}
+      empty={!lastStep && emptyReason}
     >
-      {last && (
+      {lastStep && (
         <>
           <Pull
-            frame={pullFrameOf(last, run.workers.length)}
-            largest={Math.max(...steps.map((step) => step.sketchedDistance))}
+            frame={projectPullFrame(lastStep, run.workers.length)}
+            maxDistance={Math.max(...sketchedSteps.map((step) => step.sketchedDistance))}
           />
-          <p className="takeaway">{`${ofGradients(last, run)} ${ofDirections(last, run)}`}</p>
+          <p className="takeaway">{`${describeGradients(lastStep, run)} ${describeDirections(lastStep, run)}`}</p>
         </>
       )}
     </Card>
@@ -62,34 +66,39 @@ export function PullCard() {
 }
 
 /** Below this angle, what two vectors have in common is larger than what sets them apart. */
-const ALIGNED = 60
+const MAX_ALIGNED_DEGREES = 60
+/** The update directions count as closer than the gradients if their angle is this much smaller. */
+const MIN_NOTABLE_DEGREES = 15
+/** Shards count as IID while the L1 distance between their class distributions is at most this. */
+const MAX_IID_DISTANCE = 0.5
 
-function ofGradients({ gradientAngle }: Disagreement, { shards }: ShownRun): string {
+function describeGradients({ gradientAngle }: Disagreement, { shards }: ShownRun): string {
   if (gradientAngle === null) return ''
-  if (gradientAngle < ALIGNED) return 'The gradients agree.'
+  if (gradientAngle < MAX_ALIGNED_DEGREES) return 'The gradients agree.'
   if (!shards) return 'The gradients differ.'
-  const shares = shards.map((counts) => counts.map((count) => count / sum(counts)))
-  const isSkewed = shares.some(
-    (own) => sum(own.map((share, label) => Math.abs(share - shares[0][label]))) > 0.5,
+  const classSharesByRank = shards.map((counts) => counts.map((count) => count / sum(counts)))
+  const distancesToFirst = classSharesByRank.map((classShares) =>
+    sum(classShares.map((share, label) => Math.abs(share - classSharesByRank[0][label]))),
   )
+  const isSkewed = distancesToFirst.some((distance) => distance > MAX_IID_DISTANCE)
   return isSkewed
     ? 'Each gradient pulls toward its worker’s own classes.'
     : 'All have the same classes, but each has other mini-batches.'
 }
 
-function ofDirections(
+function describeDirections(
   { gradientAngle, directionAngle }: Disagreement,
   { config }: ShownRun,
 ): string {
   if (directionAngle === null) return ''
-  const tracks =
+  const usesGradientTracking =
     findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
-  if (directionAngle < ALIGNED)
-    return tracks
+  if (directionAngle < MAX_ALIGNED_DEGREES)
+    return usesGradientTracking
       ? 'With tracking, all follow the mean gradient.'
       : 'All take nearly the same direction.'
-  if (directionAngle < (gradientAngle ?? 0) - 15)
-    return `${tracks ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
+  if (directionAngle < (gradientAngle ?? 0) - MIN_NOTABLE_DEGREES)
+    return `${usesGradientTracking ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
   return findPartnerKind(config) === 'nobody'
     ? 'Each goes its own way.'
     : 'Each goes its own way, and averaging pulls it back.'

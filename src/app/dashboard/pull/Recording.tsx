@@ -1,6 +1,6 @@
 /*
- * Plays any two recorded runs of the main job side by side: where their workers pull, and their
- * accuracy against epochs and against bytes.
+ * Plays two recorded CIFAR-10 runs side by side: the drawing of their workers' gradients and update
+ * directions, and their accuracy against epochs and against bytes.
  */
 
 import './recording.css'
@@ -15,7 +15,7 @@ import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import { accuracyByUploadChart } from '../../record/charts/upload-cost.ts'
 import { Pull } from '../../record/pull/Pull.tsx'
 import { cutRunAt, listAccuracyRows, locateFreeze, RECORDED_EPOCHS } from './playback.ts'
-import file from './recorded-main-job.json'
+import recordingsJson from './recorded-main-job.json'
 import {
   type RecordedAlgorithm,
   type RecordedRun,
@@ -25,14 +25,15 @@ import {
   recordedRuns,
 } from './recorded-runs.ts'
 
-const runs = file as unknown as Record<RecordedRunId, RecordedRun>
-const PLAYING_MS = 30_000
-const LAST_MOMENT = 140
+const recordings = recordingsJson as unknown as Record<RecordedRunId, RecordedRun>
+const PLAYBACK_DURATION_MS = 30_000
+/** Playback advances in this many equal ticks, from tick 0. */
+const LAST_TICK = 140
 const sides = [
   { key: 'first', label: 'First run', color: 'var(--warn)', dash: '7 4' },
   { key: 'second', label: 'Second run', color: 'var(--accent)', dash: undefined },
 ] as const
-const options = recordedRunIds.map((id) => ({ value: id, label: recordedRuns[id].name }))
+const runOptions = recordedRunIds.map((id) => ({ value: id, label: recordedRuns[id].name }))
 
 interface Props {
   algorithm: RecordedAlgorithm
@@ -40,24 +41,24 @@ interface Props {
 }
 
 export default function Recording({ algorithm, onRun }: Props) {
-  const { moment, isPlaying, toggle, pauseAt } = usePlayer()
+  const { tick, isPlaying, toggle, pauseAt } = usePlayer()
   const [chosenIds, setChosenIds] = useState<readonly RecordedRunId[]>(recordedPairs[algorithm])
-  const epoch = (RECORDED_EPOCHS * moment) / LAST_MOMENT
+  const epoch = (RECORDED_EPOCHS * tick) / LAST_TICK
   const epochLabel = `epoch ${epoch.toFixed(2)} of ${RECORDED_EPOCHS}`
-  const played = sides.map((side, index) => {
+  const playedRuns = sides.map((side, index) => {
     const id = chosenIds[index]
-    return { ...side, ...recordedRuns[id], ...cutRunAt(runs[id], epoch), id }
+    return { ...side, ...recordedRuns[id], ...cutRunAt(recordings[id], epoch), id }
   })
-  const allFrames = chosenIds.flatMap((id) => runs[id].frames)
+  const allFrames = chosenIds.flatMap((id) => recordings[id].frames)
   const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
-  const allEvaluations = chosenIds.flatMap((id) => runs[id].evaluations)
-  const lines = played.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
+  const allEvaluations = chosenIds.flatMap((id) => recordings[id].evaluations)
+  const lines = playedRuns.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
   const listFreezes = (axis: 'epochs' | 'megabytes') =>
-    played.flatMap(({ id, color }) => {
-      const freeze = locateFreeze(runs[id])
+    playedRuns.flatMap(({ id, color }) => {
+      const freeze = locateFreeze(recordings[id])
       return freeze ? { x: freeze[axis], color } : []
     })
-  const ownName = recordedRuns[recordedPairs[algorithm][1]].name
+  const algorithmName = recordedRuns[recordedPairs[algorithm][1]].name
   return (
     <>
       <Group gap={14}>
@@ -71,39 +72,40 @@ export default function Recording({ algorithm, onRun }: Props) {
         </Button>
         <Slider
           flex="1 1 180px"
-          max={LAST_MOMENT}
-          value={moment}
+          max={LAST_TICK}
+          value={tick}
           onChange={pauseAt}
           label={null}
           thumbLabel="Moment"
           thumbValueText={epochLabel}
         />
         <span className="recording-place">{epochLabel}</span>
-        {onRun && <Button onClick={onRun}>Run {ownName} in your tabs</Button>}
+        {onRun && <Button onClick={onRun}>Run {algorithmName} in your tabs</Button>}
       </Group>
       <div className="recording-runs">
-        {played.map(({ key, id, label, name, color, takeaway, frame, evaluations }, index) => {
-          const latest = evaluations[evaluations.length - 1]
+        {playedRuns.map(({ key, id, label, name, color, takeaway, frame, evaluations }, index) => {
+          const latestEvaluation = evaluations[evaluations.length - 1]
           return (
             <Card
               key={key}
               title={name}
               legend={
                 <strong style={{ color }}>
-                  {formatPercent(latest.accuracy)} accuracy, {latest.megabytes.toFixed(0)} MB
+                  {formatPercent(latestEvaluation.accuracy)} accuracy,{' '}
+                  {latestEvaluation.megabytes.toFixed(0)} MB
                 </strong>
               }
             >
               <NativeSelect
                 aria-label={label}
                 mt={4}
-                data={options}
+                data={runOptions}
                 value={id}
                 onChange={({ currentTarget }) =>
                   setChosenIds(chosenIds.with(index, currentTarget.value as RecordedRunId))
                 }
               />
-              <Pull frame={frame} largest={largestDistance} />
+              <Pull frame={frame} maxDistance={largestDistance} />
               <p className="takeaway">{takeaway}</p>
             </Card>
           )
@@ -111,7 +113,7 @@ export default function Recording({ algorithm, onRun }: Props) {
         <LineChartCard
           {...accuracyChart}
           help="Of the averaged model. All but the last evaluation use a sample of the test images."
-          rows={listAccuracyRows(played, 'epochs')}
+          rows={listAccuracyRows(playedRuns, 'epochs')}
           lines={lines}
           freezes={listFreezes('epochs')}
           xUnit="epochs of the recording"
@@ -121,7 +123,7 @@ export default function Recording({ algorithm, onRun }: Props) {
         />
         <LineChartCard
           {...accuracyByUploadChart}
-          rows={listAccuracyRows(played, 'megabytes')}
+          rows={listAccuracyRows(playedRuns, 'megabytes')}
           lines={lines}
           freezes={listFreezes('megabytes')}
           xUnit="MB uploaded per worker"
@@ -138,29 +140,29 @@ export default function Recording({ algorithm, onRun }: Props) {
   )
 }
 
-/** Plays from the first moment on, unless the user prefers reduced motion. */
+/** Plays from the start, unless the user prefers reduced motion. Then it stands at the end. */
 function usePlayer() {
-  const [moment, setMoment] = useState(() =>
-    matchMedia('(prefers-reduced-motion: reduce)').matches ? LAST_MOMENT : 0,
+  const [tick, setTick] = useState(() =>
+    matchMedia('(prefers-reduced-motion: reduce)').matches ? LAST_TICK : 0,
   )
   const [isPaused, setIsPaused] = useState(false)
-  const isPlaying = !isPaused && moment < LAST_MOMENT
+  const isPlaying = !isPaused && tick < LAST_TICK
   const isVisible = useDocumentVisibility() === 'visible'
   useEffect(() => {
     if (!isPlaying || !isVisible) return
-    const advance = () => setMoment((before) => Math.min(LAST_MOMENT, before + 1))
-    const timer = setInterval(advance, PLAYING_MS / LAST_MOMENT)
+    const advance = () => setTick((previousTick) => Math.min(LAST_TICK, previousTick + 1))
+    const timer = setInterval(advance, PLAYBACK_DURATION_MS / LAST_TICK)
     return () => clearInterval(timer)
   }, [isPlaying, isVisible])
   return {
-    moment,
+    tick,
     isPlaying,
     toggle() {
-      if (moment === LAST_MOMENT) setMoment(0)
+      if (tick === LAST_TICK) setTick(0)
       setIsPaused(isPlaying)
     },
-    pauseAt(chosen: number) {
-      setMoment(chosen)
+    pauseAt(chosenTick: number) {
+      setTick(chosenTick)
       setIsPaused(true)
     },
   }

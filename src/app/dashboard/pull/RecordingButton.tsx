@@ -16,10 +16,10 @@ interface Props extends Pick<ButtonProps, 'size' | 'variant'> {
   onRun?(): void
 }
 
-/** Opens the recording of an algorithm beside that of its rival. */
-export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...look }: Props) {
+/** Opens a dialog that plays the recorded run of an algorithm beside a run to compare it with. */
+export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...buttonProps }: Props) {
   const [isOpen, setIsOpen] = useState(false)
-  const run = () => {
+  const closeAndRun = () => {
     setIsOpen(false)
     onRun?.()
   }
@@ -29,7 +29,7 @@ export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...look }
         className="recording-button"
         size="compact-xs"
         variant="subtle"
-        {...look}
+        {...buttonProps}
         leftSection={<FilmIcon size={14} />}
         aria-haspopup="dialog"
         onClick={() => setIsOpen(true)}
@@ -45,7 +45,7 @@ export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...look }
       >
         <Part name={TITLE}>
           <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
-            <Recording algorithm={algorithm} onRun={onRun && run} />
+            <Recording algorithm={algorithm} onRun={onRun && closeAndRun} />
           </Suspense>
         </Part>
       </Dialog>

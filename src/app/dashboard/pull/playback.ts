@@ -1,4 +1,7 @@
-/* What recorded runs show at a moment. Their steps differ in size, so moments are counted in epochs. */
+/*
+ * Reads recorded runs up to a point in time. The runs have different batch sizes, so time is
+ * counted in epochs and not in steps.
+ */
 
 import type { ChartRow } from '../../record/charts/rows.ts'
 import type { RecordedRun } from './recorded-runs.ts'
@@ -7,7 +10,7 @@ export const RECORDED_EPOCHS = 7
 
 const countSteps = ({ evaluations }: RecordedRun) => evaluations[evaluations.length - 1].step
 
-/** The latest sketch, and all evaluations so far. */
+/** Returns a run's latest frame of the drawing, and all its evaluations, up to an epoch. */
 export function cutRunAt(run: RecordedRun, epoch: number) {
   const totalSteps = countSteps(run)
   const step = (totalSteps * epoch) / RECORDED_EPOCHS
@@ -22,7 +25,7 @@ export function cutRunAt(run: RecordedRun, epoch: number) {
   }
 }
 
-/** Where BatchNorm freezes on each axis. Every step sends the same bytes. */
+/** Returns where BatchNorm freezes on each axis, given that every step sends the same bytes. */
 export function locateFreeze(run: RecordedRun): { epochs: number; megabytes: number } | null {
   if (run.freezeStep === null) return null
   const share = run.freezeStep / countSteps(run)
@@ -32,7 +35,7 @@ export function locateFreeze(run: RecordedRun): { epochs: number; megabytes: num
 
 export type PlayedRun = ReturnType<typeof cutRunAt>
 
-/** The accuracies of several runs in percent, each under its key, in the order of the axis. */
+/** Builds chart rows with the accuracy of each run in percent, under the run's key, sorted by x. */
 export function listAccuracyRows(
   runs: readonly (Pick<PlayedRun, 'evaluations'> & { key: string })[],
   axis: 'epochs' | 'megabytes',

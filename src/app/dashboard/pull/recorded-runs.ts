@@ -1,4 +1,7 @@
-/* The full runs of the main job that the page can play. scripts/tools/record-main-job.mts trains them. */
+/*
+ * The recorded runs of ResNet20 on CIFAR-10 that the page can play.
+ * scripts/tools/record-main-job.mts trains them, and writes them to recorded-main-job.json.
+ */
 
 import type { PullFrame } from '../../record/pull/plane.ts'
 
@@ -7,11 +10,14 @@ export interface RecordedRun {
   parametersSha256: string
   freezeStep: number | null
   frames: PullFrame[]
-  /** Of the averaged model. `megabytes` is the upload of one worker so far. */
+  /** The evaluations of the averaged model. `megabytes` is the upload of one worker so far. */
   evaluations: { step: number; accuracy: number; megabytes: number }[]
 }
 
-/** `flags` are those beside `--recipe cifar10-resnet20`. */
+/**
+ * The keys are those of the JSON file: `with` and `without` refer to gradient tracking. `flags` are
+ * passed in addition to `--recipe cifar10-resnet20`.
+ */
 export const recordedRuns = {
   with: {
     name: 'GT-Muon',
@@ -63,7 +69,7 @@ export const recordedRuns = {
 export type RecordedRunId = keyof typeof recordedRuns
 export const recordedRunIds = Object.keys(recordedRuns) as RecordedRunId[]
 
-/** The recording that each algorithm of the start page is first shown beside. */
+/** For each algorithm of the start page, the two recordings that are shown at first. */
 export const recordedPairs = {
   'gt-muon': ['without', 'with'],
   'd-sum': ['gt-dsum', 'd-sum'],
@@ -71,6 +77,6 @@ export const recordedPairs = {
   'pr-sgd-m': ['d-sum', 'pr-sgd-m'],
   gmc: ['gmc-plus', 'gmc'],
   'gmc-plus': ['gmc', 'gmc-plus'],
-} as const satisfies Record<string, [rival: RecordedRunId, own: RecordedRunId]>
+} as const satisfies Record<string, [comparison: RecordedRunId, own: RecordedRunId]>
 
 export type RecordedAlgorithm = keyof typeof recordedPairs

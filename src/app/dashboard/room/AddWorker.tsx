@@ -1,3 +1,8 @@
+/*
+ * The buttons that bring more workers into the room: a new tab or window, a QR code for another
+ * device, and a link to copy. A "room" is a group of tabs that can train together.
+ */
+
 import { Box, Button, Group, Stack } from '@mantine/core'
 import { setSimulated } from '../../lab/page-actions.ts'
 import { omitHomeRoom } from '../../lab/room/home.ts'
@@ -15,22 +20,26 @@ import { writeUrl } from '../../lab/url-state.ts'
 import { WindowButton } from './WindowButton.tsx'
 
 /**
- * Ways to add workers: another tab, another device, or a link for somebody else.
- * @param others always invites to the room, because simulated workers bring no data of their own
+ * @param invitesToRoom the copied link leads into the room even if this tab simulates its workers.
+ * That is needed where participants bring their own data, which simulated workers cannot.
  */
-export const AddWorker = memo(function AddWorker({ others = false }: { others?: boolean }) {
-  const link = useRoomLink(false)
-  const isSimulated = useLab(showsSimulation) && !others
-  const copied = useRoomLink(isSimulated)
+export const AddWorker = memo(function AddWorker({
+  invitesToRoom = false,
+}: {
+  invitesToRoom?: boolean
+}) {
+  const roomLink = useRoomLink(false)
+  const isSimulated = useLab(shouldLinkToSimulation) && !invitesToRoom
+  const linkToCopy = useRoomLink(isSimulated)
   const address = useLab((state) => state.meeting.address)
-  const through = useLab((state) => state.meeting.through)
+  const signalingHost = useLab((state) => state.meeting.through)
   const [showsDevices, setShowsDevices] = useState(false)
-  const id = useId()
-  const title = others ? swarmTexts.add.invite : swarmTexts.add.title
+  const devicePanelId = useId()
+  const title = invitesToRoom ? swarmTexts.add.invite : swarmTexts.add.title
   const openWorker = (features: string) => {
     // The new tab joins the room's runs, so this tab must not simulate the next one.
     setSimulated(false)
-    window.open(link, '_blank', features)
+    window.open(roomLink, '_blank', features)
   }
   return (
     <section className="add-worker" aria-label={title}>
@@ -53,57 +62,58 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
             variant="default"
             leftSection={<SmartphoneIcon />}
             aria-expanded={showsDevices}
-            aria-controls={id}
+            aria-controls={devicePanelId}
             onClick={() => setShowsDevices(!showsDevices)}
           >
             {swarmTexts.add.device}
           </Button>
         )}
-        <CopyButton value={createInvitation(new URL(copied), address)?.url.href ?? copied}>
-          {({ copied: isDone, copy }) => (
+        <CopyButton value={createInvitation(new URL(linkToCopy), address)?.url.href ?? linkToCopy}>
+          {({ copied: isCopied, copy }) => (
             <Button variant="default" leftSection={<LinkIcon />} onClick={copy}>
-              {isDone ? swarmTexts.add.copied : swarmTexts.add.copy}
+              {isCopied ? swarmTexts.add.copied : swarmTexts.add.copy}
             </Button>
           )}
         </CopyButton>
       </Group>
       {/* The note for other devices says the same. */}
-      {canReachOthers && through !== null && !showsDevices && (
+      {canReachOthers && signalingHost !== null && !showsDevices && (
         <Box component="p" className="dim small" mt={6}>
-          {swarmTexts.add.through(through)}
+          {swarmTexts.add.through(signalingHost)}
         </Box>
       )}
-      <div id={id} hidden={!showsDevices}>
-        {showsDevices && <DeviceCode link={link} />}
+      <div id={devicePanelId} hidden={!showsDevices}>
+        {showsDevices && <DeviceCode roomLink={roomLink} />}
       </div>
     </section>
   )
 })
 
 /**
- * Whether a copied link is about simulated workers. Before the first run of a newcomer, who has
- * chosen nothing, it invites others to join.
+ * Returns whether the copied link should open a simulated run. For a new user who has neither run
+ * nor changed anything, it invites others to the room instead.
  */
-const showsSimulation = ({ simulated, draft, run }: LabState) =>
+const shouldLinkToSimulation = ({ simulated, draft, run }: LabState) =>
   simulated && (run !== null || !isInitialDraft(draft))
 
 /**
- * A link with the form's settings: to this room and its tabs, or to simulated workers, for which
- * nobody has to come here.
+ * Returns a link with the form's settings: either into this room, or to a simulated run that needs
+ * no other tab.
  */
 function useRoomLink(simulated: boolean): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
-  const place = simulated ? omitHomeRoom(room) : { room: room.name, secret: room.secret }
-  return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...place }).href
+  const roomParameters = simulated ? omitHomeRoom(room) : { room: room.name, secret: room.secret }
+  return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...roomParameters })
+    .href
 }
 
-/** A code to scan and an address for other devices, or why they cannot reach this room. */
-function DeviceCode({ link }: { link: string }) {
+/** A QR code and an address for other devices, or the reason why they cannot reach this room. */
+function DeviceCode({ roomLink }: { roomLink: string }) {
   const address = useLab((state) => state.meeting.address)
-  const invitation = createInvitation(new URL(link), address)
+  const invitation = createInvitation(new URL(roomLink), address)
   return (
-    <Stack className="small" gap={6} mt={10} align="center" ref={intoView}>
+    <Stack className="small" gap={6} mt={10} align="center" ref={scrollIntoView}>
       {invitation && <QrCode text={invitation.url.href} />}
       {invitation && <a href={invitation.url.href}>{invitation.url.href}</a>}
       <DeviceNote invitation={invitation} />
@@ -113,7 +123,7 @@ function DeviceCode({ link }: { link: string }) {
 
 /** What people with other devices need to know about an invitation, or why there is none. */
 export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
-  const { through, address, command } = useLab((state) => state.meeting)
+  const { through: signalingHost, address, command } = useLab((state) => state.meeting)
   const { add } = swarmTexts
   if (!invitation)
     return (
@@ -123,24 +133,21 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
       </p>
     )
   // The server names its address only if it has made its own certificate.
-  const own = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
-  const note =
-    through !== null
-      ? `${add.anyone} ${add.through(through)}`
-      : invitation.secure
-        ? own
-        : add.plainHttp
+  const certificateNote = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
+  let note = invitation.secure ? certificateNote : add.plainHttp
+  if (signalingHost !== null) note = `${add.anyone} ${add.through(signalingHost)}`
   return note && <p className="small">{note}</p>
 }
 
-const intoView = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' })
+const scrollIntoView = (element: HTMLElement | null) =>
+  element?.scrollIntoView({ block: 'nearest' })
 
 /** Width of the empty border that ISO/IEC 18004 requires, in modules. */
-const QUIET_ZONE = 4
+const QUIET_ZONE_MODULES = 4
 
 /** Draws a text as a QR code. */
 export function QrCode({ text }: { text: string }) {
-  const { size, path } = useMemo(() => draw(text), [text])
+  const { size, path } = useMemo(() => buildQrPath(text), [text])
   return (
     <svg
       className="qr-code"
@@ -154,10 +161,10 @@ export function QrCode({ text }: { text: string }) {
   )
 }
 
-function draw(text: string): { size: number; path: string } {
-  const { size, data } = encode(text, { border: QUIET_ZONE })
+function buildQrPath(text: string): { size: number; path: string } {
+  const { size, data } = encode(text, { border: QUIET_ZONE_MODULES })
   const squares = data.flatMap((row, y) =>
-    row.flatMap((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : [])),
+    row.flatMap((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : [])),
   )
   return { size, path: squares.join('') }
 }

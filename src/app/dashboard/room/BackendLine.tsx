@@ -10,14 +10,14 @@ interface Props {
   cores?: number | null
 }
 
-/** What a worker computes with. The reason for the choice appears on hover, touch and focus. */
+/** Names a worker's compute backend. A tooltip gives the reason why it was chosen. */
 export const BackendLine = memo(function BackendLine({ backend, cores }: Props) {
   const { name, reason, selfTest } = backend
-  const why = selfTest
-    ? `${reason}. ${swarmTexts.selfTest(selfTest.gradient)}${selfTest.kernels ? `. Kernels: ${selfTest.kernels}` : ''}`
-    : reason
+  let explanation = reason
+  if (selfTest) explanation += `. ${swarmTexts.selfTest(selfTest.gradient)}`
+  if (selfTest?.kernels) explanation += `. Kernels: ${selfTest.kernels}`
   const facts = [
-    hardwareText(backend),
+    describeHardware(backend),
     selfTest && swarmTexts.selfTestPassed,
     cores && cores > 1 && swarmTexts.cores(cores),
   ]
@@ -25,7 +25,7 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
     .join(' · ')
   return (
     <Tooltip
-      label={`${facts}. ${capitalized(why)}`}
+      label={`${facts}. ${capitalized(explanation)}`}
       w={280}
       events={{ hover: true, focus: true, touch: true }}
     >
@@ -38,11 +38,11 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
   )
 })
 
-/** The hardware in use, and the graphics adapter even if it is not used. */
-function hardwareText({ name, adapter, hardware }: BackendChoice): string {
+/** Describes the hardware in use, and names the GPU even if it is not used. */
+function describeHardware({ name, adapter, hardware: isHardwareGpu }: BackendChoice): string {
   if (isOnGpu(name)) return `${name === 'webgl' ? 'WebGL' : 'WebGPU'}: ${adapter ?? 'unknown GPU'}`
   if (!adapter) return 'CPU, no WebGPU here'
-  return hardware
+  return isHardwareGpu
     ? `CPU, as chosen; GPU: ${adapter}`
     : `CPU, GPU is software: ${adapter.replace(/ \(software\)$/, '')}`
 }

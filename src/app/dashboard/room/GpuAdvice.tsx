@@ -14,7 +14,7 @@ interface Props {
 
 /** Explains on demand why this tab does not train on the GPU, and what the user can switch on. */
 export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.gpu.why }: Props) {
-  const [open, setOpen] = useState(false)
+  const [isOpen, setIsOpen] = useState(false)
   const id = useId()
   const { userAgent, maxTouchPoints } = navigator
   const advice = webGpuAdvice({
@@ -29,18 +29,18 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
     <div className="gpu-advice small">
       <UnstyledButton
         className="more"
-        aria-expanded={open}
+        aria-expanded={isOpen}
         aria-controls={id}
-        onClick={() => setOpen(!open)}
+        onClick={() => setIsOpen(!isOpen)}
       >
         {label}
       </UnstyledButton>
-      <div id={id} hidden={!open}>
+      <div id={id} hidden={!isOpen}>
         <p>
           {advice.offers} {swarmTexts.gpu.meanwhile}
         </p>
         <ul>
-          {advice.needsHttps && <ByHttps />}
+          {advice.needsHttps && <HttpsAdvice />}
           {advice.steps.map((step) => (
             <li key={step}>{step}</li>
           ))}
@@ -50,8 +50,8 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
   )
 })
 
-/** The https address of this lab, or how to get one. */
-function ByHttps() {
+/** Links to the HTTPS address of this server, which WebGPU requires, or says how to get one. */
+function HttpsAdvice() {
   const { address, command } = useLab((state) => state.meeting)
   const invitation = createInvitation(new URL(location.href), address)
   return invitation?.secure ? (

@@ -1,3 +1,8 @@
+/*
+ * A collapsible table of the bytes that this tab has exchanged with each other tab. A note below it
+ * says whether vectors go directly between the tabs of this browser, or what that would save.
+ */
+
 import { useState } from 'react'
 import { formatBytes, formatNumber } from '../../base/format.ts'
 import type { LinkBytes, ShownRun, ShownTab } from '../../base/state.ts'
@@ -7,28 +12,30 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { averageStepTimes } from '../../record/metrics/step-times.ts'
 
 /**
- * Bytes to and from every other tab, even without a link in the topology: global averages and
- * evaluations need links between all.
+ * Lists all other tabs, not only the neighbors in the topology, because global averages and
+ * evaluations need links between all of them.
  */
 export function LinkTable() {
-  const [open, setOpen] = useState(false)
-  const anyLinks = useLab((state) => state.links.length > 0)
-  const way = useLab(({ run, links, metrics }) => waySentence(run, links, metrics))
-  if (!anyLinks) return null
+  const [isOpen, setIsOpen] = useState(false)
+  const hasLinks = useLab((state) => state.links.length > 0)
+  const directLinksNote = useLab(({ run, links, metrics }) =>
+    describeDirectLinks(run, links, metrics),
+  )
+  if (!hasLinks) return null
   return (
     <details
       className="link-table dim small"
-      open={open}
-      onToggle={(event) => setOpen(event.currentTarget.open)}
+      open={isOpen}
+      onToggle={(event) => setIsOpen(event.currentTarget.open)}
     >
       <summary>{swarmTexts.links.title}</summary>
-      {open && <Table />}
-      {open && <p>{way}</p>}
+      {isOpen && <TrafficTable />}
+      {isOpen && <p>{directLinksNote}</p>}
     </details>
   )
 }
 
-function Table() {
+function TrafficTable() {
   const links = useLab((state) => state.links)
   const tabs = useLab((state) => state.room.tabs)
   return (
@@ -46,7 +53,7 @@ function Table() {
             ))}
           </tr>
         </thead>
-        <tbody>{byRank(links, tabs).map(rowsOf)}</tbody>
+        <tbody>{nameAndSortLinks(links, tabs).map(renderLinkRows)}</tbody>
       </table>
     </section>
   )
@@ -56,19 +63,19 @@ interface NamedLink extends LinkBytes {
   name: string
 }
 
-function byRank(links: LinkBytes[], tabs: ShownTab[]): NamedLink[] {
-  const inOrder = [...tabs].sort((a, b) => a.rank - b.rank)
-  return inOrder.flatMap(({ id, name }) =>
+function nameAndSortLinks(links: LinkBytes[], tabs: ShownTab[]): NamedLink[] {
+  const sortedTabs = [...tabs].sort((a, b) => a.rank - b.rank)
+  return sortedTabs.flatMap(({ id, name }) =>
     links.filter(({ peer }) => peer === id).map((link) => ({ ...link, name })),
   )
 }
 
-function rowsOf({ peer, name, sent, received }: NamedLink) {
-  const ways = [
+function renderLinkRows({ peer, name, sent, received }: NamedLink) {
+  const directions = [
     { title: swarmTexts.links.to(name), bytes: sent },
     { title: swarmTexts.links.from(name), bytes: received },
   ]
-  return ways.map(({ title, bytes: { payload, framing, control } }) => (
+  return directions.map(({ title, bytes: { payload, framing, control } }) => (
     <tr key={`${peer} ${title}`}>
       <th scope="row" className="cut" title={title}>
         {title}
@@ -81,40 +88,40 @@ function rowsOf({ peer, name, sent, received }: NamedLink) {
 }
 
 /** Number of recent steps over which waiting times are averaged. */
-const WINDOW = 20
+const RECENT_STEP_COUNT = 20
 
 /** Direct links are not worth mentioning if they would save less than this at each step. */
-const WORTH_SAVING_MS = 1
+const MIN_SAVING_MS = 1
 
 /**
  * Says how this tab's vectors travel, or how much time direct links would save. Null if no other
  * tab of the run is in the same browser, or if there is little to save.
  */
-function waySentence(
+function describeDirectLinks(
   run: ShownRun | null,
   links: LinkBytes[],
   metrics: MetricsStore,
 ): string | null {
-  const self =
-    links.length > 0 &&
-    run &&
-    !run.simulation &&
-    useLab.getState().room.tabs.find((tab) => tab.self)
-  if (!self) return null
-  const inRun = links.filter(({ peer }) => run.workers.some(({ id, lost }) => id === peer && !lost))
-  const near = inRun.filter((link) => link.near).length
-  if (near === 0) return null
-  if (run.config.links === 'direct') return swarmTexts.ways.areDirect(near, inRun.length)
+  if (links.length === 0 || !run || run.simulation) return null
+  if (!useLab.getState().room.tabs.some((tab) => tab.self)) return null
+  const runLinks = links.filter(({ peer }) =>
+    run.workers.some(({ id, lost }) => id === peer && !lost),
+  )
+  const sameBrowserCount = runLinks.filter((link) => link.near).length
+  if (sameBrowserCount === 0) return null
+  if (run.config.links === 'direct')
+    return swarmTexts.ways.areDirect(sameBrowserCount, runLinks.length)
   // The worker that waits least is the slowest one. The others wait longer only for it to compute,
   // which direct links would not change.
-  const waits = metrics
-    .listWorkers()
-    .map(
-      (worker) =>
-        averageStepTimes(worker, WINDOW)?.parts ?? { send: 0, wait: Number.POSITIVE_INFINITY },
-    )
-  const leastMs = Math.min(...waits.map(({ send, wait }) => send + wait))
-  return Number.isFinite(leastMs) && leastMs >= WORTH_SAVING_MS
-    ? swarmTexts.ways.couldBeDirect(near, inRun.length, formatNumber(leastMs))
+  const waits = metrics.listWorkers().map(
+    (worker) =>
+      averageStepTimes(worker, RECENT_STEP_COUNT)?.parts ?? {
+        send: 0,
+        wait: Number.POSITIVE_INFINITY,
+      },
+  )
+  const minWaitMs = Math.min(...waits.map(({ send, wait }) => send + wait))
+  return Number.isFinite(minWaitMs) && minWaitMs >= MIN_SAVING_MS
+    ? swarmTexts.ways.couldBeDirect(sameBrowserCount, runLinks.length, formatNumber(minWaitMs))
     : null
 }

@@ -7,31 +7,25 @@ import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * Locks and unlocks the room. Only the host can use it; other tabs read who can.
- * @param labelled shows text beside the icon
+ * Locks and unlocks the room. In a locked room, only the host can control runs. Only the host can
+ * use this button; other tabs get a tooltip that says so.
+ * @param hasLabel shows text beside the icon
  */
-export const LockButton = memo(function LockButton({ labelled = false }: { labelled?: boolean }) {
+export const LockButton = memo(function LockButton({ hasLabel = false }: { hasLabel?: boolean }) {
   const actions = useActions()
-  const locked = useLab((state) => state.room.locked)
+  const isLocked = useLab((state) => state.room.locked)
   const isHost = useLab((state) => state.room.tabs.some((tab) => tab.self && tab.host))
-  const label = locked ? swarmTexts.room.unlock : swarmTexts.room.lock
-  const icon = locked ? <LockIcon /> : <LockOpenIcon />
-  const toggle = () => isHost && actions.setLocked(!locked)
+  const label = isLocked ? swarmTexts.room.unlock : swarmTexts.room.lock
+  const icon = isLocked ? <LockIcon /> : <LockOpenIcon />
+  const guestHint = isLocked ? headerTexts.controls.lockedHint : swarmTexts.room.onlyHostLocks
+  const toggle = () => isHost && actions.setLocked(!isLocked)
   return (
-    <Tooltip
-      label={
-        isHost
-          ? `${label}. ${swarmTexts.room.lockHint}`
-          : locked
-            ? headerTexts.controls.lockedHint
-            : swarmTexts.room.onlyHostLocks
-      }
-    >
-      {labelled ? (
+    <Tooltip label={isHost ? `${label}. ${swarmTexts.room.lockHint}` : guestHint}>
+      {hasLabel ? (
         <Button
-          variant={locked ? 'filled' : 'default'}
+          variant={isLocked ? 'filled' : 'default'}
           leftSection={icon}
-          aria-pressed={locked}
+          aria-pressed={isLocked}
           onClick={toggle}
         >
           {label}
@@ -39,10 +33,10 @@ export const LockButton = memo(function LockButton({ labelled = false }: { label
       ) : (
         <ActionIcon
           variant="subtle"
-          color={locked ? 'indigo' : 'gray'}
+          color={isLocked ? 'indigo' : 'gray'}
           size="sm"
           aria-label={label}
-          aria-pressed={locked}
+          aria-pressed={isLocked}
           data-disabled={!isHost || undefined}
           onClick={toggle}
         >

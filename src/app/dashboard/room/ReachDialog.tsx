@@ -1,3 +1,9 @@
+/*
+ * The dialog “Why can’t we connect?”. It diagnoses the WebRTC connectivity of this device and of
+ * the link to each other tab, and says what to do where it fails. A "finding" is one such
+ * diagnosis.
+ */
+
 import { showConnectionHelp } from '../../lab/page-actions.ts'
 import './reach-dialog.css'
 import { Box, Stack } from '@mantine/core'
@@ -6,32 +12,32 @@ import { type Finding, findingOf } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
 import { useLab } from '../../lab/store.ts'
-import { reachTexts } from './reach-words.ts'
+import { reachTexts } from './reach-texts.ts'
 
-/**
- * “Why can’t we connect?”: how this device and the others are reached, and what to do where it
- * fails.
- */
 export function ReachDialog() {
-  const open = useLab((state) => state.asksWhy)
-  const isIn = useLab(({ room }) => room.phase !== 'connecting')
+  const isOpen = useLab((state) => state.asksWhy)
+  const isInRoom = useLab(({ room }) => room.phase !== 'connecting')
   return (
     <Dialog
-      opened={open}
+      opened={isOpen}
       onClose={() => showConnectionHelp(false)}
       title={reachTexts.title}
       centered
     >
-      <Device />
-      {isIn && <Others />}
-      <Details />
+      <ThisDevice />
+      {isInRoom && <OtherTabs />}
+      <TechnicalDetails />
     </Dialog>
   )
 }
 
-function Device() {
-  const { name } = useLab((state) => state.room)
+function ThisDevice() {
+  const { name: roomName } = useLab((state) => state.room)
   const device = useLab((state) => state.reach.device)
+  const describeAvailability = (kind: keyof typeof reachTexts.addresses) => {
+    if (!device.addresses) return reachTexts.unknown
+    return device.addresses[kind] ? reachTexts.found : reachTexts.missing
+  }
   return (
     <Box component="section" mb={14} aria-labelledby="reach-device">
       <h3 id="reach-device">{reachTexts.self}</h3>
@@ -39,23 +45,16 @@ function Device() {
       <Box component="ul" className="reach-kinds small" my={6}>
         {(['own', 'outside', 'relay'] as const).map((kind) => (
           <li key={kind} data-found={device.addresses?.[kind]}>
-            <strong>
-              {device.addresses
-                ? device.addresses[kind]
-                  ? reachTexts.found
-                  : reachTexts.missing
-                : reachTexts.unknown}
-            </strong>{' '}
-            {reachTexts.addresses[kind]}
+            <strong>{describeAvailability(kind)}</strong> {reachTexts.addresses[kind]}
           </li>
         ))}
       </Box>
-      <p className="dim">{reachTexts.room(name)}</p>
+      <p className="dim">{reachTexts.room(roomName)}</p>
     </Box>
   )
 }
 
-function Others() {
+function OtherTabs() {
   const peers = useNamedPeers()
   const device = useLab((state) => state.reach.device)
   return (
@@ -66,7 +65,7 @@ function Others() {
         {peers.map((peer) => (
           <li key={peer.peer} className="reach-peer">
             <strong dir="auto">{peer.name}</strong>
-            {peer.way && <span className="number dim small">{speedOf(peer)}</span>}
+            {peer.way && <span className="number dim small">{formatLinkSpeed(peer)}</span>}
             <Advice finding={findingOf(device, peer)} />
           </li>
         ))}
@@ -75,48 +74,48 @@ function Others() {
   )
 }
 
-/** What the problem is and what to do. Screen readers announce changes. */
+/** States a finding and its remedy. Screen readers announce changes. */
 function Advice({ finding }: { finding: Finding }) {
-  const { says, do: todo, command } = reachTexts.findings[finding]
+  const { diagnosis, remedy, command } = reachTexts.findings[finding]
   return (
     <p aria-live="polite">
-      {says} {todo} {command && <code>{command}</code>}
+      {diagnosis} {remedy} {command && <code>{command}</code>}
     </p>
   )
 }
 
-function speedOf({ way, bytesPerSecond }: PeerView): string {
+function formatLinkSpeed({ way: route, bytesPerSecond }: PeerView): string {
   const rate =
     bytesPerSecond < 1_000 ? reachTexts.idle : reachTexts.rate(formatBytes(bytesPerSecond))
-  return way?.roundTripMs == null
+  return route?.roundTripMs == null
     ? rate
-    : `${reachTexts.roundTrip(formatNumber(way.roundTripMs))} · ${rate}`
+    : `${reachTexts.roundTrip(formatNumber(route.roundTripMs))} · ${rate}`
 }
 
 interface NamedPeer extends PeerView {
   name: string
 }
 
-/** All other tabs by rank, then those that fail to enter the room. */
+/** Returns the other tabs of the room by rank, followed by peers that fail to enter it. */
 function useNamedPeers(): NamedPeer[] {
   const { tabs } = useLab((state) => state.room)
   const { peers } = useLab((state) => state.reach)
-  const others = tabs.filter(({ self }) => !self).sort((a, b) => a.rank - b.rank)
-  const strangers = peers.filter(({ peer }) => tabs.every(({ id }) => id !== peer))
+  const otherTabs = tabs.filter(({ self }) => !self).sort((a, b) => a.rank - b.rank)
+  const outsidePeers = peers.filter(({ peer }) => tabs.every(({ id }) => id !== peer))
   return [
-    ...others.map(({ id, name }): NamedPeer => {
-      const known = peers.find(({ peer }) => peer === id)
-      return { ...(known ?? { peer: id, reason: null, way: null, bytesPerSecond: 0 }), name }
+    ...otherTabs.map(({ id, name }): NamedPeer => {
+      const peerView = peers.find(({ peer }) => peer === id)
+      return { ...(peerView ?? { peer: id, reason: null, way: null, bytesPerSecond: 0 }), name }
     }),
-    ...strangers.map((stranger) => ({ ...stranger, name: reachTexts.newcomer })),
+    ...outsidePeers.map((outsidePeer) => ({ ...outsidePeer, name: reachTexts.newcomer })),
   ]
 }
 
-function Details() {
+function TechnicalDetails() {
   const peers = useNamedPeers()
   const { server, addresses, reason } = useLab((state) => state.reach.device)
   const { details } = reachTexts
-  const kinds =
+  const candidateTypes =
     addresses &&
     [addresses.own && 'host', addresses.outside && 'srflx', addresses.relay && 'relay']
       .filter(Boolean)
@@ -126,12 +125,12 @@ function Details() {
       <summary>{details.title}</summary>
       <ul>
         <li>{details.server(server)}</li>
-        <li>{details.addresses(kinds || '–')}</li>
+        <li>{details.addresses(candidateTypes || '–')}</li>
         {reason && <li>{details.failed(reachTexts.self, reason)}</li>}
-        {peers.map(({ peer, name, way, reason }) => (
+        {peers.map(({ peer, name, way: route, reason }) => (
           <li key={peer}>
-            {way
-              ? details.way(name, way.local, way.remote, way.protocol)
+            {route
+              ? details.route(name, route.local, route.remote, route.protocol)
               : details.failed(name, reason ?? '–')}
           </li>
         ))}

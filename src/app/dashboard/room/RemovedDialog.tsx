@@ -8,19 +8,19 @@ import { useLab } from '../../lab/store.ts'
 /** Tells the user of a tab that the host has removed it, and how to come in again. */
 export function RemovedDialog() {
   const actions = useActions()
-  const removed = useLab((state) => state.room.phase === 'removed')
-  const [read, setRead] = useState(false)
+  const isRemoved = useLab((state) => state.room.phase === 'removed')
+  const [isDismissed, setIsDismissed] = useState(false)
   return (
     <Dialog
-      opened={removed && !read}
-      onClose={() => setRead(true)}
+      opened={isRemoved && !isDismissed}
+      onClose={() => setIsDismissed(true)}
       title={pageTexts.removed.title}
       centered
       closeButtonProps={{ 'aria-label': pageTexts.removed.stay }}
     >
       <p>{pageTexts.removed.text}</p>
       <Group mt="md" justify="flex-end" gap="xs">
-        <Button variant="default" onClick={() => setRead(true)}>
+        <Button variant="default" onClick={() => setIsDismissed(true)}>
           {pageTexts.removed.stay}
         </Button>
         <Button onClick={actions.reenterRoom} data-autofocus>

@@ -1,3 +1,8 @@
+/*
+ * The heading of a tab or a worker, which the dashboard's list and the classroom screen share: one
+ * line for who it is, and one for what it is doing.
+ */
+
 import './tab-lines.css'
 import type { ReactNode } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -7,27 +12,24 @@ import type { Status } from '../../lab/status.ts'
 
 interface Props {
   rank: number | null
-  /** its name as text, or something in its place */
+  /** its name as text, or an element that replaces it, such as an input field */
   name: ReactNode
   tags: ReactNode
-  /** its rank in words, and a menu if there is one */
-  place: ReactNode
+  /** shown at the end of the first line: its rank in words, and a menu if there is one */
+  rankLabel: ReactNode
   status: Status
+  /** numbers beside the status, such as its speed */
   figures: string
 }
 
-/**
- * The first two lines about a tab or a worker, in the swarm’s details and on the screen of the
- * class: who it is, and what it is doing.
- */
-export function TabLines({ rank, name, tags, place, status, figures }: Props) {
+export function TabLines({ rank, name, tags, rankLabel, status, figures }: Props) {
   return (
     <>
       <div className="tile-head">
         {rank !== null && <Marker rank={rank} size={13} />}
         {typeof name === 'string' ? <TabName name={name} /> : name}
         {tags}
-        {place}
+        {rankLabel}
       </div>
       <div className="tile-line">
         <span className={`status ${status.tone}`} title={status.text}>
@@ -45,8 +47,8 @@ export const TabName = ({ name }: { name: string }) => (
   </strong>
 )
 
-/** What can be special about a tab or a worker. */
-const tags = {
+/** The tags that a tab or a worker can have. */
+const tagDefinitions = {
   self: { text: pageTexts.tags.you, tone: 'you' },
   host: { text: pageTexts.tags.host },
   simulated: { text: pageTexts.simulated },
@@ -56,23 +58,23 @@ const tags = {
   busy: { text: swarmTexts.busy, tone: 'warn', hint: pageTexts.status.busy },
 } satisfies Record<string, { text: string; tone?: 'you' | 'warn'; hint?: string }>
 
-type TagName = keyof typeof tags
+type TagName = keyof typeof tagDefinitions
 
-/** The tags of a tab or a worker: those that are true in `of`. */
+/** Shows the tags that are true in `flags`. */
 export function Tags({
-  of,
+  flags,
   children,
 }: {
-  of: { readonly [name in TagName]?: boolean }
+  flags: { readonly [name in TagName]?: boolean }
   children?: ReactNode
 }) {
-  const shown = Object.entries<{ text: string; tone?: string; hint?: string }>(tags).filter(
-    ([name]) => of[name as TagName],
-  )
-  if (shown.length === 0 && !children) return null
+  const activeTags = Object.entries<{ text: string; tone?: string; hint?: string }>(
+    tagDefinitions,
+  ).filter(([name]) => flags[name as TagName])
+  if (activeTags.length === 0 && !children) return null
   return (
     <span className="tags">
-      {shown.map(([name, { text, tone = '', hint }]) => (
+      {activeTags.map(([name, { text, tone = '', hint }]) => (
         <span key={name} className={`tag ${tone}`} title={hint}>
           {text}
         </span>

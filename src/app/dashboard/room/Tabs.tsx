@@ -1,3 +1,8 @@
+/*
+ * The list of a room's tabs and workers, which stands below the drawing of the swarm, and the
+ * controls for fault injection.
+ */
+
 import type { SimulationState } from '../../../cluster/index.ts'
 import { isOnGpu } from '../../../engine/index.ts'
 import { findingOf, isKeptOutOffline } from '../../base/reach.ts'
@@ -10,70 +15,76 @@ import { swarmTexts } from '../../lab/room/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { type Participant, participants, waitingFor } from '../../record/cluster-view.ts'
+import {
+  findAwaitedNeighbor,
+  listParticipants,
+  type Participant,
+} from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { BackendLine } from './BackendLine.tsx'
+import { ConnectionHelpButton } from './ConnectionHelpButton.tsx'
 import { LinkTable } from './LinkTable.tsx'
-import { reachTexts } from './reach-words.ts'
+import { reachTexts } from './reach-texts.ts'
 import { TabRow } from './TabRow.tsx'
-import { WhyButton } from './WhyButton.tsx'
 import './cluster.css'
 import { NativeSelect, Progress, Stack, UnstyledButton } from '@mantine/core'
 import { memo, useEffect, useId, useRef, useState } from 'react'
 
-/** Why the room is not open, if it is not. */
+/** Says why this tab cannot enter the room. Renders nothing if there is no problem. */
 export function RoomProblem() {
   const message = useLab(({ room, reach }) => {
     const finding = findingOf(reach.device)
-    const { says, do: todo } = reachTexts.findings[finding]
+    const { diagnosis, remedy } = reachTexts.findings[finding]
     const isCauseKnown =
       finding === 'local-network-denied' ||
       finding === 'keeps-apart' ||
       isKeptOutOffline(reach.device)
-    return isCauseKnown ? `${says} ${todo}` : room.message
+    return isCauseKnown ? `${diagnosis} ${remedy}` : room.message
   })
   if (!message) return null
   return (
     <p className="problem" role="alert">
-      {message} <WhyButton plain />
+      {message} <ConnectionHelpButton isInline />
     </p>
   )
 }
 
-const MAX_UNASKED = 4
+const MAX_BRIEF_ROWS = 4
 
 /**
- * The details of the swarm. Unasked, it lists only what the drawing cannot show: tabs that do not
- * train, and workers whose messages are refused.
+ * Lists all participants if `isDetailed` is set. Otherwise it lists only what the drawing cannot
+ * show: tabs that do not train, and workers whose messages are refused.
  */
 export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
   const hasFaults = useLab(({ faults }) => faults.slowMs > 0 || faults.lossRate > 0)
   const { metrics } = useLiveMetrics()
-  const all = participants(room, run, useLab(countSimulatedWorkers)).filter(
+  const simulatedWorkerCount = useLab(countSimulatedWorkers)
+  const participants = listParticipants(room, run, simulatedWorkerCount).filter(
     ({ simulated }) => run || !simulated,
   )
-  const workers = all.filter(({ rank }) => rank !== null)
-  const unusual = all
-    .filter(({ rank, tab }) =>
-      rank === null || tab?.busy ? room.tabs.length > 1 : metrics.findLastRefusal(rank),
-    )
-    .slice(0, MAX_UNASKED)
+  const workers = participants.filter(({ rank }) => rank !== null)
+  const notableParticipants = participants
+    .filter(({ rank, tab }) => {
+      if (rank === null || tab?.busy) return room.tabs.length > 1
+      return metrics.findLastRefusal(rank) !== undefined
+    })
+    .slice(0, MAX_BRIEF_ROWS)
   return (
     <>
       {isDetailed && run?.simulation && (
-        <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />
+        <SimulationNote simulation={run.simulation} isReplay={run.phase === 'replay'} />
       )}
       <ul className="swarm-tiles">
-        {(isDetailed ? all : unusual).map((participant) => (
+        {(isDetailed ? participants : notableParticipants).map((participant) => (
           <TabRow
             key={participant.id}
             participant={participant}
             run={run}
             metrics={metrics}
-            detailed={isDetailed}
-            waiting={waitingText(participant, run, metrics, workers)}
+            isDetailed={isDetailed}
+            waitingText={describeWaiting(participant, run, metrics, workers)}
           />
         ))}
       </ul>
@@ -81,36 +92,37 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
       {(isDetailed || hasFaults) && !run?.simulation && !isLockedByOtherTab(room) && (
         <FaultInjection />
       )}
-      {isDetailed && <WhyButton />}
+      {isDetailed && <ConnectionHelpButton />}
     </>
   )
 }
 
-export function waitingText(
+/** Says which neighbor a worker is waiting for. Returns null if it is not waiting. */
+export function describeWaiting(
   { rank, lost }: Participant,
   run: ShownRun | null,
   metrics: MetricsStore,
   workers: Participant[],
 ): string | null {
   if (!run || rank === null || lost) return null
-  const other = waitingFor(rank, run, metrics, workers)
-  return other && pageTexts.waitingFor(other.name)
+  const neighbor = findAwaitedNeighbor(rank, run, metrics, workers)
+  return neighbor && pageTexts.waitingFor(neighbor.name)
 }
 
-/** What all simulated workers of the run or recording on screen have in common. */
+/** Shows the backend and the progress of preparation, which all simulated workers share. */
 function SimulationNote({
   simulation: { backend, preparing },
-  recorded,
+  isReplay,
 }: {
   simulation: SimulationState
-  recorded: boolean
+  isReplay: boolean
 }) {
   // A GPU does the work of all cores.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
     <Stack gap={2} className="small">
       <p>
-        {recorded
+        {isReplay
           ? pastRunTexts.replay.simulationNote
           : swarmTexts.simulationNote(cores === null ? null : swarmTexts.cores(cores))}
       </p>
@@ -126,41 +138,44 @@ function SimulationNote({
   )
 }
 
-const slowdowns = [0, 50, 200, 1_000]
-const lossRates = [0, 0.05, 0.2, 0.5]
+const SLOWDOWNS_MS = [0, 50, 200, 1_000]
+const LOSS_RATES = [0, 0.05, 0.2, 0.5]
 
 /**
- * Makes this tab slow or lets its messages get lost, on demand. A note about it stays visible when
- * the choices are folded away.
+ * Lets the user turn this tab into a straggler, or drop a share of its messages. A note about
+ * active faults stays visible when the controls are collapsed.
  */
 const FaultInjection = memo(function FaultInjection() {
   const { injectFaults } = useActions()
   const faults = useLab((state) => state.faults)
-  const [open, setOpen] = useState(false)
+  const [isOpen, setIsOpen] = useState(false)
   const id = useId()
-  const choices = useRef<HTMLDivElement>(null)
+  const controlsPanel = useRef<HTMLDivElement>(null)
   // The button is at the end of a column, so what it opens would be below the edge of the window.
   useEffect(() => {
-    if (open) choices.current?.scrollIntoView({ block: 'nearest' })
-  }, [open])
-  const isOn = faults.slowMs > 0 || faults.lossRate > 0
+    if (isOpen) controlsPanel.current?.scrollIntoView({ block: 'nearest' })
+  }, [isOpen])
+  const hasFaults = faults.slowMs > 0 || faults.lossRate > 0
   return (
     <div className="fault-injection small">
       <UnstyledButton
         className="more"
-        aria-expanded={open}
+        aria-expanded={isOpen}
         aria-controls={id}
-        onClick={() => setOpen(!open)}
+        onClick={() => setIsOpen(!isOpen)}
       >
         {swarmTexts.faults.title}
       </UnstyledButton>
-      {isOn && <p className="status waiting">{swarmTexts.faults.on}</p>}
-      <Stack ref={choices} id={id} display={open ? undefined : 'none'} gap={6} mt={4}>
+      {hasFaults && <p className="status waiting">{swarmTexts.faults.on}</p>}
+      <Stack ref={controlsPanel} id={id} display={isOpen ? undefined : 'none'} gap={6} mt={4}>
         <p className="dim">{swarmTexts.faults.help}</p>
         <NativeSelect
           label={swarmTexts.faults.slow}
           value={faults.slowMs}
-          data={slowdowns.map((ms) => ({ value: String(ms), label: swarmTexts.faults.slowBy(ms) }))}
+          data={SLOWDOWNS_MS.map((ms) => ({
+            value: String(ms),
+            label: swarmTexts.faults.slowBy(ms),
+          }))}
           onChange={({ currentTarget }) =>
             injectFaults({ ...faults, slowMs: Number(currentTarget.value) })
           }
@@ -168,7 +183,7 @@ const FaultInjection = memo(function FaultInjection() {
         <NativeSelect
           label={swarmTexts.faults.loss}
           value={faults.lossRate}
-          data={lossRates.map((rate) => ({
+          data={LOSS_RATES.map((rate) => ({
             value: String(rate),
             label: swarmTexts.faults.lossRate(rate),
           }))}

@@ -1,3 +1,8 @@
+/*
+ * The toolbar that controls a run: Start, Pause, Step, Reset and Stop. Its style sheet hides the
+ * buttons that do not apply at the moment.
+ */
+
 import { Button, Tooltip } from '@mantine/core'
 import { PauseIcon, PlayIcon, RotateCcwIcon, SquareIcon, StepForwardIcon } from 'lucide-react'
 import { useEffect, useLayoutEffect, useRef, useState } from 'react'
@@ -12,19 +17,16 @@ import { useStart } from './use-start.ts'
 
 const texts = headerTexts.controls
 
-/**
- * The toolbar with Start, Pause, Step, Reset and Stop. Its style sheet hides what is of no use now.
- */
 export function Controls() {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
   const isPaused = useLab(({ run }) => run?.phase === 'paused')
   const isLedByTeacher = useLab(followsLesson)
-  const { allowed: hasPermission, start, hint: startHint } = useStart()
+  const { hasPermission, start, hint: startHint } = useStart()
   const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()
   const nextStep = useNextStep()
-  const { startButton, pauseButton, toolbar } = useSteadyFocus(isRunActive)
+  const { startButton, pauseButton, toolbar } = useFocusHandover(isRunActive)
 
   return (
     <div
@@ -103,11 +105,11 @@ function createClickProps(onClick?: () => void) {
  * A button that becomes disabled loses the focus. This passes it on from Start to Pause when a run
  * begins, and back to Start when it ends.
  */
-function useSteadyFocus(isRunActive: boolean) {
+function useFocusHandover(isRunActive: boolean) {
   const toolbar = useRef<HTMLDivElement>(null)
   const startButton = useRef<HTMLButtonElement>(null)
   const pauseButton = useRef<HTMLButtonElement>(null)
-  // Browsers take the focus away when they draw next, which is after this effect.
+  // Browsers remove the focus at the next paint, which comes after this effect.
   useLayoutEffect(() => {
     const { activeElement } = document
     if (
@@ -116,8 +118,8 @@ function useSteadyFocus(isRunActive: boolean) {
       !toolbar.current?.contains(activeElement)
     )
       return
-    const next = isRunActive ? pauseButton : startButton
-    next.current?.focus()
+    const nextButton = isRunActive ? pauseButton : startButton
+    nextButton.current?.focus()
   }, [isRunActive])
   return { toolbar, startButton, pauseButton }
 }

@@ -13,24 +13,25 @@ import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * Data sets that are being prepared, and what the form's run needs if it is missing. Choosing the
- * speeches starts their download.
+ * Shows the progress of data sets that are being prepared, and reports those that the next run
+ * needs but that are unavailable. Choosing an on-demand data set starts its download.
  */
 export function Datasets() {
   const datasets = useLab((state) => state.datasets)
-  const chosen = useLab((state) => resolveDraftConfig(state.draft).dataset)
+  const chosenDataset = useLab((state) => resolveDraftConfig(state.draft).dataset)
   const needsBackbone = useLab((state) => usesBackbone(resolveDraftConfig(state.draft)))
-  const isOnDemand = datasets[chosen]?.state === 'on-demand'
+  const isOnDemand = datasets[chosenDataset]?.state === 'on-demand'
   useEffect(() => {
-    if (isOnDemand) void requestDataset(chosen)
-  }, [isOnDemand, chosen])
-  const isNeeded = (name: string) => name === chosen || (needsBackbone && name === backbone.folder)
-  const shown = Object.entries(datasets).filter(
+    if (isOnDemand) void requestDataset(chosenDataset)
+  }, [isOnDemand, chosenDataset])
+  const isNeeded = (name: string) =>
+    name === chosenDataset || (needsBackbone && name === backbone.folder)
+  const shownDatasets = Object.entries(datasets).filter(
     ([name, { state }]) => state === 'preparing' || (state === 'unavailable' && isNeeded(name)),
   )
   return (
     <div aria-live="polite">
-      {shown.map(([name, { title, state, fraction, message, canRequest }]) => (
+      {shownDatasets.map(([name, { title, state, fraction, message, canRequest }]) => (
         <Stack key={name} gap={3} mt={8} className="small">
           <Group justify="space-between">
             <strong>{title}</strong>

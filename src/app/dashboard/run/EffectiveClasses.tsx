@@ -2,8 +2,8 @@ import { computeEffectiveClasses, sum } from '../../../engine/index.ts'
 import { usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
 
 /**
- * The skew of the next run's shards, which depends on the seed and the number of workers as well as
- * on alpha.
+ * Shows the label skew of the next run as the mean effective number of classes of its shards. It
+ * depends on the seed and the number of workers as well as on the Dirichlet α.
  */
 export function EffectiveClasses() {
   const { shards } = usePlannedShards(usePlannedPartition())

@@ -24,8 +24,8 @@ import {
 } from '../../../engine/index.ts'
 import {
   type FieldSpec,
-  fieldAdvice,
-  fieldNote,
+  formatFieldAdvice,
+  formatFieldNote,
   resolveDraftConfig,
 } from '../../../library/index.ts'
 import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts/labels.ts'
@@ -73,8 +73,8 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const { help } = field
   const label = fieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
-  const error = issue && fieldAdvice(path, issue)
-  const note = error ? null : fieldNote(path, value)
+  const error = issue && formatFieldAdvice(path, issue)
+  const note = error ? null : formatFieldNote(path, value)
   const genericUnit = fieldUnit(path, stepOrRound) ?? ''
   // A unit of "images" becomes the data set's own word for its examples.
   const unitText =

@@ -1,3 +1,8 @@
+/*
+ * Offers to continue, from its checkpoint, a run that was interrupted because its page was closed.
+ * A run of several tabs can continue in as many tabs, or with simulated workers.
+ */
+
 import { Button, Tooltip } from '@mantine/core'
 import { useLayoutEffect, useRef } from 'react'
 import { logIgnored } from '../../../engine/index.ts'
@@ -11,29 +16,33 @@ import { discardInterrupted, useInterrupted } from '../../lab/past-runs/interrup
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
+import { listFreeTabs } from '../../record/cluster-view.ts'
 import { useNextStep } from './use-next-step.ts'
 
 /**
- * Offers to continue a run that ended with its page. The element is always there, because screen
- * readers only announce what changes inside it.
+ * The element is always rendered, because screen readers announce only changes inside an existing
+ * one.
  */
 export function InterruptedBar() {
-  const interrupted = useInterrupted((state) => state.interrupted)
-  const active = useLab(({ run }) => isActive(run))
-  return <div role="status">{interrupted && !active && <Offer interrupted={interrupted} />}</div>
+  const interruptedRun = useInterrupted((state) => state.interrupted)
+  const isRunActive = useLab(({ run }) => isActive(run))
+  return (
+    <div role="status">
+      {interruptedRun && !isRunActive && <ContinueOffer interruptedRun={interruptedRun} />}
+    </div>
+  )
 }
 
-function Offer({ interrupted }: { interrupted: InterruptedRun }) {
+function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
   const { continueRun } = useActions()
-  const { run, step, wasInTabs } = interrupted
+  const { run, step, wasInTabs } = interruptedRun
   const texts = pastRunTexts.interrupted
-  const tabCount = useLab(({ room }) => freeTabs(room).length)
+  const tabCount = useLab(({ room }) => listFreeTabs(room).length)
   const isInRoom = useLab(({ room }) => canReachOthers && room.phase === 'open')
-  const missingTabs = run.config.workers - tabCount
-  const canContinueInTabs = wasInTabs && missingTabs === 0
-  const canOpenTabs = wasInTabs && missingTabs > 0 && isInRoom
-  const primary = useNextStep() === 'continue' ? 'filled' : 'default'
+  const missingTabCount = run.config.workers - tabCount
+  const canContinueInTabs = wasInTabs && missingTabCount === 0
+  const canOpenTabs = wasInTabs && missingTabCount > 0 && isInRoom
+  const primaryVariant = useNextStep() === 'continue' ? 'filled' : 'default'
   const bar = useRef<HTMLElement>(null)
   // The button that was pressed goes away, and the focus would go with it.
   useLayoutEffect(() => {
@@ -44,7 +53,7 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
     }
   }, [])
   const discard = async () => {
-    await discardInterrupted(interrupted)
+    await discardInterrupted(interruptedRun)
     addToLog('info', texts.discarded(run.name))
   }
   return (
@@ -52,14 +61,14 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
       <p className="replay-title">
         {texts.text(run.name, atStep(run.config, step), run.config.steps)}
         {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, tabCount)}`}
-        {canOpenTabs && missingTabs > 1 && ` ${texts.oneTabPerClick}`}
+        {canOpenTabs && missingTabCount > 1 && ` ${texts.oneTabPerClick}`}
       </p>
       <div className="replay-buttons">
         {canContinueInTabs && (
           <Button
             size="compact-xs"
-            variant={primary}
-            onClick={() => logErrors(() => requestContinuation(interrupted))}
+            variant={primaryVariant}
+            onClick={() => logErrors(() => requestContinuation(interruptedRun))}
           >
             {texts.continue}
           </Button>
@@ -67,17 +76,19 @@ function Offer({ interrupted }: { interrupted: InterruptedRun }) {
         {canOpenTabs && (
           <Button
             size="compact-xs"
-            variant={primary}
-            onClick={() => logErrors(() => openTabsAndContinue(interrupted, missingTabs))}
+            variant={primaryVariant}
+            onClick={() => logErrors(() => openTabsAndContinue(interruptedRun, missingTabCount))}
           >
-            {texts.openTabs(missingTabs)}
+            {texts.openTabs(missingTabCount)}
           </Button>
         )}
-        {/* A refusal is in the log. */}
+        {/* If continuing fails, the reason is already in the user's log. */}
         <Button
           size="compact-xs"
-          variant={canContinueInTabs || canOpenTabs ? 'default' : primary}
-          onClick={() => void continueRun(interrupted).catch(logIgnored('run', 'continuing a run'))}
+          variant={canContinueInTabs || canOpenTabs ? 'default' : primaryVariant}
+          onClick={() =>
+            void continueRun(interruptedRun).catch(logIgnored('run', 'continuing a run'))
+          }
         >
           {wasInTabs ? texts.continueSimulated : texts.continue}
         </Button>

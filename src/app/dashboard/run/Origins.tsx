@@ -7,12 +7,12 @@
 import { type MouseEvent, useMemo } from 'react'
 import { shortened, tryResolveConfig } from '../../../engine/index.ts'
 import {
-  chosenIn,
   type FieldSpec,
-  fieldValue,
+  getFieldValue,
+  parseDraftChoices,
   readDraftVersion,
+  removeDraftFields,
   resolveDraft,
-  without,
 } from '../../../library/index.ts'
 import { fieldLabel, optionLabel, shortLabel } from '../../base/texts/labels.ts'
 import { listTrialDrafts } from '../../lab/lessons/position.ts'
@@ -35,12 +35,12 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
   const draft = useLab(nextDraft)
   const draftWithoutField = useMemo(
-    () => (path in draft ? without(draft, path) : draft),
+    () => (path in draft ? removeDraftFields(draft, path) : draft),
     [draft, path],
   )
   const origin = resolveDraft(draftWithoutField).origins[path]
-  const fallbackValue = fieldValue(draftWithoutField, field)
-  const isChanged = fallbackValue !== fieldValue(draft, field)
+  const fallbackValue = getFieldValue(draftWithoutField, field)
+  const isChanged = fallbackValue !== getFieldValue(draft, field)
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const formatLabel = shortLabelFormatters[path] ?? optionLabel
@@ -66,10 +66,11 @@ export function SettingsNotes() {
   // several workers.
   const draft = useLab((state) => (countTabWorkers(state) === 1 ? state.draft : nextDraft(state)))
   const isSimulated = useLab((state) => state.simulated)
-  const pendingNotes = useLab((state) => state.settingsNotes)
+  // These notes are about the link, file or script from which the form has its settings.
+  const sourceNotes = useLab((state) => state.settingsNotes)
   const lesson = useLab((state) => state.lesson)
   const notes = useMemo(() => {
-    const { notes } = tryResolveConfig(chosenIn(draft), {
+    const { notes } = tryResolveConfig(parseDraftChoices(draft), {
       frontEnd: 'form',
       version: readDraftVersion(draft),
       isSimulated,
@@ -84,7 +85,7 @@ export function SettingsNotes() {
   }, [draft, isSimulated, lesson])
   return (
     <div className="settings-notes" aria-live="polite">
-      {[...pendingNotes.map((text) => ({ field: '', text })), ...notes].map(({ field, text }) => (
+      {[...sourceNotes.map((text) => ({ field: '', text })), ...notes].map(({ field, text }) => (
         <p key={text} className="note">
           {text}{' '}
           {field in draft && (

@@ -3,17 +3,20 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * On phones, says during training what happens when they are locked, and what keeps the screen on.
+ * Tells the user of a phone that is training what happens if it is locked, and how to keep the
+ * screen on.
  */
 export function PhoneNote() {
-  const others = useLab((state) =>
-    trainsHere(state) ? (state.run?.simulation ? 0 : (state.run?.workers.length ?? 1) - 1) : null,
-  )
-  const screen = useDarkScreen(({ mayGoDark }) => pageTexts.screen[mayGoDark])
-  if (others === null || !isPhone()) return null
+  // Null while this tab is not training.
+  const otherTabCount = useLab((state) => {
+    if (!trainsHere(state)) return null
+    return state.run?.simulation ? 0 : (state.run?.workers.length ?? 1) - 1
+  })
+  const screenWarning = useDarkScreen(({ mayGoDark }) => pageTexts.screen[mayGoDark])
+  if (otherTabCount === null || !isPhone()) return null
   return (
-    <p className={screen ? 'note warn' : 'dim'}>
-      {[screen, pageTexts.phoneNote(others > 0)].filter(Boolean).join(' ')}
+    <p className={screenWarning ? 'note warn' : 'dim'}>
+      {[screenWarning, pageTexts.phoneNote(otherTabCount > 0)].filter(Boolean).join(' ')}
     </p>
   )
 }

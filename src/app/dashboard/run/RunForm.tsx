@@ -14,13 +14,13 @@ import {
   settingGroupNames,
 } from '../../../engine/index.ts'
 import {
-  askedFields,
   type FieldSpec,
-  fieldAdvice,
-  fieldAt,
-  fieldValue,
-  isAsked,
-  issueText,
+  fieldByPath,
+  formatFieldAdvice,
+  formatFieldIssue,
+  getFieldValue,
+  isFieldShown,
+  listShownFields,
   recipeField,
 } from '../../../library/index.ts'
 import { isActive } from '../../base/state.ts'
@@ -59,9 +59,9 @@ export function RunForm() {
   const { issues } = useMemo(() => checkRun(draft, tabWorkerCount), [draft, tabWorkerCount])
   // Errors of settings that have no visible field are listed at the top of the form.
   const issuesWithoutField = Object.entries(issues).filter(
-    ([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated),
+    ([path]) => !fieldByPath.has(path) || !isFieldShown(path, draft, simulated),
   )
-  const fields = askedFields(draft, simulated)
+  const fields = listShownFields(draft, simulated)
   const isBasic = ({ path }: FieldSpec) =>
     lessonControls?.includes(getSettingName(path)) ?? isBasicField(path)
   const showsWhereToRun = lessonControls?.includes('where') ?? true
@@ -70,7 +70,7 @@ export function RunForm() {
     <FieldInput
       key={field.path}
       field={field}
-      value={fieldValue(nextRunDraft, field)}
+      value={getFieldValue(nextRunDraft, field)}
       issue={issues[field.path]}
     />
   )
@@ -95,7 +95,7 @@ export function RunForm() {
       <NextRunNote />
       {issuesWithoutField.map(([path, message]) => (
         <p key={path} className="problem" role="alert">
-          {fieldLabel(path)}: {fieldAdvice(path, message)}
+          {fieldLabel(path)}: {formatFieldAdvice(path, message)}
         </p>
       ))}
       {(!lessonControls || isAdvancedOpen || search !== null) && (
@@ -158,11 +158,11 @@ export function RunForm() {
 }
 
 /**
- * Searches all settingDefinitions. Matches among `shownFields` can be edited. The others have no effect on
+ * Searches all settings. Matches among `shownFields` can be edited. The others have no effect on
  * this run, and are only named.
  */
 function searchFields(query: string, shownFields: readonly FieldSpec[]) {
-  const hiddenFields = [...fieldAt.values()].filter(
+  const hiddenFields = [...fieldByPath.values()].filter(
     ({ path }) => path !== 'recipe' && !shownFields.some((field) => field.path === path),
   )
   const matches = findFields([...shownFields, ...hiddenFields], query)
@@ -185,7 +185,7 @@ function UrlProblems() {
   const problems = useLab((state) => state.urlProblems)
   const formattedProblems = problems.map(({ field, message }) => ({
     field,
-    message: issueText(field, message),
+    message: formatFieldIssue(field, message),
   }))
   return <AddressProblems problems={formattedProblems} onDismiss={dismissUrlProblems} />
 }

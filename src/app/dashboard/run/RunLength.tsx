@@ -1,7 +1,12 @@
+/*
+ * The part of the run form that offers a short and a full run, and estimates how long the chosen
+ * one will take on this device. If communication would dominate, it suggests a remedy.
+ */
+
 import { useRef } from 'react'
-import { wireCost } from '../../../cluster/index.ts'
+import { describeTrafficCost } from '../../../cluster/index.ts'
 import { hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
-import { lengthIn, lengthsOf, withLength } from '../../../library/index.ts'
+import { findRunLength, getEpochsByRunLength, setRunLength } from '../../../library/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { setDraft, setField } from '../../lab/page-actions.ts'
@@ -11,81 +16,87 @@ import { useEstimate } from '../../lab/run/use-estimate.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 
-const words = runTexts.length
-/**
- * Offers a short and a full run, and says how long the chosen one will take on this device. Lessons
- * choose their lengths themselves.
- */
+const texts = runTexts.length
 export function RunLength() {
   const draft = useLab((state) => state.draft)
-  const tabs = useLab(countTabWorkers)
-  const { config } = checkRun(draft, tabs)
+  const tabWorkerCount = useLab(countTabWorkers)
+  const { config } = checkRun(draft, tabWorkerCount)
   return (
     config && (
       <Slot name="runLength" given={{ config }}>
-        <Length config={config} isSimulated={tabs === null} />
+        <LengthChoice config={config} isSimulated={tabWorkerCount === null} />
       </Slot>
     )
   )
 }
 
-function Length({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
+function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
   const draft = useLab((state) => state.draft)
   const hasLesson = useLab(({ lesson }) => lesson !== null)
+  // Lessons set the lengths of their runs themselves.
   if (hasLesson || !modalityOf(config).isSlow) return null
-  const hasLengths = !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
+  const canChooseLength =
+    !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
   return (
     <>
-      {hasLengths && (
+      {canChooseLength && (
         <div className="field wide row">
           <Choice
-            label={words.label}
-            options={{ short: words.short, full: words.full(lengthsOf(draft).fullEpochs) }}
-            value={lengthIn(draft)}
-            onChange={(length) => setDraft(withLength(useLab.getState().draft, length))}
+            label={texts.label}
+            options={{
+              short: texts.short,
+              full: texts.full(getEpochsByRunLength(draft).fullEpochs),
+            }}
+            value={findRunLength(draft)}
+            onChange={(length) => setDraft(setRunLength(useLab.getState().draft, length))}
           />
-          <HelpMark label={words.label} help={words.help(lengthsOf(draft).fullEpochs)} />
+          <HelpMark label={texts.label} help={texts.help(getEpochsByRunLength(draft).fullEpochs)} />
         </div>
       )}
-      <Duration config={config} isSimulated={isSimulated} />
+      <DurationEstimate config={config} isSimulated={isSimulated} />
     </>
   )
 }
 
-function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
+function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
   const { pace, secondsOf, isPacedByWebRtc, hasOtherDevices } = useEstimate(
     config,
     isSimulated,
     config.model === 'cnn-tiny',
   )
-  const text =
-    typeof pace === 'object'
-      ? words.takes(secondsOf(config, pace), pace.speed.isOnGpu, hasOtherDevices)
-      : pace === 'measuring' && words.measuring
-  const cost = typeof pace === 'object' && wireCost(config, pace.exchangeSecondsPerStep)
-  const offersDirectLinks = typeof pace === 'object' && !cost && isPacedByWebRtc(pace)
-  const line = useRef<HTMLDivElement>(null)
-  const accept = (field: string, value: string) => {
+  const measuredPace = typeof pace === 'object' ? pace : null
+  const durationText = measuredPace
+    ? texts.takes(secondsOf(config, measuredPace), measuredPace.speed.isOnGpu, hasOtherDevices)
+    : pace === 'measuring' && texts.measuring
+  const trafficWarning =
+    measuredPace && describeTrafficCost(config, measuredPace.exchangeSecondsPerStep)
+  const offersDirectLinks = measuredPace && !trafficWarning && isPacedByWebRtc(measuredPace)
+  const container = useRef<HTMLDivElement>(null)
+  const applySuggestion = (field: string, value: string) => {
     // The button vanishes, and must not take the focus with it.
-    line.current?.focus()
+    container.current?.focus()
     setField(field, value)
   }
   return (
-    <div ref={line} tabIndex={-1} className="wide" aria-live="polite">
-      <p className="small dim run-duration">{text}</p>
-      {cost && (
+    <div ref={container} tabIndex={-1} className="wide" aria-live="polite">
+      <p className="small dim run-duration">{durationText}</p>
+      {trafficWarning && (
         <p className="note warn">
-          {cost}{' '}
-          <button type="button" className="plain" onClick={() => accept('valueBits', '2')}>
-            {words.compress}
+          {trafficWarning}{' '}
+          <button type="button" className="plain" onClick={() => applySuggestion('valueBits', '2')}>
+            {texts.compress}
           </button>
         </p>
       )}
       {offersDirectLinks && (
         <p className="note">
-          {words.pacedByWebRtc}{' '}
-          <button type="button" className="plain" onClick={() => accept('links', 'direct')}>
-            {words.useDirectLinks}
+          {texts.pacedByWebRtc}{' '}
+          <button
+            type="button"
+            className="plain"
+            onClick={() => applySuggestion('links', 'direct')}
+          >
+            {texts.useDirectLinks}
           </button>
         </p>
       )}

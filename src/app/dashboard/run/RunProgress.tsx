@@ -1,5 +1,10 @@
+/*
+ * The progress bar in the header, with the run's phase, its steps, and the elapsed and remaining
+ * time. It also covers the preparation before the first step and the evaluation after the last.
+ */
+
 import { Progress } from '@mantine/core'
-import { estimateLastEvaluation, secondsLeft } from '../../../cluster/index.ts'
+import { estimateLastEvaluation, estimateSecondsLeft } from '../../../cluster/index.ts'
 import { countTrainedClients } from '../../../engine/index.ts'
 import { formatCount, formatDuration, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -13,18 +18,19 @@ import { summarizeNextRun } from '../../lab/sentence.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { PhoneNote } from './PhoneNote.tsx'
 
-/** Phase, steps and time of the run. */
 export function RunProgress() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
   const silentSeconds = useStaleSeconds()
-  const evaluatedSeconds = useLab(countEvaluatedSeconds)
-  const next = useLab(summarizeNextRun)
-  const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
+  const evaluatingSeconds = useLab(countFinalEvaluationSeconds)
+  const nextRunSummary = useLab(summarizeNextRun)
+  const clients = useInsight(({ run: runId, clients }) =>
+    runId === run?.id ? clients : NO_CLIENT_REPORTS,
+  )
   const finalAccuracy = useInsight((state) => (state.run === run?.id ? state.finalAccuracy : null))
-  const example = useLab(({ replay }) => replay?.isExample)
-  // Of the weights of an imported model, by the tab that has least of them.
-  const received = useLab(({ room }) =>
+  const isExample = useLab(({ replay }) => replay?.isExample)
+  // The share of an imported model's weights that the slowest tab has received.
+  const receivedFraction = useLab(({ room }) =>
     Math.min(
       1,
       ...room.tabs.map(({ preparing }) =>
@@ -32,39 +38,43 @@ export function RunProgress() {
       ),
     ),
   )
-  if (!run || example) return <div className="progress idle">{next ?? headerTexts.idle}</div>
+  if (!run || isExample)
+    return <div className="progress idle">{nextRunSummary ?? headerTexts.idle}</div>
   const step = metrics.maxStep
   const { steps } = run.config
-  const round = roundUnderWay(run, clients, step)
-  const evaluation =
-    evaluatedSeconds === null
+  const clientProgress = findClientProgress(run, clients, step)
+  const finalEvaluation =
+    evaluatingSeconds === null
       ? null
-      : estimateLastEvaluation(run.config, metrics.seconds, evaluatedSeconds)
-  const leftToTrain =
-    run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
-  const left = evaluation ? evaluation.secondsLeft : leftToTrain
-  // The last evaluation is silent until it ends.
-  const staleSeconds = evaluation?.secondsLeft ? null : silentSeconds
-  const phaseText = evaluation ? headerTexts.evaluating : headerTexts.runPhase[run.phase]
-  const trainedFraction = (step + (round ? round.withParts / round.of : 0)) / steps
-  const receiving = received < 1 ? { stage: 'weights', fraction: received } : null
-  const preparing =
-    run.phase === 'preparing' ? (run.simulation ? run.simulation.preparing : receiving) : null
+      : estimateLastEvaluation(run.config, metrics.seconds, evaluatingSeconds)
+  const trainingSecondsLeft =
+    run.phase === 'running' ? estimateSecondsLeft(run.config, step, metrics.seconds) : null
+  const remainingSeconds = finalEvaluation ? finalEvaluation.secondsLeft : trainingSecondsLeft
+  // The final evaluation reports nothing until it ends, which must not look like a stalled run.
+  const staleSeconds = finalEvaluation?.secondsLeft ? null : silentSeconds
+  const phaseText = finalEvaluation ? headerTexts.evaluating : headerTexts.runPhase[run.phase]
+  const trainedFraction =
+    (step + (clientProgress ? clientProgress.withParts / clientProgress.of : 0)) / steps
+  const weightsProgress =
+    receivedFraction < 1 ? { stage: 'weights', fraction: receivedFraction } : null
+  const preparation = run.simulation ? run.simulation.preparing : weightsProgress
+  const preparing = run.phase === 'preparing' ? preparation : null
   const facts = preparing
     ? [`${stageText(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
     : [`${formatCount(step)} of ${stepsText(run.config, steps)}`]
-  if (round)
+  if (clientProgress)
     facts.push(
       headerTexts.clients(
-        formatCount(round.learned),
-        formatCount(round.of),
+        formatCount(clientProgress.learned),
+        formatCount(clientProgress.of),
         run.simulation === null,
       ),
     )
-  if (evaluation && finalAccuracy !== null)
+  if (finalEvaluation && finalAccuracy !== null)
     facts.push(headerTexts.finalAccuracy(formatPercent(finalAccuracy)))
   if (metrics.seconds > 0 && staleSeconds === null) facts.push(formatDuration(metrics.seconds))
-  if (left !== null && staleSeconds === null) facts.push(runTexts.length.left(left))
+  if (remainingSeconds !== null && staleSeconds === null)
+    facts.push(runTexts.length.left(remainingSeconds))
   if (run.simulation) facts.push(pageTexts.simulated)
   return (
     <div className="progress" data-phase={run.phase}>
@@ -76,8 +86,8 @@ export function RunProgress() {
       </div>
       <Progress
         size={5}
-        value={100 * (preparing?.fraction ?? evaluation?.fraction ?? trainedFraction)}
-        color={preparing ? 'gray' : barColor(run)}
+        value={100 * (preparing?.fraction ?? finalEvaluation?.fraction ?? trainedFraction)}
+        color={preparing ? 'gray' : chooseBarColor(run)}
         aria-label={facts.join(', ')}
       />
       <PhoneNote />
@@ -85,26 +95,35 @@ export function RunProgress() {
   )
 }
 
-/** The whole seconds since the last step of a run that has not finished yet; otherwise null. */
-function countEvaluatedSeconds({ run, metrics, nowMs, lastNewsMs }: LabState): number | null {
+/**
+ * Returns the whole seconds since the last step while the final evaluation runs, and otherwise
+ * null.
+ */
+function countFinalEvaluationSeconds({ run, metrics, nowMs, lastNewsMs }: LabState): number | null {
   if (run?.phase !== 'running' || metrics.maxStep < run.config.steps) return null
   return Math.max(0, Math.floor((nowMs - lastNewsMs) / 1_000))
 }
 
-type Clients = ReturnType<typeof useInsight.getState>['clients']
+type ClientReports = ReturnType<typeof useInsight.getState>['clients']
 
-const none: Clients = new Map()
+const NO_CLIENT_REPORTS: ClientReports = new Map()
 
 /**
- * How many clients have learned in a long round. In a room, this page only knows those that its own
- * worker plays.
+ * Returns how many clients have trained in the current round of a cross-device run. In a run of
+ * several tabs, this page knows only the clients that its own worker simulates.
  */
-function roundUnderWay({ phase, simulation, config }: ShownRun, clients: Clients, step: number) {
-  const round = phase === 'running' ? countTrainedClients(step, clients.values()) : null
-  return round && simulation ? { ...round, of: config.clientsPerRound } : round
+function findClientProgress(
+  { phase, simulation, config }: ShownRun,
+  clients: ClientReports,
+  step: number,
+) {
+  const clientProgress = phase === 'running' ? countTrainedClients(step, clients.values()) : null
+  return clientProgress && simulation
+    ? { ...clientProgress, of: config.clientsPerRound }
+    : clientProgress
 }
 
-function barColor({ phase }: ShownRun): string {
+function chooseBarColor({ phase }: ShownRun): string {
   switch (phase) {
     case 'failed':
       return 'red'

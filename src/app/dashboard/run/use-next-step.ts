@@ -4,15 +4,18 @@ import { isActive } from '../../base/state.ts'
 import { useInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { useLab } from '../../lab/store.ts'
 
-/** `lesson`: the lesson's panel has the primary button. `wait`: a run trains, and nothing is asked. */
+/**
+ * With 'lesson', the lesson's panel has the primary button. With 'wait', a run is training and no
+ * button is primary.
+ */
 type NextStep = 'resume' | 'wait' | 'lesson' | 'continue' | 'suggested-run' | 'start'
 
-const useSuggestion = create(() => ({ isShown: false }))
+const useSuggestionStore = create(() => ({ isShown: false }))
 
-/** What the user is expected to do next. Only the button for that is drawn as primary. */
+/** Returns what the user is expected to do next. Only the button for that is drawn as primary. */
 export function useNextStep(): NextStep {
   const hasInterruptedRun = useInterrupted(({ interrupted }) => interrupted !== null)
-  const isSuggestionShown = useSuggestion(({ isShown }) => isShown)
+  const isSuggestionShown = useSuggestionStore(({ isShown }) => isShown)
   return useLab(({ run, lesson, changedDuring }) => {
     const hasFormChanged = changedDuring === run?.id
     if (run?.phase === 'paused') return 'resume'
@@ -27,7 +30,7 @@ export function useNextStep(): NextStep {
 /** Tells `useNextStep` that the calling component has a button for a suggested run. */
 export function useAnnounceSuggestion(isShown: boolean): void {
   useLayoutEffect(() => {
-    useSuggestion.setState({ isShown })
-    return () => useSuggestion.setState({ isShown: false })
+    useSuggestionStore.setState({ isShown })
+    return () => useSuggestionStore.setState({ isShown: false })
   }, [isShown])
 }

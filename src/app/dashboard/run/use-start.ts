@@ -9,13 +9,14 @@ import { type LabState, useLab } from '../../lab/store.ts'
 
 interface StartControl {
   /** Whether this tab may control runs. */
-  allowed: boolean
+  hasPermission: boolean
   /** Starts a run with the form's settings; null while that is impossible. */
   start: (() => void) | null
-  /** Why it is impossible; otherwise empty. */
+  /** Says why a run cannot start; empty if it can. */
   hint: string
 }
 
+/** Returns the state and the action of the Start button. */
 export function useStart(): StartControl {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
@@ -25,15 +26,15 @@ export function useStart(): StartControl {
   const workerCount = useLab(countTabWorkers)
   const config = useMemo(() => checkRun(formValues, workerCount).config, [formValues, workerCount])
 
-  if (refusal) return { allowed: false, start: null, hint: refusal }
-  if (!config) return { allowed: true, start: null, hint: headerTexts.controls.invalidHint }
+  if (refusal) return { hasPermission: false, start: null, hint: refusal }
+  if (!config) return { hasPermission: true, start: null, hint: headerTexts.controls.invalidHint }
   // If the host refuses, the action has already shown its reason.
   const start = () =>
     void actions.start(config, simulated).catch(logIgnored('run', 'starting a run'))
-  return { allowed: true, start: isRunActive ? null : start, hint: '' }
+  return { hasPermission: true, start: isRunActive ? null : start, hint: '' }
 }
 
-/** Why this tab may not control runs; null if it may. */
+/** Says why this tab may not control runs. Returns null if it may. */
 function explainRefusal({ run, room, simulated }: LabState): string | null {
   // A simulation concerns only this tab, so the room cannot forbid it.
   const isSimulation = isActive(run) ? run.simulation !== null : simulated

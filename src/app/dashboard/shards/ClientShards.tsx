@@ -1,46 +1,49 @@
+/*
+ * Summarizes the shards of a cross-device run as two histograms: of the number of examples per
+ * client, and of the number of classes per client. There are too many clients for a column each.
+ */
+
 import { formatCount } from '../../base/format.ts'
 import { shardTexts } from '../../record/shard-texts.ts'
 
-const { clients: words } = shardTexts
+const { clients: texts } = shardTexts
 
-/** Most bars of a chart. */
-const MAX_BARS = 12
+const MAX_BINS = 12
 
-interface Bar {
-  /** what these clients have, such as "3" or "10–19" */
+interface Bin {
+  /** the range of this bin, such as "3" or "10–19" */
   label: string
   clients: number
 }
 
-/** How much the clients of a run have, and of how many classes: too many for a column each. */
 export function ClientShards({ shards }: { shards: number[][] }) {
   return (
     <div className="client-shards">
-      <Bars
-        title={words.pictures}
-        bars={barsOf(shards.map((counts) => counts.reduce((sum, count) => sum + count, 0)))}
+      <Histogram
+        title={texts.pictures}
+        bins={buildHistogram(shards.map((counts) => counts.reduce((sum, count) => sum + count, 0)))}
       />
-      <Bars
-        title={words.classes}
-        bars={barsOf(shards.map((counts) => counts.filter((count) => count > 0).length))}
+      <Histogram
+        title={texts.classes}
+        bins={buildHistogram(shards.map((counts) => counts.filter((count) => count > 0).length))}
       />
     </div>
   )
 }
 
-function Bars({ title, bars }: { title: string; bars: Bar[] }) {
-  const most = Math.max(...bars.map(({ clients }) => clients))
+function Histogram({ title, bins }: { title: string; bins: Bin[] }) {
+  const maxClients = Math.max(...bins.map(({ clients }) => clients))
   return (
     <table className="small">
       <caption className="dim">{title}</caption>
       <tbody>
-        {bars.map(({ label, clients }) => (
+        {bins.map(({ label, clients }) => (
           <tr key={label}>
             <th scope="row">{label}</th>
             <td>
               <span
                 className="bar"
-                style={{ width: `${(100 * clients) / most}%` }}
+                style={{ width: `${(100 * clients) / maxClients}%` }}
                 aria-hidden="true"
               />
               <span className="dim">{formatCount(clients)}</span>
@@ -52,19 +55,19 @@ function Bars({ title, bars }: { title: string; bars: Bar[] }) {
   )
 }
 
-/** Counts how often numbers occur, in ranges of equal width if there are many. */
-export function barsOf(numbers: readonly number[]): Bar[] {
-  const least = numbers.reduce((a, b) => Math.min(a, b))
-  const most = numbers.reduce((a, b) => Math.max(a, b))
-  const width = Math.ceil((most - least + 1) / MAX_BARS)
-  const bars = Array.from({ length: Math.floor((most - least) / width) + 1 }, (_, i): Bar => {
-    const from = least + i * width
-    const to = Math.min(most, from + width - 1)
+/** Builds a histogram of integers, with bins of equal width. */
+export function buildHistogram(values: readonly number[]): Bin[] {
+  const min = values.reduce((a, b) => Math.min(a, b))
+  const max = values.reduce((a, b) => Math.max(a, b))
+  const binWidth = Math.ceil((max - min + 1) / MAX_BINS)
+  const bins = Array.from({ length: Math.floor((max - min) / binWidth) + 1 }, (_, i): Bin => {
+    const from = min + i * binWidth
+    const to = Math.min(max, from + binWidth - 1)
     return {
       label: from === to ? formatCount(from) : `${formatCount(from)}–${formatCount(to)}`,
       clients: 0,
     }
   })
-  for (const number of numbers) bars[Math.floor((number - least) / width)].clients++
-  return bars
+  for (const value of values) bins[Math.floor((value - min) / binWidth)].clients++
+  return bins
 }

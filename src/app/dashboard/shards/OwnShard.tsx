@@ -8,41 +8,44 @@ import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { shardTexts } from '../../record/shard-texts.ts'
 import { useSamples } from './Samples.tsx'
-import { useDeal } from './use-deal.ts'
+import { useShardView } from './use-shard-view.ts'
 import './own-shard.css'
 
-const { own: words } = shardTexts
-const MAX_CLASSES = 5
+const { own: texts } = shardTexts
+const MAX_LISTED_CLASSES = 5
 
 const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/** What a student's phone shows first: its worker's accuracy, and the main classes of its shard. */
+/**
+ * The card that a student's phone shows first in a classroom: the accuracy of its own worker, and
+ * the most frequent classes of its shard.
+ */
 export default function OwnShard() {
-  const deal = useDeal()
-  const { run, config, shards, own, names } = deal
+  const shardView = useShardView()
+  const { run, config, shards, ownRank, workerNames } = shardView
   // Outside a lesson, only the host knows the settings of the next run.
-  const isKnown = useLab(followsLesson) || run !== null
+  const areSettingsKnown = useLab(followsLesson) || run !== null
   const { metrics } = useLiveMetrics(countEvaluations)
-  const samples = useSamples(deal, isKnown)
-  if (!isKnown || own === null || !config || !shards?.[own]) return null
+  const samples = useSamples(shardView, areSettingsKnown)
+  if (!areSettingsKnown || ownRank === null || !config || !shards?.[ownRank]) return null
   if (taskOf(config) !== 'classification' || hasClients(config)) return null
-  const counts = shards[own]
-  const images = samples[own]
+  const counts = shards[ownRank]
+  const images = samples[ownRank]
   const classNames = classNamesOf(config, counts.length)
   const labels = [...counts.keys()].filter((label) => counts[label] > 0)
-  const mainLabels = labels.sort((a, b) => counts[b] - counts[a]).slice(0, MAX_CLASSES)
-  const evaluations = run && metrics.workers.get(own)?.evaluations
+  const mainLabels = labels.sort((a, b) => counts[b] - counts[a]).slice(0, MAX_LISTED_CLASSES)
+  const evaluations = run && metrics.workers.get(ownRank)?.evaluations
   const accuracy =
     evaluations && evaluations.last('step') > 0 ? formatPercent(evaluations.last('accuracy')) : null
   return (
     <Card
       className="own-shard"
-      title={words.shard}
-      unit={words.size(names[own], formatCount(sum(counts)))}
+      title={texts.shard}
+      unit={texts.size(workerNames[ownRank], formatCount(sum(counts)))}
     >
       <p className="outcome-accuracy">
         <strong className="number">{accuracy ?? '– %'}</strong>
-        <span className="dim">{accuracy ? words.accuracy : words.untested}</span>
+        <span className="dim">{accuracy ? texts.accuracy : texts.untested}</span>
       </p>
       <ul>
         {mainLabels.map((label) => (

@@ -1,3 +1,7 @@
+/*
+ * Loads and shows a few sample images of each worker's shard, by class.
+ */
+
 import { useEffect, useMemo, useState } from 'react'
 import { type ImageShape, resolveRawDataFormat, userDataOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
@@ -9,26 +13,26 @@ import {
 } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import type { ExampleImages } from '../../record/predictions/recorded-insight.ts'
-import { bitmapUrl } from './bitmap.ts'
-import type { Deal } from './use-deal.ts'
+import { toBitmapUrl } from './bitmap.ts'
+import type { ShardView } from './use-shard-view.ts'
 
-/** `images[rank][class]` are links to some of the worker's images. */
-type SamplesOfDeal = string[][][]
+/** The URLs of sample images, as `[rank][class][i]`. */
+type SampleUrls = string[][][]
 
 interface Props {
-  of: SamplesOfDeal
+  urls: SampleUrls
   rank: number
   label: number
   /** number of the worker's images of this class, as a share of the largest number in the table */
   share: number
 }
 
-/** Some of the images that a worker has of a class: the more of them, the more it has. */
-export function Samples({ of: images, rank, label, share }: Props) {
-  const shown = images[rank]?.[label]?.slice(0, countSamples(share)) ?? []
+/** Shows sample images of one class of a worker's shard. The more it has, the more are shown. */
+export function Samples({ urls, rank, label, share }: Props) {
+  const shownUrls = urls[rank]?.[label]?.slice(0, countSamples(share)) ?? []
   return (
     <span className="samples">
-      {shown.map((url, i) => (
+      {shownUrls.map((url, i) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: a worker can have the same image twice
         <img key={i} src={url} alt="" />
       ))}
@@ -36,81 +40,91 @@ export function Samples({ of: images, rank, label, share }: Props) {
   )
 }
 
-const none: SamplesOfDeal = []
-const nobody: ReadonlyMap<number, ExampleImages> = new Map()
+const NO_SAMPLES: SampleUrls = []
+const NO_IMAGES: ReadonlyMap<number, ExampleImages> = new Map()
+
+/** Images are fetched only once the settings have stayed the same for this long. */
+const DEBOUNCE_MS = 200
 
 /**
- * After a change of the settings, images are fetched only once these have stayed the same for this
- * long.
- */
-const SETTLED_MS = 200
-
-/**
- * Some images of each worker's shard. Those of a common data set follow from the settings, so every
- * page can fetch them. People's own pictures are only on the pages that train with them.
+ * Returns sample images of each worker's shard. Shards of a public data set follow from the
+ * settings, so every page can fetch them. Users' own images exist only on the pages that train on
+ * them.
+ * @param imagesPerWorker limits the number of images of each worker
  */
 export function useSamples(
-  { config, run }: Pick<Deal, 'config' | 'run'>,
-  wanted: boolean,
-  total?: number,
-): SamplesOfDeal {
-  const [samples, setSamples] = useState(none)
-  const isOwn = userDataOf(config ?? {}) !== undefined
-  const key = JSON.stringify(wanted && !isOwn ? config : null)
+  { config, run }: Pick<ShardView, 'config' | 'run'>,
+  isEnabled: boolean,
+  imagesPerWorker?: number,
+): SampleUrls {
+  const [samples, setSamples] = useState(NO_SAMPLES)
+  const isUserData = userDataOf(config ?? {}) !== undefined
+  // The partition is serialized so that the effect compares it by value.
+  const partitionJson = JSON.stringify(isEnabled && !isUserData ? config : null)
   useEffect(() => {
-    const partition: PlannedPartition | null = JSON.parse(key)
-    if (!partition) return setSamples(none)
+    const partition: PlannedPartition | null = JSON.parse(partitionJson)
+    if (!partition) return setSamples(NO_SAMPLES)
     let isCurrent = true
+    const show = (urls: SampleUrls) => {
+      if (isCurrent) setSamples(urls)
+    }
     const fetchSamples = () =>
-      sampleShards(partition, total).then(
-        (images) =>
-          isCurrent && setSamples(linksTo(images, resolveRawDataFormat(partition).imageShape)),
-        // The table says what is missing, and does without images.
-        () => isCurrent && setSamples(none),
+      sampleShards(partition, imagesPerWorker).then(
+        (images) => show(toSampleUrls(images, resolveRawDataFormat(partition).imageShape)),
+        // The table reports missing data itself, and then has no images.
+        () => show(NO_SAMPLES),
       )
-    // Built-in images are drawn, and a few for each worker are fetched, while a slider still moves.
-    const isQuick = partition.dataset === 'shapes10' || total !== undefined
-    const timer = setTimeout(fetchSamples, isQuick ? 0 : SETTLED_MS)
+    // Generating Shapes-10, or fetching a few images for each worker, is fast enough to follow a
+    // slider.
+    const isQuick = partition.dataset === 'shapes10' || imagesPerWorker !== undefined
+    const timer = setTimeout(fetchSamples, isQuick ? 0 : DEBOUNCE_MS)
     return () => {
       isCurrent = false
       clearTimeout(timer)
     }
-  }, [key, total])
-  const own = useOwnSamples(run?.id, isOwn && wanted ? config : null)
-  return isOwn ? own : samples
+  }, [partitionJson, imagesPerWorker])
+  const ownSamples = useOwnSamples(run?.id, isUserData && isEnabled ? config : null)
+  return isUserData ? ownSamples : samples
 }
 
 /**
- * Some images of the workers that train on this page. Their thread has shown them, so nothing is
- * fetched.
+ * Returns sample images of the workers that train on this page. Their training thread has already
+ * sent these, so nothing is fetched.
  */
 export function useOwnSamples(
-  run: string | undefined,
+  runId: string | undefined,
   config: PlannedPartition | null,
-): SamplesOfDeal {
-  const recorded = useLab(({ replay }) => replay?.insight?.pictures)
-  const live = useInsight(({ run: of, insight }) => (of === run ? insight.pictures : nobody))
-  const pictures = recorded ?? live
-  const key = JSON.stringify(config && resolveRawDataFormat(config))
+): SampleUrls {
+  const replayImages = useLab(({ replay }) => replay?.insight?.pictures)
+  const liveImages = useInsight(({ run: insightRunId, insight }) =>
+    insightRunId === runId ? insight.pictures : NO_IMAGES,
+  )
+  const examplesByRank = replayImages ?? liveImages
+  const formatJson = JSON.stringify(config && resolveRawDataFormat(config))
   return useMemo(() => {
-    const format: ReturnType<typeof resolveRawDataFormat> | null = JSON.parse(key)
-    if (!format) return none
-    const byRank: Uint8Array[][][] = []
-    for (const { rank, own } of pictures.values())
-      byRank[rank] = byClass(own, format.classNames.length)
-    return linksTo(byRank, format.imageShape)
-  }, [pictures, key])
+    const format: ReturnType<typeof resolveRawDataFormat> | null = JSON.parse(formatJson)
+    if (!format) return NO_SAMPLES
+    const imagesByRank: Uint8Array[][][] = []
+    for (const { rank, own: shardExamples } of examplesByRank.values())
+      imagesByRank[rank] = groupByClass(shardExamples, format.classNames.length)
+    return toSampleUrls(imagesByRank, format.imageShape)
+  }, [examplesByRank, formatJson])
 }
 
-const linksTo = (images: Uint8Array[][][], shape: ImageShape): SamplesOfDeal =>
+const toSampleUrls = (images: Uint8Array[][][], shape: ImageShape): SampleUrls =>
   images.map((shard) =>
-    shard.map((some) => some.slice(0, MAX_SAMPLES).map((image) => bitmapUrl(image, shape))),
+    shard.map((classImages) =>
+      classImages.slice(0, MAX_SAMPLES).map((image) => toBitmapUrl(image, shape)),
+    ),
   )
 
-function byClass({ images, labels }: ExampleImages['own'], classes: number): Uint8Array[][] {
-  const size = images.length / labels.length
-  const sorted: Uint8Array[][] = Array.from({ length: classes }, () => [])
+function groupByClass(
+  { images, labels }: ExampleImages['own'],
+  classCount: number,
+): Uint8Array[][] {
+  const imageBytes = images.length / labels.length
+  const imagesByClass: Uint8Array[][] = Array.from({ length: classCount }, () => [])
   for (const [i, label] of labels.entries())
-    sorted[label]?.push(images.subarray(i * size, (i + 1) * size))
-  return sorted
+    imagesByClass[label]?.push(images.subarray(i * imageBytes, (i + 1) * imageBytes))
+  return imagesByClass
 }

@@ -1,3 +1,10 @@
+/*
+ * The card that shows how the training data is partitioned: a table of classes by worker, or the
+ * authors of each worker for text, or histograms for a cross-device run. After an evaluation, the
+ * table can show per-class accuracies instead. Between runs, the card shows the shards of the next
+ * run, with a slider for the Dirichlet α.
+ */
+
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
@@ -11,73 +18,72 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { type PlannedPartition, sampleTexts } from '../../lab/run/planned-shards.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
-import { shortName, showsText } from '../../record/cluster-view.ts'
+import { abbreviateWorkerName, isShowingTextRun } from '../../record/cluster-view.ts'
 import { findLatestClassAccuracies } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { passageTexts, shardTextsOf, shardTexts as words } from '../../record/shard-texts.ts'
+import { getShardTexts, passageTexts, shardTexts as texts } from '../../record/shard-texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { AlphaSlider } from './AlphaSlider.tsx'
 import { ClientShards } from './ClientShards.tsx'
 import { Samples, useSamples } from './Samples.tsx'
-import { type Deal, useDeal } from './use-deal.ts'
+import { type ShardView, useShardView } from './use-shard-view.ts'
 import './shards.css'
 import { useEffect, useState } from 'react'
 
 /** With more classes than this, there is no room for images. */
-const MAX_PICTURED = 12
+const MAX_CLASSES_WITH_IMAGES = 12
+/** With more workers than this, the table abbreviates their names. */
+const MAX_FULL_NAMES = 4
 
 /** Only an evaluation changes the accuracies. */
-const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
+const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/**
- * Who has which images or whose texts, and once the workers have been evaluated, their per-class
- * accuracy. Between runs, it shows the shards of the next one, and a slider for α partitions the
- * images again at once.
- */
+/** Optional extras can replace the card through the slot 'shards'. */
 export function Shards() {
-  const deal = useDeal()
-  const drafted = useLab(({ draft }) => resolveDraftConfig(draft).dataset)
+  const shardView = useShardView()
+  const formDataset = useLab(({ draft }) => resolveDraftConfig(draft).dataset)
   return (
-    <Slot name="shards" given={{ deal, dataset: deal.config?.dataset ?? drafted }}>
-      <ShardsCard deal={deal} drafted={drafted} />
+    <Slot name="shards" given={{ shardView, dataset: shardView.config?.dataset ?? formDataset }}>
+      <ShardsCard shardView={shardView} formDataset={formDataset} />
     </Slot>
   )
 }
 
 declare module '../../lab/extras.ts' {
   interface SlotProps {
-    /** in place of this card */
-    shards: { deal: Deal; dataset: unknown }
+    /** replaces the card of the shards */
+    shards: { shardView: ShardView; dataset: unknown }
   }
 }
 
 function ShardsCard({
-  deal,
-  drafted,
+  shardView,
+  formDataset,
 }: {
-  deal: Deal
-  drafted: ReturnType<typeof resolveDraftConfig>['dataset']
+  shardView: ShardView
+  formDataset: ReturnType<typeof resolveDraftConfig>['dataset']
 }) {
-  const { metrics } = useLiveMetrics(evaluationsOf)
-  const [choice, setChoice] = useState<keyof typeof words.choices>('accuracies')
-  const { shards, run, config, problem, deals } = deal
-  const plannedText = useLab(showsText)
-  const hasText = config ? isText(config.dataset) : plannedText
-  const { title, help, perWorker, wholeOwners, empty, emptyOver, accuracyUnit } = shardTextsOf(
-    config ?? { dataset: drafted },
+  const { metrics } = useLiveMetrics(countEvaluations)
+  const [tableMode, setTableMode] = useState<keyof typeof texts.choices>('accuracies')
+  const { shards, run, config, problem, setAlpha } = shardView
+  const isTextRunShown = useLab(isShowingTextRun)
+  const hasText = config ? isText(config.dataset) : isTextRunShown
+  const { title, help, perWorker, wholeOwners, empty, emptyOver, accuracyUnit } = getShardTexts(
+    config ?? { dataset: formDataset },
   )
-  // What has been trained may be on the same screen, and have other pictures.
-  const data = config?.dataset ?? drafted
-  const next = !run && (
+  // The tag names the next run's data set, because a finished run with another one may be on
+  // screen.
+  const dataset = config?.dataset ?? formDataset
+  const nextRunTag = !run && (
     <span className="tag">
-      {words.nextRun(typeof data === 'string' ? shortLabel(data) : undefined)}
+      {texts.nextRun(typeof dataset === 'string' ? shortLabel(dataset) : undefined)}
     </span>
   )
   if (!shards?.length || !config)
     return (
       <Card
         title={title}
-        unit={next}
+        unit={nextRunTag}
         help={help}
         empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)}
       />
@@ -86,163 +92,176 @@ function ShardsCard({
     return (
       <Card
         className="shards"
-        title={words.clients.title}
+        title={texts.clients.title}
         unit={
           <>
-            {next}{' '}
-            {words.clients.unit(formatCount(config.clients), formatCount(config.clientsPerRound))}
+            {nextRunTag}{' '}
+            {texts.clients.unit(formatCount(config.clients), formatCount(config.clientsPerRound))}
           </>
         }
-        help={words.clients.help}
+        help={texts.clients.help}
       >
         <ClientShards shards={shards} />
-        {deals && <AlphaSlider alpha={config.alpha} onSlide={deals} />}
+        {setAlpha && <AlphaSlider alpha={config.alpha} onSlide={setAlpha} />}
       </Card>
     )
-  // What each worker can predict of an author or of the step of a number says little, so there is
-  // no choice for these.
-  const latest =
+  // Per-class accuracy is offered only for classification. For text and regression, the "classes"
+  // are authors and bins of the target.
+  const classAccuracies =
     run && taskOf(config) === 'classification' ? findLatestClassAccuracies(metrics) : null
-  const evaluation = choice === 'accuracies' ? latest : null
+  const shownAccuracies = tableMode === 'accuracies' ? classAccuracies : null
   const classes = classNamesOf(config, shards[0].length)
-  const facts = evaluation
-    ? [accuracyUnit(atStep(config, evaluation.step))]
-    : [perWorker(...sizesOf(shards)), config.partition === 'owners' && wholeOwners]
+  const facts = shownAccuracies
+    ? [accuracyUnit(atStep(config, shownAccuracies.step))]
+    : [perWorker(...findSizeRange(shards)), config.partition === 'owners' && wholeOwners]
   return (
     <Card
       className="shards"
-      title={evaluation ? words.accuracyTitle : title}
+      title={shownAccuracies ? texts.accuracyTitle : title}
       unit={
         <>
-          {next} {facts.filter(Boolean).join(' · ')}
+          {nextRunTag} {facts.filter(Boolean).join(' · ')}
         </>
       }
       help={help}
       legend={
-        latest && (
+        classAccuracies && (
           <Choice
-            label={words.choice}
-            options={words.choices}
-            value={choice}
-            onChange={setChoice}
+            label={texts.choice}
+            options={texts.choices}
+            value={tableMode}
+            onChange={setTableMode}
           />
         )
       }
     >
       {hasText ? (
-        <TextShards deal={deal} shards={shards} authors={classes} />
+        <TextShards shardView={shardView} shards={shards} authors={classes} />
       ) : (
-        <ShardTable deal={deal} shards={shards} classes={classes} latest={evaluation} />
+        <ShardTable
+          shardView={shardView}
+          shards={shards}
+          classes={classes}
+          classAccuracies={shownAccuracies}
+        />
       )}
-      {deals && <AlphaSlider alpha={config.alpha} onSlide={deals} />}
+      {setAlpha && <AlphaSlider alpha={config.alpha} onSlide={setAlpha} />}
     </Card>
   )
 }
 
-/** The number of images in the smallest and in the largest shard. */
-function sizesOf(shards: number[][]): [least: number, most: number] {
+/** Returns the sizes of the smallest and the largest shard. */
+function findSizeRange(shards: number[][]): [min: number, max: number] {
   const sizes = shards.map((shard) => shard.reduce((sum, count) => sum + count, 0))
   return [Math.min(...sizes), Math.max(...sizes)]
 }
 
 interface ShardTableProps {
-  deal: Deal
+  shardView: ShardView
   shards: number[][]
   classes: string[]
   /** null to show the number of images */
-  latest: ReturnType<typeof findLatestClassAccuracies>
+  classAccuracies: ReturnType<typeof findLatestClassAccuracies>
 }
 
-function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
-  const numbered = shards.length <= MAX_NUMBERED
-  const pictured = numbered && classes.length <= MAX_PICTURED
-  const samples = useSamples(deal, pictured)
-  const most = Math.max(1, ...shards.flat())
+function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableProps) {
+  const showsNumbers = shards.length <= MAX_NUMBERED
+  const showsImages = showsNumbers && classes.length <= MAX_CLASSES_WITH_IMAGES
+  const samples = useSamples(shardView, showsImages)
+  const maxCount = Math.max(1, ...shards.flat())
   const columns = shards.map((shard, rank): Column => {
-    const whose = deal.names[rank] ?? pageTexts.worker(rank)
-    const accuracies = latest?.workers.find((worker) => worker.rank === rank)?.accuracies
+    const workerName = shardView.workerNames[rank] ?? pageTexts.worker(rank)
+    const accuracies = classAccuracies?.workers.find((worker) => worker.rank === rank)?.accuracies
     return {
       key: rank,
-      header: numbered ? (
-        <WorkerName rank={rank} name={whose} self={rank === deal.own} short={shards.length > 4} />
+      header: showsNumbers ? (
+        <WorkerName
+          rank={rank}
+          name={workerName}
+          isSelf={rank === shardView.ownRank}
+          isAbbreviated={shards.length > MAX_FULL_NAMES}
+        />
       ) : (
-        <span className="number" title={whose} data-self={rank === deal.own || undefined}>
-          {shortName(whose)}
+        <span
+          className="number"
+          title={workerName}
+          data-self={rank === shardView.ownRank || undefined}
+        >
+          {abbreviateWorkerName(workerName)}
         </span>
       ),
-      fractions: latest ? (accuracies ?? classes.map(() => 0)) : shard.map((count) => count / most),
-      text: (label) =>
-        latest ? (accuracies ? percent(accuracies[label]) : '–') : formatCount(shard[label]),
+      fractions: classAccuracies
+        ? (accuracies ?? classes.map(() => 0))
+        : shard.map((count) => count / maxCount),
+      text: (label) => {
+        if (!classAccuracies) return formatCount(shard[label])
+        return accuracies ? formatPercentNumber(accuracies[label]) : '–'
+      },
       title: (label) =>
         [
-          words.cell(classes[label], shard[label], whose),
-          ...(accuracies ? [words.accuracyCell(formatPercent(accuracies[label]), whose)] : []),
+          texts.cell(classes[label], shard[label], workerName),
+          ...(accuracies ? [texts.accuracyCell(formatPercent(accuracies[label]), workerName)] : []),
         ].join('. '),
-      picture: pictured
-        ? (label) => <Samples of={samples} rank={rank} label={label} share={shard[label] / most} />
+      picture: showsImages
+        ? (label) => (
+            <Samples urls={samples} rank={rank} label={label} share={shard[label] / maxCount} />
+          )
         : undefined,
     }
   })
-  const averaged = latest?.averaged
-  if (averaged)
+  const averagedAccuracies = classAccuracies?.averaged
+  if (averagedAccuracies)
     columns.push({
       key: 'averaged',
       apart: true,
-      header: <abbr title={words.averaged}>{words.averagedShort}</abbr>,
-      fractions: averaged,
-      text: (label) => percent(averaged[label]),
+      header: <abbr title={texts.averaged}>{texts.averagedShort}</abbr>,
+      fractions: averagedAccuracies,
+      text: (label) => formatPercentNumber(averagedAccuracies[label]),
       title: (label) =>
-        `${classes[label]}: ${words.accuracyCell(formatPercent(averaged[label]), words.averaged)}`,
+        `${classes[label]}: ${texts.accuracyCell(formatPercent(averagedAccuracies[label]), texts.averaged)}`,
     })
   return (
     <HeatTable
-      label={latest ? words.accuracyLabel : words.label}
+      label={classAccuracies ? texts.accuracyLabel : texts.label}
       rowsAre="class"
       rows={classes}
-      numbered={numbered}
+      numbered={showsNumbers}
       columns={columns}
     />
   )
 }
 
-const percent = (fraction: number) => String(Math.round(100 * fraction))
+const formatPercentNumber = (fraction: number) => String(Math.round(100 * fraction))
 
-/** Most authors that are named of a worker. */
-const MAX_NAMED = 4
-/**
- * After a change of the settings, texts are fetched only once these have stayed the same for this
- * long.
- */
-const SETTLED_MS = 200
+const MAX_LISTED_AUTHORS = 4
+/** Texts are fetched only once the settings have stayed the same for this long. */
+const DEBOUNCE_MS = 200
 
-interface Props {
-  deal: Deal
+interface TextShardsProps {
+  shardView: ShardView
   /** `shards[rank][author]` is a number of passages */
   shards: number[][]
   authors: string[]
 }
 
-/**
- * Who has whose texts: each worker with a few words of one of its authors, and the names of those
- * of whom it has most.
- */
-function TextShards({ deal, shards, authors }: Props) {
-  const snippets = useSnippets(deal.config)
+/** Lists each worker with a snippet of its texts and the names of its main authors. */
+function TextShards({ shardView, shards, authors }: TextShardsProps) {
+  const snippets = useSnippets(shardView.config)
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard
     <section className="text-shards scroll small" tabIndex={0} aria-label={passageTexts.label}>
       <ul>
         {shards.map((shard, rank) => {
-          const whose = deal.names[rank] ?? pageTexts.worker(rank)
-          const own = [...shard.keys()]
+          const workerName = shardView.workerNames[rank] ?? pageTexts.worker(rank)
+          const authorsByShare = [...shard.keys()]
             .filter((author) => shard[author] > 0)
             .sort((a, b) => shard[b] - shard[a])
-          const more = own.length - MAX_NAMED
+          const unlistedCount = authorsByShare.length - MAX_LISTED_AUTHORS
           return (
             // biome-ignore lint/suspicious/noArrayIndexKey: the rank is what identifies a worker
             <li key={rank}>
               <h3>
-                <WorkerName rank={rank} name={whose} self={rank === deal.own} />
+                <WorkerName rank={rank} name={workerName} isSelf={rank === shardView.ownRank} />
               </h3>
               {snippets[rank] && (
                 <q className="snippet" dir="auto">
@@ -250,15 +269,17 @@ function TextShards({ deal, shards, authors }: Props) {
                 </q>
               )}
               <p
-                title={own
+                title={authorsByShare
                   .map((author) => passageTexts.cell(authors[author], shard[author]))
                   .join('\n')}
               >
-                {own
-                  .slice(0, MAX_NAMED)
+                {authorsByShare
+                  .slice(0, MAX_LISTED_AUTHORS)
                   .map((author) => authors[author])
                   .join(', ')}
-                {more > 0 && <span className="dim"> {passageTexts.more(formatCount(more))}</span>}
+                {unlistedCount > 0 && (
+                  <span className="dim"> {passageTexts.more(formatCount(unlistedCount))}</span>
+                )}
               </p>
             </li>
           )
@@ -268,26 +289,30 @@ function TextShards({ deal, shards, authors }: Props) {
   )
 }
 
-const none: string[] = []
+const NO_SNIPPETS: string[] = []
 
 /**
- * A few words from each worker's texts, by rank. They follow from the settings, so every page can
- * fetch them.
+ * Returns a snippet of each worker's texts, by rank. The shards follow from the settings, so every
+ * page can fetch them.
  */
 function useSnippets(config: PlannedPartition | null): string[] {
-  const [snippets, setSnippets] = useState(none)
-  const key = JSON.stringify(config)
+  const [snippets, setSnippets] = useState(NO_SNIPPETS)
+  // The partition is serialized so that the effect compares it by value.
+  const partitionJson = JSON.stringify(config)
   useEffect(() => {
-    const partition: PlannedPartition | null = JSON.parse(key)
-    if (!partition) return setSnippets(none)
+    const partition: PlannedPartition | null = JSON.parse(partitionJson)
+    if (!partition) return setSnippets(NO_SNIPPETS)
     let isCurrent = true
-    const show = (texts: string[]) => isCurrent && setSnippets(texts)
-    // The table says what is missing, and does without texts.
-    const timer = setTimeout(() => sampleTexts(partition).then(show, () => show(none)), SETTLED_MS)
+    const show = (newSnippets: string[]) => isCurrent && setSnippets(newSnippets)
+    // The card reports missing data itself, and then has no snippets.
+    const timer = setTimeout(
+      () => sampleTexts(partition).then(show, () => show(NO_SNIPPETS)),
+      DEBOUNCE_MS,
+    )
     return () => {
       isCurrent = false
       clearTimeout(timer)
     }
-  }, [key])
+  }, [partitionJson])
   return snippets
 }

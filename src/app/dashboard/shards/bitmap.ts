@@ -1,13 +1,13 @@
 import type { ImageShape } from '../../../engine/index.ts'
 
-/** Bytes before the pixels: what kind of file it is, and how the pixels are stored. */
+/** The size of the BMP file header (14 bytes) and the BITMAPINFOHEADER (40 bytes). */
 const HEADER_BYTES = 54
 
 /**
- * Returns an image of a data set as a link to a bitmap file (BMP). Browsers draw many such images
- * together, but keep a layer of its own for each canvas, which costs time in every frame.
+ * Returns an image of a data set as a data URL of a BMP file. Browsers paint many `<img>` elements
+ * together, while each canvas gets a compositing layer of its own, which costs time in every frame.
  */
-export function bitmapUrl(bytes: Uint8Array, [height, width, channels]: ImageShape): string {
+export function toBitmapUrl(bytes: Uint8Array, [height, width, channels]: ImageShape): string {
   // Each row ends at a multiple of four bytes.
   const rowBytes = Math.ceil((3 * width) / 4) * 4
   const file = new Uint8Array(HEADER_BYTES + rowBytes * height)
@@ -22,11 +22,12 @@ export function bitmapUrl(bytes: Uint8Array, [height, width, channels]: ImageSha
   header.setUint16(28, 24, true) // bits of a pixel
   for (let row = 0; row < height; row++) {
     // The file begins with the lowest row, and each pixel with blue.
-    let to = HEADER_BYTES + (height - 1 - row) * rowBytes
+    let targetOffset = HEADER_BYTES + (height - 1 - row) * rowBytes
     for (let column = 0; column < width; column++) {
-      const from = (row * width + column) * channels
+      const sourceOffset = (row * width + column) * channels
       // An image with a single channel uses it for red, green and blue.
-      for (let color = 2; color >= 0; color--) file[to++] = bytes[from + (color % channels)]
+      for (let color = 2; color >= 0; color--)
+        file[targetOffset++] = bytes[sourceOffset + (color % channels)]
     }
   }
   return `data:image/bmp;base64,${btoa(String.fromCharCode(...file))}`

@@ -1,6 +1,7 @@
 /*
- * Draws workers on their topology. A link's width and label show its bytes, and messages run along
- * it while bytes cross it.
+ * Draws the workers of a run as tiles on their topology. A link's width and label show the bytes
+ * that have crossed it, and dashes move along it while its workers are sending. Lengths are in the
+ * units of the SVG's view box.
  */
 
 import { useElementSize } from '@mantine/hooks'
@@ -27,23 +28,28 @@ import {
 } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { countLinkBytes } from '../../record/metrics/traffic.ts'
-import { type GraphPoint, nodePositions } from './layout.ts'
-import { computeLinkWidth, LABEL, placeLinkLabels } from './link-marks.ts'
+import { type GraphPoint, placeTiles } from './layout.ts'
+import { computeLinkWidth, LINK_LABEL_SIZE, placeLinkLabels } from './link-marks.ts'
 import type { TileSize } from './Tile.tsx'
 
-/** The tiles are made for this area. The drawing is scaled to have it, whatever its shape. */
+/** The tiles are designed for this area. The view box keeps it, whatever its aspect ratio. */
 const AREA = 560 * 290
 /** Two of the largest tiles fit side by side, with a link's label between them. */
 const MIN_WIDTH = 466
-/** A third of the distance between two messages on a link. */
-const DASH_STEP = 7
+const DEFAULT_WIDTH = 560
+const MAX_WIDTH = 640
+/** How far the dashes on a link move in one frame, which is a third of the distance between two. */
+const DASH_OFFSET_STEP = 7
 
 /**
  * With more links than this, the Tab key skips them, because it would take too long to get past
  * them.
  */
-const MAX_FOCUSED = 16
-/** So many links are also thinner, or they would cover each other. */
+const MAX_FOCUSABLE_LINKS = 16
+/**
+ * With more than `MAX_FOCUSABLE_LINKS` links, they are also drawn thinner, so as not to cover each
+ * other.
+ */
 const MANY_LINKS_SCALE = 0.4
 
 interface Props {
@@ -52,48 +58,48 @@ interface Props {
   run: ShownRun | null
   workers: Participant[]
   tiles: ReactNode[]
-  size: TileSize
+  tileSize: TileSize
   label: string
   caption: string
 }
 
-export function Graph({ config, run, workers, tiles, size, label, caption }: Props) {
+export function Graph({ config, run, workers, tiles, tileSize, label, caption }: Props) {
   const ownLinks = useLab((state) => state.links)
   const graph = findExchangeGraph(config)
   const { edges, problem } = listEdges(graph, workers)
-  const { ref, ...pixels } = useElementSize()
-  const width = Math.max(
-    MIN_WIDTH,
-    Math.min(640, Math.sqrt((AREA * pixels.width) / pixels.height) || 560),
-  )
+  const { ref, ...elementSize } = useElementSize()
+  // The width that gives `AREA` the element's aspect ratio; NaN until that has been measured.
+  const fittingWidth = Math.sqrt((AREA * elementSize.width) / elementSize.height)
+  const width = Math.max(MIN_WIDTH, Math.min(MAX_WIDTH, fittingWidth || DEFAULT_WIDTH))
   const height = AREA / width
   const positions = useMemo(
-    () => nodePositions(graph, workers.length, { width, height }, size),
-    [graph, workers.length, width, height, size],
+    () => placeTiles(graph, workers.length, { width, height }, tileSize),
+    [graph, workers.length, width, height, tileSize],
   )
   const { metrics, revision } = useLiveMetrics()
-  const present = presentRound(graph, workers, run, metrics)
-  const { ranks: active, beat } = useActivity(metrics, revision)
-  const [pointed, setPointed] = useState<string | null>(null)
+  const currentRound = findCurrentRound(graph, workers, run, metrics)
+  const { ranks: activeRanks, animationFrame } = useActivity(metrics, revision)
+  const [hoveredLinkKey, setHoveredLinkKey] = useState<string | null>(null)
   const hasSteps = run !== null && metrics.maxStep > 0
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const sent = useMemo(
+  const bytesByLink = useMemo(
     () => (hasSteps ? countLinkBytes({ ...run, workerCount: workers.length }, metrics) : null),
     [hasSteps, run, workers.length, metrics, revision],
   )
-  const links = edges.map(([i, j]) => describeLink(workers, [i, j], ownLinks, run, metrics, sent))
-  const isMany = links.length > MAX_FOCUSED
-  const busiestBytes = links.reduce((most, { bytes }) => Math.max(most, bytes), 0)
-  const labelPlaces = sent && !isMany ? placeLinkLabels(edges, positions, size) : []
-  const isLabeled = !isMany && !labelPlaces.includes(null)
-  const aboutBytes = !sent
-    ? swarmTexts.linkBytes.unknown
-    : isLabeled
-      ? ''
-      : swarmTexts.linkBytes.busiest(formatBytes(busiestBytes))
+  const links = edges.map(([i, j]) =>
+    describeLink(workers, [i, j], ownLinks, run, metrics, bytesByLink),
+  )
+  const hasManyLinks = links.length > MAX_FOCUSABLE_LINKS
+  const busiestBytes = links.reduce((maxBytes, { bytes }) => Math.max(maxBytes, bytes), 0)
+  const labelPositions =
+    bytesByLink && !hasManyLinks ? placeLinkLabels(edges, positions, tileSize) : []
+  const isLabeled = !hasManyLinks && !labelPositions.includes(null)
+  let bytesNote = ''
+  if (!bytesByLink) bytesNote = swarmTexts.linkBytes.unknown
+  else if (!isLabeled) bytesNote = swarmTexts.linkBytes.busiest(formatBytes(busiestBytes))
   return (
     <>
-      <div ref={ref} className="swarm-graph" data-many={isMany || undefined}>
+      <div ref={ref} className="swarm-graph" data-many={hasManyLinks || undefined}>
         {/* biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on */}
         <svg
           viewBox={`0 0 ${width} ${height}`}
@@ -107,19 +113,21 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
               from={positions[link.ranks[0]]}
               to={positions[link.ranks[1]]}
               isActive={
-                link.ranks.every((rank) => active.has(rank)) &&
-                present?.links.has(link.key) !== false
+                link.ranks.every((rank) => activeRanks.has(rank)) &&
+                currentRound?.links.has(link.key) !== false
               }
-              isFaint={present?.links.has(link.key) === false}
-              width={computeLinkWidth(link.bytes, busiestBytes) * (isMany ? MANY_LINKS_SCALE : 1)}
-              canFocus={!isMany}
-              dashOffset={-DASH_STEP * (beat % 3)}
-              onPoint={setPointed}
+              isFaint={currentRound?.links.has(link.key) === false}
+              width={
+                computeLinkWidth(link.bytes, busiestBytes) * (hasManyLinks ? MANY_LINKS_SCALE : 1)
+              }
+              canFocus={!hasManyLinks}
+              dashOffset={-DASH_OFFSET_STEP * (animationFrame % 3)}
+              onHover={setHoveredLinkKey}
             />
           ))}
-          {labelPlaces.map(
-            (place, i) =>
-              place && <LinkLabel key={links[i].key} {...place} bytes={links[i].bytes} />,
+          {labelPositions.map(
+            (position, i) =>
+              position && <LinkLabel key={links[i].key} {...position} bytes={links[i].bytes} />,
           )}
           {positions.map(({ x, y }, rank) => (
             <g key={workers[rank].id} transform={`translate(${x} ${y})`}>
@@ -130,44 +138,48 @@ export function Graph({ config, run, workers, tiles, size, label, caption }: Pro
       </div>
       <p className="takeaway">
         {problem ??
-          links.find(({ key }) => key === pointed)?.text ??
-          `${hint(config, workers, present)} ${caption} ${hasSteps && links.length > 0 ? aboutBytes : ''}`}
+          links.find(({ key }) => key === hoveredLinkKey)?.text ??
+          `${describeTopology(config, workers, currentRound)} ${caption} ${hasSteps && links.length > 0 ? bytesNote : ''}`}
       </p>
     </>
   )
 }
 
-/** The latest gossip round, for graphs whose links change every round. */
-interface PresentRound {
+/** The latest gossip round of a time-varying topology. */
+interface CurrentRound {
   /** counted from 1 */
   number: number
   /** keys of its links */
   links: ReadonlySet<string>
 }
 
-function presentRound(
+function findCurrentRound(
   graph: ExchangeGraph,
   workers: Participant[],
   run: ShownRun | null,
   metrics: MetricsStore,
-): PresentRound | null {
+): CurrentRound | null {
   if (graph === null || !isChanging(graph) || !run || metrics.maxStep === 0) return null
-  const at = getGossipRoundAfter(run, metrics.maxStep - 1)
+  const gossipRound = getGossipRoundAfter(run, metrics.maxStep - 1)
   return {
-    number: at.round + 1,
-    links: new Set(listEdges(graph, workers, at).edges.map(([i, j]) => linkKey(i, j))),
+    number: gossipRound.round + 1,
+    links: new Set(listEdges(graph, workers, gossipRound).edges.map(([i, j]) => toLinkKey(i, j))),
   }
 }
 
-const linkKey = (i: number, j: number) => `${i} ${j}`
+const toLinkKey = (i: number, j: number) => `${i} ${j}`
 
-function hint(config: RunConfig, workers: Participant[], present: PresentRound | null): string {
+function describeTopology(
+  config: RunConfig,
+  workers: Participant[],
+  currentRound: CurrentRound | null,
+): string {
   const graph = findExchangeGraph(config)
   if (workers.length === 0) return pageTexts.empty.topology
   if (graph === null) return swarmTexts.noExchangeHint
   if (workers.length === 1)
     return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
-  if (present) return swarmTexts.roundHint(present.number)
+  if (currentRound) return swarmTexts.roundHint(currentRound.number)
   if (isChanging(graph)) return swarmTexts.changingHint
   return findPartnerKind(config) === 'neighbors' && isCompleteGraph(graph, workers)
     ? swarmTexts.completeHint
@@ -189,11 +201,11 @@ interface LinkProps {
    * called with the link's key when the pointer or the focus reaches it, and with null when it
    * leaves
    */
-  onPoint(key: string | null): void
+  onHover(key: string | null): void
 }
 
 function Link({
-  link: { key, text, direct },
+  link: { key, text, isDirect },
   from,
   to,
   isActive,
@@ -201,22 +213,22 @@ function Link({
   width,
   canFocus,
   dashOffset,
-  onPoint,
+  onHover,
 }: LinkProps) {
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: focus shows the bytes of a link, as hovering does
     <g
       className="link"
       data-faint={isFaint}
-      data-direct={direct}
+      data-direct={isDirect}
       strokeWidth={width}
       tabIndex={canFocus ? 0 : -1}
       role="img"
       aria-label={text}
-      onPointerEnter={() => onPoint(key)}
-      onPointerLeave={() => onPoint(null)}
-      onFocus={() => onPoint(key)}
-      onBlur={() => onPoint(null)}
+      onPointerEnter={() => onHover(key)}
+      onPointerLeave={() => onHover(null)}
+      onFocus={() => onHover(key)}
+      onBlur={() => onHover(null)}
     >
       <LinkLine from={from} to={to} className="link-reach" />
       <LinkLine from={from} to={to} className="link-line" />
@@ -232,7 +244,12 @@ function LinkLabel({ x, y, bytes }: GraphPoint & { bytes: number }) {
   return (
     // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a group of a drawing takes no focus
     <g className="link-label" transform={`translate(${x} ${y})`} aria-hidden="true">
-      <rect x={-LABEL.width / 2} y={-LABEL.height / 2} {...LABEL} rx={LABEL.height / 2} />
+      <rect
+        x={-LINK_LABEL_SIZE.width / 2}
+        y={-LINK_LABEL_SIZE.height / 2}
+        {...LINK_LABEL_SIZE}
+        rx={LINK_LABEL_SIZE.height / 2}
+      />
       <text>{formatBytes(bytes)}</text>
     </g>
   )
@@ -259,93 +276,110 @@ function LinkLine({ from, to, className, dashOffset }: LinkLineProps) {
 }
 
 /**
- * A link stays lit for this time after its bytes, because rounds can take longer than a refresh.
+ * A link stays active for this long after bytes were sent, because a round can take longer than a
+ * refresh of the page.
  */
-const LIT_MS = 5_000
+const ACTIVE_DURATION_MS = 5_000
 
 interface Activity {
   /** ranks that have sent bytes recently */
   ranks: ReadonlySet<number>
   /** increases whenever bytes were sent, and moves the dashes */
-  beat: number
+  animationFrame: number
 }
 
+/** Tracks which workers have sent bytes recently. */
 function useActivity(metrics: MetricsStore, revision: number): Activity {
   const nowMs = useLab((state) => state.nowMs)
-  const running = useLab((state) => state.run?.phase === 'running')
-  const previous = useRef({
+  const isRunning = useLab((state) => state.run?.phase === 'running')
+  const history = useRef({
     metrics,
     bytes: new Map<number, number>(),
     sentAtMs: new Map<number, number>(),
   })
-  const [activity, setActivity] = useState<Activity>({ ranks: nobody, beat: 0 })
+  const [activity, setActivity] = useState<Activity>({ ranks: NO_RANKS, animationFrame: 0 })
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   useEffect(() => {
-    if (previous.current.metrics !== metrics)
-      previous.current = { metrics, bytes: new Map(), sentAtMs: new Map() }
-    const { bytes, sentAtMs } = previous.current
-    let flows = 0
+    if (history.current.metrics !== metrics)
+      history.current = { metrics, bytes: new Map(), sentAtMs: new Map() }
+    const { bytes, sentAtMs } = history.current
+    let hasNewBytes = false
     for (const { rank, sentBytes } of metrics.listWorkers()) {
       if (sentBytes > (bytes.get(rank) ?? 0)) {
         sentAtMs.set(rank, nowMs)
-        flows = 1
+        hasNewBytes = true
       }
       bytes.set(rank, sentBytes)
     }
     const ranks = new Set(
-      [...sentAtMs].filter(([, atMs]) => nowMs - atMs <= LIT_MS).map(([rank]) => rank),
+      [...sentAtMs].filter(([, atMs]) => nowMs - atMs <= ACTIVE_DURATION_MS).map(([rank]) => rank),
     )
-    setActivity((before) =>
-      flows === 0 && sameRanks(before.ranks, ranks) ? before : { ranks, beat: before.beat + flows },
-    )
+    setActivity((previousActivity) => {
+      if (hasNewBytes) return { ranks, animationFrame: previousActivity.animationFrame + 1 }
+      return haveSameRanks(previousActivity.ranks, ranks)
+        ? previousActivity
+        : { ranks, animationFrame: previousActivity.animationFrame }
+    })
   }, [metrics, revision, nowMs])
-  return running ? activity : still
+  return isRunning ? activity : NO_ACTIVITY
 }
 
-const sameRanks = (a: ReadonlySet<number>, b: ReadonlySet<number>) =>
+const haveSameRanks = (a: ReadonlySet<number>, b: ReadonlySet<number>) =>
   a.size === b.size && [...a].every((rank) => b.has(rank))
 
-const nobody: ReadonlySet<number> = new Set()
-const still: Activity = { ranks: nobody, beat: 0 }
+const NO_RANKS: ReadonlySet<number> = new Set()
+const NO_ACTIVITY: Activity = { ranks: NO_RANKS, animationFrame: 0 }
 
 interface DescribedLink {
   key: string
   ranks: [number, number]
   text: string
-  /** of vectors in this run, in both directions together; 0 if they are unknown */
+  /** the bytes of vectors in this run, in both directions together; 0 if they are unknown */
   bytes: number
-  /** through message ports within one browser, without WebRTC */
-  direct: boolean
+  /** it uses message ports within one browser, without WebRTC */
+  isDirect: boolean
 }
 
-/** @param sent bytes of this run by sender and receiver, if they are known */
+/**
+ * Collects the bytes of a link, and the text that hovering over it shows.
+ * @param ownLinks the traffic that this tab has counted on its own connections
+ * @param bytesByLink the bytes of this run as `[sender][receiver]`, if they are known
+ */
 function describeLink(
   workers: Participant[],
   ranks: [number, number],
   ownLinks: LinkBytes[],
   run: ShownRun | null,
   metrics: MetricsStore,
-  sent: number[][] | null,
+  bytesByLink: number[][] | null,
 ): DescribedLink {
   // This tab's own worker is named first.
   const [i, j] = workers[ranks[1]].tab?.self ? ranks.toReversed() : ranks
-  const [a, b] = [workers[i], workers[j]]
-  const isHere = ({ id, tab }: Participant) =>
+  const a = workers[i]
+  const b = workers[j]
+  const isInThisBrowser = ({ id, tab }: Participant) =>
     tab?.self || ownLinks.some((link) => link.peer === id && link.near)
-  const direct = Boolean(!a.simulated && run?.config.links === 'direct' && isHere(a) && isHere(b))
-  const link = { key: linkKey(...ranks), ranks, direct, bytes: sent ? sent[i][j] + sent[j][i] : 0 }
-  const way = direct ? ` (${swarmTexts.ways.direct})` : ''
-  const pair = `${a.tab?.self ? 'You' : a.name} and ${b.name}${way}`
-  const describeBytes = (out: number, back: number) =>
-    `${pair}: ${formatBytes(out)} sent, ${formatBytes(back)} received`
-  if (sent) return { ...link, text: describeBytes(sent[i][j], sent[j][i]) }
+  const isDirect = Boolean(
+    !a.simulated && run?.config.links === 'direct' && isInThisBrowser(a) && isInThisBrowser(b),
+  )
+  const link = {
+    key: toLinkKey(...ranks),
+    ranks,
+    isDirect,
+    bytes: bytesByLink ? bytesByLink[i][j] + bytesByLink[j][i] : 0,
+  }
+  const directSuffix = isDirect ? ` (${swarmTexts.ways.direct})` : ''
+  const pairText = `${a.tab?.self ? 'You' : a.name} and ${b.name}${directSuffix}`
+  const describeBytes = (sentBytes: number, receivedBytes: number) =>
+    `${pairText}: ${formatBytes(sentBytes)} sent, ${formatBytes(receivedBytes)} received`
+  if (bytesByLink) return { ...link, text: describeBytes(bytesByLink[i][j], bytesByLink[j][i]) }
   if (a.simulated) {
-    const [first, second] = [i, j].map((rank) =>
+    const [sentByA, sentByB] = [i, j].map((rank) =>
       formatBytes((run && metrics.workers.get(rank)?.sentBytes) ?? 0),
     )
-    return { ...link, text: `${a.name} has sent ${first} in all, ${b.name} ${second}` }
+    return { ...link, text: `${a.name} has sent ${sentByA} in all, ${b.name} ${sentByB}` }
   }
-  const counted = a.tab?.self && ownLinks.find(({ peer }) => peer === b.id)
-  if (!counted) return { ...link, text: `${pair}: counted in their own tabs` }
-  return { ...link, text: describeBytes(totalBytes(counted.sent), totalBytes(counted.received)) }
+  const ownLink = a.tab?.self && ownLinks.find(({ peer }) => peer === b.id)
+  if (!ownLink) return { ...link, text: `${pairText}: counted in their own tabs` }
+  return { ...link, text: describeBytes(totalBytes(ownLink.sent), totalBytes(ownLink.received)) }
 }

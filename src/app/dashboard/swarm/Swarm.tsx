@@ -1,6 +1,6 @@
 /*
- * The workers of the run on screen, or of the next one: who has which classes, who talks to whom,
- * and their accuracy on the chosen class.
+ * The card that draws the "swarm": the workers of the run on screen, or of the next one, on their
+ * topology. Each tile shows a worker's classes, and its accuracy on one chosen class.
  */
 
 import './swarm.css'
@@ -32,30 +32,37 @@ import { AddWorker } from '../room/AddWorker.tsx'
 import { LockButton } from '../room/LockButton.tsx'
 import { describeWaiting, RoomProblem, Tabs } from '../room/Tabs.tsx'
 import { useSamples } from '../shards/Samples.tsx'
-import { useDeal } from '../shards/use-deal.ts'
+import { useShardView } from '../shards/use-shard-view.ts'
 import { Graph } from './Graph.tsx'
-import { Tile, tileFor } from './Tile.tsx'
+import { chooseTileSize, Tile } from './Tile.tsx'
 import { chooseClass, useShownClass } from './use-shown-class.ts'
 
 export function Swarm() {
   const room = useLab((state) => state.room)
-  const next = resolveDraftConfig(useLab(nextDraft))
-  const planned = useLab(countSimulatedWorkers)
-  const deal = useDeal()
-  const run = isNextRunDifferent(room, deal.run, next, planned) ? null : deal.run
-  const config = run?.config ?? next
-  const workers = listShownWorkers(room, run, planned)
+  const nextConfig = resolveDraftConfig(useLab(nextDraft))
+  const simulatedWorkerCount = useLab(countSimulatedWorkers)
+  const shardView = useShardView()
+  const run = isNextRunDifferent(room, shardView.run, nextConfig, simulatedWorkerCount)
+    ? null
+    : shardView.run
+  const config = run?.config ?? nextConfig
+  const workers = listShownWorkers(room, run, simulatedWorkerCount)
   const { metrics } = useLiveMetrics()
-  // Whether a worker is waiting depends on the time.
+  // Subscribes to the clock, because whether a worker counts as waiting depends on the time.
   useLab((state) => state.nowMs)
-  const shards = (taskOf(config) === 'classification' && !hasClients(config) && deal.shards) || []
+  const hasClassShards = taskOf(config) === 'classification' && !hasClients(config)
+  const shards = hasClassShards ? (shardView.shards ?? []) : []
   const classes = shards.length > 0 ? classNamesOf(config, shards[0].length) : []
-  const label = useShownClass(classes, shards, run !== null)
-  const size = tileFor(workers.length)
-  const samples = useSamples(deal, classes.length > 0 && size.images > 0, size.images)
+  const shownLabel = useShownClass(classes, shards, run !== null)
+  const tileSize = chooseTileSize(workers.length)
+  const samples = useSamples(
+    shardView,
+    classes.length > 0 && tileSize.imageCount > 0,
+    tileSize.imageCount,
+  )
   const [isDetailed, setIsDetailed] = useState(false)
   const accuracies = workers.map((_, rank) =>
-    run ? findClassAccuracy(metrics.workers.get(rank), label) : undefined,
+    run ? findClassAccuracy(metrics.workers.get(rank), shownLabel) : undefined,
   )
   const tiles = workers.map((worker, rank) => {
     const { text, tone } = describeParticipant(
@@ -64,39 +71,41 @@ export function Swarm() {
       describeWaiting(worker, run, metrics, workers),
     )
     const backend = worker.tab?.backend ?? run?.simulation?.backend
-    const usual = isAttacker(config, rank)
-      ? swarmTexts.attacks
-      : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
+    const hardware = backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
+    const defaultStatus = isAttacker(config, rank) ? swarmTexts.attacks : hardware
+    let shortStatus: string | null | undefined = defaultStatus
+    if (tone) shortStatus = pageTexts.shortStatus[tone]
+    else if (worker.coming) shortStatus = pageTexts.status.coming
     return (
       <Tile
         key={worker.id}
-        {...{ rank, size, label }}
+        rank={rank}
+        size={tileSize}
+        label={shownLabel}
         name={worker.name}
         isSelf={worker.tab?.self}
         isLost={worker.lost}
-        status={tone || worker.coming ? text : usual}
-        shortStatus={
-          tone ? pageTexts.shortStatus[tone] : worker.coming ? pageTexts.status.coming : usual
-        }
+        status={tone || worker.coming ? text : defaultStatus}
+        shortStatus={shortStatus}
         counts={shards[rank]}
         images={samples[rank]}
-        className={classes[label]}
+        labelName={classes[shownLabel]}
         accuracy={accuracies[rank]}
       />
     )
   })
   const departure = run && listDepartures(run, metrics).at(-1)
-  const hasFigures = accuracies.some((accuracy) => accuracy !== undefined)
-  const aboutFigures = hasFigures
-    ? swarmTexts.figures(classes[label])
+  const hasAccuracies = accuracies.some((accuracy) => accuracy !== undefined)
+  const accuracyNote = hasAccuracies
+    ? swarmTexts.figures(classes[shownLabel])
     : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
   const legend =
-    classes.length > 0 && `${swarmTexts.legend(classes[label])} ${run ? aboutFigures : ''}`
+    classes.length > 0 && `${swarmTexts.legend(classes[shownLabel])} ${run ? accuracyNote : ''}`
   return (
     <Card
       title={swarmTexts.title}
       help={swarmTexts.help}
-      unit={[exchangeLabel(config), !run && swarmTexts.nextRun].filter(Boolean).join(' · ')}
+      unit={[describeExchange(config), !run && swarmTexts.nextRun].filter(Boolean).join(' · ')}
       className="swarm"
       legend={
         <Group gap={12}>
@@ -104,7 +113,7 @@ export function Swarm() {
             <select
               className="small-select"
               aria-label={swarmTexts.chosenClass}
-              value={classes[label]}
+              value={classes[shownLabel]}
               onChange={(event) => chooseClass(event.currentTarget.value)}
             >
               {classes.map((name) => (
@@ -127,8 +136,12 @@ export function Swarm() {
     >
       <RoomProblem />
       <Graph
-        {...{ config, run, workers, tiles, size }}
-        label={exchangeLabel(config)}
+        config={config}
+        run={run}
+        workers={workers}
+        tiles={tiles}
+        tileSize={tileSize}
+        label={describeExchange(config)}
         caption={departure ? `${departure.text}.` : legend || ''}
       />
       <AddWorker />
@@ -137,7 +150,7 @@ export function Swarm() {
   )
 }
 
-function exchangeLabel(config: RunConfig): string {
+function describeExchange(config: RunConfig): string {
   const graph = findExchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
   if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string')

@@ -1,22 +1,37 @@
+/*
+ * Draws one worker as an SVG tile: its name, a few of its images, a bar for each class of its
+ * shard, and a fill whose opacity is its accuracy on the chosen class. The more workers there are,
+ * the smaller and plainer the tiles.
+ */
+
 import { memo } from 'react'
 import { formatCount, isolated } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
-import { shortName } from '../../record/cluster-view.ts'
+import { abbreviateWorkerName } from '../../record/cluster-view.ts'
 
-/**
- * `most` workers fit around the drawing at this size. `head` is the height of the line with the
- * name, and `image` that of an image.
- */
-const sizes = [
-  { most: 4, width: 196, height: 92, head: 22, images: 3, image: 36, font: 24 },
-  { most: 8, width: 112, height: 62, head: 17, images: 2, image: 26, font: 16 },
-  { most: 16, width: 60, height: 38, head: 0, images: 1, image: 20, font: 15 },
-  { most: 40, width: 24, height: 23, head: 0, images: 0, image: 10, font: 11 },
-  { most: Number.POSITIVE_INFINITY, width: 9, height: 9, head: 0, images: 0, image: 5, font: 0 },
+export interface TileSize {
+  /** the number of tiles of this size that fit into the drawing */
+  maxWorkers: number
+  width: number
+  height: number
+  /** the height of the line with the name; 0 if there is no room for it */
+  headerHeight: number
+  imageCount: number
+  imageSize: number
+  fontSize: number
+}
+
+// biome-ignore format: one size on each line
+const TILE_SIZES: TileSize[] = [
+  { maxWorkers: 4, width: 196, height: 92, headerHeight: 22, imageCount: 3, imageSize: 36, fontSize: 24 },
+  { maxWorkers: 8, width: 112, height: 62, headerHeight: 17, imageCount: 2, imageSize: 26, fontSize: 16 },
+  { maxWorkers: 16, width: 60, height: 38, headerHeight: 0, imageCount: 1, imageSize: 20, fontSize: 15 },
+  { maxWorkers: 40, width: 24, height: 23, headerHeight: 0, imageCount: 0, imageSize: 10, fontSize: 11 },
+  { maxWorkers: Number.POSITIVE_INFINITY, width: 9, height: 9, headerHeight: 0, imageCount: 0, imageSize: 5, fontSize: 0 },
 ]
-export type TileSize = (typeof sizes)[number]
-export const tileFor = (workers: number): TileSize =>
-  sizes.find(({ most }) => workers <= most) as TileSize
+
+export const chooseTileSize = (workerCount: number): TileSize =>
+  TILE_SIZES.find(({ maxWorkers }) => workerCount <= maxWorkers) as TileSize
 
 interface Props {
   size: TileSize
@@ -27,22 +42,22 @@ interface Props {
   status?: string | null
   /** a word or two, for which there is room beside the name */
   shortStatus?: string | null
-  /** its examples of each class, and links to some of their images */
+  /** the number of its examples of each class */
   counts?: number[]
+  /** the URLs of sample images, by class */
   images?: string[][]
-  /** the chosen class, and the share of it that this worker names right */
+  /** the index of the chosen class */
   label: number
-  className?: string
+  /** the name of the chosen class */
+  labelName?: string
+  /** the worker's accuracy on the chosen class, from 0 to 1 */
   accuracy?: number
 }
 
-const cut = (text: string, letters: number) =>
-  isolated([...text].length > letters ? `${[...text].slice(0, letters - 1).join('')}…` : text)
+const truncate = (text: string, maxLength: number) =>
+  isolated([...text].length > maxLength ? `${[...text].slice(0, maxLength - 1).join('')}…` : text)
 
-/**
- * A worker, centered on the origin: some of its images, a bar for each class, and a fill that rises
- * with its accuracy on the chosen one.
- */
+/** The tile is centered on the origin. */
 export const Tile = memo(function Tile({
   size,
   rank,
@@ -54,36 +69,37 @@ export const Tile = memo(function Tile({
   counts = [],
   images = [],
   label,
-  className,
+  labelName,
   accuracy,
 }: Props) {
-  const { width, height, head, image, font } = size
-  const isLarge = size === sizes[0]
-  const edge = Math.min(6, width / 12)
-  const top = head || edge
-  const known =
-    className !== undefined && accuracy !== undefined && accuracy >= 0
+  const { width, height, headerHeight, imageSize, fontSize } = size
+  const isLarge = size === TILE_SIZES[0]
+  const padding = Math.min(6, width / 12)
+  const imageTop = headerHeight || padding
+  const shownAccuracy =
+    labelName !== undefined && accuracy !== undefined && accuracy >= 0
       ? Math.min(1, accuracy)
       : null
-  const percent = known === null ? '' : `${Math.round(100 * known)}`
-  const has = counts[label] ? `has ${formatCount(counts[label])}` : 'has none'
-  const whose = isSelf ? `${name} (you)` : name
-  const text = [
-    whose,
+  const percentText = shownAccuracy === null ? '' : `${Math.round(100 * shownAccuracy)}`
+  const countText = counts[label] ? `has ${formatCount(counts[label])}` : 'has none'
+  const displayName = isSelf ? `${name} (you)` : name
+  const description = [
+    displayName,
     status,
-    className && `${has} of ${className}`,
-    percent && `${percent} % accuracy on that class`,
+    labelName && `${countText} of ${labelName}`,
+    percentText && `${percentText} % accuracy on that class`,
   ]
     .filter(Boolean)
     .join(', ')
-  const bars = {
-    width: isLarge ? size.images * (image + 1) : width - 2 * edge,
-    height: Math.max(0, height - top - image - edge - 1),
+  const barArea = {
+    width: isLarge ? size.imageCount * (imageSize + 1) : width - 2 * padding,
+    height: Math.max(0, height - imageTop - imageSize - padding - 1),
   }
-  const most = Math.max(1, ...counts)
-  const bar = (of: number) => {
-    const each = bars.width / counts.length
-    return `M${edge + of * each} ${height - edge}v${-Math.max(0.7, (bars.height * counts[of]) / most)}h${0.85 * each}V${height - edge}z`
+  const maxCount = Math.max(1, ...counts)
+  const buildBarPath = (barLabel: number) => {
+    const slotWidth = barArea.width / counts.length
+    const barHeight = Math.max(0.7, (barArea.height * counts[barLabel]) / maxCount)
+    return `M${padding + barLabel * slotWidth} ${height - padding}v${-barHeight}h${0.85 * slotWidth}V${height - padding}z`
   }
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: a group of shapes is not interactive
@@ -91,58 +107,64 @@ export const Tile = memo(function Tile({
       className="swarm-tile"
       data-lost={isLost || undefined}
       role="img"
-      aria-label={text}
+      aria-label={description}
       transform={`translate(${-width / 2} ${-height / 2})`}
     >
-      <title>{text}</title>
-      <rect width={width} height={height} rx={edge} fill="var(--card)" />
-      <rect width={width} height={height} rx={edge} fill="var(--heat)" opacity={known ?? 0} />
+      <title>{description}</title>
+      <rect width={width} height={height} rx={padding} fill="var(--card)" />
       <rect
         width={width}
         height={height}
-        rx={edge}
+        rx={padding}
+        fill="var(--heat)"
+        opacity={shownAccuracy ?? 0}
+      />
+      <rect
+        width={width}
+        height={height}
+        rx={padding}
         fill="none"
         stroke={workerColor(rank)}
         strokeWidth={isSelf ? 4 : 2}
       />
-      {head > 0 && (
-        <text x={edge} y={head - 5} fontSize={isLarge ? 13 : 11} fontWeight={600}>
-          {cut(whose, 13)}
+      {headerHeight > 0 && (
+        <text x={padding} y={headerHeight - 5} fontSize={isLarge ? 13 : 11} fontWeight={600}>
+          {truncate(displayName, 13)}
         </text>
       )}
       {isLarge && (
-        <g textAnchor="end" fontSize={12} transform={`translate(${width - edge} 0)`}>
-          <text y={head - 5}>{shortStatus}</text>
-          {className && <text y={height - edge - 16}>{cut(className, 11)}</text>}
-          {className && <text y={height - edge - 1}>{has}</text>}
+        <g textAnchor="end" fontSize={12} transform={`translate(${width - padding} 0)`}>
+          <text y={headerHeight - 5}>{shortStatus}</text>
+          {labelName && <text y={height - padding - 16}>{truncate(labelName, 11)}</text>}
+          {labelName && <text y={height - padding - 1}>{countText}</text>}
         </g>
       )}
       {images
         .flat()
-        .slice(0, size.images)
+        .slice(0, size.imageCount)
         .map((url, i) => (
           <image
             // biome-ignore lint/suspicious/noArrayIndexKey: a worker can have the same image twice
             key={i}
             href={url}
-            x={edge + i * (image + 1)}
-            y={top}
-            width={image}
-            height={image}
+            x={padding + i * (imageSize + 1)}
+            y={imageTop}
+            width={imageSize}
+            height={imageSize}
           />
         ))}
-      <path d={[...counts.keys()].map(bar).join('')} fill="var(--dim)" />
-      {label in counts && <path d={bar(label)} fill="var(--bad)" />}
+      <path d={[...counts.keys()].map(buildBarPath).join('')} fill="var(--dim)" />
+      {label in counts && <path d={buildBarPath(label)} fill="var(--bad)" />}
       <text
-        x={width - edge}
-        y={top + image / 2}
+        x={width - padding}
+        y={imageTop + imageSize / 2}
         dy="0.36em"
         textAnchor="end"
-        fontSize={font}
-        fontWeight={percent ? 700 : 400}
+        fontSize={fontSize}
+        fontWeight={percentText ? 700 : 400}
       >
-        {percent || (head ? '' : shortName(name))}
-        {percent && head > 0 && <tspan fontSize={0.6 * font}> %</tspan>}
+        {percentText || (headerHeight ? '' : abbreviateWorkerName(name))}
+        {percentText && headerHeight > 0 && <tspan fontSize={0.6 * fontSize}> %</tspan>}
       </text>
     </g>
   )

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { nodePositions } from './layout.ts'
-import { tileFor } from './Tile.tsx'
+import { placeTiles } from './layout.ts'
+import { chooseTileSize } from './Tile.tsx'
 
 it.each([440, 560, 640])(
   'no tile of up to 40 workers covers another in a drawing %i wide',
@@ -8,8 +8,8 @@ it.each([440, 560, 640])(
     const crowded: string[] = []
     for (const graph of ['ring', 'star'] as const)
       for (let count = 1; count <= 40; count++) {
-        const tile = tileFor(count)
-        const all = nodePositions(graph, count, { width, height: (560 * 290) / width }, tile)
+        const tile = chooseTileSize(count)
+        const all = placeTiles(graph, count, { width, height: (560 * 290) / width }, tile)
         const isApart = all.every((a) =>
           all.every(
             (b) =>

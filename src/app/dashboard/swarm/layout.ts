@@ -1,3 +1,7 @@
+/*
+ * Places the tiles of the workers in the drawing of the topology.
+ */
+
 import type { ExchangeGraph } from '../../record/cluster-view.ts'
 
 export interface GraphPoint {
@@ -7,58 +11,71 @@ export interface GraphPoint {
 
 type Size = { width: number; height: number }
 
+/** The space between the outermost tiles and the edge of the drawing. */
+const MARGIN = 3
+
 /**
- * The centers of the workers' tiles: clockwise along an ellipse, which the hub of a star leaves for
- * the middle.
+ * Returns the centers of the tiles, clockwise along an ellipse. A single worker, or the hub of a
+ * star with more than four workers, is in the middle.
  */
-export function nodePositions(
+export function placeTiles(
   graph: ExchangeGraph,
-  count: number,
+  workerCount: number,
   { width, height }: Size,
-  tile: Size,
+  tileSize: Size,
 ): GraphPoint[] {
-  const hubs = count === 1 || (graph === 'star' && count > 4) ? 1 : 0
-  const places = count - hubs
-  const [a, b] = [(width - tile.width) / 2 - 3, (height - tile.height) / 2 - 3]
+  const hubCount = workerCount === 1 || (graph === 'star' && workerCount > 4) ? 1 : 0
+  const ringCount = workerCount - hubCount
+  // The semi-axes of the ellipse.
+  const a = (width - tileSize.width) / 2 - MARGIN
+  const b = (height - tileSize.height) / 2 - MARGIN
   // With an even count, rank 0 is to the left of the top, so that four workers form a square, not a
   // diamond.
-  const turns = Array.from(
-    { length: places },
-    (_, place) => (place - (places % 2 === 0 ? 0.5 : 0)) / places,
+  const turnFractions = Array.from(
+    { length: ringCount },
+    (_, index) => (index - (ringCount % 2 === 0 ? 0.5 : 0)) / ringCount,
   )
   // With equal angles, many tiles would touch at the narrow ends of the ellipse.
-  const angles = turns.map((turn) =>
-    places > 4 ? angleAfter(turn, a / tile.width, b / tile.height) : 2 * Math.PI * turn,
+  const angles = turnFractions.map((fraction) =>
+    ringCount > 4
+      ? findAngleAtArcFraction(fraction, a / tileSize.width, b / tileSize.height)
+      : 2 * Math.PI * fraction,
   )
-  const [xs, ys] = [stretched(angles.map(Math.sin)), stretched(angles.map(Math.cos))]
-  return Array.from({ length: count }, (_, rank) => ({
-    x: width / 2 + a * (xs[rank - hubs] ?? 0),
-    y: height / 2 - b * (ys[rank - hubs] ?? 0),
+  const xs = rescaleToUnitRange(angles.map(Math.sin))
+  const ys = rescaleToUnitRange(angles.map(Math.cos))
+  return Array.from({ length: workerCount }, (_, rank) => ({
+    x: width / 2 + a * (xs[rank - hubCount] ?? 0),
+    y: height / 2 - b * (ys[rank - hubCount] ?? 0),
   }))
 }
 
-/** Makes values reach from -1 to 1. */
-function stretched(values: number[]): number[] {
-  const [min, max] = [Math.min(...values), Math.max(...values)]
+/** Rescales values to the range from -1 to 1. */
+function rescaleToUnitRange(values: number[]): number[] {
+  const min = Math.min(...values)
+  const max = Math.max(...values)
   return values.map((value) => (max - min < 1e-6 ? 0 : (2 * value - min - max) / (max - min)))
 }
 
-/** Parts into which the way around an ellipse is divided to measure it. */
-const PARTS = 360
+/** The number of segments with which the perimeter of an ellipse is approximated. */
+const SEGMENT_COUNT = 360
 
 /**
- * The angle, clockwise from the top, after this share of the way around an ellipse with the half
- * axes `a` and `b`, in the maximum norm.
+ * Returns the angle, clockwise from the top, at this fraction of the perimeter of an ellipse with
+ * the semi-axes `a` and `b`. Lengths are measured in the maximum norm, as tiles are rectangles.
  */
-function angleAfter(share: number, a: number, b: number): number {
-  const step = (2 * Math.PI) / PARTS
-  const lengths = Array.from({ length: PARTS }, (_, i) =>
-    Math.max(Math.abs(a * Math.cos((i + 0.5) * step)), Math.abs(b * Math.sin((i + 0.5) * step))),
+function findAngleAtArcFraction(fraction: number, a: number, b: number): number {
+  const segmentAngle = (2 * Math.PI) / SEGMENT_COUNT
+  const segmentLengths = Array.from({ length: SEGMENT_COUNT }, (_, i) =>
+    Math.max(
+      Math.abs(a * Math.cos((i + 0.5) * segmentAngle)),
+      Math.abs(b * Math.sin((i + 0.5) * segmentAngle)),
+    ),
   )
-  let left = (share - Math.floor(share)) * lengths.reduce((sum, length) => sum + length, 0)
-  const part = lengths.findIndex((length) => {
-    left -= length
-    return left <= 0
+  let remainingLength =
+    (fraction - Math.floor(fraction)) * segmentLengths.reduce((sum, length) => sum + length, 0)
+  const segment = segmentLengths.findIndex((length) => {
+    remainingLength -= length
+    return remainingLength <= 0
   })
-  return (part + 1 + left / lengths[part]) * step
+  return (segment + 1 + remainingLength / segmentLengths[segment]) * segmentAngle
 }

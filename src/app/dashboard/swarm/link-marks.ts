@@ -1,17 +1,21 @@
-/* How wide the links of the swarm are, and where their amounts stand. */
+/*
+ * Computes the widths of the links in the drawing of the topology, and places the labels that show
+ * their bytes.
+ */
 
 import type { GraphPoint } from './layout.ts'
 
 type Size = { width: number; height: number }
 
-export const LABEL: Size = { width: 62, height: 18 }
+export const LINK_LABEL_SIZE: Size = { width: 62, height: 18 }
 const MIN_WIDTH = 1.4
 const MAX_WIDTH = 14
 const WIDTH_PER_DECADE = 2.5
 
 /**
- * Within a run, widths are proportional to the bytes. The busiest link grows with their logarithm
- * from 100 kB on, so that a run that sends little looks thinner than one that sends much.
+ * Within a run, widths are proportional to the bytes. The width of the busiest link grows with the
+ * logarithm of its bytes above 100 kB, so that a run that sends little looks thinner than one that
+ * sends much.
  */
 export function computeLinkWidth(bytes: number, busiestBytes: number): number {
   if (bytes === 0) return MIN_WIDTH
@@ -20,35 +24,44 @@ export function computeLinkWidth(bytes: number, busiestBytes: number): number {
   return Math.max(MIN_WIDTH, (busiestWidth * bytes) / busiestBytes)
 }
 
-/** Places along a link, the best first. The middle of a diagonal is where others cross it. */
-const SHARES = [0.5, 0.38, 0.62, 0.28, 0.72]
+/**
+ * The positions along a link at which a label is tried, best first. The middle is skipped where
+ * other links cross it.
+ */
+const LABEL_FRACTIONS = [0.5, 0.38, 0.62, 0.28, 0.72]
 
-/** A place on each link that covers no tile and no other label; null where there is none. */
+/**
+ * Returns a position on each link at which its label covers no tile and no other label, or null if
+ * there is none.
+ */
 export function placeLinkLabels(
   edges: readonly (readonly [number, number])[],
-  positions: readonly GraphPoint[],
-  tile: Size,
+  tileCenters: readonly GraphPoint[],
+  tileSize: Size,
 ): (GraphPoint | null)[] {
-  const findPoint = ([i, j]: readonly [number, number], share: number) => ({
-    x: positions[i].x + share * (positions[j].x - positions[i].x),
-    y: positions[i].y + share * (positions[j].y - positions[i].y),
+  const findPoint = ([i, j]: readonly [number, number], fraction: number) => ({
+    x: tileCenters[i].x + fraction * (tileCenters[j].x - tileCenters[i].x),
+    y: tileCenters[i].y + fraction * (tileCenters[j].y - tileCenters[i].y),
   })
   const middles = edges.map((edge) => findPoint(edge, 0.5))
-  const places: (GraphPoint | null)[] = []
+  const labelPositions: (GraphPoint | null)[] = []
   for (const [index, edge] of edges.entries()) {
-    const labels = [...places, ...middles.slice(index + 1)].filter((place) => place !== null)
-    const isFree = (place: GraphPoint) =>
-      !positions.some((center) => isCovering(place, center, tile)) &&
-      !labels.some((center) => isCovering(place, center, LABEL))
-    const isShared = middles.some(
-      (middle, other) => other !== index && isCovering(middles[index], middle, LABEL),
+    const otherLabels = [...labelPositions, ...middles.slice(index + 1)].filter(
+      (position) => position !== null,
     )
-    const shares = isShared ? SHARES.slice(1) : SHARES
-    places.push(shares.map((share) => findPoint(edge, share)).find(isFree) ?? null)
+    const isFree = (position: GraphPoint) =>
+      !tileCenters.some((center) => isCovering(position, center, tileSize)) &&
+      !otherLabels.some((center) => isCovering(position, center, LINK_LABEL_SIZE))
+    const isMiddleShared = middles.some(
+      (middle, otherIndex) =>
+        otherIndex !== index && isCovering(middles[index], middle, LINK_LABEL_SIZE),
+    )
+    const fractions = isMiddleShared ? LABEL_FRACTIONS.slice(1) : LABEL_FRACTIONS
+    labelPositions.push(fractions.map((fraction) => findPoint(edge, fraction)).find(isFree) ?? null)
   }
-  return places
+  return labelPositions
 }
 
 const isCovering = (label: GraphPoint, center: GraphPoint, size: Size) =>
-  Math.abs(label.x - center.x) < (LABEL.width + size.width) / 2 &&
-  Math.abs(label.y - center.y) < (LABEL.height + size.height) / 2
+  Math.abs(label.x - center.x) < (LINK_LABEL_SIZE.width + size.width) / 2 &&
+  Math.abs(label.y - center.y) < (LINK_LABEL_SIZE.height + size.height) / 2

@@ -4,33 +4,38 @@ import { sum } from '../../../engine/index.ts'
 import { useLab } from '../../lab/store.ts'
 
 /** Names of classes: the one that the user has chosen, and the one that the last run showed. */
-const useClassNames = create(() => ({ chosen: '', ofLastRun: '' }))
+const useClassNames = create(() => ({ userClass: '', lastRunClass: '' }))
 
-export const chooseClass = (chosen: string): void => useClassNames.setState({ chosen })
+export const chooseClass = (userClass: string): void => useClassNames.setState({ userClass })
 
 /**
- * The label of the class that the swarm's figures are about. Runs that are compared keep that of
- * the first one, because figures about different classes would look like an effect.
- * @param isOfRun the shards are those of the run on screen, and not of the next one
+ * Returns the label of the class whose accuracy the workers' tiles show. Unless the user chooses
+ * one, compared runs keep the class of the first, because a change of class would look like an
+ * effect.
+ * @param isRunOnScreen the shards are those of the run on screen, and not of the next one
  */
-export function useShownClass(classes: string[], shards: number[][], isOfRun: boolean): number {
-  const { chosen, ofLastRun } = useClassNames()
+export function useShownClass(
+  classes: string[],
+  shards: number[][],
+  isRunOnScreen: boolean,
+): number {
+  const { userClass, lastRunClass } = useClassNames()
   const isCompared = useLab(({ earlier }) => earlier.length > 0)
-  const isKept = isCompared && classes.includes(ofLastRun)
-  const usual = isKept ? ofLastRun : classes[findMostUnevenClass(shards)]
+  const keepsLastClass = isCompared && classes.includes(lastRunClass)
+  const defaultClass = keepsLastClass ? lastRunClass : classes[findMostUnevenClass(shards)]
   useEffect(() => {
-    if (isOfRun && usual) useClassNames.setState({ ofLastRun: usual })
-  }, [isOfRun, usual])
-  return classes.indexOf(classes.includes(chosen) ? chosen : usual)
+    if (isRunOnScreen && defaultClass) useClassNames.setState({ lastRunClass: defaultClass })
+  }, [isRunOnScreen, defaultClass])
+  return classes.indexOf(classes.includes(userClass) ? userClass : defaultClass)
 }
 
 /**
- * The class of which a single worker has the largest share, so that the others can learn it only by
- * gossip.
+ * Returns the class of which a single worker has the largest share, so that the others can learn it
+ * only through gossip.
  */
 function findMostUnevenClass(shards: number[][]): number {
-  const shares = (shards[0] ?? [])
-    .map((_, label) => shards.map((own) => own[label]))
+  const largestShares = (shards[0] ?? [])
+    .map((_, label) => shards.map((shard) => shard[label]))
     .map((counts) => Math.max(...counts) / sum(counts) || 0)
-  return shares.lastIndexOf(Math.max(...shares))
+  return largestShares.lastIndexOf(Math.max(...largestShares))
 }

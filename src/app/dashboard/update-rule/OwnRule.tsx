@@ -1,3 +1,9 @@
+/*
+ * The editor for an update rule that the user types, beside a chart of how the rule converges on a
+ * tiny quadratic problem. The chart updates while the user types, and compares the rule with the
+ * algorithm from which it was derived.
+ */
+
 import { useEffect, useMemo, useState } from 'react'
 import {
   type AlgorithmConfig,
@@ -18,9 +24,8 @@ import type { ChartLine } from '../../record/charts/drawing/props.ts'
 import type { ChartRow } from '../../record/charts/rows.ts'
 import { RuleEditor } from './RuleEditor.tsx'
 import { updateRuleTexts } from './texts.ts'
-import { distancesOf, ruleFrom, TRIAL_STEPS } from './trial.ts'
+import { computeRuleDistances, TRIAL_STEPS, toRuleText } from './trial.ts'
 
-/** The place to change a rule: the text, and beside it at once what it does on a small problem. */
 export function OwnRule({ text }: { text: string }) {
   return (
     <div className="own-rule">
@@ -32,20 +37,22 @@ export function OwnRule({ text }: { text: string }) {
   )
 }
 
-/**
- * Distance to the optimum on a problem that takes milliseconds, against the algorithm from which
- * the rule was made.
- */
 function TrialCard({ text }: { text: string }) {
-  const changedFrom = useLab((state) => state.changedFrom)
-  const chosen = useLab((state) => resolveDraftConfig(state.draft).topology)
-  const topology: TopologyName = topologyNames.find((name) => name === chosen) ?? 'ring'
-  const other = useMemo(() => changedFrom ?? parseRunConfig({}).algorithm, [changedFrom])
-  const [own, before] = [
-    useDistances(text, topology),
-    useDistances(ruleFrom(other, pullOf({ algorithm: other, topology })) ?? '', topology),
-  ]
-  const { rows, lines } = useMemo(() => chartOf(own, before, other), [own, before, other])
+  const rememberedAlgorithm = useLab((state) => state.changedFrom)
+  const formTopology = useLab((state) => resolveDraftConfig(state.draft).topology)
+  const topology: TopologyName = topologyNames.find((name) => name === formTopology) ?? 'ring'
+  const baseAlgorithm = useMemo(
+    () => rememberedAlgorithm ?? parseRunConfig({}).algorithm,
+    [rememberedAlgorithm],
+  )
+  const baseRuleText =
+    toRuleText(baseAlgorithm, pullOf({ algorithm: baseAlgorithm, topology })) ?? ''
+  const ruleDistances = useDistances(text, topology)
+  const baseDistances = useDistances(baseRuleText, topology)
+  const { rows, lines } = useMemo(
+    () => buildChartData(ruleDistances, baseDistances, baseAlgorithm),
+    [ruleDistances, baseDistances, baseAlgorithm],
+  )
   return (
     <LineChartCard
       title={updateRuleTexts.trial}
@@ -62,41 +69,45 @@ function TrialCard({ text }: { text: string }) {
   )
 }
 
-/** The last distances that could be computed stay, pale, while a rule has mistakes. */
+/**
+ * Returns the distance to the optimum after each step. While the rule has errors, the last valid
+ * result stays.
+ */
 function useDistances(text: string, topology: TopologyName): number[] {
   const [distances, setDistances] = useState<number[]>([])
   useEffect(() => {
-    let isWanted = true
-    void distancesOf(text, topology).then((found) => {
-      if (isWanted && found) setDistances(found)
+    let isCurrent = true
+    void computeRuleDistances(text, topology).then((newDistances) => {
+      if (isCurrent && newDistances) setDistances(newDistances)
     })
     return () => {
-      isWanted = false
+      isCurrent = false
     }
   }, [text, topology])
   return distances
 }
 
-const EVERY = 2
+/** Only every second step is drawn. */
+const STEP_STRIDE = 2
 
-function chartOf(
-  own: number[],
-  before: number[],
-  other: AlgorithmConfig,
+function buildChartData(
+  ruleDistances: number[],
+  baseDistances: number[],
+  baseAlgorithm: AlgorithmConfig,
 ): { rows: ChartRow[]; lines: ChartLine[] } {
-  const rows = Array.from({ length: TRIAL_STEPS / EVERY }, (_, i): ChartRow => {
-    const step = i * EVERY
+  const rows = Array.from({ length: TRIAL_STEPS / STEP_STRIDE }, (_, i): ChartRow => {
+    const step = i * STEP_STRIDE
     return {
       x: step + 1,
       step: step + 1,
-      ...(own[step] !== undefined && { own: own[step] }),
-      ...(before[step] !== undefined && { before: before[step] }),
+      ...(ruleDistances[step] !== undefined && { own: ruleDistances[step] }),
+      ...(baseDistances[step] !== undefined && { before: baseDistances[step] }),
     }
   })
   const lines: ChartLine[] = [
     {
       key: 'before',
-      name: findAlgorithm(other)?.title ?? other.id,
+      name: findAlgorithm(baseAlgorithm)?.title ?? baseAlgorithm.id,
       rank: null,
       color: 'var(--dim)',
       width: 1.5,

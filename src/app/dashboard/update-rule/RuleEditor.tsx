@@ -1,7 +1,17 @@
+/*
+ * The editor for an update rule that the user types as text. Each number that the rule defines also
+ * gets an input field, and errors are reported while the user types.
+ */
+
 import { Group, Textarea, TextInput } from '@mantine/core'
 import { useRef } from 'react'
 import { ruleOf } from '../../../engine/index.ts'
-import { nameOfRule, numbersInRule, withNumber, withRuleName } from '../../../library/index.ts'
+import {
+  listRuleNumbers,
+  readRuleName,
+  setRuleName,
+  setRuleNumber,
+} from '../../../library/index.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { updateRuleTexts } from './texts.ts'
@@ -10,16 +20,15 @@ import { updateRuleTexts } from './texts.ts'
 export const setRule = (rule: string): void =>
   setDraft({ ...useLab.getState().draft, 'algorithm.id': 'own-rule', 'algorithm.rule': rule })
 
-/** Somebody's own rule, with its numbers as fields. Mistakes are named while one types. */
 export function RuleEditor({ label, text }: { label: string; text: string }) {
-  const found = ruleOf(text)
-  const problems = 'problems' in found ? found.problems : []
-  // A number whose field is empty for a moment keeps its field.
-  const known = useRef(new Set<string>())
-  const numbers = numbersInRule(text).filter(
-    ({ name, typed }) => typed !== '' || known.current.has(name),
+  const parseResult = ruleOf(text)
+  const problems = 'problems' in parseResult ? parseResult.problems : []
+  // A number keeps its input field while the user has emptied it for a moment.
+  const shownNames = useRef(new Set<string>())
+  const numbers = listRuleNumbers(text).filter(
+    ({ name, typed: typedValue }) => typedValue !== '' || shownNames.current.has(name),
   )
-  known.current = new Set(numbers.map(({ name }) => name))
+  shownNames.current = new Set(numbers.map(({ name }) => name))
   return (
     <div className="rule-editor">
       <Textarea
@@ -43,15 +52,15 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
         onChange={(event) => setRule(event.currentTarget.value)}
       />
       <Group gap={8} align="end">
-        {numbers.map(({ name, typed }) => (
+        {numbers.map(({ name, typed: typedValue }) => (
           <TextInput
             key={name}
             className="rule-number"
             label={name.replace('\\', '')}
             inputMode="decimal"
             autoComplete="off"
-            value={typed}
-            onChange={(event) => setRule(withNumber(text, name, event.currentTarget.value))}
+            value={typedValue}
+            onChange={(event) => setRule(setRuleNumber(text, name, event.currentTarget.value))}
           />
         ))}
         <TextInput
@@ -59,8 +68,8 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
           label={updateRuleTexts.ruleName}
           maxLength={60}
           autoComplete="off"
-          value={nameOfRule(text)}
-          onChange={(event) => setRule(withRuleName(text, event.currentTarget.value))}
+          value={readRuleName(text)}
+          onChange={(event) => setRule(setRuleName(text, event.currentTarget.value))}
         />
       </Group>
     </div>

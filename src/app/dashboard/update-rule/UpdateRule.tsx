@@ -1,3 +1,10 @@
+/*
+ * The view that shows the equations of an algorithm, with symbols or with a run's numbers, and what
+ * the symbols mean. It shows the run on screen. Once the form has another algorithm, it shows the
+ * next run, and offers a switch between the two. The user can turn the equations into an editable
+ * rule, whose algorithm id is 'own-rule'.
+ */
+
 import {
   type Equation,
   equationsOf,
@@ -12,11 +19,11 @@ import {
   stepsPerRound,
 } from '../../../engine/index.ts'
 import {
-  allFields,
   type Draft,
   type FieldSpec,
-  fieldsOf,
-  fieldValue,
+  flattenVariantFields,
+  getFieldValue,
+  listSchemaFields,
   runFields,
 } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
@@ -29,20 +36,20 @@ import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { methodOf } from '../../record/past-runs/kept-run.ts'
+import { getAlgorithmTitle } from '../../record/past-runs/stored-run.ts'
 import { OwnRule } from './OwnRule.tsx'
 import { setRule } from './RuleEditor.tsx'
 import {
+  buildNumberMacros,
+  buildRuleConstantMacros,
+  formatTexNumber,
+  getSymbolValues,
   letterMacros,
-  numberMacros,
-  ownLetters,
-  ownNumbersOf,
-  symbols,
-  symbolValues,
-  texNumber,
+  listRuleConstants,
+  texSymbols,
 } from './symbols.ts'
 import { updateRuleTexts } from './texts.ts'
-import { ruleFrom } from './trial.ts'
+import { toRuleText } from './trial.ts'
 import './update-rule.css'
 import 'katex/dist/katex.min.css'
 import { Button, Group } from '@mantine/core'
@@ -53,111 +60,138 @@ import { flushSync } from 'react-dom'
 
 type Notation = 'letters' | 'numbers'
 
-/**
- * The equations of the run on screen, with letters or numbers, and the meanings of the letters.
- * Once another algorithm is chosen in the form, they are those of the next run, and a switch leads
- * back.
- */
 export default function UpdateRule() {
   const run = useLab((state) => state.run)
   const draft = useLab((state) => state.draft)
-  const workers = useLab(countTabWorkers)
-  const isFormNewer = useLab(({ run, changedDuring }) => run !== null && changedDuring === run.id)
-  const next = useMemo(() => checkRun(draft, workers).config, [draft, workers])
-  // A rule that is being typed has mistakes at times, and stays on screen.
-  const typed = draft['algorithm.id'] === 'own-rule' ? ownRuleIn(draft) : null
-  const differs =
-    run !== null &&
-    (next
-      ? methodIn(run.config) !== methodIn(next)
-      : typed !== null && run.config.algorithm.rule !== typed)
-  const [chosen, setChosen] = useState<Whose | null>(null)
+  const tabWorkerCount = useLab(countTabWorkers)
+  const hasFormChanged = useLab(
+    ({ run, changedDuring }) => run !== null && changedDuring === run.id,
+  )
+  const nextConfig = useMemo(() => checkRun(draft, tabWorkerCount).config, [draft, tabWorkerCount])
+  // The text is read from the form, so that it stays on screen while it has errors.
+  const typedRuleText = draft['algorithm.id'] === 'own-rule' ? readRuleText(draft) : null
+  const doRunsDiffer = run !== null && hasOtherEquations(run.config, nextConfig, typedRuleText)
+  const [chosenSource, setChosenSource] = useState<EquationSource | null>(null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a choice lasts until there is something newer to see
-  useEffect(() => setChosen(null), [run?.id, draft])
-  const whose =
-    run && !(differs && (chosen ?? (isFormNewer ? 'next' : 'run')) === 'next') ? 'run' : 'next'
-  const config = whose === 'run' ? run?.config : next
-  const ownRule = whose === 'next' || !differs ? typed : null
-  if (!config && ownRule === null)
+  useEffect(() => setChosenSource(null), [run?.id, draft])
+  const preferredSource = chosenSource ?? (hasFormChanged ? 'next' : 'run')
+  const source = !run || (doRunsDiffer && preferredSource === 'next') ? 'next' : 'run'
+  const config = source === 'run' ? run?.config : nextConfig
+  const editedRuleText = source === 'next' || !doRunsDiffer ? typedRuleText : null
+  if (!config && editedRuleText === null)
     return <Card title={updateRuleTexts.title} empty={updateRuleTexts.invalid} />
   return (
     <div className="view">
-      {differs && (
+      {doRunsDiffer && (
         <Choice
-          label={updateRuleTexts.whose}
+          label={updateRuleTexts.sourceChoice}
           options={{
-            run: updateRuleTexts.ofRun(methodOf(run.config.algorithm)),
-            next: updateRuleTexts.ofNext(methodOf(next?.algorithm ?? 'own-rule')),
+            run: updateRuleTexts.thisRunOption(getAlgorithmTitle(run.config.algorithm)),
+            next: updateRuleTexts.nextRunOption(
+              getAlgorithmTitle(nextConfig?.algorithm ?? 'own-rule'),
+            ),
           }}
-          value={whose}
-          onChange={(value) => setChosen(value)}
+          value={source}
+          onChange={(value) => setChosenSource(value)}
         />
       )}
-      {ownRule !== null && <OwnRule text={ownRule} />}
-      {config && <MethodOf config={config} isNext={whose === 'next'} isEdited={ownRule !== null} />}
+      {editedRuleText !== null && <OwnRule text={editedRuleText} />}
+      {config && (
+        <AlgorithmEquations
+          config={config}
+          isNextRun={source === 'next'}
+          isEdited={editedRuleText !== null}
+        />
+      )}
     </div>
   )
 }
 
-type Whose = 'run' | 'next'
+type EquationSource = 'run' | 'next'
 
-const ruleField = allFields(runFields).find(({ path }) => path === 'algorithm.rule') as FieldSpec
-const ownRuleIn = (draft: Draft) => String(fieldValue(draft, ruleField))
+const ruleField = flattenVariantFields(runFields).find(
+  ({ path }) => path === 'algorithm.rule',
+) as FieldSpec
+const readRuleText = (draft: Draft) => String(getFieldValue(draft, ruleField))
 
-/** What the equations and their letters depend on. */
-const methodIn = (run: RunConfig) =>
+/** Returns whether the next run has other equations. `nextConfig` is null if the form is invalid. */
+function hasOtherEquations(
+  config: RunConfig,
+  nextConfig: RunConfig | null | undefined,
+  nextRuleText: string | null,
+): boolean {
+  if (nextConfig) return serializeEquationSettings(config) !== serializeEquationSettings(nextConfig)
+  return nextRuleText !== null && config.algorithm.rule !== nextRuleText
+}
+
+/** Serializes the settings on which the equations and their symbols depend. */
+const serializeEquationSettings = (config: RunConfig) =>
   JSON.stringify([
     [
-      run.algorithm,
-      run.optimizer,
-      run.topology,
-      run.graph,
-      run.learningRate,
-      run.schedule,
-      run.weightDecay,
+      config.algorithm,
+      config.optimizer,
+      config.topology,
+      config.graph,
+      config.learningRate,
+      config.schedule,
+      config.weightDecay,
     ],
-    [run.compressor, run.resetCompressor, run.compressUpdates, run.valueBits, run.compressDownlink],
+    [
+      config.compressor,
+      config.resetCompressor,
+      config.compressUpdates,
+      config.valueBits,
+      config.compressDownlink,
+    ],
   ])
 
-function MethodOf({
+function AlgorithmEquations({
   config,
-  isNext,
+  isNextRun,
   isEdited,
 }: {
   config: RunConfig
-  isNext: boolean
+  isNextRun: boolean
   isEdited: boolean
 }) {
   const [notation, setNotation] = useState<Notation>('letters')
-  const rateOfRun = useLearningRate()
-  const rate = isNext ? null : rateOfRun
-  const values = useMemo(() => symbolValues(config, rate), [config, rate])
+  const lastLearningRate = useLearningRate()
+  const shownLearningRate = isNextRun ? null : lastLearningRate
+  const values = useMemo(
+    () => getSymbolValues(config, shownLearningRate),
+    [config, shownLearningRate],
+  )
   const { algorithm, optimizer } = config
   const macros = useMemo(
     () =>
-      notation === 'letters' ? { ...letterMacros, ...ownLetters(algorithm) } : numberMacros(values),
+      notation === 'letters'
+        ? { ...letterMacros, ...buildRuleConstantMacros(algorithm) }
+        : buildNumberMacros(values),
     [notation, values, algorithm],
   )
   const definition = findAlgorithm(algorithm)
   if (!definition) return null
   const {
     point,
-    linesBefore = 0,
+    linesBefore: linesBeforeGradient = 0,
     step,
     round = [],
   } = equationsOf(definition, algorithm, optimizer, pullOf(config))
   // Typed rules cannot have clients.
-  const rule = isEdited || hasClients(config) ? null : ruleFrom(algorithm, pullOf(config))
-  const decay = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
+  const editableRuleText =
+    isEdited || hasClients(config) ? null : toRuleText(algorithm, pullOf(config))
+  // `point` is where the algorithm takes its gradient. Weight decay is added to the gradient,
+  // unless the optimizer applies it separately.
+  const weightDecayTerm = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
   const gradient: Equation = {
-    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : decay}`,
+    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : weightDecayTerm}`,
   }
   return (
     <>
       <Card
         title={definition.title}
         gap={10}
-        unit={isNext ? swarmTexts.nextRun : updateRuleTexts.thisRun}
+        unit={isNextRun ? swarmTexts.nextRun : updateRuleTexts.thisRun}
         help={updateRuleTexts.help}
         legend={
           <Choice
@@ -173,17 +207,21 @@ function MethodOf({
           {definition.reconstructedFrom &&
             `. ${updateRuleTexts.reconstructed(definition.reconstructedFrom)}`}
         </p>
-        <Lines
+        <EquationList
           title={updateRuleTexts.everyStep}
-          lines={[...step.slice(0, linesBefore), gradient, ...step.slice(linesBefore)]}
+          lines={[
+            ...step.slice(0, linesBeforeGradient),
+            gradient,
+            ...step.slice(linesBeforeGradient),
+          ]}
           macros={macros}
         />
         {round.length > 0 && (
-          <Lines
+          <EquationList
             title={
               hasClients(config)
                 ? updateRuleTexts.endOfRound
-                : updateRuleTexts.everyRound(stepsBetween(config))
+                : updateRuleTexts.everyRound(countStepsBetweenRounds(config))
             }
             lines={round}
             macros={macros}
@@ -194,16 +232,16 @@ function MethodOf({
           {hasClients(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
           {config.compressUpdates && updateRuleTexts.sentCompressed}
         </p>
-        {rule !== null && (
+        {editableRuleText !== null && (
           <div>
             <Button
               variant="default"
               leftSection={<PencilIcon size={14} />}
               onClick={() => {
-                // The button makes way for the editor, which takes over the focus.
+                // The editor replaces the button, and takes over the focus.
                 flushSync(() => {
                   rememberBaseAlgorithm(algorithm)
-                  setRule(rule)
+                  setRule(editableRuleText)
                 })
                 document.querySelector<HTMLElement>('.own-rule textarea')?.focus()
               }}
@@ -213,20 +251,23 @@ function MethodOf({
           </div>
         )}
       </Card>
-      <Symbols config={config} values={values} rateOfRun={rate !== null} />
+      <Symbols config={config} values={values} isRateCurrent={shownLearningRate !== null} />
     </>
   )
 }
 
-/** After how many steps the lines of a round follow; those of CSER are its resets. */
-function stepsBetween(config: RunConfig): number {
+/**
+ * Returns the number of steps between two runs of a round's equations. For CSER, these are its
+ * resets.
+ */
+function countStepsBetweenRounds(config: RunConfig): number {
   const { rule, resetInterval } = config.algorithm
-  const typed = typeof rule === 'string' ? ruleOf(rule) : null
-  if (typed && 'rule' in typed) return typed.rule.program.stepsPerRound
+  const parsedRule = typeof rule === 'string' ? ruleOf(rule) : null
+  if (parsedRule && 'rule' in parsedRule) return parsedRule.rule.program.stepsPerRound
   return Number(resetInterval ?? stepsPerRound(config))
 }
 
-function Lines({
+function EquationList({
   title,
   lines,
   macros,
@@ -258,64 +299,63 @@ interface SymbolsProps {
   config: RunConfig
   values: Readonly<Record<string, number>>
   /** the learning rate is that of the last step, not the base of the schedule */
-  rateOfRun: boolean
+  isRateCurrent: boolean
 }
 
-/** The meaning and value of each letter in the equations. */
-function Symbols({ config, values, rateOfRun }: SymbolsProps) {
+/** The meaning and value of each symbol in the equations. */
+function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
   const definition = findAlgorithm(config.algorithm)
-  const meanings = new Map(
-    definition && fieldsOf(definition.hyperparameters).map(({ path, help }) => [path, help]),
+  const hyperparameterHelp = new Map(
+    definition &&
+      listSchemaFields(definition.hyperparameters).map(({ path, help }) => [path, help]),
   )
-  const ofAdam = new Map(allFields(runFields).map(({ path, help }) => [path, help]))
+  const helpByPath = new Map(flattenVariantFields(runFields).map(({ path, help }) => [path, help]))
   const { compressor, topology } = config
-  const many = hasClients(config)
-  const compressed = [
+  const isCrossDevice = hasClients(config)
+  const compressorCount = config.compressUpdates ? 1 : (definition?.compressors ?? 0)
+  const compressorSymbols = [
     { letter: 'C(v)', choice: compressor },
     { letter: "C'(v)", choice: resetCompressorOf(config) },
-  ].slice(0, config.compressUpdates ? 1 : (definition?.compressors ?? 0))
-  const ownMeanings: Record<string, string> = {
-    learningRate: rateOfRun
-      ? updateRuleTexts.rateNow(config.schedule)
-      : updateRuleTexts.rate(config.schedule),
+  ].slice(0, compressorCount)
+  const specialMeanings: Record<string, string> = {
+    learningRate: isRateCurrent
+      ? updateRuleTexts.currentLearningRate(config.schedule)
+      : updateRuleTexts.initialLearningRate(config.schedule),
     weightDecay: optimizers[optimizerOf(config).id].decaysModel
       ? updateRuleTexts.decoupledDecay
       : updateRuleTexts.weightDecay,
-    matrixBeta: ofAdam.get('optimizer.matrixBeta') ?? '',
-    matrixRate: ofAdam.get('optimizer.matrixRate') ?? '',
-    firstBeta: ofAdam.get('optimizer.beta1') ?? '',
-    secondBeta: ofAdam.get('optimizer.beta2') ?? '',
-    epsilon: ofAdam.get('optimizer.epsilon') ?? '',
-    workers: many ? updateRuleTexts.clients : updateRuleTexts.workers,
+    matrixBeta: helpByPath.get('optimizer.matrixBeta') ?? '',
+    matrixRate: helpByPath.get('optimizer.matrixRate') ?? '',
+    firstBeta: helpByPath.get('optimizer.beta1') ?? '',
+    secondBeta: helpByPath.get('optimizer.beta2') ?? '',
+    epsilon: helpByPath.get('optimizer.epsilon') ?? '',
+    workers: isCrossDevice ? updateRuleTexts.clients : updateRuleTexts.workers,
   }
   const { step, round = [] } = definition
     ? equationsOf(definition, config.algorithm, config.optimizer)
     : { step: [] }
-  const has = (letter: string) => [...step, ...round].some(({ tex }) => tex.includes(letter))
-  const rows = Object.keys(symbols).flatMap((name) => {
+  const usesSymbol = (letter: string) => [...step, ...round].some(({ tex }) => tex.includes(letter))
+  const valueRows = Object.keys(texSymbols).flatMap((name) => {
     const value = values[name]
-    return value === undefined
-      ? []
-      : [
-          {
-            tex: `${symbols[name]} = ${texNumber(value)}`,
-            meaning: ownMeanings[name] ?? meanings.get(name) ?? '',
-          },
-        ]
+    if (value === undefined) return []
+    return {
+      tex: `${texSymbols[name]} = ${formatTexNumber(value)}`,
+      meaning: specialMeanings[name] ?? hyperparameterHelp.get(name) ?? '',
+    }
   })
-  const own = ownNumbersOf(config.algorithm).map(({ letter, value, line }) => ({
-    tex: `${letter} = ${texNumber(value)}`,
-    meaning: updateRuleTexts.ownNumber(line),
+  const ruleConstantRows = listRuleConstants(config.algorithm).map(({ letter, value, line }) => ({
+    tex: `${letter} = ${formatTexNumber(value)}`,
+    meaning: updateRuleTexts.ruleConstant(line),
   }))
-  const notions = [
-    { tex: 'F_i', meaning: updateRuleTexts.loss(config, many ? 'client' : 'worker') },
-    ...(many && has(String.raw`\localSteps`)
+  const notationRows = [
+    { tex: 'F_i', meaning: updateRuleTexts.loss(config, isCrossDevice ? 'client' : 'worker') },
+    ...(isCrossDevice && usesSymbol(String.raw`\localSteps`)
       ? [{ tex: 'K', meaning: updateRuleTexts.clientSteps }]
       : []),
-    ...(has('W_{ij}')
+    ...(usesSymbol('W_{ij}')
       ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(optionLabel(topology)) }]
       : []),
-    ...compressed.map(({ letter, choice }) => ({
+    ...compressorSymbols.map(({ letter, choice }) => ({
       tex: letter,
       meaning: updateRuleTexts.compressor(
         optionLabel(choice.id),
@@ -327,7 +367,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   return (
     <Card gap={10} title={updateRuleTexts.symbols} help={updateRuleTexts.symbolsHelp}>
       <dl className="symbols">
-        {[...rows, ...own, ...notions].map(({ tex, meaning }) => (
+        {[...valueRows, ...ruleConstantRows, ...notationRows].map(({ tex, meaning }) => (
           <div key={tex}>
             <dt>
               <Tex tex={tex} macros={letterMacros} />
@@ -340,14 +380,14 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   )
 }
 
-/** The learning rate of the run's last step; null before the first one. */
+/** Returns the learning rate of the run's last step, or null before the first one. */
 function useLearningRate(): number | null {
-  const { metrics } = useLiveMetrics(stepsOf)
+  const { metrics } = useLiveMetrics(countSteps)
   const steps = metrics.listWorkers().find(({ steps }) => steps.length > 0)?.steps
   return steps?.last('learningRate') ?? null
 }
 
-const stepsOf = (metrics: MetricsStore) => metrics.stepCount
+const countSteps = (metrics: MetricsStore) => metrics.stepCount
 
 /** A formula, with MathML for screen readers. */
 function Tex({ tex, macros }: { tex: string; macros: Record<string, string> }) {

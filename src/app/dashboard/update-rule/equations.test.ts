@@ -2,8 +2,14 @@ import katex from 'katex'
 import { describe, expect, it } from 'vitest'
 import type { AlgorithmId } from '../../../engine/algorithms/index.ts'
 import { algorithms, equationsOf, findAlgorithm, parseRunConfig } from '../../../engine/index.ts'
-import { fieldsOf } from '../../../library/index.ts'
-import { letterMacros, numberMacros, ownLetters, symbolValues, texNumber } from './symbols.ts'
+import { listSchemaFields } from '../../../library/index.ts'
+import {
+  buildNumberMacros,
+  buildRuleConstantMacros,
+  formatTexNumber,
+  getSymbolValues,
+  letterMacros,
+} from './symbols.ts'
 
 const configOf = (id: string) =>
   parseRunConfig({
@@ -18,10 +24,10 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   const { point, step, round = [] } = equationsOf(definition, config.algorithm, config.optimizer)
   const all = [...step, ...round]
 
-  it('can be drawn with letters and with numbers', () => {
+  it('can be rendered with letters and with numbers', () => {
     for (const macros of [
-      { ...letterMacros, ...ownLetters(config.algorithm) },
-      numberMacros(symbolValues(config, null)),
+      { ...letterMacros, ...buildRuleConstantMacros(config.algorithm) },
+      buildNumberMacros(getSymbolValues(config, null)),
     ])
       for (const tex of [point, ...all.map(({ tex }) => tex)])
         expect(
@@ -29,7 +35,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
         ).toContain('katex-mathml')
   })
 
-  it('have those of Adam where it can take the algorithm’s own steps', () => {
+  it('include those of Adam if the algorithm can use it as its local optimizer', () => {
     if (!definition.takesOptimizer) return
     const withAdam = parseRunConfig({ ...config, optimizer: { id: 'adamw', beta2: 0.99 } })
     const lines = equationsOf(definition, withAdam.algorithm, withAdam.optimizer).step.map(
@@ -40,7 +46,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
     // The method's own momentum has made way.
     expect(lines.join()).not.toContain(String.raw`\beta\, m_i`)
     const drawn = katex.renderToString(squares[0], {
-      macros: numberMacros(symbolValues(withAdam, null)),
+      macros: buildNumberMacros(getSymbolValues(withAdam, null)),
       throwOnError: true,
       strict: 'error',
     })
@@ -56,7 +62,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
     const own = lines.filter((tex) => tex.includes(String.raw`\firstBeta\, m_i`))
     expect(own).toHaveLength(1)
     const drawn = katex.renderToString(own[0], {
-      macros: numberMacros(symbolValues(withMomentum, null)),
+      macros: buildNumberMacros(getSymbolValues(withMomentum, null)),
       throwOnError: true,
       strict: 'error',
     })
@@ -64,7 +70,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   })
 
   it('show every hyperparameter: numbers as letters, choices as lines', () => {
-    for (const field of fieldsOf(definition.hyperparameters)) {
+    for (const field of listSchemaFields(definition.hyperparameters)) {
       const { path, kind } = field
       if (kind === 'lines') continue
       if (kind !== 'number') {
@@ -80,12 +86,12 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
     }
   })
 
-  it('have an exchange where the method sends something', () => {
+  it('include an exchange if the algorithm sends something', () => {
     expect(all.some(({ sends }) => sends)).toBe(!['local', 'centralized'].includes(id))
   })
 })
 
-it('draws accents and indices that somebody has typed', () => {
+it('renders the accents and indices of a typed rule', () => {
   const algorithm = {
     id: 'own-rule',
     rule: 'm̂ = β_1 m̂ + g\nv_2 = v_2 + m̂\nx = x - eta (m̂ + v_2)\nβ_1 = 0.9',
@@ -97,7 +103,7 @@ it('draws accents and indices that somebody has typed', () => {
   )
   expect(step[0].tex).toContain(String.raw`\hat{m}_i`)
   for (const { tex } of step) {
-    const macros = { ...letterMacros, ...ownLetters(algorithm) }
+    const macros = { ...letterMacros, ...buildRuleConstantMacros(algorithm) }
     expect(katex.renderToString(tex, { macros, throwOnError: true, strict: 'error' })).toContain(
       'katex-mathml',
     )
@@ -120,7 +126,7 @@ it('tell whether the gradient is taken before or after an exchange', () => {
 })
 
 it('writes numbers as TeX', () => {
-  expect([0.9, 624, 0.1 + 0.2, 2.5e-7].map(texNumber)).toEqual([
+  expect([0.9, 624, 0.1 + 0.2, 2.5e-7].map(formatTexNumber)).toEqual([
     '{0.9}',
     '{624}',
     '{0.3}',
@@ -128,9 +134,9 @@ it('writes numbers as TeX', () => {
   ])
 })
 
-it('averages over clients, who take as many steps as their images need', () => {
+it('averages over clients, whose number of local steps depends on their shards', () => {
   const config = parseRunConfig({ algorithm: { id: 'scaffold' }, clients: 100, clientsPerRound: 5 })
-  expect(symbolValues(config, null)).toEqual({
+  expect(getSymbolValues(config, null)).toEqual({
     learningRate: 0.01,
     weightDecay: 0.0001,
     workers: 5,

@@ -1,3 +1,9 @@
+/*
+ * The symbols in the algorithms' equations. An equation refers to a hyperparameter by a TeX macro
+ * of the same name, such as \learningRate. These macros expand either to a letter or to the run's
+ * value.
+ */
+
 import {
   type AlgorithmConfig,
   algorithms,
@@ -9,17 +15,15 @@ import {
 } from '../../../engine/index.ts'
 
 /** Hyperparameters without a letter below are written out. */
-const writtenOut = Object.fromEntries(
+const spelledOutSymbols = Object.fromEntries(
   algorithms
     .flatMap(({ hyperparameters }) => Object.keys(hyperparameters.shape))
     .map((name) => [name, String.raw`\text{${name}}`]),
 )
 
-/**
- * Maps the macros in the equations to letters. A hyperparameter and its macro have the same name.
- */
-export const symbols: Readonly<Record<string, string>> = {
-  ...writtenOut,
+/** The letter for each macro, in TeX. */
+export const texSymbols: Readonly<Record<string, string>> = {
+  ...spelledOutSymbols,
   learningRate: String.raw`\eta`,
   weightDecay: String.raw`\rho`,
   workers: 'N',
@@ -50,29 +54,35 @@ export const symbols: Readonly<Record<string, string>> = {
   errorBeta: String.raw`\beta_{\text{error}}`,
 }
 
-/** TeX already has a letter for some macros, under the same name. */
-const isLetter = (name: string) => symbols[name] === `\\${name}`
+/**
+ * Returns whether TeX already has this letter under the same name, so that it must not be
+ * redefined.
+ */
+const isBuiltInLetter = (name: string) => texSymbols[name] === `\\${name}`
 
 /** Macros for equations with letters. */
 export const letterMacros: Record<string, string> = Object.fromEntries(
-  Object.entries(symbols)
-    .filter(([name]) => !isLetter(name))
+  Object.entries(texSymbols)
+    .filter(([name]) => !isBuiltInLetter(name))
     .map(([name, letter]) => [`\\${name}`, letter]),
 )
 
-/** Macros for equations that show the numbers of a run instead of letters. */
-export function numberMacros(values: Record<string, number>): Record<string, string> {
-  const numbers = Object.entries(values).map(([name, value]) => [`\\${name}`, texNumber(value)])
+/** Builds the macros for equations that show the numbers of a run instead of letters. */
+export function buildNumberMacros(values: Record<string, number>): Record<string, string> {
+  const numbers = Object.entries(values).map(([name, value]) => [
+    `\\${name}`,
+    formatTexNumber(value),
+  ])
   return { ...letterMacros, ...Object.fromEntries(numbers) }
 }
 
-/** The numbers that somebody's own rule sets. */
-export function ownNumbersOf({
+/** Lists the constants that a rule typed by the user defines. */
+export function listRuleConstants({
   rule,
 }: AlgorithmConfig): { macro: string; letter: string; value: number; line: number }[] {
-  const found = typeof rule === 'string' ? ruleOf(rule) : null
-  if (!found || 'problems' in found) return []
-  return found.rule.numbers.map(({ name, value, line }) => ({
+  const parseResult = typeof rule === 'string' ? ruleOf(rule) : null
+  if (!parseResult || 'problems' in parseResult) return []
+  return parseResult.rule.numbers.map(({ name, value, line }) => ({
     macro: ownMacroOf(name),
     letter: letter(name),
     value,
@@ -80,12 +90,14 @@ export function ownNumbersOf({
   }))
 }
 
-/** Macros for these numbers as letters. */
-export const ownLetters = (algorithm: AlgorithmConfig): Record<string, string> =>
-  Object.fromEntries(ownNumbersOf(algorithm).map(({ macro, letter }) => [`\\${macro}`, letter]))
+/** Builds the macros that show the constants of a typed rule as letters. */
+export const buildRuleConstantMacros = (algorithm: AlgorithmConfig): Record<string, string> =>
+  Object.fromEntries(
+    listRuleConstants(algorithm).map(({ macro, letter }) => [`\\${macro}`, letter]),
+  )
 
-/** A number as TeX, in braces to keep its parts together: 0.9, 1.2 · 10⁻⁵. */
-export function texNumber(value: number): string {
+/** Formats a number as TeX, in braces to keep its parts together: 0.9, 1.2 · 10⁻⁵. */
+export function formatTexNumber(value: number): string {
   const text = String(Number(value.toPrecision(4)))
   const [digits, exponent] = text.split('e')
   return exponent === undefined
@@ -94,29 +106,43 @@ export function texNumber(value: number): string {
 }
 
 /**
- * The values of a run's symbols.
- * @param rateNow learning rate of the last step; null before the first one
+ * Returns the values of a run's symbols.
+ * @param currentLearningRate the learning rate of the last step; null before the first one
  */
-export function symbolValues(config: RunConfig, rateNow: number | null): Record<string, number> {
+export function getSymbolValues(
+  config: RunConfig,
+  currentLearningRate: number | null,
+): Record<string, number> {
   const { algorithm, optimizer, weightDecay, learningRate } = config
-  const { id: _, localSteps, ...others } = algorithm
-  // A client takes as many steps as its images need.
-  const hyperparameters = hasClients(config) ? others : { ...others, localSteps }
+  const { id: _, localSteps, ...otherHyperparameters } = algorithm
+  // A client has no fixed number of local steps, because that depends on the size of its shard.
+  const hyperparameters = hasClients(config)
+    ? otherHyperparameters
+    : { ...otherHyperparameters, localSteps }
   const workers = hasClients(config) ? config.clientsPerRound : config.workers
   const numbers = Object.fromEntries(
     Object.entries(hyperparameters).filter(
       (entry): entry is [string, number] => typeof entry[1] === 'number',
     ),
   )
-  const own = Object.fromEntries(ownNumbersOf(algorithm).map(({ macro, value }) => [macro, value]))
-  const values = { learningRate: rateNow ?? learningRate, weightDecay, workers, ...numbers, ...own }
+  const ruleConstants = Object.fromEntries(
+    listRuleConstants(algorithm).map(({ macro, value }) => [macro, value]),
+  )
+  const values = {
+    learningRate: currentLearningRate ?? learningRate,
+    weightDecay,
+    workers,
+    ...numbers,
+    ...ruleConstants,
+  }
   if (optimizer.id === 'sgd') return values
   // The optimizer takes the place of the algorithm's own momentum.
-  const { beta: _unused, ...rest } = values as Record<string, number>
-  const { id: _id, beta1, beta2, ...ofOptimizer } = { beta2: undefined, ...optimizer }
+  const { beta: _unused, ...valuesWithoutBeta } = values as Record<string, number>
+  // TeX macros cannot contain digits, so `beta1` and `beta2` get other names.
+  const { id: _id, beta1, beta2, ...optimizerValues } = { beta2: undefined, ...optimizer }
   return {
-    ...rest,
-    ...ofOptimizer,
+    ...valuesWithoutBeta,
+    ...optimizerValues,
     firstBeta: beta1,
     ...(beta2 !== undefined && { secondBeta: beta2 }),
   }

@@ -1,16 +1,21 @@
+/*
+ * The texts of the view that shows the equations of an algorithm, and of the editor for the user's
+ * own update rule.
+ */
+
 import { nounsOf, type RunConfig, scores, taskOf } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const updateRuleTexts = {
   title: 'Update rule',
   help: 'What each worker i does. Marked lines use what other workers send, which costs bytes. All other lines run on the worker alone.',
-  reconstructed: (from: string) =>
-    `The paper’s formulas were not available, so these are reconstructed from ${from}.`,
+  reconstructed: (source: string) =>
+    `The paper’s formulas were not available, so these are reconstructed from ${source}.`,
   invalid: 'Some settings are not valid yet. The equations appear once they are.',
   thisRun: 'of this run',
-  whose: 'Which equations to show',
-  ofRun: (method: string) => `This run: ${method}`,
-  ofNext: (method: string) => `Next run: ${method}`,
+  sourceChoice: 'Which equations to show',
+  thisRunOption: (algorithmTitle: string) => `This run: ${algorithmTitle}`,
+  nextRunOption: (algorithmTitle: string) => `Next run: ${algorithmTitle}`,
   notation: 'Show letters or numbers in the equations',
   letters: 'Letters',
   numbers: 'Numbers',
@@ -27,7 +32,7 @@ export const updateRuleTexts = {
   notationHelp:
     'mix(x) gossips with neighbors, average(x) with all, compress(v) is what the compressor keeps. x_before, x_start, v_mean: a step ago, at the start of the round, the round’s mean.',
   problem: (line: number, message: string) => `Line ${line}: ${message}`,
-  ownNumber: (line: number) => `Set in line ${line} of your rule`,
+  ruleConstant: (line: number) => `Set in line ${line} of your rule`,
   trial: 'Distance to the best model',
   trialHelp:
     'Six workers whose optima differ, on a problem with six numbers that is computed at once. A rule that stays away from the optimum is pulled apart by differing data. The dashed line is the algorithm that you began with.',
@@ -39,15 +44,16 @@ export const updateRuleTexts = {
   symbols: 'Symbols',
   symbolsHelp:
     'What the letters stand for, and their values in this run. The learning rate changes with its schedule.',
-  rate: (schedule: string) => `Learning rate at the start (${schedule} schedule)`,
-  rateNow: (schedule: string) => `Learning rate at the last step (${schedule} schedule)`,
+  initialLearningRate: (schedule: string) => `Learning rate at the start (${schedule} schedule)`,
+  currentLearningRate: (schedule: string) =>
+    `Learning rate at the last step (${schedule} schedule)`,
   weightDecay: 'Weight decay: L2 regularization, added to every gradient',
   decoupledDecay: 'Weight decay: how much each step shrinks the model, times the learning rate',
   workers: 'Number of workers',
   clients: 'Number of clients in a round',
   clientSteps: 'Number of steps that the client takes in a round',
-  loss: (config: RunConfig, who: string) =>
-    `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${who} i’s own shard`,
+  loss: (config: RunConfig, participant: string) =>
+    `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${participant} i’s own shard`,
   mixing: (topology: string) =>
     `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
   compressor: (

@@ -1,3 +1,8 @@
+/*
+ * Tries an update rule that the user has typed on a tiny problem, which takes milliseconds. Each of
+ * six workers has a quadratic loss with another minimizer, as with non-IID shards.
+ */
+
 import {
   type AlgorithmConfig,
   findAlgorithm,
@@ -8,28 +13,36 @@ import {
 } from '../../../engine/index.ts'
 import { tryRule } from './try-rule.ts'
 
-const WORKERS = 6
+const WORKER_COUNT = 6
 const DIMENSION = 6
 export const TRIAL_STEPS = 200
 const LEARNING_RATE = 0.05
-/** Entries that are sent of a compressed vector. */
-const KEPT = 2
-/**
- * What a logarithmic axis shows instead of zero, and the longest distance that is worth showing.
- */
-const [SMALLEST, LARGEST] = [1e-9, 1e6]
+/** The compressor is top-k with this k. */
+const TOP_K = 2
+/** Smaller distances are raised to this, because a logarithmic axis cannot show zero. */
+const MIN_DISTANCE = 1e-9
+/** Beyond this distance, the rule counts as diverged. */
+const MAX_DISTANCE = 1e6
 
-/** Numbers that differ from worker to worker, always the same. */
-const table = (from: number, to: number, salt: number) =>
-  Array.from({ length: WORKERS }, (_, i) =>
+/**
+ * Creates a fixed pseudo-random matrix with a row for each worker and values from `min` to `max`.
+ */
+const createRandomMatrix = (min: number, max: number, salt: number) =>
+  Array.from({ length: WORKER_COUNT }, (_, i) =>
     Array.from(
       { length: DIMENSION },
-      (_, d) => from + ((to - from) * ((i * 131 + d * 37 + salt * 71 + i * d * 17) % 101)) / 100,
+      (_, d) => min + ((max - min) * ((i * 131 + d * 37 + salt * 71 + i * d * 17) % 101)) / 100,
     ),
   )
 
-const problem = { curvature: table(0.5, 2, 1), minimizer: table(-3, 3, 2) }
-/** The point that is best for all workers together. */
+const problem = {
+  curvature: createRandomMatrix(0.5, 2, 1),
+  minimizer: createRandomMatrix(-3, 3, 2),
+}
+/**
+ * The minimizer of the sum of all losses: the mean of the workers' minimizers, weighted by
+ * curvature.
+ */
 const optimum = problem.curvature[0].map((_, d) => {
   const sum = (value: (i: number) => number) =>
     problem.curvature.reduce((total, _, i) => total + value(i), 0)
@@ -40,48 +53,56 @@ const optimum = problem.curvature[0].map((_, d) => {
 })
 
 /**
- * How far the workers are from the optimum after each step of a rule, on quadratics whose minima
- * differ from worker to worker. Shorter if the rule diverges; null if it has mistakes.
+ * Returns the workers' root mean square distance from the optimum after each step of a rule. The
+ * list ends early if the rule diverges. Returns null if the rule has errors.
  */
-export async function distancesOf(text: string, topology: TopologyName): Promise<number[] | null> {
-  const found = ruleOf(text)
-  if ('problems' in found) return null
-  const states = await tryRule(found.rule, {
+export async function computeRuleDistances(
+  text: string,
+  topology: TopologyName,
+): Promise<number[] | null> {
+  const parseResult = ruleOf(text)
+  if ('problems' in parseResult) return null
+  const states = await tryRule(parseResult.rule, {
     steps: TRIAL_STEPS,
     problem,
     initial: new Array<number>(DIMENSION).fill(4),
-    matrices: Array.from({ length: TRIAL_STEPS }, (_, round) => matrixOf(topology, round)),
+    matrices: Array.from({ length: TRIAL_STEPS }, (_, round) => getMixingMatrix(topology, round)),
     learningRate: new Array<number>(TRIAL_STEPS).fill(LEARNING_RATE),
     weightDecay: 0,
     compress: (values) => {
-      const least = values.map(Math.abs).sort((a, b) => b - a)[KEPT - 1]
-      return values.map((value) => (Math.abs(value) >= least ? value : 0))
+      const threshold = values.map(Math.abs).sort((a, b) => b - a)[TOP_K - 1]
+      return values.map((value) => (Math.abs(value) >= threshold ? value : 0))
     },
   })
   const distances = states.map(({ x }) =>
     Math.sqrt(
-      x.flat().reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) / WORKERS,
+      x.flat().reduce((sum, value, k) => sum + (value - optimum[k % DIMENSION]) ** 2, 0) /
+        WORKER_COUNT,
     ),
   )
-  const end = distances.findIndex((distance) => !(distance <= LARGEST))
+  const divergedIndex = distances.findIndex((distance) => !(distance <= MAX_DISTANCE))
   return distances
-    .slice(0, end < 0 ? undefined : end)
-    .map((distance) => Math.max(SMALLEST, distance))
+    .slice(0, divergedIndex < 0 ? undefined : divergedIndex)
+    .map((distance) => Math.max(MIN_DISTANCE, distance))
 }
 
-const known = new Map<string, number[][]>()
+const matrixCache = new Map<string, number[][]>()
 
-/** The topology's matrix in a round, for six workers, for whom each topology exists. */
-function matrixOf(topology: TopologyName, round: number): number[][] {
+/** Returns the topology's mixing matrix in a round. Every topology exists for six workers. */
+function getMixingMatrix(topology: TopologyName, round: number): number[][] {
   const key = `${topology} ${round}`
   const matrix =
-    known.get(key) ?? mixingMatrix(topology, WORKERS, { seed: 1, round }).map((row) => [...row])
-  known.set(key, matrix)
+    matrixCache.get(key) ??
+    mixingMatrix(topology, WORKER_COUNT, { seed: 1, round }).map((row) => [...row])
+  matrixCache.set(key, matrix)
   return matrix
 }
 
-/** The box of an algorithm, as a rule; null if the notation cannot express it. */
-export function ruleFrom(algorithm: AlgorithmConfig, pull: number): string | null {
+/**
+ * Writes an algorithm as the text of an editable rule. Returns null if the notation of rules cannot
+ * express it.
+ */
+export function toRuleText(algorithm: AlgorithmConfig, pull: number): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
   if (!definition || definition.equations) return null

@@ -1,8 +1,11 @@
 /*
- * Runs a rule on small quadratics, F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2, in
- * float64 and with explicit matrices W_t: the whole swarm is one matrix with a row for each worker.
- * It shares no vectors, messages or exchange with training, so it can also check the algorithms of
- * the lab.
+ * Simulates an update rule on small quadratics, in float64 and with explicit mixing matrices W_t:
+ *
+ *     F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2
+ *
+ * It shares no vectors, messages or exchange code with training, so it also serves as a reference
+ * for testing the algorithms. In an exchange, `inputs[i][v][d]` is coordinate d of the v-th vector
+ * that worker i contributes.
  */
 
 import {
@@ -16,23 +19,27 @@ import {
 } from '../../../engine/index.ts'
 
 type Rows = number[][]
+/** Computes each worker's result of an exchange from the vectors of all workers. */
+type Combine = (inputs: Rows[]) => Rows[]
+/** Counts the numbers that all workers together send in an exchange. */
+type CountScalars = (inputs: Rows[]) => number
 
 /** A small run of a rule. */
 export interface Trial {
   steps: number
   problem: { curvature: Rows; minimizer: Rows }
-  /** where all workers begin */
+  /** the initial model of all workers */
   initial: number[]
   /** mixing matrices, used in turn for the rounds of gossip */
   matrices: Rows[]
   /** learning rate of each step */
   learningRate: number[]
   weightDecay: number
-  /** what is sent of a compressed vector: the same with zeros for the rest */
+  /** returns the vector with zeros in place of the entries that are not sent */
   compress: (values: number[]) => number[]
 }
 
-/** All workers after a step. */
+/** The state after a step. `x` has the model of each worker as a row. */
 export interface TrialState {
   step: number
   x: Rows
@@ -42,15 +49,18 @@ export interface TrialState {
 
 /** Returns the state after every step. */
 export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialState[]> {
-  const swarm = new Swarm(trial)
-  const size = trial.initial.length
+  const network = new SimulatedNetwork(trial)
+  const dimension = trial.initial.length
   const workers = trial.problem.minimizer.map((_, rank) => {
-    const memory = new Memory({ size, zeros: () => new Float64Vector(size) as unknown as Vector })
+    const memory = new Memory({
+      size: dimension,
+      zeros: () => new Float64Vector(dimension) as unknown as Vector,
+    })
     const model = memory.vector('model')
-    const values = valuesOf(model)
-    values.splice(0, size, ...trial.initial)
+    const values = getValues(model)
+    values.splice(0, dimension, ...trial.initial)
     const compressor: AlgorithmParts['compressor'] = {
-      compress: async (v) => messageOf(trial.compress([...valuesOf(v)])),
+      compress: async (v) => toMessage(trial.compress([...getValues(v)])),
     }
     return {
       model,
@@ -61,142 +71,162 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
   const states: TrialState[] = []
   for (let step = 0; step < trial.steps; step++) {
     await Promise.all(
-      workers.map(({ algorithm, rank }) => algorithm.step(swarm.contextAt(step, rank))),
+      workers.map(({ algorithm, rank }) => algorithm.step(network.createStepContext(step, rank))),
     )
     states.push({
       step: step + 1,
-      x: workers.map(({ model }) => [...valuesOf(model)]),
-      sentScalars: swarm.sentScalars,
+      x: workers.map(({ model }) => [...getValues(model)]),
+      sentScalars: network.sentScalars,
     })
   }
   return states
 }
 
-/** What all workers do together: whoever comes last computes for everybody. */
-class Swarm {
+/**
+ * The simulated network. Each exchange is a barrier: the last worker to arrive computes the results
+ * of all.
+ */
+class SimulatedNetwork {
   sentScalars = 0
   private round = 0
-  private readonly arrived = new Map<number, { rows: Rows; resolve: (rows: Rows) => void }>()
+  private readonly waitingWorkers = new Map<number, { rows: Rows; resolve: (rows: Rows) => void }>()
 
   constructor(private readonly trial: Trial) {}
 
-  contextAt(step: number, rank: number): StepContext {
+  createStepContext(step: number, rank: number): StepContext {
     const { problem, weightDecay, learningRate } = this.trial
-    const size = problem.minimizer.length
+    const workerCount = problem.minimizer.length
     const dimension = this.trial.initial.length
-    const replace = async (
-      exchanged: object,
-      combine: (all: Rows[]) => Rows[],
-      floats: (vectors: number) => number,
-    ) => {
-      const vectors = Object.values(exchanged) as Vector[]
-      const rows = await this.together(rank, vectors.map(valuesOf), (all) => {
-        this.sentScalars += floats(vectors.length)
-        return combine(all)
-      })
-      vectors.forEach((vector, i) => {
-        valuesOf(vector).splice(0, dimension, ...rows[i])
-      })
-    }
-    const messages = async (
-      sent: readonly Message[],
-      combine: (all: Rows[]) => Rows[],
-      floats: (all: Rows[]) => number,
-    ) => {
-      const rows = await this.together(rank, sent.map(valuesOf), (all) => {
-        this.sentScalars += floats(all)
-        return combine(all)
-      })
-      return rows.map(messageOf)
-    }
-    /** What a worker sends of its compressed vectors. */
-    const entries = (rows: Rows) => 2 * rows.flat().filter((value) => value !== 0).length
     const context: Partial<StepContext> = {
       rank,
-      size,
+      size: workerCount,
       step,
       learningRate: learningRate[step],
-      async gradient(at) {
-        const [curvature, minimizer] = [problem.curvature[rank], problem.minimizer[rank]]
+      async gradient(point) {
+        const curvature = problem.curvature[rank]
+        const minimizer = problem.minimizer[rank]
         const gradient = new Float64Vector(dimension)
-        gradient.values = valuesOf(at).map(
+        gradient.values = getValues(point).map(
           (p, d) => curvature[d] * (p - minimizer[d]) + weightDecay * p,
         )
         return gradient as unknown as Vector
       },
-      mix: (vectors) =>
-        replace(vectors, this.mixed, (count) => this.links().flat().length * dimension * count),
-      // A server receives every worker's vectors, and sends their mean once.
-      average: (vectors) => replace(vectors, averaged, (count) => (size + 1) * dimension * count),
-      mixMessages: (sent) =>
-        messages(sent, this.mixed, (all) =>
-          this.links().reduce((sum, receivers, i) => sum + receivers.length * entries(all[i]), 0),
-        ),
-      averageMessage: async (sent, how) =>
-        (
-          await messages(
-            [sent],
-            (all) => averaged(all, how?.overSenders),
-            (all) => all.reduce((sum, rows) => sum + entries(rows), entries(averaged(all)[0])),
+      mix: (vectors) => {
+        const countScalars = (inputs: Rows[]) =>
+          this.listReceivers().flat().length * dimension * inputs[0].length
+        return this.exchangeVectors(rank, vectors, this.gossip, countScalars)
+      },
+      average: (vectors) => {
+        // A server receives every worker's vectors, and sends their mean once.
+        const countScalars = (inputs: Rows[]) => (workerCount + 1) * dimension * inputs[0].length
+        return this.exchangeVectors(rank, vectors, averageInputs, countScalars)
+      },
+      mixMessages: async (messages) => {
+        const countScalars = (inputs: Rows[]) =>
+          this.listReceivers().reduce(
+            (sum, receivers, i) => sum + receivers.length * countSparseScalars(inputs[i]),
+            0,
           )
-        )[0],
+        const rows = await this.exchange(rank, messages.map(getValues), this.gossip, countScalars)
+        return rows.map(toMessage)
+      },
+      averageMessage: async (message, options) => {
+        const combine = (inputs: Rows[]) => averageInputs(inputs, options?.overSenders)
+        const countScalars = (inputs: Rows[]) => {
+          const downlinkScalars = countSparseScalars(averageInputs(inputs)[0])
+          return inputs.reduce((sum, rows) => sum + countSparseScalars(rows), downlinkScalars)
+        }
+        const [mean] = await this.exchange(rank, [getValues(message)], combine, countScalars)
+        return toMessage(mean)
+      },
     }
     return context as StepContext
   }
 
-  /** Combines with the matrix of this round. */
-  private readonly mixed = (all: Rows[]): Rows[] => {
-    const W = this.matrix()
+  /** Exchanges a worker's named vectors, and overwrites them with the result. */
+  private async exchangeVectors(
+    rank: number,
+    vectorsByName: object,
+    combine: Combine,
+    countScalars: CountScalars,
+  ): Promise<void> {
+    const vectors = Object.values(vectorsByName) as Vector[]
+    const rows = await this.exchange(rank, vectors.map(getValues), combine, countScalars)
+    vectors.forEach((vector, i) => {
+      getValues(vector).splice(0, this.trial.initial.length, ...rows[i])
+    })
+  }
+
+  /** Gossips with the mixing matrix of this round, and advances to the next round. */
+  private readonly gossip = (inputs: Rows[]): Rows[] => {
+    const W = this.getMixingMatrix()
     this.round++
-    return all.map((rows, i) =>
+    return inputs.map((rows, i) =>
       rows.map((row, v) =>
-        row.map((_, d) => W[i].reduce((sum, w, j) => sum + w * all[j][v][d], 0)),
+        row.map((_, d) => W[i].reduce((sum, w, j) => sum + w * inputs[j][v][d], 0)),
       ),
     )
   }
 
-  private matrix(): Rows {
+  private getMixingMatrix(): Rows {
     const { matrices } = this.trial
     return matrices[this.round % matrices.length]
   }
 
-  /** To whom each worker sends in this round. */
-  private links(): number[][] {
-    const W = this.matrix()
+  /** Lists the receivers of each worker in this round. */
+  private listReceivers(): number[][] {
+    const W = this.getMixingMatrix()
     return W.map((_, i) => W.flatMap((row, j) => (i !== j && row[i] !== 0 ? [j] : [])))
   }
 
-  private together(rank: number, rows: Rows, combine: (all: Rows[]) => Rows[]): Promise<Rows> {
+  /** Waits until all workers have arrived, and resolves with this worker's part of the result. */
+  private exchange(
+    rank: number,
+    rows: Rows,
+    combine: Combine,
+    countScalars: CountScalars,
+  ): Promise<Rows> {
     return new Promise((resolve) => {
-      this.arrived.set(rank, { rows, resolve })
-      if (this.arrived.size < this.trial.problem.minimizer.length) return
-      const inOrder = [...this.arrived].sort(([a], [b]) => a - b).map(([, worker]) => worker)
-      this.arrived.clear()
-      const results = combine(inOrder.map(({ rows }) => rows))
-      inOrder.forEach((worker, i) => {
+      this.waitingWorkers.set(rank, { rows, resolve })
+      if (this.waitingWorkers.size < this.trial.problem.minimizer.length) return
+      const workersByRank = [...this.waitingWorkers]
+        .sort(([a], [b]) => a - b)
+        .map(([, worker]) => worker)
+      this.waitingWorkers.clear()
+      const inputs = workersByRank.map(({ rows }) => rows)
+      // Counting comes first, because gossip advances to the next round's links.
+      this.sentScalars += countScalars(inputs)
+      const results = combine(inputs)
+      workersByRank.forEach((worker, i) => {
         worker.resolve(results[i])
       })
     })
   }
 }
 
-/** The mean over all workers, or over those with an entry, for each of them. */
-const averaged = (all: Rows[], overSenders = false): Rows[] => {
-  const count = (v: number, d: number) =>
-    overSenders ? all.filter((rows) => rows[v][d] !== 0).length || 1 : all.length
-  const mean = all[0].map((row, v) =>
-    row.map((_, d) => all.reduce((sum, rows) => sum + rows[v][d], 0) / count(v, d)),
+/**
+ * Gives every worker the mean of all. With `overSenders`, each coordinate is averaged only over the
+ * workers that have sent it.
+ */
+const averageInputs = (inputs: Rows[], overSenders = false): Rows[] => {
+  const countContributors = (v: number, d: number) =>
+    overSenders ? inputs.filter((rows) => rows[v][d] !== 0).length || 1 : inputs.length
+  const mean = inputs[0].map((row, v) =>
+    row.map((_, d) => inputs.reduce((sum, rows) => sum + rows[v][d], 0) / countContributors(v, d)),
   )
-  return all.map(() => mean)
+  return inputs.map(() => mean)
 }
 
-/** A message that keeps all digits. */
-const messageOf = (values: number[]) =>
+/** Counts a value and an index for each entry that is not zero. */
+const countSparseScalars = (rows: Rows) => 2 * rows.flat().filter((value) => value !== 0).length
+
+/** Wraps values as a message, without rounding them to float32. */
+const toMessage = (values: number[]) =>
   ({ kind: 'dense', size: values.length, values }) as unknown as Message
-const valuesOf = (vectorOrMessage: Vector | Message) =>
+const getValues = (vectorOrMessage: Vector | Message) =>
   (vectorOrMessage as unknown as { values: number[] }).values
 
-/** The operations that rules need, on numbers of JavaScript. */
+/** Implements the vector operations that rules need, in float64. */
 class Float64Vector {
   values: number[]
 
@@ -205,29 +235,29 @@ class Float64Vector {
   }
 
   scale(a: number): this {
-    return this.change((value) => a * value)
+    return this.mapInPlace((value) => a * value)
   }
 
   add(a: number, w: Vector): this {
-    const values = valuesOf(w)
-    return this.change((value, d) => value + a * values[d])
+    const values = getValues(w)
+    return this.mapInPlace((value, d) => value + a * values[d])
   }
 
   addMessage(a: number, message: Message): this {
-    const values = valuesOf(message)
-    return this.change((value, d) => value + a * values[d])
+    const values = getValues(message)
+    return this.mapInPlace((value, d) => value + a * values[d])
   }
 
   set(w: Vector): this {
-    const values = valuesOf(w)
-    return this.change((_, d) => values[d])
+    const values = getValues(w)
+    return this.mapInPlace((_, d) => values[d])
   }
 
   zero(): this {
-    return this.change(() => 0)
+    return this.mapInPlace(() => 0)
   }
 
-  private change(f: (value: number, d: number) => number): this {
+  private mapInPlace(f: (value: number, d: number) => number): this {
     for (let d = 0; d < this.size; d++) this.values[d] = f(this.values[d], d)
     return this
   }

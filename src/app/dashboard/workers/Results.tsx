@@ -1,3 +1,9 @@
+/*
+ * A heat table of one result, such as accuracy or loss, with a column for each worker and a row for
+ * each evaluation. Cross-device runs have no such table, because their workers only simulate
+ * clients and all have the same model.
+ */
+
 import { Button, Group } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
 import {
@@ -8,7 +14,7 @@ import {
   type Task,
   taskOf,
 } from '../../../engine/index.ts'
-import { forPasting } from '../../../library/index.ts'
+import { formatTableForPasting } from '../../../library/index.ts'
 import { formatBits, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
@@ -26,82 +32,85 @@ import { useCsvDialect } from '../past-runs/CsvDialectItems.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { workerTexts } from './texts.ts'
 
-const { results: words } = workerTexts
+const { results: texts } = workerTexts
 
-/** Most cells and rows of the table. More would hold up the page at each evaluation. */
+/** A larger table would block the page at each evaluation. */
 const MAX_CELLS = 4_000
-const [MIN_ROWS, MAX_ROWS] = [20, 200]
+const MIN_ROWS = 20
+const MAX_ROWS = 200
 
-type Result = keyof typeof words.choices
+type ResultName = keyof typeof texts.choices
 
-interface Measure {
+/** How the values of a result are converted and shown. */
+interface ResultFormat {
   unit: string
   factor: number
   format(value: number): string
-  /** the same for the averaged model */
-  averaged?: EvaluationColumn
+  /** the column with the same result of the averaged model */
+  averagedColumn?: EvaluationColumn
 }
 
-function measureOf(result: Result, task: Task): Measure {
-  const unit = words.units[result]
-  const percent = { factor: 100, format: (percent: number) => percent.toFixed(1) }
-  if (result === 'personalizedAccuracy') return { ...percent, unit }
-  if (result === 'r2') return { ...percent, unit, averaged: 'averagedR2' }
+function getResultFormat(result: ResultName, task: Task): ResultFormat {
+  const unit = texts.units[result]
+  const percentFormat = { factor: 100, format: (value: number) => value.toFixed(1) }
+  if (result === 'personalizedAccuracy') return { ...percentFormat, unit }
+  if (result === 'r2') return { ...percentFormat, unit, averagedColumn: 'averagedR2' }
   if (result === 'accuracy')
     return {
-      ...percent,
-      unit: task === 'regression' ? words.units.r2 : unit,
-      averaged: 'averagedAccuracy',
+      ...percentFormat,
+      unit: task === 'regression' ? texts.units.r2 : unit,
+      averagedColumn: 'averagedAccuracy',
     }
   if (result !== 'loss') return { unit, factor: 1, format: formatNumber }
-  return scores[task].field === 'loss'
-    ? {
-        unit: chartTexts.languageModel.unit,
-        factor: bitsPerCharacter(1),
-        format: formatBits,
-        averaged: 'averagedLoss',
-      }
-    : {
-        unit: task === 'regression' ? '' : unit,
-        factor: 1,
-        format: formatNumber,
-        averaged: 'averagedLoss',
-      }
+  if (scores[task].field === 'loss')
+    return {
+      unit: chartTexts.languageModel.unit,
+      factor: bitsPerCharacter(1),
+      format: formatBits,
+      averagedColumn: 'averagedLoss',
+    }
+  return {
+    unit: task === 'regression' ? '' : unit,
+    factor: 1,
+    format: formatNumber,
+    averagedColumn: 'averagedLoss',
+  }
 }
 
-const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
+const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/**
- * What every worker has reached at each evaluation. Workers that play clients all have the same
- * model, so they have no such table.
- */
 export function Results() {
   const run = useLab((state) => state.run)
-  const own = useLab(findOwnRank)
-  const { metrics } = useLiveMetrics(evaluationsOf)
-  const [wish, setWish] = useState<Result>('accuracy')
+  const ownRank = useLab(findOwnRank)
+  const { metrics } = useLiveMetrics(countEvaluations)
+  const [chosenResult, setChosenResult] = useState<ResultName>('accuracy')
   if (run && hasClients(run.config)) return null
   if (!run || metrics.evaluationCount === 0)
-    return <Card title={words.title} help={words.help} empty={workerTexts.invariantsEmpty} />
-  const counted = getProgressUnit(run.config)
+    return <Card title={texts.title} help={texts.help} empty={workerTexts.invariantsEmpty} />
+  const stepOrRound = getProgressUnit(run.config)
   const task = taskOf(run.config)
-  const results = resultsIn(metrics, run)
-  const result = results.includes(wish) ? wish : results[0]
-  const measure = measureOf(result, task)
-  const columns = workerColumns(metrics, run, result, measure, own)
-  const all = Math.max(...metrics.listWorkers().map(({ evaluations }) => evaluations.length))
-  const most = Math.min(MAX_ROWS, Math.max(MIN_ROWS, Math.floor(MAX_CELLS / columns.length)))
-  const steps = listEvaluatedSteps(metrics.listWorkers(), most).reverse()
-  const valuesOf = ({ at }: Column) => steps.map((step) => measure.factor * at(step))
-  const values = columns.map(valuesOf)
-  const shade = shadesOf(values.flat().filter(Number.isFinite))
-  const copied = () =>
-    forPasting(
+  const availableResults = listAvailableResults(metrics, run)
+  const result = availableResults.includes(chosenResult) ? chosenResult : availableResults[0]
+  const resultFormat = getResultFormat(result, task)
+  const columns = buildColumns(metrics, run, result, resultFormat, ownRank)
+  const evaluationRowCount = Math.max(
+    ...metrics.listWorkers().map(({ evaluations }) => evaluations.length),
+  )
+  const maxRows = Math.min(MAX_ROWS, Math.max(MIN_ROWS, Math.floor(MAX_CELLS / columns.length)))
+  const steps = listEvaluatedSteps(metrics.listWorkers(), maxRows).reverse()
+  const readColumnValues = ({ readValue }: Column) =>
+    steps.map((step) => resultFormat.factor * readValue(step))
+  const values = columns.map(readColumnValues)
+  const toShade = createShadeScale(values.flat().filter(Number.isFinite))
+  const formatForClipboard = () =>
+    formatTableForPasting(
       [
-        [counted, ...columns.map(({ name }) => name)],
+        [stepOrRound, ...columns.map(({ name }) => name)],
         ...listEvaluatedSteps(metrics.listWorkers()).map((step) => [
           step,
-          ...columns.map(({ at }) => Number((measure.factor * at(step)).toPrecision(6))),
+          ...columns.map(({ readValue }) =>
+            Number((resultFormat.factor * readValue(step)).toPrecision(6)),
+          ),
         ]),
       ],
       useCsvDialect.getState().form,
@@ -109,23 +118,23 @@ export function Results() {
   return (
     <Card
       className="worker-results"
-      title={words.title}
-      unit={measure.unit}
-      help={words.help}
+      title={texts.title}
+      unit={resultFormat.unit}
+      help={texts.help}
       legend={
         <Group gap={8}>
-          {results.length > 1 && (
+          {availableResults.length > 1 && (
             <Choice
-              label={words.choice}
-              options={optionsOf(results, task)}
+              label={texts.choice}
+              options={toChoiceOptions(availableResults, task)}
               value={result}
-              onChange={setWish}
+              onChange={setChosenResult}
             />
           )}
-          <CopyButton value={copied}>
-            {({ copied, copy }) => (
+          <CopyButton value={formatForClipboard}>
+            {({ copied: isCopied, copy }) => (
               <Button size="compact-xs" variant="default" onClick={copy}>
-                {copied ? words.copied : words.copy}
+                {isCopied ? texts.copied : texts.copy}
               </Button>
             )}
           </CopyButton>
@@ -133,107 +142,120 @@ export function Results() {
       }
     >
       <HeatTable
-        label={words.title}
-        rowsAre={counted}
+        label={texts.title}
+        rowsAre={stepOrRound}
         rows={steps.map(formatCount)}
         rowHead={(row) => <span className="number">{formatCount(steps[row])}</span>}
         numbered
-        columns={columns.map(({ key, name, head, apart }, column) => ({
+        columns={columns.map(({ key, name, header, apart }, column) => ({
           key,
-          header: head,
+          header,
           apart,
-          fractions: values[column].map(shade),
-          text: (row) => textOf(values[column][row], measure),
+          fractions: values[column].map(toShade),
+          text: (row) => formatCell(values[column][row], resultFormat),
           title: (row) =>
-            `${name}, ${atStep(run.config, steps[row])}: ${textOf(values[column][row], measure)}`,
+            `${name}, ${atStep(run.config, steps[row])}: ${formatCell(values[column][row], resultFormat)}`,
         }))}
       />
-      {steps.length < all && (
-        <p className="dim small">{words.last(formatCount(steps.length), formatCount(all))}</p>
+      {steps.length < evaluationRowCount && (
+        <p className="dim small">
+          {texts.truncatedNote(formatCount(steps.length), formatCount(evaluationRowCount))}
+        </p>
       )}
     </Card>
   )
 }
 
-/** Small differences between workers should be seen, but not look like large ones. */
-function shadesOf(values: readonly number[]): (value: number) => number {
-  const [lowest, highest] = [Math.min(...values), Math.max(...values)]
+/**
+ * Returns a function that maps a value to a shade from 0 to 1. The scale spans at least a fifth of
+ * the highest value, so that small differences are visible but do not look large.
+ */
+function createShadeScale(values: readonly number[]): (value: number) => number {
+  const lowest = Math.min(...values)
+  const highest = Math.max(...values)
   const range = Math.max(highest - lowest, 0.2 * highest) || 1
   return (value) => (Number.isFinite(value) ? 0.05 + (0.95 * (value - lowest)) / range : 0)
 }
 
-const textOf = (value: number, { format }: Measure) =>
+const formatCell = (value: number, { format }: ResultFormat) =>
   Number.isFinite(value) ? format(value) : '–'
 
 /**
- * The results that this run has. Recordings of earlier releases lack some, a single worker is the
- * mean, and accuracy says little about text.
+ * Lists the results that the table offers for a run. Recordings of earlier releases lack some. A
+ * single worker has no distance to the mean, and accuracy says little about text.
  */
-function resultsIn(metrics: MetricsStore, { config, workers }: ShownRun): Result[] {
-  const measured = (Object.keys(words.choices) as Result[]).filter(
+function listAvailableResults(metrics: MetricsStore, { config, workers }: ShownRun): ResultName[] {
+  const measuredResults = (Object.keys(texts.choices) as ResultName[]).filter(
     (result) =>
       metrics.listWorkers().some(({ evaluations }) => evaluations.findLastRowWith(result) >= 0) &&
       (result !== 'distanceToMean' || workers.length > 1),
   )
-  return scores[taskOf(config)].field === 'loss' || measured.includes('r2')
-    ? measured.filter((result) => result !== 'accuracy')
-    : measured
+  return scores[taskOf(config)].field === 'loss' || measuredResults.includes('r2')
+    ? measuredResults.filter((result) => result !== 'accuracy')
+    : measuredResults
 }
 
-/** Earlier releases have stored R² as the accuracy. */
-const ownNames: Record<Task, Partial<Record<Result, string>>> = {
+/** Labels that differ by task. Earlier releases stored the R² of a regression as its accuracy. */
+const labelsByTask: Record<Task, Partial<Record<ResultName, string>>> = {
   classification: {},
-  regression: { accuracy: words.choices.r2 },
-  'language-modeling': { loss: words.bits },
+  regression: { accuracy: texts.choices.r2 },
+  'language-modeling': { loss: texts.bits },
 }
 
-const optionsOf = (results: Result[], task: Task) =>
+const toChoiceOptions = (availableResults: ResultName[], task: Task) =>
   Object.fromEntries(
-    results.map((result) => [result, ownNames[task][result] ?? words.choices[result]]),
-  ) as Record<Result, string>
+    availableResults.map((result) => [result, labelsByTask[task][result] ?? texts.choices[result]]),
+  ) as Record<ResultName, string>
 
 interface Column {
   key: string | number
   name: string
-  head: ReactNode
+  header: ReactNode
+  /** the column is set apart from the others */
   apart?: boolean
-  /** the value after a step; NaN if there is none */
-  at(step: number): number
+  /** returns the value after a step, or NaN if there is none */
+  readValue(step: number): number
 }
 
-function workerColumns(
+function buildColumns(
   metrics: MetricsStore,
   { workers }: ShownRun,
-  result: Result,
-  { averaged }: Measure,
-  own: number | null,
+  result: ResultName,
+  { averagedColumn }: ResultFormat,
+  ownRank: number | null,
 ): Column[] {
   const columns = workers.map(
     ({ name }, rank): Column => ({
       key: rank,
       name,
-      head: (
+      header: (
         <>
-          <WorkerName rank={rank} name={name} isSelf={rank === own} isAbbreviated />
+          <WorkerName rank={rank} name={name} isSelf={rank === ownRank} isAbbreviated />
           <span className="visually-hidden">{name}</span>
         </>
       ),
-      at: valueAt(metrics, rank, result),
+      readValue: createValueReader(metrics, rank, result),
     }),
   )
-  if (!averaged || workers.length === 1) return columns
-  const head = <abbr title={words.averaged}>{words.averagedShort}</abbr>
-  // Every worker reports the same for it, unless it was lost.
-  const [first] = metrics
+  if (!averagedColumn || workers.length === 1) return columns
+  const header = <abbr title={texts.averaged}>{texts.averagedShort}</abbr>
+  // All workers report the same results of the averaged model. The one that got furthest has them
+  // all.
+  const [furthestWorker] = metrics
     .listWorkers()
     .sort((a, b) => b.evaluations.last('step') - a.evaluations.last('step'))
   return [
-    { key: 'averaged', name: words.averaged, head, at: valueAt(metrics, first.rank, averaged) },
+    {
+      key: 'averaged',
+      name: texts.averaged,
+      header,
+      readValue: createValueReader(metrics, furthestWorker.rank, averagedColumn),
+    },
     ...columns,
   ]
 }
 
-const valueAt =
+const createValueReader =
   (metrics: MetricsStore, rank: number, column: EvaluationColumn) => (step: number) => {
     const evaluations = metrics.workers.get(rank)?.evaluations
     const row = evaluations?.findRow('step', step) ?? -1

@@ -1,6 +1,11 @@
+/*
+ * The card that shows where each worker's time goes: a stacked bar of its mean time per step, split
+ * into computing, encoding, sending and waiting. A note below names the bottleneck of the run.
+ */
+
 import { Group, Tooltip } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { limitText, type RunPace } from '../../../cluster/index.ts'
+import { describeBottleneck, type RunPace } from '../../../cluster/index.ts'
 import { countImagesPerStep, getProgressUnit } from '../../../engine/index.ts'
 import { formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -20,109 +25,108 @@ import {
 } from '../../record/metrics/step-times.ts'
 import { explainMissingData } from '../charts/LiveChart.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
-import { workerTexts as words } from './texts.ts'
+import { workerTexts as texts } from './texts.ts'
 import './time-parts.css'
 
 /** Number of recent steps that are averaged. */
-const WINDOW = 20
+const RECENT_STEP_COUNT = 20
 
 interface TimeRow {
   rank: number
   name: string
   times: StepTimes
-  /** images per second; null until it can be measured */
-  rate: number | null
+  /** null until it can be measured */
+  imagesPerSecond: number | null
 }
 
-/** How each worker has spent the time of its last steps, and how fast it is. */
 export function TimeBars() {
   const run = useLab((state) => state.run)
-  const own = useLab(findOwnRank)
-  const empty = useLab(explainMissingData)
+  const ownRank = useLab(findOwnRank)
+  const emptyReason = useLab(explainMissingData)
   const { metrics } = useLiveMetrics()
-  const rows: TimeRow[] = run
-    ? run.workers.flatMap(({ name }, rank) => {
-        const worker = metrics.workers.get(rank)
-        const times = worker && averageStepTimes(worker, WINDOW)
-        return times
-          ? [
-              {
-                rank,
-                name,
-                times,
-                rate: worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank)),
-              },
-            ]
-          : []
-      })
-    : []
+  const rows = run ? listTimeRows(run, metrics) : []
   const longestMs = Math.max(...rows.map(({ times }) => times.totalMs))
-  const shown = timeParts.filter(
+  const shownParts = timeParts.filter(
     (part) => part !== 'exchange' || rows.some(({ times }) => times.parts.exchange > 0),
   )
   return (
     <Card
-      title={words.times}
+      title={texts.times}
       gap={8}
       unit={
         run && rows.length > 0
-          ? words.timesUnit(
+          ? texts.timesUnit(
               Math.max(...rows.map(({ times }) => times.stepCount)),
               getProgressUnit(run.config),
             )
           : undefined
       }
-      help={words.timesHelp}
-      empty={rows.length === 0 && empty}
+      help={texts.timesHelp}
+      empty={rows.length === 0 && emptyReason}
       legend={
         rows.length > 0 && (
           <Group className="small" gap="2px 12px">
-            {shown.map((part) => (
+            {shownParts.map((part) => (
               <span key={part}>
-                <i className="time-part" data-part={part} aria-hidden="true" /> {words.parts[part]}
+                <i className="time-part" data-part={part} aria-hidden="true" /> {texts.parts[part]}
               </span>
             ))}
           </Group>
         )
       }
     >
-      <ul className="time-bars" aria-label={words.times}>
+      <ul className="time-bars" aria-label={texts.times}>
         {rows.map((row) => (
           <TimeBar
             key={row.rank}
             row={row}
-            self={row.rank === own}
-            parts={shown}
+            isSelf={row.rank === ownRank}
+            parts={shownParts}
             longestMs={longestMs}
           />
         ))}
       </ul>
       {run?.simulation && rows.length > 1 ? (
-        <p className="dim small">{words.sharedCpu}</p>
+        <p className="dim small">{texts.sharedCpu}</p>
       ) : (
-        <LimitNote />
+        <BottleneckNote />
       )}
     </Card>
   )
 }
 
+function listTimeRows({ workers, config }: ShownRun, metrics: MetricsStore): TimeRow[] {
+  return workers.flatMap(({ name }, rank) => {
+    const worker = metrics.workers.get(rank)
+    const times = worker && averageStepTimes(worker, RECENT_STEP_COUNT)
+    if (!times) return []
+    const imagesPerSecond = worker.measureImagesPerSecond(countImagesPerStep(config, worker.rank))
+    return [{ rank, name, times, imagesPerSecond }]
+  })
+}
+
 interface TimeBarProps {
   row: TimeRow
-  self: boolean
+  isSelf: boolean
   parts: readonly TimePart[]
   /** the longest time of all workers, which takes the full width */
   longestMs: number
 }
 
-function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: TimeBarProps) {
-  const rateText = useRateText()
+function TimeBar({
+  row: { rank, name, times, imagesPerSecond },
+  isSelf,
+  parts,
+  longestMs,
+}: TimeBarProps) {
+  const formatRate = useRateText()
   return (
     <li>
       <span className="cut" style={{ maxWidth: 160 }}>
-        <WorkerName rank={rank} name={name} isSelf={self} />
+        <WorkerName rank={rank} name={name} isSelf={isSelf} />
       </span>
       <Tooltip
-        label={<Parts times={times} />}
+        label={<TimeBreakdown times={times} />}
         events={{ hover: true, focus: true, touch: true }}
         withArrow
       >
@@ -131,7 +135,7 @@ function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: T
           // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard focus shows its numbers
           tabIndex={0}
           role="img"
-          aria-label={`${name}: ${sentenceOf(times)}`}
+          aria-label={`${name}: ${describeTimes(times)}`}
         >
           {parts.map((part) => (
             <i
@@ -144,62 +148,70 @@ function TimeBar({ row: { rank, name, times, rate }, self, parts, longestMs }: T
           ))}
         </div>
       </Tooltip>
-      <span className="number">{words.ms(formatNumber(times.totalMs))}</span>
-      <span className="number dim">{rate === null ? '' : rateText(rate)}</span>
+      <span className="number">{texts.ms(formatNumber(times.totalMs))}</span>
+      <span className="number dim">
+        {imagesPerSecond === null ? '' : formatRate(imagesPerSecond)}
+      </span>
     </li>
   )
 }
 
-const partText = (part: TimePart, { parts, totalMs }: StepTimes) =>
-  words.part(words.parts[part], formatNumber(parts[part]), formatPercent(parts[part] / totalMs))
+const formatPart = (part: TimePart, { parts, totalMs }: StepTimes) =>
+  texts.part(texts.parts[part], formatNumber(parts[part]), formatPercent(parts[part] / totalMs))
 
-const partsOf = ({ parts }: StepTimes) =>
+const listRecordedParts = ({ parts }: StepTimes) =>
   timeParts.filter((part) => part !== 'exchange' || parts.exchange > 0)
 
-const sentenceOf = (times: StepTimes) =>
-  partsOf(times)
-    .map((part) => partText(part, times))
+const describeTimes = (times: StepTimes) =>
+  listRecordedParts(times)
+    .map((part) => formatPart(part, times))
     .join(', ')
 
-function Parts({ times }: { times: StepTimes }) {
-  return partsOf(times).map((part) => <div key={part}>{partText(part, times)}</div>)
+function TimeBreakdown({ times }: { times: StepTimes }) {
+  return listRecordedParts(times).map((part) => <div key={part}>{formatPart(part, times)}</div>)
 }
 
 /** Estimates start after this many steps, because the first ones take longer. */
-const FIRST_STEPS = 4
+const MIN_STEPS_FOR_ESTIMATE = 4
 
 /**
- * What limits the speed of a run in tabs, and what would help most. Updated whenever the number of
- * steps has doubled.
+ * Names the bottleneck of a run in tabs, and what would help most. The analysis runs in a thread,
+ * and is repeated whenever the number of steps has doubled.
  */
-function LimitNote() {
+function BottleneckNote() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
   const [text, setText] = useState('')
-  const done = Math.min(...metrics.listWorkers().map(({ step }) => step))
-  const doublings = done < FIRST_STEPS ? 0 : Math.floor(Math.log2(done))
+  const completedSteps = Math.min(...metrics.listWorkers().map(({ step }) => step))
+  const doublings =
+    completedSteps < MIN_STEPS_FOR_ESTIMATE ? 0 : Math.floor(Math.log2(completedSteps))
   // biome-ignore lint/correctness/useExhaustiveDependencies: the limit is not updated at every step
   useEffect(() => {
     if (!run || doublings === 0) return
-    const outdated = new AbortController()
-    const nameOf = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
-    inThread((jobs) => jobs.findLimit(paceOf(run, metrics)), outdated.signal).then(
-      (limit) => setText(limit ? limitText(limit, nameOf) : ''),
+    const abortController = new AbortController()
+    const getWorkerName = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
+    inThread((jobs) => jobs.findLimit(measurePace(run, metrics)), abortController.signal).then(
+      (bottleneck) => setText(bottleneck ? describeBottleneck(bottleneck, getWorkerName) : ''),
       () => setText(''),
     )
-    return () => outdated.abort()
+    return () => abortController.abort()
   }, [run?.id, metrics, doublings])
   return doublings > 0 && text && <p className="small">{text}</p>
 }
 
-function paceOf(run: ShownRun, metrics: MetricsStore): RunPace {
+/** Collects the measured times from which the bottleneck is found. */
+function measurePace(run: ShownRun, metrics: MetricsStore): RunPace {
   const { links, room } = useLab.getState()
-  const others = run.workers.filter(
+  const otherWorkers = run.workers.filter(
     ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
   )
-  const isOneBrowser = others.every(({ id }) => links.some(({ peer, near }) => peer === id && near))
+  const isOneBrowser = otherWorkers.every(({ id }) =>
+    links.some(({ peer, near }) => peer === id && near),
+  )
   const workers = metrics.listWorkers().flatMap((worker) => {
-    const times = run.workers[worker.rank]?.lost ? null : averageStepTimes(worker, WINDOW)
+    const times = run.workers[worker.rank]?.lost
+      ? null
+      : averageStepTimes(worker, RECENT_STEP_COUNT)
     if (!times) return []
     const { compute, encode, send, wait, exchange } = times.parts
     const waits = [...readWaitedMsByRank(worker)].map(([rank, ms]) => ({ rank, ms }))

@@ -1,3 +1,8 @@
+/*
+ * The view of the single workers: their results, where their time goes, who waits for whom, and
+ * whether the invariants of the algorithm hold.
+ */
+
 import { createMixingSchedule } from '../../../cluster/index.ts'
 import { findAlgorithm, findPartnerKind, hasClients, stepsPerRound } from '../../../engine/index.ts'
 import { formatDuration, formatNumber } from '../../base/format.ts'
@@ -11,60 +16,59 @@ import { useLab } from '../../lab/store.ts'
 import { gradientAnglesChart } from '../../record/charts/angles.ts'
 import { consensusChart } from '../../record/charts/consensus.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
-import { ownRank } from '../../record/cluster-view.ts'
+import { findOwnRank } from '../../record/cluster-view.ts'
 import { isExactConsensus } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { listWaitingTimes, type WaitingTimes as WaitsOf } from '../../record/metrics/step-times.ts'
+import { listWaitingTimes, type WaitingTimes } from '../../record/metrics/step-times.ts'
 import { LiveChart, useWorkerLines } from '../charts/LiveChart.tsx'
 import { predictionTexts } from '../predictions/texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { Results } from './Results.tsx'
 import { TimeBars } from './TimeBars.tsx'
-import { workerTexts as words } from './texts.ts'
+import { workerTexts as texts } from './texts.ts'
 import './workers.css'
 
-/** What the workers have reached, how they spend their time, and how closely they stay together. */
 export default function Workers() {
-  // Workers that play clients all have the same model.
-  const many = useLab(({ run }) => run !== null && hasClients(run.config))
-  const lines = useWorkerLines()
+  // Workers that simulate clients all have the same model, so they are not compared.
+  const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
+  const workerLines = useWorkerLines()
   return (
     <div className="view workers-view">
       <Results />
       <TimeBars />
-      <Waits />
-      {!many && <LiveChart chart={gradientAnglesChart} workers={lines} />}
-      {!many && <Invariants />}
+      <WaitingTable />
+      {!isCrossDevice && <LiveChart chart={gradientAnglesChart} workerLines={workerLines} />}
+      {!isCrossDevice && <Invariants />}
     </div>
   )
 }
 
 /**
- * Which workers have waited for which others since the start. Left out for simulated workers: they
- * take turns on one CPU, so it would only show their order.
+ * Shows how long each worker has waited, and has kept others waiting. Simulated workers take turns
+ * on one CPU, so for them it would show only their order, and is left out.
  */
-function Waits() {
+function WaitingTable() {
   const run = useLab((state) => state.run)
-  const own = useLab(ownRank)
+  const ownRank = useLab(findOwnRank)
   const { metrics } = useLiveMetrics()
   const waits = run && !run.simulation ? listWaitingTimes(metrics) : []
   if (!run || waits.length === 0) return null
-  const nameOf = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
+  const getWorkerName = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (
-    <Card title={words.waits} unit={words.waitsUnit} help={words.waitsHelp}>
-      <HeadedTable className="small" heads={[words.worker, words.waited, words.keptWaiting]}>
+    <Card title={texts.waits} unit={texts.waitsUnit} help={texts.waitsHelp}>
+      <HeadedTable className="small" heads={[texts.worker, texts.waited, texts.keptWaiting]}>
         {waits.map((worker) => (
           <tr key={worker.rank}>
             <th scope="row">
               <WorkerName
                 rank={worker.rank}
-                name={nameOf(worker.rank)}
-                self={worker.rank === own}
+                name={getWorkerName(worker.rank)}
+                isSelf={worker.rank === ownRank}
               />
             </th>
             <td>
               {formatDuration(worker.waitedMs / 1000)}
-              <MostlyFor waits={worker} nameOf={nameOf} />
+              <LongestWait waits={worker} getWorkerName={getWorkerName} />
             </td>
             <td>{formatDuration(worker.delayedOthersMs / 1000)}</td>
           </tr>
@@ -74,128 +78,129 @@ function Waits() {
   )
 }
 
-function MostlyFor({
-  waits: { longestWait: mostlyFor, waitedMs },
-  nameOf,
+function LongestWait({
+  waits: { longestWait, waitedMs },
+  getWorkerName,
 }: {
-  waits: WaitsOf
-  nameOf(rank: number): string
+  waits: WaitingTimes
+  getWorkerName(rank: number): string
 }) {
   return (
-    mostlyFor && (
+    longestWait && (
       <span className="dim">
-        {words.mostlyFor(Math.round((100 * mostlyFor.ms) / waitedMs), nameOf(mostlyFor.rank))}
+        {texts.longestWait(
+          Math.round((100 * longestWait.ms) / waitedMs),
+          getWorkerName(longestWait.rank),
+        )}
       </span>
     )
   )
 }
 
 /**
- * The trackers' sum equals the sum of the gradients except for rounding, which stays far below this
- * even in long runs.
+ * In gradient tracking, the sum of the trackers equals the sum of the gradients, except for
+ * rounding errors that stay far below this even in long runs.
  */
-const TRACKERS_ROUND = 1e-3
-const WEIGHTS_ROUND = 1e-9
+const TRACKER_TOLERANCE = 1e-3
+const WEIGHT_TOLERANCE = 1e-9
 
-const evaluationsOf = (metrics: MetricsStore) => metrics.evaluationCount
+const countEvaluations = (metrics: MetricsStore) => metrics.evaluationCount
 
-/** Equations that should hold between the workers, how closely they do, and what that means. */
+/** Shows how closely the invariants of the algorithm hold, and what they mean. */
 function Invariants() {
   const run = useLab((state) => state.run)
-  const { metrics } = useLiveMetrics(evaluationsOf)
+  const { metrics } = useLiveMetrics(countEvaluations)
   // Every worker reports the same two numbers when the averaged model is evaluated.
   const evaluations = metrics
     .listWorkers()
     .find(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)?.evaluations
-  const last = evaluations?.row(evaluations.findLastRowWith('consensusDistance'))
-  const { consensusDistance: distance, trackerError } = last ?? {
-    consensusDistance: Number.NaN,
-    trackerError: Number.NaN,
-  }
-  const isDue =
+  const lastEvaluation = evaluations?.row(evaluations.findLastRowWith('consensusDistance'))
+  const distance = lastEvaluation?.consensusDistance ?? Number.NaN
+  const trackerError = lastEvaluation?.trackerError ?? Number.NaN
+  // With quick evaluations, the tracker error is measured only at the end of the run.
+  const isTrackerErrorPending =
     run?.config.quickEvaluations &&
     findAlgorithm(run.config.algorithm)?.tracksSums &&
-    last?.step !== run.config.steps
+    lastEvaluation?.step !== run.config.steps
   return (
     <Card
-      title={words.invariants}
-      unit={run && last && predictionTexts.after(atStep(run.config, last.step))}
-      help={words.invariantsHelp}
+      title={texts.invariants}
+      unit={run && lastEvaluation && predictionTexts.after(atStep(run.config, lastEvaluation.step))}
+      help={texts.invariantsHelp}
       className="invariants"
     >
-      {!run || !last ? (
-        <p className="empty">{words.invariantsEmpty}</p>
+      {!run || !lastEvaluation ? (
+        <p className="empty">{texts.invariantsEmpty}</p>
       ) : (
         <dl>
           <Invariant
             name={consensusChart.title}
             value={isExactConsensus(distance) ? chartTexts.exactConsensus : formatNumber(distance)}
-            meaning={words.consensusMeans}
-            broken={
+            meaning={texts.consensusMeaning}
+            isViolated={
               findAlgorithm(run.config.algorithm)?.commonModel === true &&
               !isExactConsensus(distance)
             }
           />
           <Invariant
-            name={words.trackerError}
-            value={
-              isDue
-                ? words.atTheEnd
-                : Number.isNaN(trackerError)
-                  ? words.noTrackers
-                  : trackerError.toExponential(1)
-            }
+            name={texts.trackerError}
+            value={isTrackerErrorPending ? texts.atTheEnd : formatTrackerError(trackerError)}
             meaning={
-              Number.isNaN(trackerError) && !isDue ? words.noTrackersMeans : words.trackerMeans
+              Number.isNaN(trackerError) && !isTrackerErrorPending
+                ? texts.noTrackersMeaning
+                : texts.trackerMeaning
             }
-            broken={trackerError > TRACKERS_ROUND}
+            isViolated={trackerError > TRACKER_TOLERANCE}
           />
-          <Weights run={run} step={last.step} />
+          <MixingWeights run={run} step={lastEvaluation.step} />
         </dl>
       )}
     </Card>
   )
 }
 
-/** `broken`: the equation must hold, but does not. */
+const formatTrackerError = (trackerError: number) =>
+  Number.isNaN(trackerError) ? texts.noTrackers : trackerError.toExponential(1)
+
 function Invariant({
   name,
   value,
   meaning,
-  broken,
+  isViolated,
 }: {
   name: string
   value: string
   meaning: string
-  broken: boolean
+  isViolated: boolean
 }) {
   return (
-    <div data-broken={broken || undefined}>
+    <div data-broken={isViolated || undefined}>
       <dt>{name}</dt>
-      <dd>{broken ? words.broken(value) : value}</dd>
+      <dd>{isViolated ? texts.violated(value) : value}</dd>
       <dd className="dim small">{meaning}</dd>
     </div>
   )
 }
 
-/** The rows and columns of the mixing matrix of the remaining workers must each sum to 1. */
-function Weights({ run, step }: { run: ShownRun; step: number }) {
+/** Checks that the mixing matrix of the remaining workers is doubly stochastic. */
+function MixingWeights({ run, step }: { run: ShownRun; step: number }) {
   if (findPartnerKind(run.config) !== 'neighbors') return null
-  const present = run.workers.filter(({ lost }) => !lost).length
+  const remainingWorkerCount = run.workers.filter(({ lost }) => !lost).length
   const matrix = createMixingSchedule(run.config)(
-    present,
+    remainingWorkerCount,
     Math.floor(step / stepsPerRound(run.config)),
   )
-  const sums = [...matrix, ...matrix.map((_, j) => matrix.map((row) => row[j]))].map((weights) =>
-    weights.reduce((a, b) => a + b, 0),
-  )
+  const columns = matrix.map((_, j) => matrix.map((row) => row[j]))
+  const sums = [...matrix, ...columns].map((weights) => weights.reduce((a, b) => a + b, 0))
   const error = Math.max(...sums.map((sum) => Math.abs(sum - 1)))
   return (
     <Invariant
-      name={words.weights}
-      value={error < WEIGHTS_ROUND ? words.weightsHold(present) : error.toExponential(1)}
-      meaning={words.weightsMean}
-      broken={error >= WEIGHTS_ROUND}
+      name={texts.weights}
+      value={
+        error < WEIGHT_TOLERANCE ? texts.weightsHold(remainingWorkerCount) : error.toExponential(1)
+      }
+      meaning={texts.weightsMeaning}
+      isViolated={error >= WEIGHT_TOLERANCE}
     />
   )
 }

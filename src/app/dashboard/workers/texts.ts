@@ -1,3 +1,8 @@
+/*
+ * The texts of the view of the single workers: the table of their results, their step times and
+ * waiting times, and the invariants of the algorithm.
+ */
+
 import type { StepOrRound } from '../../../engine/index.ts'
 import type { TimePart } from '../../record/metrics/step-times.ts'
 
@@ -14,7 +19,7 @@ export const workerTexts = {
       distanceToMean: 'To the mean',
       distanceFromStart: 'From the start',
     },
-    /** in place of the loss of texts */
+    /** replaces the label of the loss for language models */
     bits: 'Bits',
     units: {
       accuracy: '% of test images',
@@ -28,12 +33,14 @@ export const workerTexts = {
     averagedShort: 'avg',
     copy: 'Copy table',
     copied: 'Copied',
-    last: (shown: string, all: string) =>
-      `The last ${shown} of ${all} evaluations. The copy has all of them.`,
+    truncatedNote: (shownCount: string, totalCount: string) =>
+      `The last ${shownCount} of ${totalCount} evaluations. The copy has all of them.`,
   },
   times: 'Where the time goes',
-  timesUnit: (steps: number, counted: StepOrRound) =>
-    steps === 1 ? `ms of the last ${counted}` : `ms per ${counted}, mean of the last ${steps}`,
+  timesUnit: (steps: number, stepOrRound: StepOrRound) =>
+    steps === 1
+      ? `ms of the last ${stepOrRound}`
+      : `ms per ${stepOrRound}, mean of the last ${steps}`,
   timesHelp:
     'How long a worker spends in each training step on computing its gradient, encoding and decoding messages, sending them, and waiting for others.',
   parts: {
@@ -52,23 +59,23 @@ export const workerTexts = {
     'A worker finishes a round when it has a message from each partner. Its waiting time is put down to the partner whose message came last.',
   worker: 'worker',
   waited: 'waited for others',
-  mostlyFor: (percent: number, name: string) => `, ${percent} % of the time for ${name}`,
+  longestWait: (percent: number, name: string) => `, ${percent} % of the time for ${name}`,
   keptWaiting: 'kept others waiting',
   invariants: 'Health of the algorithm',
   invariantsHelp: 'Numbers that show whether the assumptions behind the algorithm’s proof hold.',
   invariantsEmpty: 'These numbers appear with the first evaluation.',
-  consensusMeans: 'How far the models are from their mean; 0 means full agreement.',
+  consensusMeaning: 'How far the models are from their mean; 0 means full agreement.',
   trackerError: 'Tracker error',
-  trackerMeans:
+  trackerMeaning:
     'How far the mean of the trackers is from the mean of the last gradients, relative to the size of the corrections. It should be 0, within rounding: then all workers follow the gradient of everyone’s data.',
-  broken: (value: string) => `${value}: does not hold`,
+  violated: (value: string) => `${value}: does not hold`,
   weights: 'Mixing weights',
   weightsHold: (workers: number) =>
     workers === 1 ? 'one worker, weight 1' : `sum to 1 over ${workers} workers`,
-  weightsMean:
+  weightsMeaning:
     'The weights that a worker gives and the weights that it gets each sum to 1, so gossip does not change the mean of the models.',
   atTheEnd: 'measured at the end',
   noTrackers: 'no trackers',
-  noTrackersMeans:
+  noTrackersMeaning:
     'This algorithm does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
 } as const

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { CONFIG_VERSION, parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
-import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
+import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { parseLesson } from './schema.ts'
 import { progressAt } from './variants.ts'
 
@@ -32,7 +32,7 @@ const ran = (input: RunConfigInput) => ({
 })
 
 it('knows which runs of a step have been tried, and which comes next', { tags: 'long' }, () => {
-  const run = finishedRun('a', ran({ alpha: 2 }).config)
+  const run = createFinishedRun('a', ran({ alpha: 2 }).config)
   expect(progressAt(at(1), true, run, [ran({})])).toEqual({
     tried: [false, true, false],
     next: { step: 1, trial: 0, label: 'A' },

@@ -1,6 +1,6 @@
 import type { RunConfig } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import { checkRun } from '../run/check-run.ts'
 import { getLessonStep, listTrialDrafts } from './position.ts'
 import type { LessonPosition } from './schema.ts'
@@ -52,7 +52,7 @@ export function progressAt(
   position: LessonPosition,
   simulated: boolean,
   run: ShownRun | null,
-  kept: readonly Pick<KeptRun, 'config' | 'end' | 'figures'>[],
+  kept: readonly Pick<StoredRun, 'config' | 'end' | 'figures'>[],
 ): Progress {
   /** Another seed is as good. In a room, the number of workers is the number of tabs. */
   const keyOf = (config: RunConfig) =>

@@ -2,7 +2,7 @@ import { beforeEach, expect, it } from 'vitest'
 import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION } from '../../../engine/index.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
-import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
+import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { useLab } from '../store.ts'
 import { parseLesson } from './schema.ts'
@@ -59,11 +59,11 @@ it('puts the lab in the state of the step, and leaves it there', () => {
 
 it('compares only runs that began since it was opened', () => {
   const metrics = createMetricsStore([evaluationEvent(0, 10, {})])
-  compareWithNext(finishedRun('older'), metrics)
-  useLab.setState({ run: finishedRun('old') })
+  compareWithNext(createFinishedRun('older'), metrics)
+  useLab.setState({ run: createFinishedRun('old') })
   openLesson(lesson)
-  compareWithNext(finishedRun('old'), metrics)
-  compareWithNext(finishedRun('new'), metrics)
+  compareWithNext(createFinishedRun('old'), metrics)
+  compareWithNext(createFinishedRun('new'), metrics)
   expect(useLab.getState().earlier.map(({ id }) => id)).toEqual(['new'])
 })
 

@@ -3,13 +3,13 @@
  * this browser pass the request on to it. It waits for tabs that are still opening.
  */
 
-import { checkpointPieces, estimateBytes, RunRefused } from '../../../cluster/index.ts'
+import { estimateBytes, RunRefused, streamCheckpoint } from '../../../cluster/index.ts'
 import { messageOf } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { atStep } from '../../base/texts/labels.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
-import { figuresOf } from '../../record/past-runs/kept-run.ts'
+import { listFreeTabs } from '../../record/cluster-view.ts'
+import { computeRunFigures } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
 import { openDashboardTab } from '../room/open-tab.ts'
 import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
@@ -84,7 +84,7 @@ export function listenForContinuations(actions: LabActions): void {
 }
 
 function hasReadyTabs({ room }: LabState, count: number): boolean {
-  const tabs = freeTabs(room)
+  const tabs = listFreeTabs(room)
   return tabs.length === count && tabs.every(({ link, backend }) => link === 'open' && backend)
 }
 
@@ -106,7 +106,7 @@ export async function continueAsHost(
     const notice = pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step))
     broadcast({ type: 'continued', notice })
     // In this order, a crash at any moment leaves a checkpoint together with its run.
-    const record = { ...run, id: runId, wasUnderWay: true, figures: figuresOf(metrics) }
+    const record = { ...run, id: runId, wasUnderWay: true, figures: computeRunFigures(metrics) }
     await storeRun(record, metrics, recording.insight)
     if (wasStorageRefused(runId)) return
     await moveCommonCheckpoint(run.id, step, runId)
@@ -121,7 +121,7 @@ export async function continueAsHost(
 export async function convertToSimulation(interrupted: InterruptedRun): Promise<void> {
   const { id: run, config } = interrupted.run
   const workers = await loadWorkers(interrupted)
-  const pieces = checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 })
+  const pieces = streamCheckpoint({ run, simulated: true, config, workers, events: [], metrics: 0 })
   const file = { run, step: interrupted.step, bytes: estimateBytes(workers) }
   await simulationCheckpoints.write(file, pieces)
   await commonCheckpoints.delete(run)

@@ -4,7 +4,7 @@ import { RunRefused } from '../../../cluster/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { atStep } from '../../base/texts/labels.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { noInsight } from '../../record/predictions/recorded-insight.ts'
+import { EMPTY_INSIGHT } from '../../record/predictions/recorded-insight.ts'
 import type { InterruptedRun, Launch, RunActions } from '../action-types.ts'
 import { leaveStartPage } from '../page-actions.ts'
 import { useInsight } from '../predictions/insight-store.ts'
@@ -62,7 +62,7 @@ export async function continueInterrupted(
   showMetrics(truncateMetrics(metrics, step))
   useInsight.setState({
     run: run.id,
-    insight: insight ?? noInsight,
+    insight: insight ?? EMPTY_INSIGHT,
     models: new Map(),
     clients: new Map(),
   })

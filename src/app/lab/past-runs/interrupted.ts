@@ -6,8 +6,8 @@
 import { create } from 'zustand'
 import { isIdle, usableLocks } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import { findCoveredStep } from '../../record/past-runs/put-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun } from '../action-types.ts'
 import { useLab } from '../store.ts'
 import { commonCheckpoints } from '../threads/common-checkpoint-store.ts'
@@ -82,7 +82,7 @@ function hasJustEnded(id: string): boolean {
  * The metrics are stored a moment after the workers. If they have not reached the newest
  * checkpoint, the one before avoids a gap in the curves.
  */
-function chooseStep(wholeSteps: number[], { config, coverage, figures }: KeptRun): number | null {
+function chooseStep(wholeSteps: number[], { config, coverage, figures }: StoredRun): number | null {
   if (wholeSteps.length === 0) return null
   const coveredStep = coverage ? findCoveredStep(coverage.lastSteps, config) : figures.steps
   const coveredSteps = wholeSteps.filter((step) => step <= coveredStep)
@@ -93,7 +93,7 @@ function chooseStep(wholeSteps: number[], { config, coverage, figures }: KeptRun
  * Without locks, nobody knows whether another tab still trains a run. One that does stores it at
  * least once a minute.
  */
-function seemsIdle({ endedAtMs: storedAtMs }: KeptRun): boolean {
+function seemsIdle({ endedAtMs: storedAtMs }: StoredRun): boolean {
   const [visit] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
   return visit?.type === 'reload' || Date.now() - storedAtMs > QUIET_MS
 }

@@ -2,8 +2,8 @@ import { logIgnored } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { askToKeep } from '../../base/storage.ts'
-import { type KeptRun, keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { findCoveredStep, listLastSteps } from '../../record/past-runs/put-run.ts'
+import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { refreshStoredRuns, storeRun, wasStorageRefused } from './kept-runs.ts'
@@ -30,14 +30,14 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
   await waitForState(hasAllMetrics, patience.signal)
   const { run, metrics, room } = useLab.getState()
   if (run?.id !== id || !isActive(run)) return
-  const record = { ...keptRunOf(run, metrics, room, Date.now()), wasUnderWay: true }
+  const record = { ...toStoredRun(run, metrics, room, Date.now()), wasUnderWay: true }
   lastWrite = lastWrite
     .then(() => storeRun(record, metrics, findInsight(id)))
     .catch(logIgnored('storage', 'storing a run under way'))
 }
 
 /** The checkpoints of a run go when its metrics and its model are stored in their place. */
-async function replaceCheckpoints(run: ShownRun, record: KeptRun): Promise<void> {
+async function replaceCheckpoints(run: ShownRun, record: StoredRun): Promise<void> {
   await Promise.all([lastWrite, run.phase === 'finished' && storeFinalModels(run)])
   if (hasResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
     await deleteCheckpoints(run.id)
@@ -66,7 +66,7 @@ export function storeRunsAutomatically(): () => void {
     if (version === storedVersion) return
     storedVersion = version
     const parts: Parameters<typeof storeRun> = [
-      keptRunOf(run, metrics, room, Date.now()),
+      toStoredRun(run, metrics, room, Date.now()),
       metrics,
       insight,
     ]

@@ -7,17 +7,17 @@ import { storageProblem } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
   type ArchivedRun,
-  beyondLimits,
-  memoryArchive,
+  addMemoryFallback,
+  createMemoryArchive,
+  listRunsOverLimits,
   openArchive,
-  orInMemory,
   type RunArchive,
   type RunFiles,
 } from '../../record/past-runs/archive.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import { readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
-import type { Watch } from '../../record/past-runs/opening.ts'
+import type { ReadOptions } from '../../record/past-runs/opening.ts'
 import { putRun } from '../../record/past-runs/put-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import type { ShownModels } from '../predictions/insight-store.ts'
 import { addToLog } from '../store.ts'
@@ -42,15 +42,15 @@ let opened: Promise<RunArchive> | null = null
 
 /** The archive of this browser, or one in memory if the browser refuses to store anything. */
 function getArchive(): Promise<RunArchive> {
-  if (isEmbedded) opened ??= Promise.resolve(memoryArchive())
+  if (isEmbedded) opened ??= Promise.resolve(createMemoryArchive())
   opened ??= openArchive().then(
     async (archive) => {
       await archiveStashedRun(archive).catch(logIgnored('storage', 'archiving a stashed run'))
-      return orInMemory(archive, warnNotStored)
+      return addMemoryFallback(archive, warnNotStored)
     },
     (error: unknown) => {
       void storageProblem(error).then((refusal) => useKeptRuns.setState({ refusal }))
-      return memoryArchive()
+      return createMemoryArchive()
     },
   )
   return opened
@@ -65,7 +65,7 @@ const refused = new Set<string>()
 export const wasStorageRefused = (id: string): boolean => refused.has(id)
 
 async function warnNotStored(
-  { id, name, packedBytes }: KeptRun & { packedBytes?: number },
+  { id, name, packedBytes }: StoredRun & { packedBytes?: number },
   error: unknown,
 ): Promise<void> {
   if (refused.has(id)) return
@@ -97,14 +97,14 @@ export async function loadStoredRuns(): Promise<readonly ArchivedRun[]> {
  * stays. Runs beyond the archive's limits are deleted, which is logged.
  */
 export async function storeRun(
-  run: KeptRun,
+  run: StoredRun,
   metrics: MetricsStore,
   insight: RecordedInsight | null,
 ): Promise<void> {
   try {
     const archive = await getArchive()
     await putRun(archive, run, metrics, insight)
-    const dropped = beyondLimits(await archive.list())
+    const dropped = listRunsOverLimits(await archive.list())
     for (const { id } of dropped) await removeRun(id)
     if (dropped.length > 0)
       addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
@@ -120,7 +120,7 @@ export async function storeRun(
  */
 export async function loadRecording(
   run: ArchivedRun,
-  watch?: Watch,
+  watch?: ReadOptions,
 ): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
   const { metrics, insight } = await loadRunFiles(run)
   return { metrics: (await readMetrics(new Blob([metrics]), watch)).metrics, insight }

@@ -1,5 +1,5 @@
 import { gzipSync, strFromU8, strToU8 } from 'fflate'
-import { metricLines } from '../../../cluster/index.ts'
+import { formatMetricLines } from '../../../cluster/index.ts'
 import { toStoredConfig } from '../../../engine/index.ts'
 import { browserStorage } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -21,7 +21,9 @@ const MAX_EVENTS = 50_000
 /** Leaves a run that has ended to the next page, without its last predictions. */
 export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
-  const file = gzipSync(strToU8(metricLines(toMetricHeader(run), metrics.events())), { level: 1 })
+  const file = gzipSync(strToU8(formatMetricLines(toMetricHeader(run), metrics.events())), {
+    level: 1,
+  })
   browserStorage.setItem(
     STASH_KEY,
     JSON.stringify({

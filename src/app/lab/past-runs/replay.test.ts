@@ -3,7 +3,7 @@ import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixtur
 import { parseRunConfig } from '../../../engine/index.ts'
 import type { ShownPhase, ShownRun } from '../../base/state.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
-import { keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { useLab } from '../store.ts'
 import { leaveReplay, openReplay, playReplay, seekReplay, watchReplay } from './replay.ts'
 
@@ -21,7 +21,7 @@ const recorded = createMetricsStore([
   ...[1, 2, 3, 4].map((step) => stepEvent(0, step)),
   finishedEvent(0, 4),
 ])
-const kept = (id: string) => keptRunOf(runOf(id, 'finished'), recorded, { tabs: [] }, 0)
+const kept = (id: string) => toStoredRun(runOf(id, 'finished'), recorded, { tabs: [] }, 0)
 const own = { run: runOf('own', 'finished'), metrics: createMetricsStore([stepEvent(0, 9)]) }
 
 beforeEach(() => useLab.setState({ ...useLab.getInitialState(), ...own }))
@@ -53,7 +53,7 @@ it('winds the metrics, tells the charts each time, and stays within the recordin
   expect(recorded.eventCount).toBe(5)
   seekReplay(1)
   expect(
-    useLab.getState().replay?.cursor.recording.whole.maxStep,
+    useLab.getState().replay?.cursor.recording.allMetrics.maxStep,
     'what is compared with other runs',
   ).toBe(4)
 })
@@ -61,19 +61,19 @@ it('winds the metrics, tells the charts each time, and stays within the recordin
 it('plays from the beginning when it is at its end, and stops there', () => {
   openReplay(kept('one'), recorded, null)
   playReplay(true)
-  expect(useLab.getState().replay).toMatchObject({ playing: true, seconds: 0 })
+  expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0 })
   seekReplay(1.5)
-  expect(useLab.getState().replay?.playing).toBe(true)
+  expect(useLab.getState().replay?.isPlaying).toBe(true)
   seekReplay(2)
-  expect(useLab.getState().replay?.playing).toBe(false)
+  expect(useLab.getState().replay?.isPlaying).toBe(false)
 })
 
 it('is watched from the beginning, as fast as it takes to see the end soon', () => {
   const long = createMetricsStore([stepEvent(0, 1), stepEvent(0, 2, { seconds: 100 })])
   watchReplay(kept('one'), recorded, null)
-  expect(useLab.getState().replay).toMatchObject({ playing: true, seconds: 0, speed: 1 })
+  expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0, speed: 1 })
   watchReplay(kept('two'), long, null)
-  expect(useLab.getState().replay).toMatchObject({ playing: true, seconds: 0, speed: 4 })
+  expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0, speed: 4 })
 })
 
 it('leaves a run alone that is under way', () => {

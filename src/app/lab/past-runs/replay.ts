@@ -1,7 +1,12 @@
 import { isActive } from '../../base/state.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { endOf, type KeptRun, replayedRun } from '../../record/past-runs/kept-run.ts'
-import { Recording, ReplayCursor, type Speed, speeds } from '../../record/past-runs/recording.ts'
+import {
+  Recording,
+  ReplayCursor,
+  type ReplaySpeed,
+  replaySpeeds,
+} from '../../record/past-runs/recording.ts'
+import { type StoredRun, toReplayedRun, toRunEnd } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { hasOwnData, type LabState, useLab } from '../store.ts'
 import { loadModels } from './stored-models.ts'
@@ -14,7 +19,7 @@ import { pastRunTexts } from './texts.ts'
  * @throws Error during a run
  */
 export function openReplay(
-  kept: KeptRun,
+  kept: StoredRun,
   metrics: MetricsStore,
   insight: RecordedInsight | null,
   greeting?: 'example' | 'own run',
@@ -24,20 +29,20 @@ export function openReplay(
   const cursor = new ReplayCursor(new Recording(metrics))
   useLab.setState({
     screen: hasOwnData(screen) ? screen : 'dashboard',
-    run: replayedRun(kept),
+    run: toReplayedRun(kept),
     metrics: cursor.metrics,
     metricsVersion: metricsVersion + 1,
     view: 'charts',
     replay: {
-      kept,
+      storedRun: kept,
       cursor,
-      example: greeting === 'example',
-      unasked: greeting !== undefined,
+      isExample: greeting === 'example',
+      isAutoOpened: greeting !== undefined,
       insight,
       seconds: cursor.recording.duration,
       speed: replay?.speed ?? 1,
-      playing: false,
-      before: replay?.before ?? { run, metrics: shown },
+      isPlaying: false,
+      previousView: replay?.previousView ?? { run, metrics: shown },
     },
   })
   void addStoredModels(kept.id)
@@ -46,7 +51,7 @@ export function openReplay(
 async function addStoredModels(run: string): Promise<void> {
   const models = await loadModels(run)
   const { replay } = useLab.getState()
-  if (models && replay?.kept.id === run) useLab.setState({ replay: { ...replay, models } })
+  if (models && replay?.storedRun.id === run) useLab.setState({ replay: { ...replay, models } })
 }
 
 /** Playing a recording should not take longer than this, if the highest speed allows it. */
@@ -62,7 +67,8 @@ export function watchReplay(...recording: Parameters<typeof openReplay>): void {
   if (globalThis.matchMedia?.('(prefers-reduced-motion: reduce)').matches) return
   const duration = useLab.getState().replay?.cursor.recording.duration ?? 0
   setReplaySpeed(
-    speeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ?? speeds[speeds.length - 1],
+    replaySpeeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ??
+      replaySpeeds[replaySpeeds.length - 1],
   )
   playReplay(true)
 }
@@ -70,7 +76,7 @@ export function watchReplay(...recording: Parameters<typeof openReplay>): void {
 /** Closes the recording, and restores what was on screen before. */
 export function leaveReplay(): void {
   useLab.setState(({ replay, metricsVersion }) =>
-    replay ? { ...replay.before, replay: null, metricsVersion: metricsVersion + 1 } : {},
+    replay ? { ...replay.previousView, replay: null, metricsVersion: metricsVersion + 1 } : {},
   )
 }
 
@@ -82,11 +88,11 @@ export function seekReplay(seconds: number): void {
     const { duration } = cursor.recording
     const clampedSeconds = Math.min(duration, Math.max(0, seconds))
     cursor.seek(clampedSeconds)
-    const playing = replay.playing && clampedSeconds < duration
+    const playing = replay.isPlaying && clampedSeconds < duration
     return {
       metrics: cursor.metrics,
       metricsVersion: metricsVersion + 1,
-      replay: { ...replay, seconds: clampedSeconds, playing },
+      replay: { ...replay, seconds: clampedSeconds, isPlaying: playing },
     }
   })
 }
@@ -96,16 +102,16 @@ export function playReplay(playing: boolean): void {
   const { replay } = useLab.getState()
   if (!replay) return
   if (playing && replay.seconds >= replay.cursor.recording.duration) seekReplay(0)
-  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, playing } }))
+  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, isPlaying: playing } }))
 }
 
-export function setReplaySpeed(speed: Speed): void {
+export function setReplaySpeed(speed: ReplaySpeed): void {
   useLab.setState(({ replay }) => ({ replay: replay && { ...replay, speed } }))
 }
 
 /** How the run on screen ended. Null during a run, and in a recording before its end. */
 export function getShownOutcome({ run, replay }: Pick<LabState, 'run' | 'replay'>) {
-  if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.kept.end
+  if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.storedRun.end
   const phase = run?.phase
-  return phase && !isActive(run) ? endOf(phase) : null
+  return phase && !isActive(run) ? toRunEnd(phase) : null
 }

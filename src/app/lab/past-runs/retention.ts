@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import type { CheckpointStore } from '../../../cluster/index.ts'
 import { browserStorage } from '../../base/storage.ts'
-import { hasDiverged, type KeptRun } from '../../record/past-runs/kept-run.ts'
+import { hasDiverged, type StoredRun } from '../../record/past-runs/stored-run.ts'
 import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
 import { commonCheckpoints } from '../threads/common-checkpoint-store.ts'
 
@@ -24,7 +24,7 @@ export async function deleteCheckpoints(run: string): Promise<void> {
 }
 
 /** A run that has diverged would do so again, so that is its result. */
-export const hasResult = (run: KeptRun): boolean => run.end === 'finished' || hasDiverged(run)
+export const hasResult = (run: StoredRun): boolean => run.end === 'finished' || hasDiverged(run)
 
 /**
  * Nothing was stored before the lab existed. A device that says so had a wrong clock, as tablets

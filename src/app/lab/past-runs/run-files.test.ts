@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { metricLines } from '../../../cluster/index.ts'
+import { formatMetricLines } from '../../../cluster/index.ts'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
@@ -20,7 +20,7 @@ const events = [...steps, finishedEvent(0, 2_000)]
 /** A recorded run of one worker, as a file. */
 function recording(id: string, broken = ''): File {
   const run = toStoredRun(createFinishedRun(id), createMetricsStore(events), { tabs: [] }, 0)
-  return new File([metricLines(toMetricHeader(run), events), broken], `${id}.jsonl`)
+  return new File([formatMetricLines(toMetricHeader(run), events), broken], `${id}.jsonl`)
 }
 const onScreen = () => useLab.getState().run?.id
 const kept = () => useKeptRuns.getState().runs?.map(({ id }) => id) ?? []

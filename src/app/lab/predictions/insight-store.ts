@@ -1,5 +1,5 @@
 import { create } from 'zustand'
-import { modelOfRun } from '../../../cluster/index.ts'
+import { toModelWithProvenance } from '../../../cluster/index.ts'
 import {
   computePrivacyBudget,
   type Insight,
@@ -123,7 +123,11 @@ export const buildShownModel = (
   { config, simulation }: ShownRun,
   weights: Float32Array,
 ): TrainedModel =>
-  modelOfRun(config, weights, computePrivacyBudget(config, simulation !== null, listFinalEvents()))
+  toModelWithProvenance(
+    config,
+    weights,
+    computePrivacyBudget(config, simulation !== null, listFinalEvents()),
+  )
 
 /**
  * Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and

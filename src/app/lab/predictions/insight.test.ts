@@ -1,20 +1,20 @@
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { Confusion, shareOf } from '../../record/predictions/confusion.ts'
+import { Confusion, computeCellShare } from '../../record/predictions/confusion.ts'
 import {
-  insightBytes,
-  joinedInsight,
-  type KeptInsight,
-  noInsight,
-  predictionsOf,
+  addInsightMessage,
+  addTextSample,
+  countInsightBytes,
+  EMPTY_INSIGHT,
+  findPredictionsAt,
+  mergeInsight,
+  type RecordableInsight,
   type RecordedInsight,
-  saidAt,
-  withInsight,
-  withText,
+  unpackPredictions,
 } from '../../record/predictions/recorded-insight.ts'
 import { addInsight, addText, findInsight } from './insight-store.ts'
 
-const pictures = (rank: number): KeptInsight => {
+const pictures = (rank: number): RecordableInsight => {
   const two = { images: Uint8Array.of(1, 2), labels: Uint8Array.of(0, 1) }
   return { type: 'pictures', rank, strip: two, own: two }
 }
@@ -27,11 +27,11 @@ const predictions = (rank: number, step: number, confusion = Uint32Array.of(3, 0
     averagedConfusion: Uint32Array.of(step, 0, 0, 10_000),
     strip: { classes: Uint8Array.of(rank, 1), probabilities: Float32Array.of(0.5, 0.25) },
     averagedStrip: { classes: Uint8Array.of(1, 0), probabilities: Float32Array.of(0.125, 1) },
-  }) satisfies KeptInsight
+  }) satisfies RecordableInsight
 const said = (insight: RecordedInsight, rank: number, step: number) =>
-  saidAt(insight, rank, step)?.step
-const recorded = (insights: KeptInsight[], maxBytes?: number) =>
-  insights.reduce((insight, next) => withInsight(insight, next, maxBytes), noInsight)
+  findPredictionsAt(insight, rank, step)?.step
+const recorded = (insights: RecordableInsight[], maxBytes?: number) =>
+  insights.reduce((insight, next) => addInsightMessage(insight, next, maxBytes), EMPTY_INSIGHT)
 
 describe('what a training worker shows', () => {
   beforeEach(() => addInsight('a', pictures(0)))
@@ -39,7 +39,7 @@ describe('what a training worker shows', () => {
   it('is kept by worker and step, as it came', () => {
     const original = [predictions(1, 10), predictions(0, 10), predictions(1, 20)]
     for (const insight of original) addInsight('a', insight)
-    const insight = findInsight('a') ?? noInsight
+    const insight = findInsight('a') ?? EMPTY_INSIGHT
     expect([...insight.pictures.keys()]).toEqual([0])
     expect([
       said(insight, 0, 9),
@@ -48,8 +48,8 @@ describe('what a training worker shows', () => {
       said(insight, 1, 20),
     ]).toEqual([undefined, 10, 10, 20])
     for (const { type: _, rank, step, ...all } of original) {
-      const recordedPredictions = saidAt(insight, rank, step)
-      expect(recordedPredictions && predictionsOf(recordedPredictions)).toEqual(all)
+      const recordedPredictions = findPredictionsAt(insight, rank, step)
+      expect(recordedPredictions && unpackPredictions(recordedPredictions)).toEqual(all)
     }
   })
 
@@ -66,10 +66,14 @@ describe('what a training worker shows', () => {
     fc.assert(
       fc.property(counts, (cells) => {
         const confusion = Uint32Array.from(cells)
-        const recordedPredictions = saidAt(recorded([predictions(0, 1, confusion)]), 0, 1)
+        const recordedPredictions = findPredictionsAt(
+          recorded([predictions(0, 1, confusion)]),
+          0,
+          1,
+        )
         expect(
           recordedPredictions &&
-            predictionsOf({ ...recordedPredictions, averaged: recordedPredictions.own })
+            unpackPredictions({ ...recordedPredictions, averaged: recordedPredictions.own })
               .averagedConfusion,
         ).toEqual(confusion)
       }),
@@ -81,18 +85,20 @@ describe('what a training worker shows', () => {
       recorded([pictures(0), predictions(0, 10)]),
       recorded([pictures(1), predictions(1, 10), predictions(1, 20)]),
     ]
-    expect([joinedInsight(null, a), joinedInsight(a, null), joinedInsight(null, null)]).toEqual([
+    expect([mergeInsight(null, a), mergeInsight(a, null), mergeInsight(null, null)]).toEqual([
       a,
       a,
       null,
     ])
-    for (const joined of [joinedInsight(a, b), joinedInsight(joinedInsight(a, b), b)]) {
+    for (const joined of [mergeInsight(a, b), mergeInsight(mergeInsight(a, b), b)]) {
       if (!joined) throw new Error('nothing')
       expect([...joined.pictures.keys()]).toEqual([0, 1])
       expect(joined.evaluations.map(({ step }) => step)).toEqual([10, 20])
       expect([said(joined, 0, 20), said(joined, 1, 10), said(joined, 1, 20)]).toEqual([10, 10, 20])
-      expect(insightBytes(joined)).toBeGreaterThan(insightBytes(b))
-      expect(insightBytes(joined)).toBeLessThanOrEqual(insightBytes(a) + insightBytes(b))
+      expect(countInsightBytes(joined)).toBeGreaterThan(countInsightBytes(b))
+      expect(countInsightBytes(joined)).toBeLessThanOrEqual(
+        countInsightBytes(a) + countInsightBytes(b),
+      )
     }
   })
 
@@ -107,17 +113,17 @@ describe('what a training worker shows', () => {
   it('has what the models of text have written, once for each evaluation, whichever page it is from', () => {
     for (const each of [sample(20, 0), sample(10, 0), sample(10, 0)]) addText('a', each)
     addText('b', sample(30, 0))
-    const own = findInsight('a') ?? noInsight
+    const own = findInsight('a') ?? EMPTY_INSIGHT
     expect(own.texts).toEqual([sample(10, 0), sample(20, 0)])
-    const other = withText(recorded([pictures(1)]), sample(10, 1))
-    expect(joinedInsight(own, other)?.texts).toEqual([sample(10, 0), sample(10, 1), sample(20, 0)])
-    expect(joinedInsight(recorded([pictures(0)]), other)?.texts).toEqual([sample(10, 1)])
+    const other = addTextSample(recorded([pictures(1)]), sample(10, 1))
+    expect(mergeInsight(own, other)?.texts).toEqual([sample(10, 0), sample(10, 1), sample(20, 0)])
+    expect(mergeInsight(recorded([pictures(0)]), other)?.texts).toEqual([sample(10, 1)])
   })
 
   it('keeps at most a hundred samples of text of a long run, with the first and the last', () => {
     let insight = recorded([pictures(0)])
     for (let step = 1; step <= 2_000; step++) {
-      insight = withText(insight, sample(step, 0))
+      insight = addTextSample(insight, sample(step, 0))
       expect(insight.texts?.at(-1)?.step).toBe(step)
       expect(insight.texts?.length).toBeLessThanOrEqual(100)
     }
@@ -125,14 +131,14 @@ describe('what a training worker shows', () => {
   })
 
   it('is thinned to equal distances and the last evaluation where it would be too large', () => {
-    const evaluation = insightBytes(recorded([predictions(0, 1), predictions(1, 1)]))
+    const evaluation = countInsightBytes(recorded([predictions(0, 1), predictions(1, 1)]))
     for (let count = 3; count < 40; count++) {
       const insights = Array.from({ length: count }, (_, i) => [
         predictions(0, 10 * i),
         predictions(1, 10 * i),
       ]).flat()
       const insight = recorded(insights, 6 * evaluation)
-      expect(insightBytes(insight)).toBeLessThanOrEqual(6 * evaluation)
+      expect(countInsightBytes(insight)).toBeLessThanOrEqual(6 * evaluation)
       const places = insight.evaluations.map(({ step }) => step / 10)
       expect(places.at(-1)).toBe(count - 1)
       expect(places.slice(0, -1)).toEqual(places.slice(0, -1).map((_, i) => i * insight.every))
@@ -147,15 +153,17 @@ describe('Confusion', () => {
 
   it('tells each cell with the images of its class', () => {
     expect(confusion.at(1, 2)).toEqual({ actual: 1, predicted: 2, count: 4, total: 8 })
-    expect(shareOf(confusion.at(1, 2))).toBe(0.5)
-    expect(shareOf(confusion.at(2, 0))).toBe(0)
+    expect(computeCellShare(confusion.at(1, 2))).toBe(0.5)
+    expect(computeCellShare(confusion.at(2, 0))).toBe(0)
   })
 
   it('finds the worst mistakes', () => {
-    expect(confusion.worst(2).map(({ actual, predicted }) => [actual, predicted])).toEqual([
+    expect(
+      confusion.listTopMistakes(2).map(({ actual, predicted }) => [actual, predicted]),
+    ).toEqual([
       [1, 2],
       [0, 1],
     ])
-    expect(confusion.worst(9)).toHaveLength(3)
+    expect(confusion.listTopMistakes(9)).toHaveLength(3)
   })
 })

@@ -109,7 +109,9 @@ function findActivity(state: LabState): About['keepsTo'] {
   const { screen, lesson, room, replay, extras } = state
   const isInLesson = lesson?.lesson.simulated && !isShownToRoom(lesson, room)
   const isOccupied =
-    isInLesson || (replay && !replay.unasked) || extras.some((extra) => extra.isOccupied?.(state))
+    isInLesson ||
+    (replay && !replay.isAutoOpened) ||
+    extras.some((extra) => extra.isOccupied?.(state))
   return (
     listExtraScreens(state).find(({ name }) => name === screen)?.keepsTo ??
     (isOccupied ? 'itself' : null)

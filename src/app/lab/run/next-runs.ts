@@ -19,8 +19,8 @@ import {
   type Draft,
   findMinimalDraft,
   resolveDraftConfig,
+  setRunLength,
   toDraft,
-  withLength,
 } from '../../../library/index.ts'
 import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 
@@ -42,7 +42,7 @@ export function suggestNextRuns(original: RunConfig, shown = original): NextRun[
   const runs: NextRun[] = listControls(original)
     .filter((control) => !isControl(shown, control))
     .map(({ kind, settings }) => ({ kind, draft: findMinimalDraft(settings, undefined, recipe) }))
-  const full = withLength(same, 'full')
+  const full = setRunLength(same, 'full')
   if (same.recipe && resolveDraftConfig(full).steps > original.steps)
     runs.unshift({ kind: 'full', draft: full })
   return runs.filter(({ draft }) => checkDraft(draft).config !== null)

@@ -5,7 +5,7 @@
  */
 
 import { isActive, isLockedByOtherTab, type ShownRoom } from '../../base/state.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
+import { listFreeTabs } from '../../record/cluster-view.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
@@ -21,7 +21,7 @@ export const listSiblingTabs = (room: ShownRoom) =>
 
 /** The tabs that a run could have: the free ones, and those of this browser that would give way. */
 export function listAvailableTabs(room: ShownRoom) {
-  const free = freeTabs(room)
+  const free = listFreeTabs(room)
   return room.tabs.filter(
     (tab) => free.includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')),
   )

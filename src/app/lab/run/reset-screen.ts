@@ -3,7 +3,7 @@
 import type { RunCoordinator } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
-import { keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { enterStep } from '../lessons/visit.ts'
 import { offerUndo } from '../page-actions.ts'
 import { leaveReplay, openReplay } from '../past-runs/replay.ts'
@@ -41,9 +41,13 @@ function rememberScreen(): () => void {
 /** Null if the screen has no results, or only the example for first visitors. */
 function captureResults() {
   const { run, metrics, room, replay } = useLab.getState()
-  if (replay?.example) return null
+  if (replay?.isExample) return null
   if (replay)
-    return { run: replay.kept, metrics: replay.cursor.recording.whole, insight: replay.insight }
+    return {
+      run: replay.storedRun,
+      metrics: replay.cursor.recording.allMetrics,
+      insight: replay.insight,
+    }
   if (!run || metrics.isEmpty) return null
-  return { run: keptRunOf(run, metrics, room, Date.now()), metrics, insight: findInsight(run.id) }
+  return { run: toStoredRun(run, metrics, room, Date.now()), metrics, insight: findInsight(run.id) }
 }

@@ -13,7 +13,12 @@ import {
   type RunConfig,
   resetMeasuredBatchSizes,
 } from '../../../engine/index.ts'
-import { findMinimalDraft, resolveDraft, toDraft, without } from '../../../library/index.ts'
+import {
+  findMinimalDraft,
+  removeDraftFields,
+  resolveDraft,
+  toDraft,
+} from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
@@ -164,7 +169,9 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const asked = simulated ? config : resetMeasuredBatchSizes(config)
   useLab.setState({
     simulated,
-    draft: isTyped ? draft : { ...without(findMinimalDraft(asked), 'workers'), ...workers },
+    draft: isTyped
+      ? draft
+      : { ...removeDraftFields(findMinimalDraft(asked), 'workers'), ...workers },
   })
   return [
     ...new Set([

@@ -8,7 +8,7 @@ import {
 import { isOnGpu, logIgnored, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
-import { simulatedWorkers } from '../../record/cluster-view.ts'
+import { createSimulatedWorkers } from '../../record/cluster-view.ts'
 import type { InterruptedRun, SimulationControls, SimulationListener } from '../action-types.ts'
 import { deleteCheckpoints } from '../past-runs/retention.ts'
 import { pastRunTexts } from '../past-runs/texts.ts'
@@ -112,7 +112,7 @@ export class SimulatedRun implements SimulationControls {
       id,
       config,
       phase: 'preparing',
-      workers: simulatedWorkers(config.workers),
+      workers: createSimulatedWorkers(config.workers),
       shards: null,
       parameters: null,
       message: '',

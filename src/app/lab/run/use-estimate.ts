@@ -5,11 +5,11 @@
 
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
-import { computingSeconds, type LocalWorkers } from '../../../cluster/index.ts'
-import { LARGE_MODEL_SIZE, type RunConfig, speedKeyOf } from '../../../engine/index.ts'
+import { estimateComputeSeconds, type LocalWorkers } from '../../../cluster/index.ts'
+import { getSpeedKey, LARGE_MODEL_SIZE, type RunConfig } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
-import { freeTabs } from '../../record/cluster-view.ts'
+import { listFreeTabs } from '../../record/cluster-view.ts'
 import { useKeptRuns } from '../past-runs/kept-runs.ts'
 import { useLab } from '../store.ts'
 import { inThread } from '../threads/job-thread.ts'
@@ -27,14 +27,15 @@ const LEARNED_FROM = 5
 export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse = false) {
   const cores = useLab((state) => state.cores)
   const inThisBrowser = useLab(
-    ({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length,
+    ({ room }) =>
+      listFreeTabs(room).filter(({ self, browser }) => self || browser === 'this').length,
   )
   const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
   const workers: LocalWorkers = isSimulated ? { kind: 'simulated' } : { kind: 'tabs', count: here }
   const kept = useKeptRuns(({ runs }) => runs)
   const computed = (run: RunConfig, { speed, threads, exchangeSecondsPerStep }: DevicePace) =>
     (here / config.workers) *
-    (computingSeconds(run, speed) / threads + run.steps * exchangeSecondsPerStep)
+    (estimateComputeSeconds(run, speed) / threads + run.steps * exchangeSecondsPerStep)
   // An imported run has no backends, and may come from any device.
   const alike = (kept ?? [])
     .filter(
@@ -43,7 +44,7 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
     )
     .filter(
       (run) =>
-        run.config.workers === config.workers && speedKeyOf(run.config) === speedKeyOf(config),
+        run.config.workers === config.workers && getSpeedKey(run.config) === getSpeedKey(config),
     )
     .slice(0, LEARNED_FROM)
   return {
@@ -52,7 +53,7 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
     /** Whether all tabs are in this browser, and would exchange for longer than they compute. */
     isPacedByWebRtc: ({ speed, threads, exchangeSecondsPerStep }: DevicePace): boolean =>
       here === config.workers &&
-      config.steps * exchangeSecondsPerStep > computingSeconds(config, speed) / threads,
+      config.steps * exchangeSecondsPerStep > estimateComputeSeconds(config, speed) / threads,
     /** @param run the same with any length */
     secondsOf(run: RunConfig, pace: DevicePace): number {
       const seconds = computed(run, pace)
@@ -89,7 +90,7 @@ function usePace(
     config.compressDownlink,
   ]
   const key = JSON.stringify([
-    speedKeyOf(config),
+    getSpeedKey(config),
     cores,
     workers,
     localWorkers,

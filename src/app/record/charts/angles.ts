@@ -1,4 +1,4 @@
-import { whyNoSketches } from '../../../engine/index.ts'
+import { findReasonAgainstSketches } from '../../../engine/index.ts'
 import type { Chart } from './chart.ts'
 import { buildSketchRows } from './rows.ts'
 
@@ -29,7 +29,7 @@ export const gradientAnglesChart: Chart = {
   ],
   summaryKey: 'directionAngle',
   explainEmpty: ({ config }, { maxStep, sketchCount }) =>
-    whyNoSketches(config) ??
+    findReasonAgainstSketches(config) ??
     (maxStep >= config.steps && sketchCount === 0
       ? 'This run has no sketches. Earlier releases and the backends of TensorFlow.js make none.'
       : null),

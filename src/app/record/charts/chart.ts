@@ -30,7 +30,7 @@ import { chartTexts } from './texts.ts'
  *       redrawsOn: 'steps',
  *       buildRows: (metrics, axis, smoothing) =>
  *         buildStepRows(metrics, axis, smoothing, { columns: ['learningRate'] }),
- *       listLines: (createWorkerLines) => createWorkerLines,
+ *       listLines: (workerLines) => workerLines,
  *       summaryKey: 'mean',
  *     }
  */
@@ -58,7 +58,7 @@ export interface Chart
     run?: TrafficContext,
   ): ChartRow[]
   /** Lists the lines to draw, given one line for each worker. */
-  listLines(workers: ChartLine[]): ChartLine[]
+  listLines(workerLines: ChartLine[]): ChartLine[]
   /** Lists published results to mark in the chart for comparison. */
   listReferences?(config: RunConfig): ChartProps['references']
   /**
@@ -153,8 +153,8 @@ const averagedModelLine: ChartLine = {
 }
 
 /** Returns the lines of the worst, mean and averaged model. A run with one worker has none. */
-export const listAggregateLines = (workers: readonly ChartLine[]): ChartLine[] =>
-  workers.length > 1 ? [worstLine, meanLine, averagedModelLine] : []
+export const listAggregateLines = (workerLines: readonly ChartLine[]): ChartLine[] =>
+  workerLines.length > 1 ? [worstLine, meanLine, averagedModelLine] : []
 
 /**
  * Creates a line for each worker from the workers' names, which are in the order of their ranks.

@@ -1,3 +1,7 @@
+/*
+ * The chart of a cross-device run that shows three percentiles of the accuracy over its clients.
+ */
+
 import { differentialPrivacyOf } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import type { Chart } from './chart.ts'
@@ -9,7 +13,6 @@ const percentileLines = [
   { key: 'clientsLow', name: '10th percentile', faint: true },
 ] as const
 
-/** The spread of the global model's accuracy over the clients of a cross-device run. */
 export const clientAccuracyChart: Chart = {
   name: 'clients',
   appliesTo: 'clients',

@@ -6,7 +6,7 @@
 
 import { findPartnerKind } from '../../../engine/index.ts'
 import { formatNumber, formatPlace } from '../../base/format.ts'
-import { averagesWithAll } from '../cluster-view.ts'
+import { isAveragingGlobal } from '../cluster-view.ts'
 import { findLatestResult, isExactConsensus } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
 import { buildSharedValueRows, buildSketchRows, type ChartRow } from './rows.ts'
@@ -74,7 +74,7 @@ export const consensusChart: Chart = {
         .every(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') < 0)
     )
       return 'Measured once training has sent enough to afford it, and at the end'
-    if (!averagesWithAll(config)) return 'The models are equal so far.'
+    if (!isAveragingGlobal(config)) return 'The models are equal so far.'
     return findPartnerKind(config) === 'neighbors'
       ? 'All models are equal after each round, because every worker is a neighbor of every other. With four workers on a ring they differ.'
       : 'All models are equal after each round, because this algorithm averages over all workers.'

@@ -3,7 +3,7 @@
  * one position of the x axis. Long runs are downsampled, and lines can be smoothed.
  */
 
-import { wilsonInterval } from '../../../cluster/index.ts'
+import { computeWilsonInterval } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
 import { downsampleLine } from '../metrics/downsample.ts'
 import { listCompleteSketchedSteps, listEvaluatedSteps } from '../metrics/latest.ts'
@@ -182,7 +182,7 @@ export function buildResultRows(
     const testedExamples =
       averagedColumn === 'averagedAccuracy' && readSharedValue(metrics, step, 'averagedExamples')
     if (testedExamples && averagedResult !== undefined) {
-      const [low, high] = wilsonInterval(averagedResult * testedExamples, testedExamples)
+      const [low, high] = computeWilsonInterval(averagedResult * testedExamples, testedExamples)
       row[lowKey('averaged')] = low * factor
       row[highKey('averaged')] = high * factor
     }

@@ -4,10 +4,10 @@
  */
 
 import {
+  computeRunResult,
+  listSketchedSteps,
   type RunResult,
-  runResult,
   type SketchedStep,
-  sketchedStepsIn,
 } from '../../../cluster/index.ts'
 import { sum } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
@@ -23,7 +23,7 @@ export function findLatestResult(metrics: MetricsStore): RunResult | null {
     ({ evaluations }) => evaluations.last('step') === step,
   )
   const averagedModelRow = leadingWorker?.evaluations.findLastRowWith('averagedAccuracy') ?? -1
-  return runResult(
+  return computeRunResult(
     lastEvaluations,
     averagedModelRow < 0 ? undefined : leadingWorker?.evaluationEventAt(averagedModelRow),
   )
@@ -71,9 +71,9 @@ export function findLatestClassAccuracies(metrics: MetricsStore): LatestClassAcc
   const reportingWorkers = evaluatedWorkers.filter(
     ({ evaluations }) => evaluations.last('step') === step,
   )
-  const reports = reportingWorkers.map(({ rank, classAccuracies: byClass }) => ({
+  const reports = reportingWorkers.map(({ rank, classAccuracies }) => ({
     rank,
-    ...byClass[byClass.length - 1],
+    ...classAccuracies[classAccuracies.length - 1],
   }))
   if (reports.length === 0 || step === 0) return null
   return {
@@ -112,7 +112,7 @@ export function findClassAccuracy(
  * are left out, because their other sketches may still arrive.
  */
 export function listCompleteSketchedSteps(metrics: MetricsStore): SketchedStep[] {
-  const steps = sketchedStepsIn(metrics.listWorkers().flatMap(({ sketches }) => sketches))
+  const steps = listSketchedSteps(metrics.listWorkers().flatMap(({ sketches }) => sketches))
   const lastCompleteIndex = steps.findLastIndex(({ workers }, i) => {
     const expectedWorkerCount = steps[i - 1]?.workers.length ?? metrics.workers.size
     return workers.length >= expectedWorkerCount

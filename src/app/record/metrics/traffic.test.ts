@@ -1,7 +1,7 @@
 // @module-tag long
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { simulate } from '../../../cluster/index.ts'
-import { withEvents } from '../../../cluster/results/events.fixture.ts'
+import { simulateWithEvents } from '../../../cluster/results/events.fixture.ts'
 import {
   type Backend,
   chooseBackend,
@@ -27,7 +27,7 @@ const small = { workers: 4, trainImages: 80, testImages: 10, steps: 6, batchSize
 
 async function train(settings: RunConfigInput) {
   const config = parseRunConfig({ ...small, ...settings })
-  const { summary, events } = await withEvents(simulate, { run: 'test', config, backend })
+  const { summary, events } = await simulateWithEvents(simulate, { run: 'test', config, backend })
   const metrics = createMetricsStore(events)
   const parameters = metrics.listWorkers()[0].finished?.parameters ?? null
   const run = { config, parameters, workerCount: config.workers }

@@ -1,8 +1,8 @@
 import { openDB } from 'idb'
 import { afterEach, expect, it, vi } from 'vitest'
-import { noInsight } from '../predictions/recorded-insight.ts'
+import { EMPTY_INSIGHT } from '../predictions/recorded-insight.ts'
 import { openArchive } from './archive.ts'
-import { archivedRun } from './finished-run.fixture.ts'
+import { createArchivedRun } from './finished-run.fixture.ts'
 
 afterEach(async () => {
   vi.restoreAllMocks()
@@ -10,7 +10,7 @@ afterEach(async () => {
   for (const { id } of await archive.list()) await archive.remove(id)
 })
 
-const files = { metrics: new Uint8Array([1, 2, 3]), insight: noInsight }
+const files = { metrics: new Uint8Array([1, 2, 3]), insight: EMPTY_INSIGHT }
 
 it('keeps runs where the browser stores no Blobs, as in private windows of Safari', async () => {
   const { put } = IDBObjectStore.prototype
@@ -26,7 +26,7 @@ it('keeps runs where the browser stores no Blobs, as in private windows of Safar
     return put.apply(this, args)
   })
   const archive = await openArchive()
-  await archive.put(archivedRun('a', 1), files)
+  await archive.put(createArchivedRun('a', 1), files)
   expect(await archive.files('a')).toEqual(files)
 })
 
@@ -35,13 +35,13 @@ it('reads the Blobs that earlier versions have stored', async () => {
   const database = await openDB('tabswarm-runs', 1)
   const metrics = new Blob([files.metrics])
   await database.put('metrics', metrics, 'first')
-  await database.put('metrics', { metrics, insight: noInsight }, 'second')
+  await database.put('metrics', { metrics, insight: EMPTY_INSIGHT }, 'second')
   database.close()
   expect(await archive.files('first')).toEqual({ ...files, insight: null })
   expect(await archive.files('second')).toEqual(files)
 })
 
-it('opens its database anew when the browser has ended the connection', async () => {
+it('reopens its database when the browser has closed the connection', async () => {
   const connections: IDBDatabase[] = []
   const { transaction } = IDBDatabase.prototype
   vi.spyOn(IDBDatabase.prototype, 'transaction').mockImplementation(function (
@@ -52,7 +52,7 @@ it('opens its database anew when the browser has ended the connection', async ()
     return transaction.apply(this, args)
   })
   const archive = await openArchive()
-  await archive.put(archivedRun('a', 1), files)
+  await archive.put(createArchivedRun('a', 1), files)
   connections[0].close()
   connections[0].dispatchEvent(new Event('close'))
   expect(await archive.files('a')).toEqual(files)

@@ -2,25 +2,25 @@ import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { archiveStashedRun, stashRun } from '../../lab/past-runs/left-run.ts'
 import { createMetricsStore } from '../metrics/store.fixture.ts'
-import { beyondLimits, memoryArchive, orInMemory } from './archive.ts'
-import { archivedRun } from './finished-run.fixture.ts'
+import { addMemoryFallback, createMemoryArchive, listRunsOverLimits } from './archive.ts'
+import { createArchivedRun } from './finished-run.fixture.ts'
 import { readMetrics } from './metrics-file.ts'
 
-it('has room for the newest runs: so many, and so many bytes, and for the newest whatever its size', () => {
-  const runs = ['e', 'd', 'c', 'b', 'a'].map((id, i) => archivedRun(id, 5 - i))
+it('limits the number and the bytes of runs, but always keeps the newest', () => {
+  const runs = ['e', 'd', 'c', 'b', 'a'].map((id, i) => createArchivedRun(id, 5 - i))
   const dropped = (limits: { runs: number; bytes: number }) =>
-    beyondLimits(runs, limits).map(({ id }) => id)
+    listRunsOverLimits(runs, limits).map(({ id }) => id)
   expect(dropped({ runs: 5, bytes: 50 })).toEqual([])
   expect(dropped({ runs: 3, bytes: 50 })).toEqual(['b', 'a'])
   expect(dropped({ runs: 5, bytes: 45 })).toEqual(['a'])
   expect(dropped({ runs: 5, bytes: 5 })).toEqual(['d', 'c', 'b', 'a'])
 })
 
-it('keeps, lists newest first, renames and removes, where the browser refuses too', async () => {
-  const archive = memoryArchive()
+it('stores, lists newest first, renames and removes runs, also if the browser refuses to store them', async () => {
+  const archive = createMemoryArchive()
   const files = { metrics: new Uint8Array(1), insight: null }
-  await archive.put(archivedRun('old', 1), files)
-  await archive.put(archivedRun('new', 2), files)
+  await archive.put(createArchivedRun('old', 1), files)
+  await archive.put(createArchivedRun('new', 2), files)
   await archive.rename('old', 'my run')
   expect((await archive.list()).map(({ name }) => name)).toEqual(['new', 'my run'])
   expect(await archive.files('old')).toEqual(files)
@@ -33,11 +33,11 @@ it('keeps a run in memory where the database has no room for it', async () => {
   const files = { metrics: new Uint8Array(1), insight: null }
   const refused: string[] = []
   const full = {
-    ...memoryArchive(),
+    ...createMemoryArchive(),
     put: () => Promise.reject(new DOMException('', 'QuotaExceededError')),
   }
-  const archive = orInMemory(full, ({ id }) => refused.push(id))
-  await archive.put(archivedRun('a', 1), files)
+  const archive = addMemoryFallback(full, ({ id }) => refused.push(id))
+  await archive.put(createArchivedRun('a', 1), files)
   expect(refused).toEqual(['a'])
   expect((await archive.list()).map(({ id }) => id)).toEqual(['a'])
   expect(await archive.files('a')).toEqual(files)
@@ -45,14 +45,14 @@ it('keeps a run in memory where the database has no room for it', async () => {
   expect(await archive.list()).toEqual([])
 })
 
-it('gets the end of a run from a page that closed before it was stored, once', async () => {
-  const archive = memoryArchive()
+it('stores the end of a run exactly once if its page closed before storing it', async () => {
+  const archive = createMemoryArchive()
   await archive.put(
-    { ...archivedRun('a', 1), end: 'stopped', name: 'my run' },
+    { ...createArchivedRun('a', 1), end: 'stopped', name: 'my run' },
     { metrics: new Uint8Array(1), insight: null },
   )
   const metrics = createMetricsStore([stepEvent(0, 160), finishedEvent(0, 160)])
-  stashRun(archivedRun('a', 2), metrics)
+  stashRun(createArchivedRun('a', 2), metrics)
   await archiveStashedRun(archive)
   expect(await archive.list()).toMatchObject([
     { id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 },

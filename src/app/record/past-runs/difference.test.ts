@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../../engine/index.ts'
-import { withRuleName } from '../../../library/index.ts'
+import { setRuleName } from '../../../library/index.ts'
 import {
   describeChange,
   describeDifferences,
@@ -123,7 +123,7 @@ it('calls typed rules by their names, and says what differs where a name is not 
     parseRunConfig({
       algorithm: {
         id: 'own-rule',
-        rule: withRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name),
+        rule: setRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name),
       },
     })
   expect(nameByDifferences([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual([
@@ -135,7 +135,7 @@ it('calls typed rules by their names, and says what differs where a name is not 
   ).toEqual(['Mine: beta = 0.5', 'Mine: beta = 0.9', 'beta = 0.7'])
   expect(formatRunTitle(ruleWith(0.5, 'Light'))).toMatch(/^Light, ring/)
   expect(findOnlyDifference(ruleWith(0.5, 'Light'), ruleWith(0.5, 'Renamed'))).toBeNull()
-  expect(withRuleName(withRuleName('x = x - eta g', 'A'), '')).toBe('x = x - eta g')
+  expect(setRuleName(setRuleName('x = x - eta g', 'A'), '')).toBe('x = x - eta g')
 })
 
 it('names runs by the settings that the user has set, and gives no two the same name', () => {

@@ -1,3 +1,11 @@
+/*
+ * Compares the settings of runs and puts their differences into words: for the names of runs in
+ * charts and tables, and for the sentence that concludes a run.
+ *
+ * A setting is identified by its path in the configuration, such as 'algorithm.id'. A "rule" is an
+ * update rule that the user has typed as text. A "recipe" is a preset that fills in other settings.
+ */
+
 import {
   hasClients,
   modalities,
@@ -6,137 +14,160 @@ import {
   shortened,
 } from '../../../engine/index.ts'
 import {
-  activeFields,
   type Draft,
-  fieldValue,
+  describeRuleDifferences,
   findMinimalDraft,
-  isAsked,
-  isFileContent,
-  nameOfRule,
-  ruleApart,
-  ruleInOneLine,
-  ruleLabel,
+  formatRuleInOneLine,
+  getFieldValue,
+  isFieldShown,
+  isFileContentSetting,
+  labelRule,
+  listActiveFields,
+  readRuleName,
   toDraft,
 } from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { chartTexts } from '../charts/texts.ts'
-import { type KeptRun, methodOf, runTitle } from './kept-run.ts'
+import { formatRunTitle, getAlgorithmTitle, type StoredRun } from './stored-run.ts'
 
-/** Most differences in the name of a run. More would not be a name anymore. */
+/** The name of a run lists at most this many differences. */
 const MAX_DIFFERENCES = 3
 
 /** Evaluation settings, which do not make a run a different one. */
-const ofLooking = new Set([
+const EVALUATION_PATHS = new Set([
   'evaluateEvery',
   'evaluateBetweenRounds',
   'evaluateAveraged',
   'testImages',
 ])
 
-const RULE = 'algorithm.rule'
+const RULE_PATH = 'algorithm.rule'
 
-/** A field that matters for a run, as text. */
-interface Chosen {
+/** A setting that has an effect on a run, with its values as text. */
+interface ActiveSetting {
   path: string
   value: string
-  usual: string
+  defaultValue: string
 }
-
-/** Empty lines and notes make no difference to a typed rule, except for its name. */
-function textOf(path: string, value: string | number | boolean): string {
-  if (path !== RULE) return String(value)
-  const name = nameOfRule(String(value)).trim()
-  return ruleInOneLine(String(value)) + (name && ` # name: ${name}`)
-}
-
-/** Each takes a call of the resolver, and a table asks for it several times. */
-const known = new WeakMap<RunConfig, Chosen[]>()
 
 /**
- * Whatever somebody has given, a run's length is its number of steps, or with clients of rounds.
+ * Turns a value into text that can be compared. In a typed rule, empty lines and comments are
+ * ignored, except for the comment with its name.
  */
-function chosenIn(config: RunConfig): Chosen[] {
-  const before = known.get(config)
-  if (before) return before
-  const many = hasClients(config)
-  const draft = { ...toDraft(config), ...(many && { rounds: String(config.steps) }) }
-  const chosen = activeFields(draft)
-    .filter(({ path }) => !many || path !== 'steps')
+function toComparableText(path: string, value: string | number | boolean): string {
+  if (path !== RULE_PATH) return String(value)
+  const name = readRuleName(String(value)).trim()
+  return formatRuleInOneLine(String(value)) + (name && ` # name: ${name}`)
+}
+
+/** Caches `listActiveSettings`, which is slow and is called several times for each table. */
+const activeSettingsCache = new WeakMap<RunConfig, ActiveSetting[]>()
+
+/**
+ * Lists the settings that have an effect on a run. However its length was given, it is listed in
+ * steps, or in rounds for a run with clients.
+ */
+function listActiveSettings(config: RunConfig): ActiveSetting[] {
+  const cachedSettings = activeSettingsCache.get(config)
+  if (cachedSettings) return cachedSettings
+  const isCrossDevice = hasClients(config)
+  const draft = { ...toDraft(config), ...(isCrossDevice && { rounds: String(config.steps) }) }
+  const settings = listActiveFields(draft)
+    .filter(({ path }) => !isCrossDevice || path !== 'steps')
     .map((field) => ({
       path: field.path,
-      value: textOf(field.path, fieldValue(draft, field)),
-      usual: textOf(field.path, field.initial),
+      value: toComparableText(field.path, getFieldValue(draft, field)),
+      defaultValue: toComparableText(field.path, field.initial),
     }))
-  known.set(config, chosen)
-  return chosen
+  activeSettingsCache.set(config, settings)
+  return settings
 }
 
 /** Names a run by its differences from another one: "Dirichlet α 100, Topology ring". */
-export function differenceText(config: RunConfig, other: RunConfig): string {
-  const others = toDraft(other)
-  const parts = chosenIn(config).flatMap(({ path, value, usual }) => {
+export function describeDifferences(config: RunConfig, otherConfig: RunConfig): string {
+  const otherDraft = toDraft(otherConfig)
+  const parts = listActiveSettings(config).flatMap(({ path, value, defaultValue }) => {
     // If the other algorithm lacks a hyperparameter, it is mentioned only if it differs from its
     // default.
-    const before = textOf(path, others[path] ?? usual)
-    return ofLooking.has(path) || value === before ? [] : [valueText(path, value, [before])]
+    const otherValue = toComparableText(path, otherDraft[path] ?? defaultValue)
+    return EVALUATION_PATHS.has(path) || value === otherValue
+      ? []
+      : [formatLabeledValue(path, value, [otherValue])]
   })
   if (parts.length === 0)
-    return config.algorithm.id === other.algorithm.id
+    return config.algorithm.id === otherConfig.algorithm.id
       ? chartTexts.runs.same
-      : methodOf(config.algorithm)
+      : getAlgorithmTitle(config.algorithm)
   return parts.length > MAX_DIFFERENCES
     ? `${parts.slice(0, MAX_DIFFERENCES).join(', ')} …`
     : parts.join(', ')
 }
 
-/** A value with its name, which algorithms and rules do not need. */
-const valueText = (path: string, value: string, others: readonly string[]) =>
-  path === 'algorithm.id' || path === RULE
-    ? fieldText(path, value, others)
-    : `${fieldLabel(path)} ${fieldText(path, value)}`
+/** Formats a value with the label of its setting. Algorithms and rules need no label. */
+const formatLabeledValue = (path: string, value: string, otherValues: readonly string[]) =>
+  path === 'algorithm.id' || path === RULE_PATH
+    ? formatSettingValue(path, value, otherValues)
+    : `${fieldLabel(path)} ${formatSettingValue(path, value)}`
 
 /** The setting in which a run differs from another one. */
-export interface OnlyDifference {
+export interface SettingDifference {
   path: string
   value: string
-  other: string
+  otherValue: string
 }
 
-/** Settings that decide where and how a run is computed, and hardly what comes out. */
-const ofMachines = new Set(['backend', 'links'])
+/** Settings that decide where and how a run is computed, and hardly affect its result. */
+const HARDWARE_PATHS = new Set(['backend', 'links'])
 
 /**
- * The only setting in which two runs differ; null if there is none, or more than one. Another
- * algorithm counts as one difference, with its own usual hyperparameters and whatever only one of
- * the two uses.
+ * Returns the only setting in which two runs differ, or null if there is none or more than one.
+ * Another algorithm counts as one difference, together with its default hyperparameters and the
+ * settings that only one of the two runs uses.
  */
-export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDifference | null {
-  const drafts = [toDraft(config), toDraft(other)]
-  const others = new Map(chosenIn(other).map((field) => [field.path, field]))
+export function findOnlyDifference(
+  config: RunConfig,
+  otherConfig: RunConfig,
+): SettingDifference | null {
+  const drafts = [toDraft(config), toDraft(otherConfig)]
+  const otherSettings = new Map(listActiveSettings(otherConfig).map((field) => [field.path, field]))
   // A run whose length is given in epochs has a number of steps too, so all runs can be compared by
   // their steps.
-  const haveSameEpochs = config.epochs > 0 && config.epochs === other.epochs
-  const matters = (path: string) => {
+  const haveSameEpochs = config.epochs > 0 && config.epochs === otherConfig.epochs
+  const isCompared = (path: string) => {
     if (path === 'steps' || path === 'rounds') return !haveSameEpochs
-    // Clients give the same model whoever plays them.
-    if (path === 'workers' && hasClients(config) && hasClients(other)) return false
-    return path !== 'epochs' && drafts.every((draft) => isAsked(path, draft, true))
+    // The result of a run with clients does not depend on how many workers simulate them.
+    if (path === 'workers' && hasClients(config) && hasClients(otherConfig)) return false
+    return path !== 'epochs' && drafts.every((draft) => isFieldShown(path, draft, true))
   }
-  const differences = chosenIn(config).flatMap(({ path, value, usual }) => {
-    const same = others.get(path)
-    if (!same || ofLooking.has(path) || ofMachines.has(path) || !matters(path)) return []
-    const areUsual = path.startsWith('algorithm.') && value === usual && same.value === same.usual
+  const differences = listActiveSettings(config).flatMap(({ path, value, defaultValue }) => {
+    const otherSetting = otherSettings.get(path)
+    if (
+      !otherSetting ||
+      EVALUATION_PATHS.has(path) ||
+      HARDWARE_PATHS.has(path) ||
+      !isCompared(path)
+    )
+      return []
+    const areBothDefault =
+      path.startsWith('algorithm.') &&
+      value === defaultValue &&
+      otherSetting.value === otherSetting.defaultValue
     const isSame =
-      path === RULE ? ruleInOneLine(value) === ruleInOneLine(same.value) : value === same.value
-    return isSame || areUsual ? [] : [{ path, value, other: same.value }]
+      path === RULE_PATH
+        ? formatRuleInOneLine(value) === formatRuleInOneLine(otherSetting.value)
+        : value === otherSetting.value
+    return isSame || areBothDefault ? [] : [{ path, value, otherValue: otherSetting.value }]
   })
   return differences.length === 1 ? differences[0] : null
 }
 
-/** Counts, which read better before their name: "8 workers". */
-const countedIn = ({ example, examples }: Nouns): Record<string, [one: string, more: string]> => ({
+/** Returns the nouns of the settings that are counts, which read better as "8 workers". */
+const getCountNouns = ({
+  example,
+  examples,
+}: Nouns): Record<string, [singular: string, plural: string]> => ({
   workers: ['worker', 'workers'],
   clients: ['client', 'clients'],
   clientsPerRound: ['client in a round', 'clients in a round'],
@@ -156,7 +187,7 @@ const countedIn = ({ example, examples }: Nouns): Record<string, [one: string, m
  * Settings whose labels are whole phrases, which do not fit into a sentence without quotation
  * marks.
  */
-const phrases = new Set([
+const PATHS_WITH_PHRASE_LABELS = new Set([
   'candidates',
   'shift',
   'maxStaleRounds',
@@ -165,83 +196,101 @@ const phrases = new Set([
   'speedRatio',
 ])
 
-const shardKinds: Record<string, string> = { iid: 'IID', dirichlet: 'non-IID' }
+const partitionLabels: Record<string, string> = { iid: 'IID', dirichlet: 'non-IID' }
 
 /**
  * Begins a sentence with a difference: "With Dirichlet α 0.1 instead of 100", "Without crop and
  * flip"
  */
-export function changeText(
-  { path, value, other }: OnlyDifference,
+export function describeChange(
+  { path, value, otherValue }: SettingDifference,
   nouns = modalities.images.nouns,
 ): string {
-  const counted = countedIn(nouns)
-  if (path === RULE) return ruleChange(ruleApart(value, [other]), ruleApart(other, [value]))
+  const countNouns = getCountNouns(nouns)
+  if (path === RULE_PATH)
+    return describeRuleChange(
+      describeRuleDifferences(value, [otherValue]),
+      describeRuleDifferences(otherValue, [value]),
+    )
   const label = path === 'alpha' ? fieldLabel(path) : lowerFirst(fieldLabel(path))
   if (value === 'true' || value === 'false')
     return `${value === 'true' ? 'With' : 'Without'} ${path.startsWith('algorithm.') ? `“${fieldLabel(path)}”` : label}`
-  const [now, before] = [value, other].map((option) =>
-    (path === 'algorithm.id' ? methodOf(option) : optionLabel(option, path)).replace(
-      / \(.*\)$|:.*$/,
-      '',
-    ),
-  )
-  if (Object.hasOwn(counted, path))
-    return `With ${formatCount(Number(value))} ${counted[path][value === '1' ? 0 : 1]} instead of ${formatCount(Number(other))}`
-  if (path === 'partition' && value in shardKinds && other in shardKinds)
-    return `With ${shardKinds[value]} instead of ${shardKinds[other]} shards`
-  if (phrases.has(path)) return `With “${fieldLabel(path)}” set to ${now} instead of ${before}`
-  if (path === 'algorithm.id' || path === 'model' || path === 'privacy.id') {
-    if (value === 'none') return `Without ${before}`
-    return other === 'none' ? `With ${now}` : `With ${now} instead of ${before}`
+  const newText = getShortOptionLabel(path, value)
+  const oldText = getShortOptionLabel(path, otherValue)
+  if (Object.hasOwn(countNouns, path)) {
+    const [singular, plural] = countNouns[path]
+    return `With ${formatCount(Number(value))} ${value === '1' ? singular : plural} instead of ${formatCount(Number(otherValue))}`
   }
-  if (value === 'none') return `Without the ${label} “${before}”`
-  if (other === 'none') return `With the ${label} “${now}”`
-  return /\s/.test(now + before)
-    ? `With ${label} “${now}” instead of “${before}”`
-    : `With ${label} ${now} instead of ${before}`
+  if (path === 'partition' && value in partitionLabels && otherValue in partitionLabels)
+    return `With ${partitionLabels[value]} instead of ${partitionLabels[otherValue]} shards`
+  if (PATHS_WITH_PHRASE_LABELS.has(path))
+    return `With “${fieldLabel(path)}” set to ${newText} instead of ${oldText}`
+  if (path === 'algorithm.id' || path === 'model' || path === 'privacy.id') {
+    if (value === 'none') return `Without ${oldText}`
+    return otherValue === 'none' ? `With ${newText}` : `With ${newText} instead of ${oldText}`
+  }
+  if (value === 'none') return `Without the ${label} “${oldText}”`
+  if (otherValue === 'none') return `With the ${label} “${newText}”`
+  return /\s/.test(newText + oldText)
+    ? `With ${label} “${newText}” instead of “${oldText}”`
+    : `With ${label} ${newText} instead of ${oldText}`
 }
 
-/** What a typed rule says now, and what it said before. */
-function ruleChange(now: string, before: string): string {
-  if (now && before) return `With “${now}” instead of “${before}”`
-  if (now) return `With “${now}”`
-  return before ? `Without “${before}”` : 'With its lines in another order'
+/** Returns the label of an option without its explanation in parentheses or after a colon. */
+function getShortOptionLabel(path: string, option: string): string {
+  const fullLabel = path === 'algorithm.id' ? getAlgorithmTitle(option) : optionLabel(option, path)
+  return fullLabel.replace(/ \(.*\)$|:.*$/, '')
+}
+
+/** Describes how a typed rule has changed, given the lines that only one of its versions has. */
+function describeRuleChange(newText: string, oldText: string): string {
+  if (newText && oldText) return `With “${newText}” instead of “${oldText}”`
+  if (newText) return `With “${newText}”`
+  return oldText ? `Without “${oldText}”` : 'With its lines in another order'
 }
 
 const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1)
 
 /**
- * The text for a field's value.
- * @param others what other runs have there: of a rule, only what these do not say is shown
+ * Formats the value of a setting.
+ * @param otherValues the values of other runs. Of a typed rule, only the lines that these lack are
+ * shown.
  */
-export function fieldText(path: string, value: string, others: readonly string[] = []): string {
-  if (path === 'algorithm.id') return methodOf(value)
-  if (path === RULE) return (others.length > 0 && ruleLabel(value, others)) || value
-  if (isFileContent(path)) return shortened(value)
+export function formatSettingValue(
+  path: string,
+  value: string,
+  otherValues: readonly string[] = [],
+): string {
+  if (path === 'algorithm.id') return getAlgorithmTitle(value)
+  if (path === RULE_PATH) return (otherValues.length > 0 && labelRule(value, otherValues)) || value
+  if (isFileContentSetting(path)) return shortened(value)
   return value === 'true' || value === 'false'
     ? chartTexts.runs.switch[value]
     : optionLabel(value, path)
 }
 
-/** All fields that matter for a run, with their defaults as `usual`. */
-export const settingsOf = (config: RunConfig): { label: string; value: string; usual: string }[] =>
-  chosenIn(config).map(({ path, value, usual }) => ({
+/** Lists the settings that have an effect on a run, formatted for display. */
+export const listFormattedSettings = (
+  config: RunConfig,
+): { label: string; value: string; defaultValue: string }[] =>
+  listActiveSettings(config).map(({ path, value, defaultValue }) => ({
     label: fieldLabel(path),
-    value: fieldText(path, value),
-    usual: fieldText(path, usual),
+    value: formatSettingValue(path, value),
+    defaultValue: formatSettingValue(path, defaultValue),
   }))
 
 /**
- * The fields that matter in any of the configurations, each with what they have there: null if it
- * does not matter.
+ * Lists each setting that is active in any of the configurations. `fields` has one entry for each
+ * configuration, null where the setting is not active. `values` has the values that exist.
  */
-function sideBySide(
+function alignSettings(
   configs: readonly RunConfig[],
-): { path: string; fields: (Chosen | null)[]; values: string[] }[] {
-  const all = configs.map((config) => new Map(chosenIn(config).map((field) => [field.path, field])))
-  return [...new Set(all.flatMap((fields) => [...fields.keys()]))].map((path) => {
-    const fields = all.map((one) => one.get(path) ?? null)
+): { path: string; fields: (ActiveSetting | null)[]; values: string[] }[] {
+  const settingsByConfig = configs.map(
+    (config) => new Map(listActiveSettings(config).map((field) => [field.path, field])),
+  )
+  return [...new Set(settingsByConfig.flatMap((fields) => [...fields.keys()]))].map((path) => {
+    const fields = settingsByConfig.map((settingsByPath) => settingsByPath.get(path) ?? null)
     return { path, fields, values: fields.flatMap((field) => field?.value ?? []) }
   })
 }
@@ -253,119 +302,135 @@ export interface ComparedField {
   values: (string | null)[]
 }
 
-/** All fields that matter in any of the configurations, in the order of the form. */
-export const comparedFields = (configs: readonly RunConfig[]): ComparedField[] =>
-  sideBySide(configs).map(({ path, fields, values }) => ({
+/** Lists the settings that are active in any of the configurations, in the order of the form. */
+export const listComparedFields = (configs: readonly RunConfig[]): ComparedField[] =>
+  alignSettings(configs).map(({ path, fields, values }) => ({
     label: fieldLabel(path),
-    values: fields.map((field) => field && fieldText(path, field.value, values)),
+    values: fields.map((field) => field && formatSettingValue(path, field.value, values)),
   }))
 
-/** The fields whose values differ. */
-export const differingFields = (configs: readonly RunConfig[]): ComparedField[] =>
-  comparedFields(configs).filter(({ values }) => values.some((value) => value !== values[0]))
+export const listDifferingFields = (configs: readonly RunConfig[]): ComparedField[] =>
+  listComparedFields(configs).filter(({ values }) => values.some((value) => value !== values[0]))
 
-const choices = new WeakMap<RunConfig, Draft>()
+const minimalDraftCache = new WeakMap<RunConfig, Draft>()
 
 /**
- * Whether somebody has chosen a setting for one of these runs. Otherwise it has only followed
- * another choice, as the rate follows the algorithm.
+ * Returns whether the user has set this setting in any of these runs. Otherwise it has only
+ * followed from another choice, as the learning rate follows from the algorithm.
  */
-const isChosenIn = (configs: readonly RunConfig[], path: string) =>
+const isSetByUser = (configs: readonly RunConfig[], path: string) =>
   configs.some((config) => {
-    const draft = choices.get(config) ?? findMinimalDraft(config)
-    choices.set(config, draft)
+    const draft = minimalDraftCache.get(config) ?? findMinimalDraft(config)
+    minimalDraftCache.set(config, draft)
     return path in draft
   })
 
 /** These are always worth naming, also where a recipe has set them. */
-const ofJob = ['algorithm.id', 'model', 'dataset', 'alpha', 'workers']
+const MAIN_PATHS = ['algorithm.id', 'model', 'dataset', 'alpha', 'workers']
 
-/** What all configurations have in common: their job, and whatever else has been chosen. */
-export const commonSettings = (configs: readonly RunConfig[]): string[] =>
-  sideBySide(configs)
+/**
+ * Describes what all configurations have in common: the main settings, and those that the user has
+ * set.
+ */
+export const describeCommonSettings = (configs: readonly RunConfig[]): string[] =>
+  alignSettings(configs)
     .filter(
       ({ path, values }) =>
         values.length === configs.length &&
         new Set(values).size === 1 &&
         path !== 'seed' &&
-        !ofLooking.has(path),
+        !EVALUATION_PATHS.has(path),
     )
     .filter(
       ({ path }) =>
-        [...ofJob, 'steps', 'topology'].includes(path) || isChosenIn(configs.slice(0, 1), path),
+        [...MAIN_PATHS, 'steps', 'topology'].includes(path) ||
+        isSetByUser(configs.slice(0, 1), path),
     )
-    .map(({ path, values }) => `${fieldLabel(path)}: ${fieldText(path, values[0])}`)
+    .map(({ path, values }) => `${fieldLabel(path)}: ${formatSettingValue(path, values[0])}`)
 
 /**
  * Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α
  * 0.1, Seed 43".
  */
-export function namesAmong(configs: readonly RunConfig[]): string[] {
-  // An uncompressed run has no use for the bits, but they are what people choose.
-  const bits = configs.map(({ valueBits }) => ({
+export function nameByDifferences(configs: readonly RunConfig[]): string[] {
+  // `valueBits` is not active in an uncompressed run. It is compared anyway, because users choose
+  // it.
+  const valueBitsSettings = configs.map(({ valueBits }) => ({
     path: 'valueBits',
     value: `${valueBits}`,
-    usual: '32',
+    defaultValue: '32',
   }))
-  const differing = sideBySide(configs)
+  const differingSettings = alignSettings(configs)
     .map((field) =>
       field.path === 'valueBits'
-        ? { ...field, fields: bits, values: bits.map(({ value }) => value) }
+        ? {
+            ...field,
+            fields: valueBitsSettings,
+            values: valueBitsSettings.map(({ value }) => value),
+          }
         : field,
     )
     .filter(({ values }) => new Set(values).size > 1)
-  type Field = (typeof differing)[number]
-  const namesBy = (named: Field[]) =>
+  type Field = (typeof differingSettings)[number]
+  const buildNames = (namedSettings: Field[]) =>
     configs.map((_, i) =>
-      named
+      namedSettings
         .flatMap(({ path, fields, values }) =>
-          fields[i] ? valueText(path, fields[i].value, values) : [],
+          fields[i] ? formatLabeledValue(path, fields[i].value, values) : [],
         )
         .join(', '),
     )
-  const placeOf = ({ path }: Field) => (path === 'algorithm.id' ? 0 : path === 'seed' ? 2 : 1)
-  // Finding the choices of a run with a recipe takes a tenth of a second, so two runs that differ
-  // stand for all.
-  const twoWith = ({ fields, values }: Field) =>
+  // In a name, the algorithm comes first and the seed last.
+  const getSortOrder = ({ path }: Field) => {
+    if (path === 'algorithm.id') return 0
+    return path === 'seed' ? 2 : 1
+  }
+  // `isSetByUser` takes a tenth of a second for a run with a recipe, so it gets only two runs that
+  // differ.
+  const pickTwoDifferingConfigs = ({ fields, values }: Field) =>
     [...new Set(values)]
       .slice(0, 2)
-      .map((value) => configs[fields.findIndex((one) => one?.value === value)])
-  const named = differing.filter(
-    ({ path }, i) =>
-      ofJob.includes(path) ||
-      (!ofLooking.has(path) &&
-        !ofMachines.has(path) &&
-        path !== 'compressUpdates' &&
-        isChosenIn(twoWith(differing[i]), path)),
-  )
+      .map((value) => configs[fields.findIndex((field) => field?.value === value)])
+  const namedSettings = differingSettings.filter((field) => {
+    const { path } = field
+    if (MAIN_PATHS.includes(path)) return true
+    if (EVALUATION_PATHS.has(path) || HARDWARE_PATHS.has(path) || path === 'compressUpdates')
+      return false
+    return isSetByUser(pickTwoDifferingConfigs(field), path)
+  })
   // Any other setting is named only if it tells more runs apart.
-  for (const field of differing)
-    if (new Set(namesBy([...named, field])).size > new Set(namesBy(named)).size) named.push(field)
-  return namesBy(named.sort((a, b) => placeOf(a) - placeOf(b))).map(
-    (name, i) => name || methodOf(configs[i].algorithm),
+  for (const field of differingSettings)
+    if (
+      new Set(buildNames([...namedSettings, field])).size > new Set(buildNames(namedSettings)).size
+    )
+      namedSettings.push(field)
+  return buildNames(namedSettings.sort((a, b) => getSortOrder(a) - getSortOrder(b))).map(
+    (name, i) => name || getAlgorithmTitle(configs[i].algorithm),
   )
 }
 
-export type RunToName = Pick<KeptRun, 'config'> &
-  Partial<Pick<KeptRun, 'name' | 'simulated'>> & { workersChanged?: boolean }
+export type RunToName = Pick<StoredRun, 'config'> &
+  Partial<Pick<StoredRun, 'name' | 'simulated'>> & { workersChanged?: boolean }
 
-/** The names of runs that are shown together, in the charts or in a table. No two are the same. */
-export function runNames(runs: readonly RunToName[]): string[] {
-  const differences = namesAmong(runs.map(({ config }) => config))
-  const hasTabs = runs.some(({ simulated }) => simulated === false)
+/** Returns distinct names for runs that are shown together, in the charts or in a table. */
+export function nameRuns(runs: readonly RunToName[]): string[] {
+  const differences = nameByDifferences(runs.map(({ config }) => config))
+  const hasRunInTabs = runs.some(({ simulated }) => simulated === false)
   const names = runs.map(({ config, name, simulated, workersChanged }, i) => {
-    // The titles of earlier releases lack the model.
+    // Earlier releases left the model out of the default title, as it still is for 'cnn-tiny'.
     const isRenamed =
-      name && name !== runTitle(config) && name !== runTitle({ ...config, model: 'cnn-tiny' })
-    const marks = [
-      hasTabs && simulated && pageTexts.simulated,
+      name &&
+      name !== formatRunTitle(config) &&
+      name !== formatRunTitle({ ...config, model: 'cnn-tiny' })
+    const suffixes = [
+      hasRunInTabs && simulated && pageTexts.simulated,
       workersChanged && chartTexts.runs.workersChanged,
     ]
-    return [isRenamed ? name : differences[i], ...marks].filter(Boolean).join(', ')
+    return [isRenamed ? name : differences[i], ...suffixes].filter(Boolean).join(', ')
   })
-  return names.map((name, i) =>
-    names.indexOf(name) === i
-      ? name
-      : `${name} (${names.slice(0, i + 1).filter((one) => one === name).length})`,
-  )
+  // Repeated names are numbered.
+  return names.map((name, i) => {
+    const occurrence = names.slice(0, i + 1).filter((otherName) => otherName === name).length
+    return occurrence === 1 ? name : `${name} (${occurrence})`
+  })
 }

@@ -1,3 +1,9 @@
+/*
+ * The earlier runs whose curves the charts show beside the run on screen. A run is added either by
+ * the user, or automatically when the next run begins. Only one summary line for each chart is kept
+ * of it.
+ */
+
 import { hasClients, type RunConfig, type Task, taskOf } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
@@ -7,18 +13,23 @@ import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../metrics/smoothing.ts'
-import { runNames } from './difference.ts'
-import type { KeptRun } from './kept-run.ts'
-import { byLetter, freeLook, type RunLook, runLooks } from './looks.ts'
+import { nameRuns } from './difference.ts'
+import {
+  compareByLetter,
+  findFreeLineStyle,
+  type RunLineStyle,
+  runLineStyles,
+} from './line-styles.ts'
+import type { StoredRun } from './stored-run.ts'
 
-/** A point of the line that stands for a whole run in a chart, for every axis and smoothing. */
-interface KeptPoint {
+/** A point of a run's summary line, with its coordinates for every x axis and every smoothing. */
+interface SummaryPoint {
   x: Record<XAxis, number>
   y: Record<Smoothing, number>
 }
 
-/** The line that represents a run in one chart. */
-export const curveOf = (
+/** Returns the line that represents a run in one chart. */
+export const getSummaryCurve = (
   { curves }: Pick<EarlierRun, 'curves'>,
   { name, summaryChartName = name }: Pick<Chart, 'name' | 'summaryChartName'>,
   axis: XAxis,
@@ -37,36 +48,36 @@ export const curveOf = (
 export interface EarlierRun {
   id: string
   config: RunConfig
-  /** how its lines look, which never changes */
-  look: RunLook
+  /** the letter, color and dashes of its lines, which never change */
+  lineStyle: RunLineStyle
   /**
-   * the user has chosen it for comparison; other runs were added when the next one began, and are
-   * removed automatically
+   * The user has chosen it for comparison. Other runs were added when the next run began, and are
+   * removed automatically.
    */
-  chosen: boolean
+  isPinned: boolean
   workersChanged: boolean
   /** by the name of the chart */
-  curves: ReadonlyMap<string, KeptPoint[]>
+  curves: ReadonlyMap<string, SummaryPoint[]>
 }
 
-/** Most runs that can be compared with the one on screen. */
-export const MAX_COMPARED = runLooks.length
+/** The maximum number of runs that can be compared with the one on screen. */
+export const MAX_COMPARED_RUNS = runLineStyles.length
 
-type Identified = Pick<ShownRun, 'id' | 'config'>
+type RunIdentity = Pick<ShownRun, 'id' | 'config'>
 
 /**
  * Adds a run that the user has chosen for comparison. Returns the newest first.
  * @throws Error if there is no room
  */
-export function withChosen(
-  earlier: readonly EarlierRun[],
-  run: Identified,
+export function addPinnedRun(
+  earlierRuns: readonly EarlierRun[],
+  run: RunIdentity,
   metrics: MetricsStore,
 ): readonly EarlierRun[] {
-  if (earlier.some(({ id }) => id === run.id)) return earlier
-  const look = freeLook(earlier, run.config)
-  if (!look) throw new Error(chartTexts.runs.full)
-  return [earlierRun(run, metrics, look, true), ...earlier]
+  if (earlierRuns.some(({ id }) => id === run.id)) return earlierRuns
+  const lineStyle = findFreeLineStyle(earlierRuns, run.config)
+  if (!lineStyle) throw new Error(chartTexts.runs.full)
+  return [createEarlierRun(run, metrics, lineStyle, true), ...earlierRuns]
 }
 
 /**
@@ -74,92 +85,107 @@ export function withChosen(
  * no room, the oldest run that the user has not chosen is removed. If the user has chosen all, the
  * new one is left out. So is a run without an evaluation, which has no curve to compare.
  */
-export function withPrevious(
-  earlier: readonly EarlierRun[],
-  run: Identified,
+export function addPreviousRun(
+  earlierRuns: readonly EarlierRun[],
+  run: RunIdentity,
   metrics: MetricsStore,
 ): readonly EarlierRun[] {
-  if (metrics.evaluationCount === 0 || earlier.some(({ id }) => id === run.id)) return earlier
-  const leaves =
-    earlier.length < MAX_COMPARED ? undefined : earlier.findLast(({ chosen }) => !chosen)
-  const stay = earlier.filter((other) => other !== leaves)
-  const look = freeLook(stay, run.config)
-  return look ? [earlierRun(run, metrics, look, false), ...stay] : earlier
+  if (metrics.evaluationCount === 0 || earlierRuns.some(({ id }) => id === run.id))
+    return earlierRuns
+  const evictedRun =
+    earlierRuns.length < MAX_COMPARED_RUNS
+      ? undefined
+      : earlierRuns.findLast(({ isPinned }) => !isPinned)
+  const remainingRuns = earlierRuns.filter((other) => other !== evictedRun)
+  const lineStyle = findFreeLineStyle(remainingRuns, run.config)
+  return lineStyle
+    ? [createEarlierRun(run, metrics, lineStyle, false), ...remainingRuns]
+    : earlierRuns
 }
 
-const earlierRun = (
-  { id, config }: Identified,
+const createEarlierRun = (
+  { id, config }: RunIdentity,
   metrics: MetricsStore,
-  look: RunLook,
-  chosen: boolean,
+  lineStyle: RunLineStyle,
+  isPinned: boolean,
 ): EarlierRun => ({
   id,
   config,
-  look,
-  chosen,
+  lineStyle,
+  isPinned,
   workersChanged: metrics.workersChanged,
-  curves: curvesOf(metrics, config),
+  curves: buildSummaryCurves(metrics, config),
 })
 
-function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
+function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
   const curves = listCharts(taskOf(config), hasClients(config), !hasClients(config)).flatMap(
-    ({ name, buildRows: rowsOf, summaryKey: key }): [string, KeptPoint[]][] => {
-      if (key === undefined) return []
-      const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
-      const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))
-      // The same points are drawn for every axis and smoothing, so their indices match.
-      const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
-        raw === undefined
-          ? []
-          : [
-              {
-                x: mapOf(xAxes, (axis) => overAxis[axis][i].x),
-                y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw),
-              },
-            ],
+    ({ name, buildRows, summaryKey }): [string, SummaryPoint[]][] => {
+      if (summaryKey === undefined) return []
+      const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off'))
+      const rowsBySmoothing = mapKeysTo(smoothings, (smoothing) =>
+        buildRows(metrics, 'steps', smoothing),
       )
+      // The same points are drawn for every axis and smoothing, so their indices match.
+      const points = rowsBySmoothing.off.flatMap((row, i) => {
+        const rawValue = row[summaryKey]
+        if (rawValue === undefined) return []
+        return {
+          x: mapKeysTo(xAxes, (axis) => rowsByAxis[axis][i].x),
+          y: mapKeysTo(
+            smoothings,
+            (smoothing) => rowsBySmoothing[smoothing][i][summaryKey] ?? rawValue,
+          ),
+        }
+      })
       return [[name, points]]
     },
   )
   return new Map(curves)
 }
 
-const mapOf = <K extends string, V>(keys: readonly K[], value: (key: K) => V) =>
-  Object.fromEntries(keys.map((key) => [key, value(key)])) as Record<K, V>
+const mapKeysTo = <K extends string, V>(keys: readonly K[], getValue: (summaryKey: K) => V) =>
+  Object.fromEntries(keys.map((summaryKey) => [summaryKey, getValue(summaryKey)])) as Record<K, V>
 
 /** A compared run with the name that the charts show. */
-export interface NamedRun extends Pick<EarlierRun, 'id' | 'look' | 'curves'> {
+export interface NamedRun extends Pick<EarlierRun, 'id' | 'lineStyle' | 'curves'> {
   name: string
 }
 
 export interface ComparedRuns {
-  /** by letter, without the run on screen */
+  /** sorted by letter, without the run on screen */
   earlier: NamedRun[]
-  /** what sets the run on screen apart from them; undefined without one */
+  /**
+   * the name of the run on screen, which says what sets it apart; undefined if there is no such run
+   */
   currentName?: string
 }
 
 /**
- * Names the runs that the charts compare. Charts of text and of images have
- * different units, so only one kind is shown at a time.
+ * Names the runs that the charts compare. Only runs of the given task are included, because the
+ * charts of other tasks have other units.
  */
 export function nameComparedRuns(
-  earlier: readonly EarlierRun[],
-  run: Identified | null,
+  earlierRuns: readonly EarlierRun[],
+  run: RunIdentity | null,
   task: Task,
-  kept: readonly KeptRun[] | null,
+  storedRuns: readonly StoredRun[] | null,
 ): ComparedRuns {
-  const drawn = earlier
+  const drawnRuns = earlierRuns
     .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
-    .sort(byLetter)
-  const names = runNames(
-    [...drawn, ...(run ? [run] : [])].map((one) => ({
-      ...kept?.find(({ id }) => id === one.id),
-      ...one,
+    .sort(compareByLetter)
+  const names = nameRuns(
+    [...drawnRuns, ...(run ? [run] : [])].map((namedRun) => ({
+      ...storedRuns?.find(({ id }) => id === namedRun.id),
+      ...namedRun,
     })),
   )
   return {
-    earlier: drawn.map(({ id, look, curves }, i) => ({ id, look, curves, name: names[i] })),
-    currentName: names[drawn.length],
+    earlier: drawnRuns.map(({ id, lineStyle, curves }, i) => ({
+      id,
+      lineStyle,
+      curves,
+      name: names[i],
+    })),
+    currentName: names[drawnRuns.length],
   }
 }

@@ -2,7 +2,10 @@ import { parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { ArchivedRun } from './archive.ts'
 
-export const finishedRun = (id: string, config: RunConfig = parseRunConfig({})): ShownRun => ({
+export const createFinishedRun = (
+  id: string,
+  config: RunConfig = parseRunConfig({}),
+): ShownRun => ({
   id,
   config,
   phase: 'finished',
@@ -13,7 +16,11 @@ export const finishedRun = (id: string, config: RunConfig = parseRunConfig({})):
   simulation: null,
 })
 
-export const archivedRun = (id: string, endedAtMs: number, packedBytes = 10): ArchivedRun => ({
+export const createArchivedRun = (
+  id: string,
+  endedAtMs: number,
+  packedBytes = 10,
+): ArchivedRun => ({
   id,
   name: id,
   end: 'finished',

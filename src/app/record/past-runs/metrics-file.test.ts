@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { metricHeader, metricLines } from '../../../cluster/index.ts'
+import { createMetricHeader, formatMetricLines } from '../../../cluster/index.ts'
 import {
   evaluationEvent,
   finishedEvent,
@@ -7,8 +7,8 @@ import {
 } from '../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../engine/index.ts'
 import { createMetricsStore } from '../metrics/store.fixture.ts'
-import { headerOf, importedRun, keptRunOf } from './kept-run.ts'
 import { packMetrics, readMetrics, unpackResults } from './metrics-file.ts'
+import { toImportedRun, toMetricHeader, toStoredRun } from './stored-run.ts'
 
 const config = parseRunConfig({ workers: 2, seed: 7 })
 const events: MetricEvent[] = [
@@ -21,7 +21,7 @@ const events: MetricEvent[] = [
   { type: 'view', rank: 0, step: 700, view: 2, members: 1, message: 'Tab “2” is gone\n' },
   finishedEvent(0, 700),
 ]
-const run = keptRunOf(
+const run = toStoredRun(
   {
     id: 'r1',
     config,
@@ -40,12 +40,12 @@ const run = keptRunOf(
   1_000,
 )
 
-it('gives back what was packed: header, facts and every event in the order in which it came', async () => {
-  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
+it('reads back the header, the facts and all events in their order of arrival', async () => {
+  const packed = await packMetrics(toMetricHeader(run), createMetricsStore(events))
   const { header, metrics } = await readMetrics(new Blob([packed]))
-  expect(header).toEqual({ ...headerOf(run), config: run.config })
+  expect(header).toEqual({ ...toMetricHeader(run), config: run.config })
   expect(metrics.events()).toEqual(events)
-  expect(importedRun(header, metrics, 1_000)).toMatchObject({
+  expect(toImportedRun(header, metrics, 1_000)).toMatchObject({
     ...run,
     seats: [{ name: 'Ann' }, { name: 'Bo' }],
     figures: { steps: 700, accuracy: { mean: 0.45, averaged: 0.6 }, sentBytes: 700e6 },
@@ -53,10 +53,10 @@ it('gives back what was packed: header, facts and every event in the order in wh
 })
 
 it('reads the file of a run that the command line wrote, without the facts', async () => {
-  const header = metricHeader({ run: 'r2', simulated: true, config })
-  const { metrics, ...read } = await readMetrics(new Blob([metricLines(header, events)]))
+  const header = createMetricHeader({ run: 'r2', simulated: true, config })
+  const { metrics, ...read } = await readMetrics(new Blob([formatMetricLines(header, events)]))
   expect(read.header).toEqual({ ...header, config })
-  expect(importedRun(header, metrics, 0)).toMatchObject({
+  expect(toImportedRun(header, metrics, 0)).toMatchObject({
     shards: null,
     parameters: 10,
     end: 'stopped',
@@ -64,18 +64,21 @@ it('reads the file of a run that the command line wrote, without the facts', asy
   })
 })
 
-it('reads the file of a room’s run with the worker that has joined it', async () => {
-  const header = metricHeader({ run: 'r3', simulated: false, config })
+it('reads the file of a run of several tabs that a further worker has joined', async () => {
+  const header = createMetricHeader({ run: 'r3', simulated: false, config })
   const ofThree = [0, 1, 2].flatMap((rank) => [stepEvent(rank, 9), finishedEvent(rank, 9)])
-  const { metrics } = await readMetrics(new Blob([metricLines(header, ofThree)]))
-  expect(importedRun(header, metrics, 0)).toMatchObject({
+  const { metrics } = await readMetrics(new Blob([formatMetricLines(header, ofThree)]))
+  expect(toImportedRun(header, metrics, 0)).toMatchObject({
     end: 'finished',
     seats: [{}, {}, { name: 'Worker 2' }],
   })
 })
 
 it('leaves out a last line that was cut off, and says so', async () => {
-  const text = metricLines(metricHeader({ run: 'r', simulated: true, config }), events.slice(0, 3))
+  const text = formatMetricLines(
+    createMetricHeader({ run: 'r', simulated: true, config }),
+    events.slice(0, 3),
+  )
   for (const [end, complete, cutOff] of [
     [0, 3, false],
     // only the line break is missing
@@ -85,42 +88,46 @@ it('leaves out a last line that was cut off, and says so', async () => {
   ] as const) {
     const read = await readMetrics(new Blob([text.slice(0, text.length - end)]))
     expect(read.metrics.events()).toEqual(events.slice(0, complete))
-    expect(read.cutOff).toBe(cutOff)
+    expect(read.isTruncated).toBe(cutOff)
   }
 })
 
 it.each([
   ['', 'an empty file'],
   ['{"step": 1}\n', 'line 1: got {"step": 1}; expected a recorded run'],
-  [metricLines(metricHeader({ run: 'r', simulated: true, config }), []), 'a header and no events'],
   [
-    `${metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)])}nonsense\n`,
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), []),
+    'a header and no events',
+  ],
+  [
+    `${formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)])}nonsense\n`,
     'line 3: got nonsense; expected a step',
   ],
   [
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(2, 1)]),
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), [stepEvent(2, 1)]),
     'line 2: rank: got 2; allowed: 0 to 1',
   ],
   [
-    metricLines(metricHeader({ run: 'r', simulated: false, config }), [stepEvent(128, 1)]),
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: false, config }), [
+      stepEvent(128, 1),
+    ]),
     'line 2: rank: got 128; allowed: 0 to 127',
   ],
   [
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), [
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), [
       stepEvent(0, 1),
       stepEvent(0, -2),
     ]),
     'line 3: step: got -2; Too small',
   ],
   [
-    `${metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)])}{"type":"pause"}\n`,
+    `${formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)])}{"type":"pause"}\n`,
     'line 3: got {"type":"pause"}; expected a step',
   ],
   [
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), [stepEvent(0, 1)]).replace(
-      'metrics/1',
-      'metrics/9',
-    ),
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), [
+      stepEvent(0, 1),
+    ]).replace('metrics/1', 'metrics/9'),
     'line 1: schema: got "tabswarm/metrics/9"',
   ],
 ])('says what is wrong with a file, and where: %#', async (text, message) => {
@@ -132,21 +139,23 @@ it.each([
   ['in UTF-16, as Windows does', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['with a byte-order mark', (text: string) => Buffer.from(`\ufeff${text}`)],
 ])('reads what an editor has saved %s', { tags: 'long' }, async (_, saved) => {
-  const { header, metrics, cutOff } = await readMetrics(
-    new Blob([saved(metricLines(headerOf(run), events))]),
-  )
+  const {
+    header,
+    metrics,
+    isTruncated: cutOff,
+  } = await readMetrics(new Blob([saved(formatMetricLines(toMetricHeader(run), events))]))
   expect(header.facts?.names).toEqual(['Ann', 'Bo'])
   expect(metrics.events()).toEqual(events)
   expect(cutOff).toBe(false)
 })
 
 it('says where a file is damaged', async () => {
-  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
+  const packed = await packMetrics(toMetricHeader(run), createMetricsStore(events))
   await expect(readMetrics(new Blob([packed.subarray(0, packed.length / 2)]))).rejects.toThrow(
     /^the file cannot be read beyond line \d{3} \(.+\)$/,
   )
-  const text = metricLines(
-    headerOf({ ...run, seats: [{ id: 'a', name: 'Zoë', lost: false }] }),
+  const text = formatMetricLines(
+    toMetricHeader({ ...run, seats: [{ id: 'a', name: 'Zoë', lost: false }] }),
     events,
   )
   await expect(readMetrics(new Blob([Buffer.from(text, 'latin1')]))).rejects.toThrow(
@@ -154,10 +163,10 @@ it('says where a file is damaged', async () => {
   )
 })
 
-it('stops unpacking a file that is far larger than it weighs', { tags: 'long' }, async () => {
+it('stops decompressing a file that expands beyond the limit', { tags: 'long' }, async () => {
   const line = `${JSON.stringify(stepEvent(0, 1))}${' '.repeat(100_000)}\n`
   const text = new Blob([
-    metricLines(metricHeader({ run: 'r', simulated: true, config }), []),
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), []),
     ...Array(1_000).fill(line),
   ])
   const packed = await new Response(text.stream().pipeThrough(new CompressionStream('gzip'))).blob()
@@ -167,8 +176,10 @@ it('stops unpacking a file that is far larger than it weighs', { tags: 'long' },
   )
 })
 
-it('tells how far it is, and stops when nobody wants the file any more', async () => {
-  const file = new Blob([metricLines(metricHeader({ run: 'r', simulated: true, config }), events)])
+it('reports its progress, and stops when it is aborted', async () => {
+  const file = new Blob([
+    formatMetricLines(createMetricHeader({ run: 'r', simulated: true, config }), events),
+  ])
   const fractions: number[] = []
   await readMetrics(file, { onProgress: (fraction) => fractions.push(fraction) })
   expect(fractions.at(-1)).toBe(1)
@@ -181,15 +192,15 @@ it('tells how far it is, and stops when nobody wants the file any more', async (
 })
 
 it('names the field of a configuration that this version does not have', async () => {
-  const text = metricLines(
-    metricHeader({ run: 'r', simulated: true, config: { ...config, alpha: -1 } }),
+  const text = formatMetricLines(
+    createMetricHeader({ run: 'r', simulated: true, config: { ...config, alpha: -1 } }),
     [stepEvent(0, 1)],
   )
   await expect(readMetrics(new Blob([text]))).rejects.toThrow(/^line 1: alpha: got -1/)
 })
 
-it('gives a table of results the same last events and evaluations, without all other steps', async () => {
-  const packed = await packMetrics(headerOf(run), createMetricsStore(events))
+it('reads the same last events and evaluations for a table of results, without the other steps', async () => {
+  const packed = await packMetrics(toMetricHeader(run), createMetricsStore(events))
   const [whole, brief] = [
     (await readMetrics(new Blob([packed]))).metrics,
     await unpackResults(packed),

@@ -1,3 +1,9 @@
+/*
+ * Writes and reads metrics.jsonl in the browser. The file has a header line, followed by one metric
+ * event for each line, and may be compressed with gzip. Imported files are not trusted, so their
+ * size is limited.
+ */
+
 import {
   type MetricHeader,
   MetricsFileError,
@@ -14,10 +20,10 @@ import {
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
-import type { Watch } from './opening.ts'
+import type { ReadOptions } from './opening.ts'
 
 /** Number of events that are written or read before other tasks get their turn. */
-const SLICE = 500
+const EVENTS_PER_SLICE = 500
 
 /**
  * A compressed file may contain far more than its size suggests, so its events and lines are
@@ -25,7 +31,7 @@ const SLICE = 500
  */
 const MAX_EVENTS = 3_000_000
 const MAX_LINE_LENGTH = 600_000
-/** Most bytes of an unpacked file, which is more than `MAX_EVENTS` events need. */
+/** The limit for a decompressed file, which is more than `MAX_EVENTS` events need. */
 const MAX_BYTES = 1_500_000_000
 
 /**
@@ -37,40 +43,45 @@ export async function packMetrics(
   metrics: MetricsStore,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const { readable, writable } = new CompressionStream('gzip')
-  const packed = new Response(readable).arrayBuffer()
+  const fileBytes = new Response(readable).arrayBuffer()
   const writer = writable.getWriter()
   const encoder = new TextEncoder()
-  const write = (lines: unknown[]) =>
+  const writeLines = (lines: unknown[]) =>
     writer.write(encoder.encode(lines.map((line) => `${JSON.stringify(line)}\n`).join('')))
-  await write([header])
-  for (let from = 0; from < metrics.eventCount; from += SLICE) {
-    await write(metrics.events(from, from + SLICE))
+  await writeLines([header])
+  for (let from = 0; from < metrics.eventCount; from += EVENTS_PER_SLICE) {
+    await writeLines(metrics.events(from, from + EVENTS_PER_SLICE))
     await yieldToMessages()
   }
   await writer.close()
-  return new Uint8Array(await packed)
+  return new Uint8Array(await fileBytes)
 }
 
 /**
- * Reads what `packMetrics` has written, but of the steps and sketches only each worker's last. They
- * are nearly all of a file, and a table of results needs no more.
+ * Reads what `packMetrics` has written, but keeps only each worker's last step and last sketch.
+ * These two kinds of events are nearly all of a file, and a table of results needs no more.
  */
-export async function unpackResults(packed: Uint8Array<ArrayBuffer>): Promise<MetricsStore> {
+export async function unpackResults(fileBytes: Uint8Array<ArrayBuffer>): Promise<MetricsStore> {
   const text = await new Response(
-    new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip')),
+    new Blob([fileBytes]).stream().pipeThrough(new DecompressionStream('gzip')),
   ).text()
   const lines = text.trimEnd().split('\n')
-  const ranks = lines.map((line) => /^\{"type":"((?:step|sketch)","rank":\d+),/.exec(line)?.[1])
-  const lastSteps = new Map(ranks.map((rank, i) => [rank, i]))
+  // Steps and sketches are recognized without parsing. Each gets a key of its type and rank.
+  const keys = lines.map((line) => /^\{"type":"((?:step|sketch)","rank":\d+),/.exec(line)?.[1])
+  const lastIndexByKey = new Map(keys.map((key, i) => [key, i]))
   const metrics = new MetricsStore()
-  for (const [i, rank] of ranks.entries())
-    if (i > 0 && (rank === undefined || lastSteps.get(rank) === i))
+  // Line 0 is the header.
+  for (const [i, key] of keys.entries())
+    if (i > 0 && (key === undefined || lastIndexByKey.get(key) === i))
       metrics.add(readMetricLine(lines[i], i + 1))
   return metrics
 }
 
-/** The header begins with a brace, after the byte-order mark that some editors write. */
-const BEGIN_BYTES = 4
+/**
+ * How many bytes are read to recognize a file: the header's opening brace may follow a byte-order
+ * mark.
+ */
+const SIGNATURE_BYTES = 4
 
 export interface MetricsFile {
   header: MetricHeader
@@ -79,7 +90,7 @@ export interface MetricsFile {
    * The last line is incomplete and left out, because the process that wrote the file was killed or
    * the power failed.
    */
-  cutOff: boolean
+  isTruncated: boolean
 }
 
 /**
@@ -88,28 +99,29 @@ export interface MetricsFile {
  */
 export async function readMetrics(
   file: Blob,
-  { onProgress, signal }: Watch = {},
+  { onProgress, signal }: ReadOptions = {},
   maxBytes = MAX_BYTES,
 ): Promise<MetricsFile> {
   const metrics = new MetricsStore()
   let header: MetricHeader | null = null
-  let number = 0
-  let cutOff = false
-  for await (const { lines, ended } of linesOf(await unpacked(file, maxBytes, onProgress)))
+  let lineNumber = 0
+  let isTruncated = false
+  const stream = await openMetricsStream(file, maxBytes, onProgress)
+  for await (const { lines, hasLineBreak } of readLineBatches(stream))
     for (const line of lines) {
-      number++
-      cutOff = header !== null && !ended && !isJson(line)
+      lineNumber++
+      isTruncated = header !== null && !hasLineBreak && !isJson(line)
       if (!header) header = readMetricHeader(line)
-      else if (line !== '' && !cutOff) {
-        const event = readMetricLine(line, number)
-        checkRank(event.rank, header, number)
+      else if (line !== '' && !isTruncated) {
+        const event = readMetricLine(line, lineNumber)
+        checkRank(event.rank, header, lineNumber)
         metrics.add(event)
       }
-      if (number > MAX_EVENTS)
+      if (lineNumber > MAX_EVENTS)
         throw new MetricsFileError(
-          `line ${number}: got more lines than ${MAX_EVENTS}, the most that can be shown`,
+          `line ${lineNumber}: got more lines than ${MAX_EVENTS}, the most that can be shown`,
         )
-      if (number % SLICE === 0) {
+      if (lineNumber % EVENTS_PER_SLICE === 0) {
         await yieldToMessages()
         signal?.throwIfAborted()
       }
@@ -117,16 +129,18 @@ export async function readMetrics(
   if (!header) throw new NotMetricsError('got an empty file; expected metrics.jsonl')
   if (metrics.isEmpty)
     throw new MetricsFileError('got a header and no events; expected the metrics of a run')
-  return { header, metrics, cutOff }
+  return { header, metrics, isTruncated }
 }
 
-/** In a room, workers may join after the header has been written. */
+/**
+ * Checks an event's rank. In a run of several tabs, workers may join after the header is written.
+ */
 function checkRank(rank: number, { simulated, config }: MetricHeader, lineNumber: number): void {
   const workerLimit = simulated ? config.workers : MAX_WORKERS
   if (rank < workerLimit) return
-  const whose = simulated ? 'the workers of its header' : 'the workers that a room can have'
+  const limitSource = simulated ? 'the workers of its header' : 'the workers that a room can have'
   throw new MetricsFileError(
-    `line ${lineNumber}: rank: got ${rank}; allowed: 0 to ${workerLimit - 1}, ${whose}`,
+    `line ${lineNumber}: rank: got ${rank}; allowed: 0 to ${workerLimit - 1}, ${limitSource}`,
   )
 }
 
@@ -139,68 +153,73 @@ function isJson(text: string): boolean {
   }
 }
 
-async function unpacked(
+/** Returns the bytes of a metrics file as a stream, decompressed if needed. */
+async function openMetricsStream(
   file: Blob,
-  most: number,
-  onProgress?: Watch['onProgress'],
+  maxBytes: number,
+  onProgress?: ReadOptions['onProgress'],
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
-  const begin = new Uint8Array(await file.slice(0, BEGIN_BYTES).arrayBuffer())
-  const isGzip = begin[0] === 0x1f && begin[1] === 0x8b
-  if (!isGzip && file.size > 0 && !begin.includes('{'.charCodeAt(0)))
+  const signature = new Uint8Array(await file.slice(0, SIGNATURE_BYTES).arrayBuffer())
+  const isGzip = signature[0] === 0x1f && signature[1] === 0x8b
+  if (!isGzip && file.size > 0 && !signature.includes('{'.charCodeAt(0)))
     throw new NotMetricsError(
-      `got a file that begins with ${quoteValue(String.fromCharCode(...begin))}; expected metrics.jsonl`,
+      `got a file that begins with ${quoteValue(String.fromCharCode(...signature))}; expected metrics.jsonl`,
     )
-  const refuseMore = (bytes: number) => {
-    if (bytes > most)
-      throw new MetricsFileError(`got more than ${most} bytes, the most that can be shown`)
+  const checkSize = (bytes: number) => {
+    if (bytes > maxBytes)
+      throw new MetricsFileError(`got more than ${maxBytes} bytes, the most that can be shown`)
   }
-  refuseMore(file.size)
-  const packed = file.stream().pipeThrough(counted((bytes) => onProgress?.(bytes / file.size)))
+  checkSize(file.size)
+  const fileBytes = file
+    .stream()
+    .pipeThrough(createByteCounter((bytes) => onProgress?.(bytes / file.size)))
   return isGzip
-    ? packed.pipeThrough(new DecompressionStream('gzip')).pipeThrough(counted(refuseMore))
-    : packed
+    ? fileBytes
+        .pipeThrough(new DecompressionStream('gzip'))
+        .pipeThrough(createByteCounter(checkSize))
+    : fileBytes
 }
 
-/** Passes all bytes on, and reports how many there have been so far. */
-function counted(
+/** Creates a stream that passes all bytes on, and reports how many there have been so far. */
+function createByteCounter(
   report: (bytes: number) => void,
 ): TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>> {
   let bytes = 0
   return new TransformStream({
-    transform(piece, out) {
-      bytes += piece.length
+    transform(chunk, controller) {
+      bytes += chunk.length
       report(bytes)
-      out.enqueue(piece)
+      controller.enqueue(chunk)
     },
   })
 }
 
 /**
- * Yields many lines at once, because awaiting each one would take longer than reading it. `ended`
- * says whether the lines end with a line break, which only the last one may lack.
+ * Yields many lines at once, because awaiting each one would take longer than reading it.
+ * `hasLineBreak` is false only for a last line that does not end with one.
  */
-async function* linesOf(
+async function* readLineBatches(
   stream: ReadableStream<Uint8Array<ArrayBuffer>>,
-): AsyncGenerator<{ lines: string[]; ended: boolean }> {
+): AsyncGenerator<{ lines: string[]; hasLineBreak: boolean }> {
   const reader = stream.pipeThrough(textStream()).getReader()
-  let rest = ''
-  let number = 0
+  let partialLine = ''
+  let lineCount = 0
   try {
     for (;;) {
       const { value, done } = await reader.read().catch((error: unknown) => {
-        throw unreadable(error, number)
+        throw toReadError(error, lineCount)
       })
       if (done) break
-      const lines = (rest + value).split('\n')
-      number += lines.length - 1
-      rest = lines.pop() ?? ''
-      if (rest.length > MAX_LINE_LENGTH)
+      const lines = (partialLine + value).split('\n')
+      lineCount += lines.length - 1
+      partialLine = lines.pop() ?? ''
+      if (partialLine.length > MAX_LINE_LENGTH)
         throw new NotMetricsError(
           `got a line of more than ${MAX_LINE_LENGTH} characters; expected metrics.jsonl`,
         )
-      yield { lines, ended: true }
+      yield { lines, hasLineBreak: true }
     }
-    if (rest !== '') yield { lines: [rest], ended: false }
+    if (partialLine !== '') yield { lines: [partialLine], hasLineBreak: false }
   } finally {
     // If reading stops early, the rest of the file is not needed. If the stream has failed,
     // canceling fails as well, which does not matter.
@@ -212,13 +231,13 @@ async function* linesOf(
  * Adds the line number, because browsers say what is wrong with a damaged or missing file, but not
  * where.
  */
-function unreadable(error: unknown, lines: number): unknown {
+function toReadError(error: unknown, lineCount: number): unknown {
   if (error instanceof MetricsFileError) return error
   // The error of a damaged gzip stream has no message in Node 24.
   const message = (error as Error).message || 'its data is damaged'
-  const what =
+  const description =
     error instanceof TextError
       ? `the file ${message}`
-      : `the file cannot be read beyond line ${lines} (${message})`
-  return new MetricsFileError(what, { cause: error })
+      : `the file cannot be read beyond line ${lineCount} (${message})`
+  return new MetricsFileError(description, { cause: error })
 }

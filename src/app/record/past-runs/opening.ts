@@ -1,45 +1,46 @@
 import { create } from 'zustand'
 
 /** Lets the reader of a file report its progress, and lets the user cancel it. */
-export interface Watch {
+export interface ReadOptions {
   /** receives the share of the file that has been read */
   onProgress?(fraction: number): void
   signal?: AbortSignal
 }
 
-export interface Opening {
+export interface OpeningProgress {
   name: string
   percent: number
   cancel(): void
 }
 
-/** The recording that is being opened, whose progress is on the screen. */
-export const useOpening = create<{ opening: Opening | null }>()(() => ({ opening: null }))
+/** Holds the progress of the file that is being opened, for the screen to show. */
+export const useOpening = create<{ opening: OpeningProgress | null }>()(() => ({ opening: null }))
 
 /**
  * Shows the progress of `open` until it is done. Resolves with null if the user cancels it. Opening
  * something else cancels what was being opened before.
  */
-export async function showOpening<T>(
+export async function openWithProgress<T>(
   name: string,
-  open: (watch: Watch) => Promise<T>,
+  open: (options: ReadOptions) => Promise<T>,
 ): Promise<T | null> {
   useOpening.getState().opening?.cancel()
-  const canceling = new AbortController()
-  const { signal } = canceling
-  const cancel = () => canceling.abort()
-  const show = (percent: number) => useOpening.setState({ opening: { name, percent, cancel } })
-  let shown = 0
+  const abortController = new AbortController()
+  const { signal } = abortController
+  const cancel = () => abortController.abort()
+  const showPercent = (percent: number) =>
+    useOpening.setState({ opening: { name, percent, cancel } })
+  let shownPercent = 0
   const onProgress = (fraction: number) => {
     const percent = Math.floor(100 * fraction)
-    if (percent === shown || signal.aborted) return
-    shown = percent
-    show(percent)
+    if (percent === shownPercent || signal.aborted) return
+    shownPercent = percent
+    showPercent(percent)
   }
-  show(0)
+  showPercent(0)
   try {
-    const opened = await open({ signal, onProgress })
-    return signal.aborted ? null : opened
+    const result = await open({ signal, onProgress })
+    return signal.aborted ? null : result
   } catch (error) {
     if (signal.aborted) return null
     throw error

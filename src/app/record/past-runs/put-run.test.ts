@@ -2,19 +2,19 @@ import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent } from '../../../engine/index.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
-import { memoryArchive } from './archive.ts'
-import { archivedRun } from './finished-run.fixture.ts'
-import type { KeptRun } from './kept-run.ts'
+import { createMemoryArchive } from './archive.ts'
+import { createArchivedRun } from './finished-run.fixture.ts'
 import { readMetrics } from './metrics-file.ts'
 import { putRun } from './put-run.ts'
+import type { StoredRun } from './stored-run.ts'
 
-const run = { ...archivedRun('a', 1), simulated: false }
-const underWay: KeptRun = { ...run, end: 'stopped', wasUnderWay: true }
+const run = { ...createArchivedRun('a', 1), simulated: false }
+const underWay: StoredRun = { ...run, end: 'stopped', wasUnderWay: true }
 const createSteps = (...steps: number[]) => steps.map((step) => stepEvent(0, step))
 
 /** Stores the run as each of these pages has seen it, and reads it again. */
-async function storeFromPages(...pages: [KeptRun, MetricEvent[]][]) {
-  const archive = memoryArchive()
+async function storeFromPages(...pages: [StoredRun, MetricEvent[]][]) {
+  const archive = createMemoryArchive()
   for (const [record, events] of pages)
     await putRun(archive, record, new MetricsStore().mergeEarlierEvents(events), null)
   const files = await archive.files('a')

@@ -9,16 +9,16 @@ import { withLock } from '../../base/locks.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { RecordedInsight } from '../predictions/recorded-insight.ts'
 import type { RunArchive } from './archive.ts'
-import { figuresOf, headerOf, type KeptRun } from './kept-run.ts'
 import { packMetrics, readMetrics } from './metrics-file.ts'
+import { computeRunFigures, type StoredRun, toMetricHeader } from './stored-run.ts'
 
-/** The last step that each worker has reported, by rank. */
+/** Lists the last step that each worker has reported, by rank. */
 export function listLastSteps(metrics: MetricsStore): number[] {
   const length = Math.max(-1, ...metrics.workers.keys()) + 1
   return Array.from({ length }, (_, rank) => metrics.workers.get(rank)?.step ?? 0)
 }
 
-/** The last step that all workers with which the run began have reported. */
+/** Returns the last step that all of the run's initial workers have reported. */
 export function findCoveredStep(lastSteps: number[], { workers }: RunConfig): number {
   return lastSteps.length < workers ? 0 : Math.min(...lastSteps.slice(0, workers))
 }
@@ -26,36 +26,40 @@ export function findCoveredStep(lastSteps: number[], { workers }: RunConfig): nu
 /** Adds a run to the archive, or brings its record up to date. */
 export function putRun(
   archive: RunArchive,
-  run: KeptRun,
+  run: StoredRun,
   ownMetrics: MetricsStore,
   insight: RecordedInsight | null,
 ): Promise<void> {
   return withLock(`tabswarm-record ${run.id}`, async () => {
-    const before = (await archive.list()).find(({ id }) => id === run.id)
-    const record = before ? updateRecord(before, run) : { ...run }
+    const storedRun = (await archive.list()).find(({ id }) => id === run.id)
+    const record = storedRun ? updateRecord(storedRun, run) : { ...run }
     let metrics = ownMetrics
-    // A simulation has only one page, which drops steps on purpose when it repeats them.
-    if (before && !run.simulated && mayLackEvents(ownMetrics, before)) {
+    // A simulated run is never merged. It has only one page, which drops steps on purpose when it
+    // goes back to a checkpoint.
+    if (storedRun && !run.simulated && mayLackEvents(ownMetrics, storedRun)) {
       metrics = ownMetrics.mergeEarlierEvents(await loadEvents(archive, run.id))
-      record.figures = figuresOf(metrics)
+      record.figures = computeRunFigures(metrics)
     }
     // More events may arrive while these are packed.
     const lastSteps = listLastSteps(metrics)
-    const file = await packMetrics(headerOf(record), metrics)
+    const file = await packMetrics(toMetricHeader(record), metrics)
     record.coverage = { lastSteps, eventCount: metrics.eventCount }
     await archive.put(record, { metrics: file, insight })
   })
 }
 
-/** Reading a long run takes a while, so a page that has seen all of it does without. */
-function mayLackEvents(metrics: MetricsStore, { coverage }: KeptRun): boolean {
+/**
+ * Returns whether the stored run may have events that `metrics` lacks. Reading a long run takes a
+ * while, so a page that has seen all of it skips the merge.
+ */
+function mayLackEvents(metrics: MetricsStore, { coverage }: StoredRun): boolean {
   if (!coverage || metrics.eventCount < coverage.eventCount) return true
   const ownSteps = listLastSteps(metrics)
   const isBehind = coverage.lastSteps.some((step, rank) => step > (ownSteps[rank] ?? 0))
   return isBehind || metrics.listWorkers().some(({ steps, step }) => steps.length < step)
 }
 
-/** A damaged file has nothing that could be kept. */
+/** Loads the stored events of a run. A damaged file counts as empty. */
 async function loadEvents(archive: RunArchive, id: string): Promise<MetricEvent[]> {
   const files = await archive.files(id)
   try {
@@ -66,16 +70,18 @@ async function loadEvents(archive: RunArchive, id: string): Promise<MetricEvent[
   }
 }
 
-/** The user may have renamed the stored run. */
-function updateRecord(before: KeptRun, run: KeptRun): KeptRun {
-  if (run.simulated) return { ...run, name: before.name }
+/**
+ * Combines the stored record with a newer one. It keeps the name, which the user may have changed.
+ */
+function updateRecord(storedRun: StoredRun, run: StoredRun): StoredRun {
+  if (run.simulated) return { ...run, name: storedRun.name }
   // Other tabs may have seen more of the run than this one.
-  if (before.end === 'finished') return { ...before, figures: run.figures }
+  if (storedRun.end === 'finished') return { ...storedRun, figures: run.figures }
   return {
     ...run,
-    name: before.name,
-    seats: before.seats.length > run.seats.length ? before.seats : run.seats,
-    // A run of the room ended when its first page said so.
-    endedAtMs: before.wasUnderWay ? run.endedAtMs : before.endedAtMs,
+    name: storedRun.name,
+    seats: storedRun.seats.length > run.seats.length ? storedRun.seats : run.seats,
+    // The end of a run of several tabs is the time at which the first of them stored it.
+    endedAtMs: storedRun.wasUnderWay ? run.endedAtMs : storedRun.endedAtMs,
   }
 }

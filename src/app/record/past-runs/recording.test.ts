@@ -44,7 +44,7 @@ function sumsOf(metrics: MetricsStore) {
   }
 }
 
-it('shows at any time exactly what had been told by then, wherever it was before', () => {
+it('contains exactly the events up to the sought time, wherever the cursor was before', () => {
   const whole = createMetricsStore(events)
   fc.assert(
     fc.property(
@@ -65,7 +65,7 @@ it('shows at any time exactly what had been told by then, wherever it was before
   )
 })
 
-it('begins as the whole run, fills the same metrics forwards, and never touches the recorded ones', () => {
+it('begins at the end, adds to the same store when it moves forward, and never changes the recorded metrics', () => {
   const whole = createMetricsStore(events)
   const cursor = new ReplayCursor(new Recording(whole))
   expect(cursor.metrics).toBe(whole)

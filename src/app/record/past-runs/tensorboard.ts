@@ -1,5 +1,9 @@
 import { type Zippable, zipSync } from 'fflate'
-import { EVENT_FILE, eventFolders, eventRecords } from '../../../library/index.ts'
+import {
+  generateTensorboardRecords,
+  nameTensorboardFolders,
+  TENSORBOARD_EVENT_FILE,
+} from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 
@@ -9,22 +13,25 @@ interface NamedMetrics {
   read(): MetricsStore | Promise<MetricsStore>
 }
 
-/** Downloads a ZIP file with a folder of events for each run. */
-export async function saveTensorBoard(file: string, runs: readonly NamedMetrics[]): Promise<void> {
-  const folders = eventFolders(runs.map(({ name }) => name))
+/** Downloads a ZIP file that has a folder with a TensorBoard event file for each run. */
+export async function saveTensorBoard(
+  baseName: string,
+  runs: readonly NamedMetrics[],
+): Promise<void> {
+  const folders = nameTensorboardFolders(runs.map(({ name }) => name))
   const files: Zippable = {}
   for (const [i, { endedAtMs, read }] of runs.entries()) {
     const metrics = await read()
     const records: BlobPart[] = []
-    for await (const record of eventRecords(
-      metrics.sortedEvents(),
-      endedAtMs / 1_000 - metrics.seconds,
-    ))
+    const startSeconds = endedAtMs / 1_000 - metrics.seconds
+    for await (const record of generateTensorboardRecords(metrics.sortedEvents(), startSeconds))
       records.push(record)
-    files[`${folders[i]}/${EVENT_FILE}`] = new Uint8Array(await new Blob(records).arrayBuffer())
+    files[`${folders[i]}/${TENSORBOARD_EVENT_FILE}`] = new Uint8Array(
+      await new Blob(records).arrayBuffer(),
+    )
   }
   download(
-    `${file} tensorboard.zip`,
+    `${baseName} tensorboard.zip`,
     new Blob([new Uint8Array(zipSync(files, { level: 0 }))], { type: 'application/zip' }),
   )
 }

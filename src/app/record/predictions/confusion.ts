@@ -1,3 +1,7 @@
+/*
+ * A confusion matrix, and the keyboard navigation between its cells.
+ */
+
 /**
  * One cell of a confusion matrix: how many test images of one class a model assigns to another
  * class, or to the right one.
@@ -12,14 +16,14 @@ export interface ConfusionCell {
 
 /** A confusion matrix of shape [classes, classes], stored by rows. Rows are the actual classes. */
 export class Confusion {
-  readonly classes: number
-  private readonly totals: number[]
+  readonly classCount: number
+  private readonly rowTotals: number[]
 
   constructor(private readonly counts: Uint32Array) {
-    this.classes = Math.sqrt(counts.length)
-    this.totals = Array.from({ length: this.classes }, (_, actual) =>
+    this.classCount = Math.sqrt(counts.length)
+    this.rowTotals = Array.from({ length: this.classCount }, (_, actual) =>
       counts
-        .subarray(actual * this.classes, (actual + 1) * this.classes)
+        .subarray(actual * this.classCount, (actual + 1) * this.classCount)
         .reduce((a, b) => a + b, 0),
     )
   }
@@ -28,32 +32,33 @@ export class Confusion {
     return {
       actual,
       predicted,
-      count: this.counts[actual * this.classes + predicted],
-      total: this.totals[actual],
+      count: this.counts[actual * this.classCount + predicted],
+      total: this.rowTotals[actual],
     }
   }
 
-  /** The most frequent mistakes, at most `most` of them. */
-  worst(most: number): ConfusionCell[] {
+  /** Returns up to `maxCount` off-diagonal cells, largest first. */
+  listTopMistakes(maxCount: number): ConfusionCell[] {
     return [...this.counts.keys()]
-      .map((index) => this.at(Math.floor(index / this.classes), index % this.classes))
+      .map((index) => this.at(Math.floor(index / this.classCount), index % this.classCount))
       .filter(({ actual, predicted, count }) => actual !== predicted && count > 0)
       .sort((a, b) => b.count - a.count || b.count / b.total - a.count / a.total)
-      .slice(0, most)
+      .slice(0, maxCount)
   }
 }
 
-/** The cell's share of the images of its class, from 0 to 1. */
-export const shareOf = ({ count, total }: ConfusionCell) => (total === 0 ? 0 : count / total)
+/** Returns the cell's share of the images of its actual class, from 0 to 1. */
+export const computeCellShare = ({ count, total }: ConfusionCell) =>
+  total === 0 ? 0 : count / total
 
-const moves: Record<string, readonly [number, number]> = {
+const movesByKey: Record<string, readonly [number, number]> = {
   ArrowUp: [-1, 0],
   ArrowDown: [1, 0],
   ArrowLeft: [0, -1],
   ArrowRight: [0, 1],
 }
 
-export interface MatrixProps {
+export interface ConfusionViewProps {
   confusion: Confusion
   classes: string[]
   /** the cell that is described below the matrix */
@@ -62,18 +67,21 @@ export interface MatrixProps {
 }
 
 /**
- * The cell to which an arrow key leads from another one, within the matrix; null for other keys.
+ * Returns the cell to which an arrow key leads, staying within the matrix. Returns null for other
+ * keys.
  */
-export function movedCell(
+export function findAdjacentCell(
   confusion: Confusion,
-  from: ConfusionCell | null,
+  currentCell: ConfusionCell | null,
   key: string,
 ): ConfusionCell | null {
-  const move = moves[key]
+  const move = movesByKey[key]
   if (!move) return null
-  const last = confusion.classes - 1
-  const to = (at: number, by: number) => Math.min(last, Math.max(0, at + by))
-  return from
-    ? confusion.at(to(from.actual, move[0]), to(from.predicted, move[1]))
-    : confusion.at(0, 0)
+  if (!currentCell) return confusion.at(0, 0)
+  const [rowStep, columnStep] = move
+  const clamp = (index: number) => Math.min(confusion.classCount - 1, Math.max(0, index))
+  return confusion.at(
+    clamp(currentCell.actual + rowStep),
+    clamp(currentCell.predicted + columnStep),
+  )
 }

@@ -1,6 +1,7 @@
 /*
- * The drawing of where workers pull, and its figures. Runs, the recording and the playground all
- * use it.
+ * The drawing "Where they pull": each worker is a marker near the mean model, with one arrow for
+ * its local gradient and one for the update direction that its algorithm takes. Live runs, the
+ * recorded runs and the playground all use it. Lengths are in the units of the SVG's view box.
  */
 
 import './pull.css'
@@ -9,24 +10,28 @@ import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Marks } from '../../base/widgets/Marker.tsx'
 import { isExactConsensus } from '../metrics/latest.ts'
-import { type DrawnPull, type PlanePoint, type PullFrame, scaled } from './plane.ts'
+import { type DrawnPull, type PlanePoint, type PullFrame, scalePlanePoint } from './plane.ts'
 
-type Kind = 'gradient' | 'direction'
+type ArrowKind = 'gradient' | 'direction'
+
+/** With more workers, markers and arrows are drawn smaller. */
+const MAX_UNCROWDED_WORKERS = 8
+const MIN_ARROW_LENGTH = 4
 
 function Arrow({
   kind,
-  at: [x, y],
-  by: [dx, dy],
+  origin: [x, y],
+  vector: [dx, dy],
   color,
 }: {
-  kind: Kind
-  at: PlanePoint
-  by: PlanePoint
+  kind: ArrowKind
+  origin: PlanePoint
+  vector: PlanePoint
   color: string
 }) {
   const length = Math.hypot(dx, dy)
-  if (!(length > 4)) return null
-  const head = Math.min(8, length / 4)
+  if (!(length > MIN_ARROW_LENGTH)) return null
+  const headLength = Math.min(8, length / 4)
   return (
     <g
       className={`pull-${kind}`}
@@ -34,45 +39,49 @@ function Arrow({
       transform={`translate(${x} ${y}) rotate(${(Math.atan2(dy, dx) * 180) / Math.PI})`}
     >
       <path className="shaft" d={`M0 0H${length}`} />
-      <path d={`M${length - head} ${-0.6 * head}L${length} 0l${-head} ${0.6 * head}`} />
+      <path
+        d={`M${length - headLength} ${-0.6 * headLength}L${length} 0l${-headLength} ${0.6 * headLength}`}
+      />
     </g>
   )
 }
 
-/** @param workers in the units of the drawing */
+/** @param workers with positions and arrows already scaled to the drawing */
 export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
-  <g className="pull-arrows" data-many={workers.length > 8 || undefined}>
+  <g className="pull-arrows" data-many={workers.length > MAX_UNCROWDED_WORKERS || undefined}>
     {workers.map(({ rank, at, gradient, direction }) => (
       <g key={rank}>
-        <Arrow kind="gradient" at={at} by={gradient} color={workerColor(rank)} />
-        <Arrow kind="direction" at={at} by={direction} color={workerColor(rank)} />
-        <Marks rank={rank} points={[at]} scale={workers.length > 8 ? 1 : 1.7} />
+        <Arrow kind="gradient" origin={at} vector={gradient} color={workerColor(rank)} />
+        <Arrow kind="direction" origin={at} vector={direction} color={workerColor(rank)} />
+        <Marks rank={rank} points={[at]} scale={workers.length > MAX_UNCROWDED_WORKERS ? 1 : 1.7} />
       </g>
     ))}
   </g>
 )
 
-export const degrees = (angle: number | null) => (angle === null ? '–' : `${angle.toFixed(0)}°`)
+export const formatDegrees = (angle: number | null) =>
+  angle === null ? '–' : `${angle.toFixed(0)}°`
 
 /**
- * The legend of the arrows, with the true angles between them. It is also the drawing's text form.
+ * The legend of the arrows, with the angles between them before the projection onto the plane. It
+ * also serves as the text alternative of the drawing.
  */
-export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }: Disagreement) {
-  const angle = (kind: Kind, name: string, value: number | null) => (
+export function PullLegend({ gradientAngle, directionAngle, sketchedDistance }: Disagreement) {
+  const renderAngle = (kind: ArrowKind, name: string, value: number | null) => (
     <div data-of={kind}>
       <dt>{name}</dt>
       <dd>
         <svg className="pull-arrows" width="38" viewBox="0 0 38 16" aria-hidden="true">
-          <Arrow kind={kind} at={[2, 8]} by={[32, 0]} color="var(--text)" />
+          <Arrow kind={kind} origin={[2, 8]} vector={[32, 0]} color="var(--text)" />
         </svg>
-        {degrees(value)}
+        {formatDegrees(value)}
       </dd>
     </div>
   )
   return (
     <dl className="pull-figures">
-      {angle('gradient', 'Angle between their own gradients', gradientAngle)}
-      {angle('direction', 'Angle between the directions they take', directionAngle)}
+      {renderAngle('gradient', 'Angle between their own gradients', gradientAngle)}
+      {renderAngle('direction', 'Angle between the directions they take', directionAngle)}
       <div>
         <dt>Distance from the mean model</dt>
         <dd>
@@ -85,21 +94,21 @@ export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }:
   )
 }
 
-const RADIUS = 66
+const MAX_RADIUS = 66
 
-/** @param largest the consensus distance at which the workers are drawn furthest apart */
-export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) {
-  // The area follows the distance, so that the workers can still be told apart when the learning
-  // rate has fallen.
-  const radius = isExactConsensus(largest)
+/** @param maxDistance the consensus distance at which the workers are drawn furthest apart */
+export function Pull({ frame, maxDistance }: { frame: PullFrame; maxDistance: number }) {
+  // The circle's area, not its radius, is proportional to the distance, so that the workers can
+  // still be told apart once the learning rate has decayed.
+  const radius = isExactConsensus(maxDistance)
     ? 0
-    : RADIUS * Math.sqrt(frame.sketchedDistance / largest)
-  const length = frame.workers.length > 8 ? 38 : 52
+    : MAX_RADIUS * Math.sqrt(frame.sketchedDistance / maxDistance)
+  const arrowLength = frame.workers.length > MAX_UNCROWDED_WORKERS ? 38 : 52
   const workers = frame.workers.map(({ rank, at, gradient, direction }) => ({
     rank,
-    at: scaled(at, radius, 130 - length),
-    gradient: scaled(gradient, 1.25 * length, 1.35 * length),
-    direction: scaled(direction, length, 1.1 * length),
+    at: scalePlanePoint(at, radius, 130 - arrowLength),
+    gradient: scalePlanePoint(gradient, 1.25 * arrowLength, 1.35 * arrowLength),
+    direction: scalePlanePoint(direction, arrowLength, 1.1 * arrowLength),
   }))
   return (
     <div className="pull">
@@ -112,7 +121,7 @@ export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) 
         <path className="pull-mean" d="M-6 0H6M0-6V6" />
         <PullArrows workers={workers} />
       </svg>
-      <PullFigures {...frame} />
+      <PullLegend {...frame} />
     </div>
   )
 }

@@ -1,13 +1,17 @@
-/* Projects the workers' sketches onto a plane, for the drawing of where they pull. */
+/*
+ * Projects the workers onto a plane, for the drawing "Where they pull" (Pull.tsx). The input is
+ * each worker's sketches: small random projections of its model, its gradient, and the update
+ * direction that its algorithm takes.
+ */
 
 import {
-  angleAmong,
+  computeMeanPairAngle,
+  computeMeanVector,
+  computeOffsetsFromMean,
   type Disagreement,
   dot,
-  meanVector,
-  offsetsOf,
   type SketchedStep,
-  unit,
+  toUnitVector,
 } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
 
@@ -16,14 +20,15 @@ export type PlanePoint = readonly [x: number, y: number]
 /** A worker and its two arrows, which both point downhill. As on a screen, y grows downward. */
 export interface DrawnPull {
   rank: number
+  /** the position of its model, relative to the mean model */
   at: PlanePoint
   gradient: PlanePoint
   direction: PlanePoint
 }
 
 /**
- * Places and each kind of arrow have a root mean square of 1, or are all zero. The figures are
- * those before the projection.
+ * One frame of the drawing. The positions and each kind of arrow have a root mean square length of
+ * 1, or are all zero. The angles and the distance are those before the projection.
  */
 export interface PullFrame extends Disagreement {
   step: number
@@ -31,72 +36,110 @@ export interface PullFrame extends Disagreement {
 }
 
 /**
- * The plane is tilted toward the common direction until the angle between the bold arrows is this
- * close to the true one, in degrees.
+ * The plane is tilted toward the workers' common direction until the drawn angle between their
+ * update directions is this close to the true one.
  */
-const FAITHFUL = 8
+const MAX_ANGLE_ERROR_DEGREES = 8
+/**
+ * The weights of the common direction in the plane's vertical axis, in the order in which they are
+ * tried.
+ */
 const TILTS = [4, 5, 6, 8, 10, 13, 16, 20]
 
-const sumOf = (terms: [number, Float32Array][]) =>
-  terms[0][1].map((_, k) => terms.reduce((sum, [factor, term]) => sum + factor * term[k], 0))
+type WeightedVector = [weight: number, vector: Float32Array]
+
+function sumWeightedVectors(terms: WeightedVector[]): Float32Array {
+  const [, firstVector] = terms[0]
+  return firstVector.map((_, k) =>
+    terms.reduce((sum, [weight, vector]) => sum + weight * vector[k], 0),
+  )
+}
+
+const pointDownhill = (vector: Float32Array) => toUnitVector(vector).map((value) => -value)
+
+const subtractFromEach = (vectors: Float32Array[], mean: Float32Array) =>
+  vectors.map((vector) => vector.map((value, k) => value - mean[k]))
+
+/** Returns the projection onto the plane of the unit vector `right` and the vector `tiltedUp`. */
+function createProjection(right: Float32Array, tiltedUp: Float32Array) {
+  // One step of Gram-Schmidt makes the two axes orthonormal.
+  const overlap = dot(tiltedUp, right)
+  const up = toUnitVector(tiltedUp.map((value, k) => value - overlap * right[k]))
+  return (vectors: Float32Array[]) =>
+    vectors.map((vector) => Float32Array.of(dot(vector, right), -dot(vector, up)))
+}
+
+/** Scales points so that the root mean square of their lengths is 1, unless all are zero. */
+function normalizeRms(points: Float32Array[]): PlanePoint[] {
+  const rmsLength = Math.sqrt(meanOf(points.map((point) => dot(point, point)))) || 1
+  return points.map(([x, y]) => [x / rmsLength, y / rmsLength])
+}
 
 /**
- * Principal components would jump from frame to frame, since the workers differ about equally in
- * all directions. So the plane is defined by them instead: what they have in common points up, and
- * what sets one apart points to its seat on a circle.
- * @param seats the number of workers of the run, including those that have left
+ * Projects the sketches of one step onto a plane. Principal components would jump from frame to
+ * frame, because the workers differ about equally in all directions. Instead, the plane is chosen
+ * so that what the workers have in common points up, and what sets a worker apart points toward its
+ * fixed place on a circle.
+ * @param workerCount the number of workers of the run, including those that have left
  */
-export function pullFrameOf({ workers, ...figures }: SketchedStep, seats: number): PullFrame {
-  const offsets = offsetsOf(workers)
-  const arrows = (['gradient', 'direction'] as const).map((name) =>
-    workers.map((worker) => unit(worker[name]).map((value) => -value)),
+export function projectPullFrame(
+  { workers, ...disagreement }: SketchedStep,
+  workerCount: number,
+): PullFrame {
+  const offsets = computeOffsetsFromMean(workers)
+  const gradients = workers.map((worker) => pointDownhill(worker.gradient))
+  const directions = workers.map((worker) => pointDownhill(worker.direction))
+  const meanGradient = computeMeanVector(gradients)
+  const meanDirection = computeMeanVector(directions)
+
+  // Each worker has a fixed angle on a circle, clockwise from the top.
+  const angles = workers.map(
+    ({ rank }) => (2 * Math.PI * (rank - (workerCount % 2 ? 0 : 0.5))) / workerCount,
   )
-  const common = arrows.map(meanVector)
-  const apart = [
+  const deviations = [
     offsets,
-    ...arrows.map((all, k) => all.map((own) => own.map((value, i) => value - common[k][i]))),
+    subtractFromEach(gradients, meanGradient),
+    subtractFromEach(directions, meanDirection),
   ]
-  const angles = workers.map(({ rank }) => (2 * Math.PI * (rank - (seats % 2 ? 0 : 0.5))) / seats)
-  const toSeats = (along: (angle: number) => number) =>
-    apart.flatMap((all) =>
-      all.map((own, i): [number, Float32Array] => [along(angles[i]), unit(own)]),
+  const sumDeviations = (getWeight: (angle: number) => number) =>
+    sumWeightedVectors(
+      deviations.flatMap((vectors) =>
+        vectors.map((vector, i): WeightedVector => [getWeight(angles[i]), toUnitVector(vector)]),
+      ),
     )
-  const right = unit(sumOf(toSeats(Math.sin)))
-  const [upward, ahead] = [sumOf(toSeats(Math.cos)), meanVector(common)]
+  const right = toUnitVector(sumDeviations(Math.sin))
+  const untiltedUp = sumDeviations(Math.cos)
+  const commonDirection = computeMeanVector([meanGradient, meanDirection])
+
   const planes = TILTS.map((tilt) => {
-    const slanted = upward.map((value, k) => value + tilt * ahead[k])
-    const along = dot(slanted, right)
-    const up = unit(slanted.map((value, k) => value - along * right[k]))
-    const project = (all: Float32Array[]) =>
-      all.map((vector) => Float32Array.of(dot(vector, right), -dot(vector, up)))
-    return {
-      project,
-      error: Math.abs((angleAmong(project(arrows[1])) ?? 0) - (figures.directionAngle ?? 0)),
-    }
+    const tiltedUp = untiltedUp.map((value, k) => value + tilt * commonDirection[k])
+    const project = createProjection(right, tiltedUp)
+    const drawnAngle = computeMeanPairAngle(project(directions)) ?? 0
+    return { project, error: Math.abs(drawnAngle - (disagreement.directionAngle ?? 0)) }
   })
   const { project } =
-    planes.find(({ error }) => error < FAITHFUL) ?? planes.toSorted((a, b) => a.error - b.error)[0]
-  const [at, gradient, direction] = [offsets, ...arrows].map(project).map((points) => {
-    const length = Math.sqrt(meanOf(points.map((point) => dot(point, point)))) || 1
-    return points.map(([x, y]): PlanePoint => [x / length, y / length])
-  })
+    planes.find(({ error }) => error < MAX_ANGLE_ERROR_DEGREES) ??
+    planes.toSorted((a, b) => a.error - b.error)[0]
+  const positions = normalizeRms(project(offsets))
+  const gradientArrows = normalizeRms(project(gradients))
+  const directionArrows = normalizeRms(project(directions))
   return {
-    ...figures,
+    ...disagreement,
     workers: workers.map(({ rank }, i) => ({
       rank,
-      at: at[i],
-      gradient: gradient[i],
-      direction: direction[i],
+      at: positions[i],
+      gradient: gradientArrows[i],
+      direction: directionArrows[i],
     })),
   }
 }
 
-/** Multiplies by a factor, but gives at most this length. */
-export function scaled(
+/** Multiplies a vector by `factor`, but limits its length to `maxLength`. */
+export function scalePlanePoint(
   [x, y]: PlanePoint,
   factor: number,
-  most = Number.POSITIVE_INFINITY,
+  maxLength = Number.POSITIVE_INFINITY,
 ): PlanePoint {
-  const by = Math.min(factor, most / Math.hypot(x, y))
-  return [by * x, by * y]
+  const limitedFactor = Math.min(factor, maxLength / Math.hypot(x, y))
+  return [limitedFactor * x, limitedFactor * y]
 }

@@ -3,7 +3,7 @@
 import { gunzipSync } from 'node:zlib'
 import type { MetricEvent } from '../../../engine/index.ts'
 import type { RunFiles } from '../../record/past-runs/archive.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
+import type { StoredRun } from '../../record/past-runs/stored-run.ts'
 import type { Browser } from './browser.fixture.ts'
 
 /** Such as "worker 2, step 17". */
@@ -43,7 +43,7 @@ export class StorageAudit {
       'tabswarm-checkpoints',
       'states',
     )
-    const records = await browser.readTable<string, KeptRun>('tabswarm-runs', 'runs')
+    const records = await browser.readTable<string, StoredRun>('tabswarm-runs', 'runs')
     const files = await browser.readTable<string, RunFiles>('tabswarm-runs', 'metrics')
     const lastNeededStep = this.continuesFrom?.step ?? Number.POSITIVE_INFINITY
     if (!records.some(([id]) => id === this.continuesFrom?.run)) this.continuesFrom = null

@@ -3,10 +3,10 @@
  * there.
  */
 
-import { type RunSummary, summarize } from '../../../cluster/index.ts'
+import { type RunSummary, summarizeRun } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import { useLab } from '../../lab/store.ts'
-import { endOf } from '../../record/past-runs/kept-run.ts'
+import { toRunEnd } from '../../record/past-runs/stored-run.ts'
 
 type Result = Pick<
   RunSummary,
@@ -42,9 +42,9 @@ export const tellResults = (): (() => void) =>
       config: run.config,
       backends: run.workers.map(() => null),
     }
-    const { status, config, steps, accuracy, sentBytes, parametersSha256 } = summarize(
+    const { status, config, steps, accuracy, sentBytes, parametersSha256 } = summarizeRun(
       facts,
-      endOf(run.phase),
+      toRunEnd(run.phase),
       metrics.lastEvents(),
     )
     tell({ schema, type: 'result', status, config, steps, accuracy, sentBytes, parametersSha256 })

@@ -2,7 +2,7 @@ import { Button, FileButton, Group, Menu } from '@mantine/core'
 import { CheckIcon, FileUpIcon, MinusIcon, XIcon } from 'lucide-react'
 import { useEffect, useMemo, useRef } from 'react'
 import { fileNameOf, formatDateTime } from '../../../app/api/base.ts'
-import { exportTexts, SheetForms, saveSheet } from '../../../app/api/dashboard.ts'
+import { CsvDialectItems, exportTexts, saveCsvTable } from '../../../app/api/dashboard.ts'
 import { listQuestions } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
@@ -164,7 +164,7 @@ function Checked({ group }: { group: FileGroup }) {
             </button>
           </Menu.Target>
           <Menu.Dropdown>
-            <SheetForms />
+            <CsvDialectItems />
           </Menu.Dropdown>
         </Menu>
       </p>
@@ -191,7 +191,7 @@ function saveTable({ lesson, rows, files }: FileGroup, verdicts: Verdict[][]): v
     ...verdicts.map((ofRow) => words.verdicts[ofRow[i].kind]),
     file.writtenAt,
   ])
-  saveSheet(fileNameOf(lesson.title, Date.now()), [heads, ...lines])
+  saveCsvTable(fileNameOf(lesson.title, Date.now()), [heads, ...lines])
 }
 
 /** Which file counts of a student who has handed in several times. */

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'
 import { isAssignment, LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
 import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
-import { archivedRun } from '../../../app/record/past-runs/finished-run.fixture.ts'
-import { figuresOf } from '../../../app/record/past-runs/kept-run.ts'
+import { createArchivedRun } from '../../../app/record/past-runs/finished-run.fixture.ts'
+import { computeRunFigures } from '../../../app/record/past-runs/stored-run.ts'
 import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION, DIVERGED, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 import { escapeText } from '../../experiments/figures/drawing.ts'
@@ -57,7 +57,7 @@ it('has a row for each run that the lesson compares, once', () => {
 
 it('takes only finished runs with exactly the settings of a row', () => {
   const [even] = rows
-  const run = { ...archivedRun('a', 1), config: even.config }
+  const run = { ...createArchivedRun('a', 1), config: even.config }
   expect(runOf(even, [run])).toBe(run)
   expect(runOf(even, [{ ...run, end: 'stopped' as const }])).toBeUndefined()
   const failed = { ...run, end: 'failed' as const }
@@ -220,7 +220,7 @@ it('a long run is shared without its steps, and has the same figures', () => {
   for (const rank of [0, 1]) metrics.add(evaluationEvent(rank, 50))
   const short = withLastSteps(metrics)
   expect(short.sortedEvents()).toHaveLength(4)
-  expect(figuresOf(short)).toEqual(figuresOf(metrics))
+  expect(computeRunFigures(short)).toEqual(computeRunFigures(metrics))
 })
 
 describe('the check', () => {

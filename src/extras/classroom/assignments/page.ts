@@ -6,8 +6,8 @@ import {
   pageTexts,
 } from '../../../app/api/base.ts'
 import { listQuestions } from '../../../app/api/lessons.ts'
-import { comparedFields } from '../../../app/api/records.ts'
-import { commandOf, repetitionOf } from '../../../library/index.ts'
+import { listComparedFields } from '../../../app/api/records.ts'
+import { buildRepeatCommand, formatRepeatCommand } from '../../../library/index.ts'
 import { escapeText, svgOf } from '../../experiments/figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../experiments/figures/figure.ts'
 import { type FigureAxisName, figureOf } from '../../experiments/figures/methods.ts'
@@ -100,12 +100,12 @@ const shards = (rows: readonly Row[], results: Results) =>
 function repetitions(rows: readonly Row[], results: Results, start?: string): string {
   const items = rows.map(({ key, label, config }) => {
     const result = results.get(key)
-    const repetition = repetitionOf(
+    const repetition = buildRepeatCommand(
       { config, backends: result?.backends.map((name) => ({ name })) },
       { evaluations: true },
     )
     return `<h3>${escapeText(label)}</h3>
-<p><code>${escapeText(commandOf(repetition, start))}</code></p>
+<p><code>${escapeText(formatRepeatCommand(repetition, start))}</code></p>
 <p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? words.notRun)}${repetition.note ? `. ${escapeText(repetition.note)}` : ''}</p>`
   })
   return `<p>${escapeText(words.repeatHelp)}</p>\n${items.join('\n')}`
@@ -116,7 +116,7 @@ function repetitions(rows: readonly Row[], results: Results, start?: string): st
  */
 function sharedSettings(rows: readonly Row[]): [string, string][] {
   const differing = new Set(settingsAmong(rows).map(({ label }) => label))
-  return comparedFields(rows.map(({ config }) => config)).flatMap(
+  return listComparedFields(rows.map(({ config }) => config)).flatMap(
     ({ label, values }): [string, string][] =>
       differing.has(label) ? [] : [[label, values.find((value) => value !== null) ?? '–']],
   )

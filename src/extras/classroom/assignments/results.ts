@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { loadMetrics, useKeptRuns } from '../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { formatRunScore, hasDiverged, listAveragedEvaluations } from '../../../app/api/records.ts'
-import { evaluationSchema, MAX_POINTS, scoresSchema } from '../../../cluster/index.ts'
+import { evaluationSchema, MAX_CURVE_POINTS, scoresSchema } from '../../../cluster/index.ts'
 import {
   backendNames,
   hasClients,
@@ -51,7 +51,7 @@ export const resultSchema = z.object({
   /** number of images by worker and class; null for runs with too many workers to show */
   shards: z.array(z.array(count).max(1_000)).max(1_000).nullable(),
   /** the averaged model at each evaluation; `sentBytes` is of all workers together */
-  curve: z.array(evaluationSchema).max(MAX_POINTS),
+  curve: z.array(evaluationSchema).max(MAX_CURVE_POINTS),
 })
 
 export interface RowResult extends Omit<z.output<typeof resultSchema>, 'config'> {

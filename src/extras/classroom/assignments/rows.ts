@@ -3,7 +3,7 @@ import { chartTexts } from '../../../app/api/charts.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { findStepRuns, type Variant } from '../../../app/api/lessons.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
-import { type ComparedField, differingFields, hasDiverged } from '../../../app/api/records.ts'
+import { type ComparedField, hasDiverged, listDifferingFields } from '../../../app/api/records.ts'
 import { hasClients, type RunConfig } from '../../../engine/index.ts'
 import { handInTexts } from './texts.ts'
 
@@ -42,7 +42,7 @@ const ofSeveral = new Set(['alpha', 'participation'].map((path) => fieldLabel(pa
  * some algorithms have says nothing if it is the same for all of these.
  */
 export const settingsAmong = (rows: readonly Pick<Row, 'config'>[]): ComparedField[] =>
-  differingFields(rows.map(({ config }) => config))
+  listDifferingFields(rows.map(({ config }) => config))
     .map(({ label, values }) => ({
       label,
       values: values.map((value, i) =>

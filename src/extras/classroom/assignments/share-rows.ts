@@ -9,12 +9,12 @@ import {
 } from '../../../app/api/lab.ts'
 import { findShownPosition, openLesson } from '../../../app/api/lessons.ts'
 import {
-  headerOf,
-  importedRun,
-  keptRunOf,
   MetricsStore,
   packMetrics,
   readMetrics,
+  toImportedRun,
+  toMetricHeader,
+  toStoredRun,
 } from '../../../app/api/records.ts'
 import type { Tab } from '../../../cluster/index.ts'
 import { keyOf, rowsOf, runOf } from './rows.ts'
@@ -75,7 +75,7 @@ async function takePart(
   const isElsewhere =
     isActive(run) ||
     hasOwnData(screen) ||
-    (!lesson && replay?.unasked === false) ||
+    (!lesson && replay?.isAutoOpened === false) ||
     (lesson !== null && lesson.lesson.id !== place?.lesson.id)
   // Whoever is busy with something else is left alone, and so is a tab that sits out.
   if (!place || isElsewhere || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
@@ -91,7 +91,7 @@ async function takePart(
 async function share(send: (file: Uint8Array) => void): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
-  const header = headerOf(keptRunOf(run, metrics, room, Date.now()))
+  const header = toMetricHeader(toStoredRun(run, metrics, room, Date.now()))
   const whole = await packMetrics(header, metrics)
   if (whole.length <= MAX_RECORDING_BYTES) return send(whole)
   const file = await packMetrics(header, withLastSteps(metrics))
@@ -120,7 +120,7 @@ async function takeRecording(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
     // from others.
     const kept = await loadStoredRuns()
     if (row && !runOf(row, kept) && kept.every(({ id }) => id !== header.run))
-      await storeRun(importedRun(header, metrics, Date.now()), metrics, null)
+      await storeRun(toImportedRun(header, metrics, Date.now()), metrics, null)
     return true
   } catch {
     return false

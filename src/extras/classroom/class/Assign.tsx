@@ -4,7 +4,7 @@ import { type KeyboardEvent, useState } from 'react'
 import type { ShownTab } from '../../../app/api/base.ts'
 import { TabName, Tags } from '../../../app/api/dashboard.ts'
 import { useActions, useLab } from '../../../app/api/lab.ts'
-import { freeTabs } from '../../../app/api/records.ts'
+import { listFreeTabs } from '../../../app/api/records.ts'
 import { defaultAssignment } from '../../../cluster/index.ts'
 import { classTexts } from './texts.ts'
 import { assignmentOf, moved, takingPart } from './tiles.ts'
@@ -15,7 +15,7 @@ export function Assign() {
   const room = useLab((state) => state.room)
   const [lastMoved, setLastMoved] = useState<string | null>(null)
   const tabs = [...room.tabs].sort((a, b) => a.place - b.place)
-  const ranks = new Map(freeTabs(room).map(({ id }, rank) => [id, rank]))
+  const ranks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
   const assignment = assignmentOf(tabs)
   const move = ({ id }: ShownTab, by: -1 | 1) => {
     actions.changePlan({ assignment: moved(assignment, id, by) })
@@ -100,7 +100,7 @@ function AssignRow({
     <li className="assign-row" data-out={rank === null || undefined} data-self={self || undefined}>
       <strong>{rank ?? '–'}</strong>
       <TabName name={name} />
-      <Tags of={{ self, host, headless, busy }} />
+      <Tags flags={{ self, host, headless, busy }} />
       <Checkbox
         size="xs"
         ml="auto"

@@ -31,7 +31,7 @@ export default function ClassView() {
   const { metrics } = useLiveMetrics()
   // Whether a worker is waiting depends on the time.
   useLab((state) => state.nowMs)
-  const { allowed } = useStart()
+  const { hasPermission: allowed } = useStart()
   const [assigning, setAssigning] = useState(false)
   const [pendingOrder, setPendingOrder] = useState<{ id: string; order: TileOrder } | null>(null)
   if (room.phase === 'removed') return <Outside />
@@ -132,7 +132,7 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
                 }
               />
             </Tooltip>
-            <LockButton labelled />
+            <LockButton hasLabel />
             <Button
               variant={assigning ? 'filled' : 'default'}
               aria-pressed={assigning}

@@ -51,8 +51,8 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       <TabLines
         rank={rank}
         name={name}
-        tags={!dense && <Tags of={{ self, host, headless }} />}
-        place={
+        tags={!dense && <Tags flags={{ self, host, headless }} />}
+        rankLabel={
           <>
             <TileRank rank={rank} next={tile.next} dense={dense} />
             {onOrder && <TileMenu name={name} linked={tile.link === 'open'} onOrder={onOrder} />}
@@ -100,7 +100,9 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
         </div>
       )}
       {/* On dense tiles, these tags do not fit beside the name. */}
-      <Tags of={{ ...(dense && { self, host, headless }), hidden: tile.hidden, busy: tile.busy }} />
+      <Tags
+        flags={{ ...(dense && { self, host, headless }), hidden: tile.hidden, busy: tile.busy }}
+      />
     </li>
   )
 }

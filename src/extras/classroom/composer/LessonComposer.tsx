@@ -32,7 +32,7 @@ import {
   openLesson,
   parseLesson,
 } from '../../../app/api/lessons.ts'
-import { differenceText } from '../../../app/api/records.ts'
+import { describeDifferences } from '../../../app/api/records.ts'
 import { CopyButton } from '../../../app/api/widgets.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
@@ -218,7 +218,7 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         <div key={i}>
           <TextInput
             label={runs.length > 1 ? t.button(i + 1) : t.onlyButton}
-            description={differenceText(config, i === 0 ? parseRunConfig({}) : runs[0].config)}
+            description={describeDifferences(config, i === 0 ? parseRunConfig({}) : runs[0].config)}
             value={label}
             maxLength={60}
             onChange={(event) => putRun(i, { label: event.target.value })}

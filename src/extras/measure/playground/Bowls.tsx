@@ -2,8 +2,8 @@ import type { KeyboardEvent, PointerEvent } from 'react'
 import {
   type PlanePoint,
   PullArrows,
-  PullFigures,
-  scaled,
+  PullLegend,
+  scalePlanePoint,
   toPathData,
 } from '../../../app/api/charts.ts'
 import { Card, workerColor } from '../../../app/api/widgets.ts'
@@ -17,8 +17,9 @@ const UNIT = 34
 /** Shorter directions have no arrow, and their angle means nothing. */
 const AT_REST = 0.05
 
-const placeOf = (point: ArrayLike<number>) => scaled([point[0], point[1]], UNIT, 1e5)
-const arrowOf = (slope: Float32Array) => scaled([-slope[0], -slope[1]], UNIT / 2, 2.6 * UNIT)
+const placeOf = (point: ArrayLike<number>) => scalePlanePoint([point[0], point[1]], UNIT, 1e5)
+const arrowOf = (slope: Float32Array) =>
+  scalePlanePoint([-slope[0], -slope[1]], UNIT / 2, 2.6 * UNIT)
 
 interface Props {
   bowls: QuadraticProblem
@@ -79,7 +80,7 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
           />
         ))}
       </svg>
-      <PullFigures {...figures} directionAngle={isAtRest ? null : figures.directionAngle} />
+      <PullLegend {...figures} directionAngle={isAtRest ? null : figures.directionAngle} />
     </Card>
   )
 }

@@ -13,7 +13,7 @@ import {
   useLab,
   waitForState,
 } from '../../../app/api/lab.ts'
-import { showsText } from '../../../app/api/records.ts'
+import { isShowingTextRun } from '../../../app/api/records.ts'
 import { Door } from '../../../app/api/widgets.ts'
 import {
   asSentence,
@@ -103,7 +103,7 @@ export const ownDataPage: PageExtra = {
       name: 'predictions',
       label: pageTexts.views.writing,
       Content: lazy(connected(() => import('./text/Writing.tsx'))),
-      when: showsText,
+      when: isShowingTextRun,
     },
   ],
   parts: {

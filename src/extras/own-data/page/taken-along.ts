@@ -8,7 +8,7 @@ export function mayBeTakenAlong(state: LabState): boolean {
   const { room, run, replay, lesson, extras, screen } = state
   const isFree =
     !isActive(run) &&
-    (!replay || replay.example) &&
+    (!replay || replay.isExample) &&
     !lesson &&
     !extras.some((extra) => extra.isOccupied?.(state)) &&
     !hasOwnData(screen)

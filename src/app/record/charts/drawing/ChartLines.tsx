@@ -126,9 +126,9 @@ export function EarlierLines({
 }) {
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
-      {earlierLines.map(({ id, look, points }) => {
+      {earlierLines.map(({ id, lineStyle, points }) => {
         const line = points.map(({ x, y }) => frame.toPixels(x, y))
-        const hasLetter = createLetterFilter(line.length, look)
+        const hasLetter = createLetterFilter(line.length, lineStyle)
         const letterPoints = line.filter(
           (point, i): point is ChartPoint => point !== null && hasLetter(i),
         )
@@ -137,15 +137,15 @@ export function EarlierLines({
             {points.some(({ raw }) => raw !== undefined) && (
               <path
                 d={toPathData(points.map(({ x, raw }) => frame.toPixels(x, raw)))}
-                stroke={look.color}
+                stroke={lineStyle.color}
                 strokeOpacity={RAW_LINE_OPACITY}
               />
             )}
             <path
               d={toPathData(line)}
-              stroke={look.color}
+              stroke={lineStyle.color}
               strokeWidth={1.75}
-              strokeDasharray={look.dash}
+              strokeDasharray={lineStyle.dash}
             />
             {/* A single text element with a position for each letter. */}
             <text
@@ -153,9 +153,9 @@ export function EarlierLines({
               x={letterPoints.map(([x]) => x).join(' ')}
               y={letterPoints.map(([, y]) => y).join(' ')}
               fontSize={RUN_LETTER_SIZE_PX}
-              fill={look.color}
+              fill={lineStyle.color}
             >
-              {look.letter.repeat(letterPoints.length)}
+              {lineStyle.letter.repeat(letterPoints.length)}
             </text>
           </g>
         )

@@ -6,7 +6,7 @@
 import type { StepOrRound } from '../../../../engine/index.ts'
 import { formatNumber } from '../../../base/format.ts'
 import { Marker } from '../../../base/widgets/Marker.tsx'
-import { RunSample } from '../../past-runs/RunSample.tsx'
+import { RunLineSample } from '../../past-runs/RunLineSample.tsx'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import { chartTexts } from '../texts.ts'
 import type { ChartLine, CurvePoint, EarlierLine } from './props.ts'
@@ -73,13 +73,13 @@ export function ChartTooltip({ position, lines, earlierLines, xUnit, stepOrRound
               </td>
             </tr>
           ))}
-          {earlierLines.flatMap(({ id, name, look, points }) => {
+          {earlierLines.flatMap(({ id, name, lineStyle, points }) => {
             const point = findLastPointUpTo(points, position.x)
             if (point === undefined) return []
             return (
               <tr key={id}>
                 <td>
-                  <RunSample look={look} />
+                  <RunLineSample lineStyle={lineStyle} />
                 </td>
                 <td className="tooltip-run cut" dir="auto">
                   {name}

@@ -156,7 +156,12 @@ export const LineChartCard = memo(function LineChartCard({
           <LineLegend
             lines={[
               ...(lines.length > MAX_LEGEND_LINES ? legendLines : legendCandidates),
-              ...earlierLines.map(({ id, name, look }) => ({ ...look, key: id, name, width: 2 })),
+              ...earlierLines.map(({ id, name, lineStyle }) => ({
+                ...lineStyle,
+                key: id,
+                name,
+                width: 2,
+              })),
             ]}
           />
           {zoomOutButton}

@@ -3,7 +3,7 @@
 import '../../../base/styles/styles.css'
 import './line-chart.css'
 import { expect, it } from 'vitest'
-import { runLooks } from '../../past-runs/looks.ts'
+import { runLineStyles } from '../../past-runs/line-styles.ts'
 import { createWorkerLines, meanLine } from '../chart.ts'
 import { rawKey } from '../rows.ts'
 import { type ExportedChart, renderChartsToSvg } from './chart-file.tsx'
@@ -69,10 +69,10 @@ it('draws a line with its gaps, inside the axes', () => {
 })
 
 it('names each of six compared runs by a letter, on its line and in the legend', () => {
-  const earlier = runLooks.map((look, i) => ({
+  const earlier = runLineStyles.map((lineStyle, i) => ({
     id: `${i}`,
     name: `Run ${i}`,
-    look,
+    lineStyle,
     points: [1, 2, 3].map((x) => ({ x, y: i + x, raw: i })),
   }))
   const texts = [
@@ -80,9 +80,9 @@ it('names each of six compared runs by a letter, on its line and in the legend',
       'text',
     ),
   ].map(({ textContent }) => textContent)
-  for (const { name, look } of earlier)
+  for (const { name, lineStyle } of earlier)
     expect(texts).toEqual(
-      expect.arrayContaining([`${look.letter}: ${name}`, look.letter.repeat(3)]),
+      expect.arrayContaining([`${lineStyle.letter}: ${name}`, lineStyle.letter.repeat(3)]),
     )
 })
 

@@ -135,9 +135,9 @@ function layOutLegend({ rows, lines, earlierLines }: ExportedChart) {
   )
   const entries = [
     ...linesWithData,
-    ...earlierLines.map(({ name, look }) => ({
-      ...look,
-      name: `${look.letter}: ${name}`,
+    ...earlierLines.map(({ name, lineStyle }) => ({
+      ...lineStyle,
+      name: `${lineStyle.letter}: ${name}`,
       rank: null,
       width: 1.75,
     })),

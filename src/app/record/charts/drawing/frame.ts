@@ -3,7 +3,7 @@
  * pixels. The screen and exported files both use it.
  */
 
-import { type AxisTicks, niceTicks, placeOn } from '../../../../library/index.ts'
+import { type AxisTicks, chooseAxisTicks, toAxisFraction } from '../../../../library/index.ts'
 import { roundPixels } from '../../../base/format.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
@@ -73,7 +73,7 @@ export function computeFrame(
   const {
     domain: [low, high],
     ticks,
-  } = niceTicks(yRange, {
+  } = chooseAxisTicks(yRange, {
     log: logY,
     count: fromZero ? 5 : 4,
     fromZero,
@@ -90,7 +90,7 @@ export function computeFrame(
   // An x of 0, as before any bytes are sent, lies at the left end of a log axis.
   const xToPixel = (xValue: number) =>
     xAxis.log
-      ? width * placeOn(xAxis.domain, true, xValue || start)
+      ? width * toAxisFraction(xAxis.domain, true, xValue || start)
       : (width * (xValue - start)) / (end - start)
   return {
     width,
@@ -108,7 +108,7 @@ export function computeFrame(
     toPixels: (xValue, value) => {
       if (value === undefined) return null
       const clampedValue = logY ? Math.max(value, yMin) : value
-      const yPx = height * (1 - placeOn([yMin, high], logY, clampedValue))
+      const yPx = height * (1 - toAxisFraction([yMin, high], logY, clampedValue))
       return Number.isFinite(yPx) ? [xToPixel(xValue), yPx] : null
     },
   }
@@ -116,7 +116,7 @@ export function computeFrame(
 
 function buildZoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
   const log = isLog && min > 0
-  const { ticks } = niceTicks(
+  const { ticks } = chooseAxisTicks(
     { min, max },
     { log: log && max > 10 * min, count: 5, isZoomed: true },
   )
@@ -139,9 +139,9 @@ function buildXAxis(lines: readonly (readonly { x: number }[])[], log: boolean):
   const maxX = Math.max(0, ...lines.map((line) => line.at(-1)?.x ?? 0))
   if (log && maxX > 0) {
     const minPositiveX = Math.min(...lines.map((line) => line.find(({ x }) => x > 0)?.x ?? maxX))
-    return { ...niceTicks({ min: minPositiveX, max: maxX }, { log, count: 5 }), log }
+    return { ...chooseAxisTicks({ min: minPositiveX, max: maxX }, { log, count: 5 }), log }
   }
-  const { ticks } = niceTicks({ min: 0, max: maxX }, { log: false, count: 5 })
+  const { ticks } = chooseAxisTicks({ min: 0, max: maxX }, { log: false, count: 5 })
   return { domain: [0, maxX || 1], ticks: ticks.filter((tick) => tick <= maxX), log: false }
 }
 

@@ -2,7 +2,7 @@
  * Decides where lines get markers and letters, and how faintly their backgrounds are drawn.
  */
 
-import { type RunLook, runLooks } from '../../past-runs/looks.ts'
+import { type RunLineStyle, runLineStyles } from '../../past-runs/line-styles.ts'
 import type { ChartLine } from './props.ts'
 
 /** The number of markers along a worker's line. They make lines distinguishable without color. */
@@ -45,13 +45,14 @@ export function createMarkerFilter(rowCount: number, rank: number): (row: number
  */
 export function createLetterFilter(
   pointCount: number,
-  { letter }: RunLook,
+  { letter }: RunLineStyle,
 ): (point: number) => boolean {
   const interval = Math.max(1, Math.ceil(pointCount / LETTERS_PER_LINE))
   // No letters at the edges: all lines begin at the left, and at the right a letter would leave the
   // chart.
   const offsetFraction =
-    (runLooks.findIndex((look) => look.letter === letter) + 1) / (runLooks.length + 1)
+    (runLineStyles.findIndex((lineStyle) => lineStyle.letter === letter) + 1) /
+    (runLineStyles.length + 1)
   const offset = Math.floor(interval * offsetFraction)
   return (point) => point % interval === offset
 }

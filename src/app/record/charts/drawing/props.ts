@@ -4,7 +4,7 @@
 
 import type { StepOrRound } from '../../../../engine/index.ts'
 
-import type { RunLook } from '../../past-runs/looks.ts'
+import type { RunLineStyle } from '../../past-runs/line-styles.ts'
 import type { ChartRow } from '../rows.ts'
 
 /** The line of a worker, or an aggregate over all workers. `key` names its value in each row. */
@@ -44,7 +44,7 @@ export interface CurvePoint {
 export interface EarlierLine {
   id: string
   name: string
-  look: RunLook
+  lineStyle: RunLineStyle
   points: CurvePoint[]
 }
 

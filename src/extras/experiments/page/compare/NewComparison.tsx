@@ -5,7 +5,7 @@ import { PlayIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
 import { fieldLabel, headerTexts } from '../../../../app/api/base.ts'
 import { checkRun, countTabWorkers, useActions, useLab } from '../../../../app/api/lab.ts'
-import { fieldText, runTitle } from '../../../../app/api/records.ts'
+import { formatRunTitle, formatSettingValue } from '../../../../app/api/records.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { toDraft } from '../../../../library/index.ts'
@@ -26,7 +26,7 @@ export function NewComparison() {
       className="new-comparison"
       gap={8}
       title={words.create}
-      unit={config && words.of(runTitle(config))}
+      unit={config && words.of(formatRunTitle(config))}
       help={words.createHelp}
       empty={refusal}
     >
@@ -104,7 +104,7 @@ function Variations({ config }: { config: RunConfig }) {
       >
         <div className="compared-values">
           {listed.map((value) => (
-            <Checkbox key={value} value={value} label={fieldText(field.path, value)} />
+            <Checkbox key={value} value={value} label={formatSettingValue(field.path, value)} />
           ))}
           {(showsAll || listed.length < offered.length) && (
             <button

@@ -6,7 +6,7 @@ import { useEffect, useMemo, useRef } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
 import { WhereChoice } from '../../../../app/api/dashboard.ts'
 import { copySettingsToForm, useActions, useKeptRuns, useLab } from '../../../../app/api/lab.ts'
-import { freeTabs } from '../../../../app/api/records.ts'
+import { listFreeTabs } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { messageOf, type RunConfig } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
@@ -40,7 +40,7 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
   const actions = useActions()
   const { simulated, isRunning } = comparison
   const kept = useKeptRuns(({ runs }) => runs)
-  const tabs = useLab(({ room, run }) => (isActive(run) ? null : freeTabs(room).length))
+  const tabs = useLab(({ room, run }) => (isActive(run) ? null : listFreeTabs(room).length))
   const records = useAwaited(
     useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]),
   )

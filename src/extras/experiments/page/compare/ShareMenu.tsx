@@ -1,7 +1,7 @@
 import { Button, Menu } from '@mantine/core'
 import { Share2Icon } from 'lucide-react'
 import { download, fileNameOf } from '../../../../app/api/base.ts'
-import { exportTexts, saveSheet } from '../../../../app/api/dashboard.ts'
+import { exportTexts, saveCsvTable } from '../../../../app/api/dashboard.ts'
 import { addToLog, loadMetrics } from '../../../../app/api/lab.ts'
 import { saveTensorBoard } from '../../../../app/api/records.ts'
 import { CopyButton } from '../../../../app/api/widgets.ts'
@@ -79,7 +79,7 @@ function Items({ comparison, name, curves, shown, own }: Props) {
       >
         {words.savePage}
       </Menu.Item>
-      <Menu.Item disabled={shown.length === 0} onClick={() => saveSheet(file, sheetOf(curves))}>
+      <Menu.Item disabled={shown.length === 0} onClick={() => saveCsvTable(file, sheetOf(curves))}>
         {words.saveTable}
       </Menu.Item>
       <Menu.Item onClick={() => download(`${file}.yaml`, new Blob([comparison.text]))}>

@@ -5,7 +5,7 @@ import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/kept-run
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
 import { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
 import { toImportedRun } from '../../../../app/record/past-runs/stored-run.ts'
-import { metricHeader } from '../../../../cluster/index.ts'
+import { createMetricHeader } from '../../../../cluster/index.ts'
 import { runCluster } from '../../../../cluster/worker/cluster.fixture.ts'
 import {
   algorithms,
@@ -136,7 +136,11 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
     await storeRun(
-      toImportedRun({ ...metricHeader({ run: key, simulated: true, config }), config }, metrics, i),
+      toImportedRun(
+        { ...createMetricHeader({ run: key, simulated: true, config }), config },
+        metrics,
+        i,
+      ),
       metrics,
       null,
     )

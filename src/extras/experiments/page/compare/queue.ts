@@ -17,7 +17,7 @@ import {
   waitForState,
   waitUntilRunsStored,
 } from '../../../../app/api/lab.ts'
-import { freeTabs, hasDiverged } from '../../../../app/api/records.ts'
+import { hasDiverged, listFreeTabs } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
 import { logIgnored, messageOf, sleep } from '../../../../engine/index.ts'
 import { keyOf, type PlannedRun, type SweepPlan } from '../../sweep/plan.ts'
@@ -101,7 +101,7 @@ async function trainMissing(
 
 const hasTabsFor = (plan: SweepPlan, { room }: LabState) =>
   room.phase !== 'connecting' &&
-  freeTabs(room).filter(({ link }) => link === 'open').length === tabsOf(plan)
+  listFreeTabs(room).filter(({ link }) => link === 'open').length === tabsOf(plan)
 
 /** Resolves with whether the run has a result. */
 async function train(

@@ -3,13 +3,13 @@
 import { loadResults, useLab } from '../../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../../app/api/records.ts'
 import {
-  differingFields,
   hasDiverged,
-  namesAmong,
-  runLooks,
-  runNames,
+  listDifferingFields,
+  nameByDifferences,
+  nameRuns,
+  runLineStyles,
 } from '../../../../app/api/records.ts'
-import { averagedCurve, summarize } from '../../../../cluster/index.ts'
+import { buildAveragedCurve, summarizeRun } from '../../../../cluster/index.ts'
 import { hasClients, type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { overSeeds } from '../../figures/methods.ts'
 import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
@@ -37,10 +37,10 @@ function outcomeOf(run: ArchivedRun): Promise<Outcome | null> {
 
 async function readOutcome(run: ArchivedRun): Promise<Outcome> {
   const metrics = await loadResults(run)
-  const summary = summarize({ ...run, run: run.id }, run.end, metrics.lastEvents())
+  const summary = summarizeRun({ ...run, run: run.id }, run.end, metrics.lastEvents())
   const results = resultsIn(
     summary,
-    averagedCurve(metrics.evaluationEvents(), (seconds) => Math.max(...seconds)),
+    buildAveragedCurve(metrics.evaluationEvents(), (seconds) => Math.max(...seconds)),
   )
   if (hasDiverged(run))
     return {
@@ -100,7 +100,7 @@ export function curvesOfPlan(
     runs: wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []),
   })
   const varied = plan.rows.filter(({ settings }) => !settings.control)
-  const names = namesAmong(varied.map(({ choices }) => choices[0].runs[0].config))
+  const names = nameByDifferences(varied.map(({ choices }) => choices[0].runs[0].config))
   return perWorker(
     curves.map((curve, i) => ({
       ...curve,
@@ -135,14 +135,14 @@ function perWorker(curves: SweepCurve[]): SweepCurve[] {
  */
 export function useColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
   const earlier = useLab((state) => state.earlier)
-  if (curves.length > runLooks.length) return curves
+  if (curves.length > runLineStyles.length) return curves
   const known = curves.map(
     ({ method }) =>
       earlier.find(({ id }) =>
         method.runs.some((record) => (record as Partial<KeptRecord>).run?.id === id),
-      )?.look.color,
+      )?.lineStyle.color,
   )
-  const free = runLooks.map(({ color }) => color).filter((color) => !known.includes(color))
+  const free = runLineStyles.map(({ color }) => color).filter((color) => !known.includes(color))
   return curves.map((curve, i) => ({ ...curve, color: known[i] ?? free.shift() }))
 }
 
@@ -175,14 +175,14 @@ export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepC
   }
   const rows = [...groups.values()].map((bySeed) => [...bySeed.values()])
   const configs = rows.map(([{ run }]) => ({ ...run.config, seed: 0 }))
-  const names = runNames(
+  const names = nameRuns(
     rows.map(([{ run, isDisturbed }], i) => ({
       ...run,
       config: configs[i],
       workersChanged: isDisturbed,
     })),
   )
-  const fields = differingFields(configs).filter(
+  const fields = listDifferingFields(configs).filter(
     ({ values }) => new Set(values.filter(Boolean)).size > 1,
   )
   const curves = rows.map((records, rank) => {

@@ -14,7 +14,7 @@ import {
   useLab,
   writeUrl,
 } from '../../../../app/api/lab.ts'
-import type { KeptRun } from '../../../../app/api/records.ts'
+import type { StoredRun } from '../../../../app/api/records.ts'
 import { decodeText, messageOf } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
 
@@ -62,7 +62,7 @@ export function closeComparison(): void {
   )
 }
 
-export function varyRun(run: KeptRun): void {
+export function varyRun(run: StoredRun): void {
   if (useComparison.getState().comparison?.isRunning)
     return void addToLog('warning', comparisonTexts.busy)
   closeComparison()

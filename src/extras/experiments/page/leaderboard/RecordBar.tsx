@@ -2,7 +2,7 @@ import { Button, CloseButton, Group, TextInput } from '@mantine/core'
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, useActions, useLab } from '../../../../app/api/lab.ts'
-import { runTitle } from '../../../../app/api/records.ts'
+import { formatRunTitle } from '../../../../app/api/records.ts'
 import { type ConfigIssue, messageOf } from '../../../../engine/index.ts'
 import { outcomeOf, settingsOf, whyUnrepeatable } from '../../leaderboard/outcome.ts'
 import { MAX_NAME_LENGTH, type RunRecord } from '../../leaderboard/record.ts'
@@ -123,7 +123,7 @@ function Claim({
   return (
     <>
       <p>
-        <bdi>{runTitle(config)}</bdi>: <strong>{words.claim(result)}</strong>
+        <bdi>{formatRunTitle(config)}</bdi>: <strong>{words.claim(result)}</strong>
       </p>
       {issues.length === 0 ? (
         <p>{words.entry}</p>

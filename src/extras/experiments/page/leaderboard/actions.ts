@@ -4,7 +4,7 @@ import { download, isActive } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
 import { addToLog, showView, useLab } from '../../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../../app/api/threads.ts'
-import { type RunSummary, summarize } from '../../../../cluster/index.ts'
+import { type RunSummary, summarizeRun } from '../../../../cluster/index.ts'
 import { messageOf } from '../../../../engine/index.ts'
 import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'
 import { recordOf, recordText } from '../../leaderboard/record.ts'
@@ -67,14 +67,14 @@ function endOfRun(): Promise<RunSummary | null> {
   return new Promise((resolve) => {
     const stop = useLab.subscribe((state) => {
       // A recording may be on screen in its place.
-      const { run, metrics } = state.replay?.before ?? state
+      const { run, metrics } = state.replay?.previousView ?? state
       const isUnderWay: boolean = isActive(run)
       if (run?.id === id && isUnderWay) return
       stop()
       if (!run || run.id !== id || run.phase !== 'finished') return resolve(null)
       const backends = run.workers.map(() => run.simulation?.backend ?? null)
       resolve(
-        summarize(
+        summarizeRun(
           { run: run.id, simulated: true, config: run.config, backends },
           'finished',
           metrics.lastEvents(),

@@ -5,8 +5,8 @@
 
 import { create } from 'zustand'
 import { leaveStartPage, revealViews } from '../../../../app/api/lab.ts'
-import type { KeptRun, MetricsStore } from '../../../../app/api/records.ts'
-import { summarize } from '../../../../cluster/index.ts'
+import type { MetricsStore, StoredRun } from '../../../../app/api/records.ts'
+import { summarizeRun } from '../../../../cluster/index.ts'
 import { quoteValue } from '../../../../engine/index.ts'
 import type { Finished, Verdict } from '../../leaderboard/outcome.ts'
 import type { RunRecord } from '../../leaderboard/record.ts'
@@ -35,11 +35,11 @@ useRecord.subscribe(({ shown }, before) => shown && shown !== before.shown && re
 export const closeRecord = (): void => useRecord.setState({ shown: null })
 
 export function askForRecord(
-  { id, simulated, config, backends, end, from }: KeptRun,
+  { id, simulated, config, backends, end, from }: StoredRun,
   metrics: MetricsStore,
   name: string,
 ): void {
-  const summary = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
+  const summary = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   useRecord.setState({ shown: { kind: 'wanted', name, summary, from } })
 }
 

@@ -1,9 +1,13 @@
 import { expect, it } from 'vitest'
 import { listCharts } from '../../../../app/record/charts/index.ts'
 import { createMetricsStore } from '../../../../app/record/metrics/store.fixture.ts'
-import { chartPicturesOf } from '../../../../app/record/past-runs/chart-images.ts'
-import { headerOf, type KeptRun, keptRunOf } from '../../../../app/record/past-runs/kept-run.ts'
-import { metricLines } from '../../../../cluster/index.ts'
+import { buildExportedCharts } from '../../../../app/record/past-runs/exported-charts.ts'
+import {
+  type StoredRun,
+  toMetricHeader,
+  toStoredRun,
+} from '../../../../app/record/past-runs/stored-run.ts'
+import { formatMetricLines } from '../../../../cluster/index.ts'
 import {
   evaluationEvent,
   sketchEvent,
@@ -23,8 +27,8 @@ const events: MetricEvent[] = [1, 2, 3].flatMap((step) => [
   evaluationEvent(1, step),
 ])
 const metrics = createMetricsStore(events)
-const run: KeptRun = {
-  ...keptRunOf(
+const run: StoredRun = {
+  ...toStoredRun(
     {
       id: 'r1',
       config: parseRunConfig({ workers: 2, seed: 7, topology: 'chain' }),
@@ -44,7 +48,11 @@ const run: KeptRun = {
   ),
   name: EVIL,
 }
-const pictures = chartPicturesOf(run, metrics, { axis: 'steps', smoothing: 'strong', earlier: [] })
+const pictures = buildExportedCharts(run, metrics, {
+  axis: 'steps',
+  smoothing: 'strong',
+  earlier: [],
+})
 const html = reportHtml(
   run,
   metrics,
@@ -74,6 +82,6 @@ it('has every chart, the settings that were changed, the classes, the shards and
   expect(html).toContain('Images by class and worker')
   const [, encoded] = /base64,([^"]+)"/.exec(html) ?? []
   expect(Buffer.from(encoded, 'base64').toString()).toBe(
-    metricLines(headerOf(run), metrics.sortedEvents()),
+    formatMetricLines(toMetricHeader(run), metrics.sortedEvents()),
   )
 })

@@ -12,18 +12,23 @@ import {
 import { chartTexts } from '../../../../app/api/charts.ts'
 import type { MetricsStore } from '../../../../app/api/records.ts'
 import {
-  epsilonText,
   findLatestClassAccuracies,
-  headerOf,
-  type KeptRun,
-  methodOf,
-  moreMetrics,
-  resultText,
-  settingsOf,
+  formatRunEpsilon,
+  formatRunScore,
+  getAlgorithmTitle,
+  getShardTexts,
+  listFormattedSettings,
+  listSecondaryMetrics,
+  type StoredRun,
   shardTexts,
-  shardTextsOf,
+  toMetricHeader,
 } from '../../../../app/api/records.ts'
-import { computeSpectralGap, metricLines, summarize, testedOn } from '../../../../cluster/index.ts'
+import {
+  computeSpectralGap,
+  describeTestSets,
+  formatMetricLines,
+  summarizeRun,
+} from '../../../../cluster/index.ts'
 import {
   findPartnerKind,
   hasClients,
@@ -47,14 +52,16 @@ interface DrawnChart {
  * Writes a run's report as a single HTML file, which needs no script, no other file and no network.
  */
 export function reportHtml(
-  run: KeptRun,
+  run: StoredRun,
   metrics: MetricsStore,
   charts: readonly DrawnChart[],
 ): string {
-  const lines = metricLines(headerOf(run), metrics.sortedEvents())
-  const changed = settingsOf(run.config).filter(({ value, usual }) => value !== usual)
+  const lines = formatMetricLines(toMetricHeader(run), metrics.sortedEvents())
+  const changed = listFormattedSettings(run.config).filter(
+    ({ value, defaultValue }) => value !== defaultValue,
+  )
   const subtitle = reportTexts.subtitle(
-    methodOf(run.config.algorithm),
+    getAlgorithmTitle(run.config.algorithm),
     run.end,
     new Date(run.endedAtMs).toISOString().slice(0, 16).replace('T', ' '),
   )
@@ -67,15 +74,15 @@ ${section(reportTexts.changed, changed.length > 0 ? settingsTable(changed) : `<p
 ${section(reportTexts.charts, `<div class="charts">${charts.map(({ title, svg }) => figure(title, svg)).join('')}</div>`)}
 ${classSection(run.config, metrics, run.seats)}
 ${shardSection(run)}
-${section(reportTexts.settings, settingsTable(settingsOf(run.config)))}
+${section(reportTexts.settings, settingsTable(listFormattedSettings(run.config)))}
 ${section(reportTexts.metrics, `<p><a download="${escapeText(`${fileNameOf(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${base64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
   )
 }
 
-function settingsTable(settings: ReturnType<typeof settingsOf>): string {
+function settingsTable(settings: ReturnType<typeof listFormattedSettings>): string {
   const rows = settings.map(
-    ({ label, value, usual }) =>
-      `<tr${value === usual ? '' : ' class="changed"'}><th scope="row">${escapeText(label)}</th><td>${escapeText(value)}</td><td class="dim">${escapeText(usual)}</td></tr>`,
+    ({ label, value, defaultValue }) =>
+      `<tr${value === defaultValue ? '' : ' class="changed"'}><th scope="row">${escapeText(label)}</th><td>${escapeText(value)}</td><td class="dim">${escapeText(defaultValue)}</td></tr>`,
   )
   const heads = reportTexts.settingColumns
     .map((name) => `<th scope="col">${escapeText(name)}</th>`)
@@ -84,7 +91,7 @@ function settingsTable(settings: ReturnType<typeof settingsOf>): string {
 }
 
 function resultOf(
-  { id, end, config, backends, simulated, parameters, seats }: KeptRun,
+  { id, end, config, backends, simulated, parameters, seats }: StoredRun,
   metrics: MetricsStore,
 ): Facts {
   const {
@@ -101,7 +108,7 @@ function resultOf(
     steps,
     regression,
     classification,
-  } = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
+  } = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const names = reportTexts.facts
   const results = chartTexts.results[taskOf(config)]
   const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
@@ -111,12 +118,12 @@ function resultOf(
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
   const many = hasClients(config)
   const facts: (readonly [string, string | null])[] = [
-    [results.averaged, resultText(config, { accuracy, loss, regression }, 'averaged')],
-    [results.mean, many ? null : resultText(config, { accuracy, loss, regression }, 'mean')],
-    [results.worst, many ? null : resultText(config, { accuracy, loss, regression }, 'worst')],
-    ['Averaged model tested on', testedOn(tested, config).averaged],
-    ['Workers tested on', many ? null : testedOn(tested, config).own],
-    ...moreMetrics({ regression, classification }),
+    [results.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
+    [results.mean, many ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean')],
+    [results.worst, many ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst')],
+    ['Averaged model tested on', describeTestSets(tested, config).averaged],
+    ['Workers tested on', many ? null : describeTestSets(tested, config).own],
+    ...listSecondaryMetrics({ regression, classification }),
     [names.consensus, many || consensusDistance === null ? null : formatNumber(consensusDistance)],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
@@ -125,7 +132,7 @@ function resultOf(
       names.rcc,
       relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
     ],
-    [names.epsilon(privacyUnitOf(config)), epsilonText(config, simulated, metrics)],
+    [names.epsilon(privacyUnitOf(config)), formatRunEpsilon(config, simulated, metrics)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
     [
@@ -148,7 +155,7 @@ function resultOf(
   return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[name, value]]))
 }
 
-function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['seats']): string {
+function classSection(config: RunConfig, metrics: MetricsStore, seats: StoredRun['seats']): string {
   const latest = findLatestClassAccuracies(metrics)
   if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification')
     return ''
@@ -169,19 +176,19 @@ function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['
     1,
   )
   return section(
-    `${shardTexts.accuracyTitle} (${shardTextsOf(config).accuracyUnit(atStep(config, step))})`,
+    `${shardTexts.accuracyTitle} (${getShardTexts(config).accuracyUnit(atStep(config, step))})`,
     table,
   )
 }
 
-function shardSection({ shards, seats, config }: KeptRun): string {
+function shardSection({ shards, seats, config }: StoredRun): string {
   if (!shards || shards.length === 0 || hasClients(config)) return ''
   const columns = shards.map((values, rank) => ({
     name: seats[rank]?.name ?? String(rank),
     values,
   }))
   return section(
-    shardTextsOf(config).label,
+    getShardTexts(config).label,
     heatTable(
       classNamesOf(config, shards[0].length),
       columns,

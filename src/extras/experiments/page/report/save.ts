@@ -1,16 +1,16 @@
 import { download } from '../../../../app/api/base.ts'
 import { loadChartDrawing } from '../../../../app/api/charts.ts'
-import { lastingNameOf, picturesAsShown } from '../../../../app/api/dashboard.ts'
+import { buildChartsAsShown, toStableFileName } from '../../../../app/api/dashboard.ts'
 import type { Exportable } from '../../../../app/api/lab.ts'
 import { useLab } from '../../../../app/api/lab.ts'
-import { methodOf } from '../../../../app/api/records.ts'
+import { getAlgorithmTitle } from '../../../../app/api/records.ts'
 import { notebookOfRun } from '../../figures/notebook.ts'
 import { reportHtml } from './report.ts'
 export function saveNotebook({ run, metrics }: Exportable, name: string): void {
   const parametersSha256 =
     metrics.listWorkers().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
   const notebook = notebookOfRun(
-    { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
+    { ...run, method: getAlgorithmTitle(run.config.algorithm), parametersSha256 },
     { title: run.name, start: useLab.getState().meeting.command },
   )
   download(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
@@ -19,12 +19,12 @@ export function saveNotebook({ run, metrics }: Exportable, name: string): void {
 export async function saveReport(exported: Exportable): Promise<void> {
   const { run, metrics } = exported
   const { renderChartsToSvg } = await loadChartDrawing()
-  const charts = picturesAsShown(exported).map((picture) => ({
+  const charts = buildChartsAsShown(exported).map((picture) => ({
     title: picture.title,
     svg: renderChartsToSvg([picture]).svg,
   }))
   download(
-    `${lastingNameOf(run)}.html`,
+    `${toStableFileName(run)}.html`,
     new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }),
   )
 }

@@ -1,6 +1,6 @@
 import type { ChartLine, FreezeMark } from '../../../../app/api/charts.ts'
 import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
-import { commonSettings } from '../../../../app/api/records.ts'
+import { describeCommonSettings } from '../../../../app/api/records.ts'
 import { workerColor } from '../../../../app/api/widgets.ts'
 import { findFreezeStep, type RunConfig } from '../../../../engine/index.ts'
 import {
@@ -139,7 +139,7 @@ const variedIn = (curves: readonly SweepCurve[]) =>
 
 /** The settings that all rows have, except for the controls. */
 export function commonText(curves: readonly SweepCurve[]): string | null {
-  const common = commonSettings(variedIn(curves))
+  const common = describeCommonSettings(variedIn(curves))
   return common.length > 0 ? `In common: ${common.join(' · ')}` : null
 }
 

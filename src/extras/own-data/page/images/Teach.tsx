@@ -31,7 +31,7 @@ export default function Teach() {
             <People />
             {canReachOthers && (
               <section className="card">
-                <AddWorker others />
+                <AddWorker invitesToRoom />
               </section>
             )}
           </Stack>
@@ -69,7 +69,7 @@ function People() {
         label={words.people}
         rowsAre=""
         rows={rows.map(({ name }) => name)}
-        rowHead={(row) => <WorkerName rank={null} {...rows[row]} />}
+        rowHead={(row) => <WorkerName rank={null} name={rows[row].name} isSelf={rows[row].self} />}
         numbered
         columns={classes.map(({ key, name }, label) => ({
           key,

@@ -1,5 +1,5 @@
 import { download, headerTexts } from '../../../../app/api/base.ts'
-import { bitmapUrl } from '../../../../app/api/dashboard.ts'
+import { toBitmapUrl } from '../../../../app/api/dashboard.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
 import type { ImageShape, TrainedModel } from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
@@ -70,7 +70,7 @@ export async function saveCard({
   context.fillRect(0, 0, WIDTH, 10)
 
   const drawn = new Image()
-  drawn.src = bitmapUrl(picture, shape)
+  drawn.src = toBitmapUrl(picture, shape)
   await drawn.decode()
   context.imageSmoothingEnabled = false
   context.drawImage(drawn, EDGE, EDGE, PICTURE, PICTURE)

@@ -8,7 +8,7 @@ import {
   listSecondaryMetrics,
 } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
-import { classNotes } from '../../../../cluster/index.ts'
+import { listClassNotes } from '../../../../cluster/index.ts'
 import { isRegressionLayout, resolveInputFormat } from '../../../../engine/index.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { useLearned } from './learning.ts'
@@ -103,7 +103,7 @@ function Metrics() {
           </Group>
         ))}
       </ul>
-      {classNotes(result.classification, config).map((note) => (
+      {listClassNotes(result.classification, config).map((note) => (
         <p key={note} className="note warn">
           {note}
         </p>

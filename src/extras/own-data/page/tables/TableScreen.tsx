@@ -36,7 +36,7 @@ export default function TableScreen() {
             <TrainTables />
             {canReachOthers && (
               <section className="card">
-                <AddWorker others />
+                <AddWorker invitesToRoom />
               </section>
             )}
           </Stack>

@@ -4,10 +4,10 @@ import { ActionIcon, Button, FileButton, Group, Stack, Textarea } from '@mantine
 import { FileUpIcon, Trash2Icon, XIcon } from 'lucide-react'
 import { useMemo } from 'react'
 import { isActive, pageTexts } from '../../../../app/api/base.ts'
-import type { Deal } from '../../../../app/api/dashboard.ts'
+import type { ShardView } from '../../../../app/api/dashboard.ts'
 import { WorkerName } from '../../../../app/api/dashboard.ts'
 import { addToLog, countSimulatedWorkers, useLab } from '../../../../app/api/lab.ts'
-import { ownRank } from '../../../../app/api/records.ts'
+import { findOwnRank } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { MIN_EXAMPLES } from '../../../../engine/index.ts'
 import {
@@ -36,7 +36,7 @@ export async function takeTextFiles(files: readonly File[]): Promise<void> {
  * Where people add texts of their own, and see how much the others have. During a run, and in a
  * recording, only the latter is shown.
  */
-export function OwnTextsCard({ deal }: SlotProps['shards']) {
+export function OwnTextsCard({ shardView: deal }: SlotProps['shards']) {
   const hasRun = useLab(({ run }) => run?.phase === 'replay' || isActive(run))
   return (
     <Card gap={10} title={words.title} help={words.help}>
@@ -112,10 +112,10 @@ function Collect() {
 }
 
 /** The number of passages of each tab, or of each worker of the run on screen. */
-function People({ run, shards }: Pick<Deal, 'run' | 'shards'>) {
+function People({ run, shards }: Pick<ShardView, 'run' | 'shards'>) {
   const tabs = useLab(({ room }) => room.tabs)
   const simulated = useLab((state) => state.simulated)
-  const own = useLab(ownRank)
+  const own = useLab(findOwnRank)
   const counts = run
     ? (shards ?? []).map((shard, rank) => ({
         rank,
@@ -137,7 +137,7 @@ function People({ run, shards }: Pick<Deal, 'run' | 'shards'>) {
       <ul>
         {counts.map(({ rank, self, name, count }) => (
           <li key={rank}>
-            <WorkerName rank={rank} name={name} self={self} />
+            <WorkerName rank={rank} name={name} isSelf={self} />
             <span
               className="bar"
               style={{ width: `${(100 * count) / most}%` }}

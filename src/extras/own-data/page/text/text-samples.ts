@@ -7,7 +7,7 @@ import {
   useInsight,
   useLab,
 } from '../../../../app/api/lab.ts'
-import { trainedIn } from '../../../../cluster/index.ts'
+import { toTrainedModel } from '../../../../cluster/index.ts'
 import { canaryOf, isText, messageOf, type RunConfig } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { write } from '../threads.ts'
@@ -69,7 +69,7 @@ export function keepTextSamples(writeText = write): void {
     const continued = async (weights: Float32Array) => {
       let text = ''
       const order = {
-        trained: trainedIn(run.config, weights),
+        trained: toTrainedModel(run.config, weights),
         beginning,
         secret: canaryOf(run.config.secret),
         temperature: DEFAULT_TEMPERATURE,
@@ -114,5 +114,5 @@ export function keepTextSamples(writeText = write): void {
 /** The last run of this page, even while a recording is on screen in its place. */
 function ownRun() {
   const { run, replay } = useLab.getState()
-  return replay ? replay.before.run : run
+  return replay ? replay.previousView.run : run
 }

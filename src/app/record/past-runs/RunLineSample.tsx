@@ -1,8 +1,8 @@
 import './run-sample.css'
-import type { RunLook } from './looks.ts'
+import type { RunLineStyle } from './line-styles.ts'
 
-/** A sample of a compared run's lines: its letter and a piece of line. */
-export function RunSample({ look: { letter, color, dash } }: { look: RunLook }) {
+/** The legend symbol of a compared run: its letter and a short piece of its line. */
+export function RunLineSample({ lineStyle: { letter, color, dash } }: { lineStyle: RunLineStyle }) {
   return (
     <span className="run-sample">
       {letter}

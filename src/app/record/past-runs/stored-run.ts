@@ -1,13 +1,19 @@
+/*
+ * The record that the browser stores for a run that has ended, and its conversions: from the run on
+ * screen, from and to a metrics file, and back into a run for a replay. The keys of `StoredRun` and
+ * `RunFigures` are in IndexedDB, and must not change.
+ */
+
 import {
-  averagedCurve,
+  buildAveragedCurve,
+  countServerBytes,
+  createMetricHeader,
   type Evaluation,
   type MetricHeader,
-  metricHeader,
   type RunResult,
   type Scores,
-  sentByClients,
-  serverBytesOf,
   type WorkerOfRun,
+  withClientBytes,
 } from '../../../cluster/index.ts'
 import {
   type AlgorithmConfig,
@@ -24,7 +30,7 @@ import {
   taskOf,
   userDataOf,
 } from '../../../engine/index.ts'
-import { nameOfRule } from '../../../library/index.ts'
+import { readRuleName } from '../../../library/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { shortLabel } from '../../base/texts/labels.ts'
@@ -35,11 +41,11 @@ import type { MetricsStore } from '../metrics/metrics-store.ts'
 /** How a run ended. */
 export type RunEnd = 'finished' | 'stopped' | 'failed'
 
-/** A run that has not ended yet counts as stopped at its current step. */
-export const endOf = (phase: ShownRun['phase']): RunEnd =>
+/** Returns how a run ended. One that is still going counts as stopped at its current step. */
+export const toRunEnd = (phase: ShownRun['phase']): RunEnd =>
   phase === 'finished' || phase === 'failed' ? phase : 'stopped'
 
-/** Figures of a run that can be shown without reading its metrics. */
+/** The key numbers of a run, which can be shown without reading its metrics. */
 export interface RunFigures {
   /** number of gradient steps of the worker that came furthest */
   steps: number
@@ -51,7 +57,7 @@ export interface RunFigures {
    * versions have stored
    */
   loss?: Scores | null
-  /** for regression, whose `accuracy` is its R² but at least 0 */
+  /** the results of a regression. Its `accuracy` is then R², clamped to at least 0. */
   regression?: RunResult['regression']
   /** payload and framing that a worker has sent, as the mean over the workers */
   sentBytes: number
@@ -65,11 +71,11 @@ export interface RunFigures {
 }
 
 /** A run that has ended: everything but its metrics. */
-export interface KeptRun extends Pick<ShownRun, 'notes'> {
+export interface StoredRun extends Pick<ShownRun, 'notes'> {
   id: string
   name: string
   end: RunEnd
-  /** set if a run of the room was stored with a checkpoint, and not at its end */
+  /** set if a run of several tabs was stored together with a checkpoint, before its end */
   wasUnderWay?: boolean
   /** why it failed */
   message: string
@@ -80,13 +86,15 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   endedAtMs: number
   simulated: boolean
   config: RunConfig
-  /** name of the file with the trained model from which it began */
+  /** the name of the model file from which training started */
   from?: string
-  /** the workers, under the name that browsers have stored */
+  /** the workers, by rank. The key is `seats` because stored runs have it. */
   seats: WorkerOfRun[]
   /** backends by rank; null if unknown */
   backends: (BackendChoice | null)[]
+  /** the number of examples as `[rank][class]`; null if unknown */
   shards: number[][] | null
+  /** the number of the model's parameters; null if unknown */
   parameters: number | null
   figures: RunFigures
   /**
@@ -97,44 +105,48 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
 }
 
 /**
- * The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The
- * topology is included only if neighbors gossip, and the model if it is not the default.
+ * Returns the name of a run until the user renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5".
+ * The topology is included only for gossip, and the model only if it is not the default.
  */
-export function runTitle(config: RunConfig): string {
+export function formatRunTitle(config: RunConfig): string {
   const { algorithm, topology, workers, clients, partition, alpha, classesPerWorker, dataset } =
     config
-  const shards =
-    {
-      iid: 'IID',
-      classes: `${classesPerWorker} classes each`,
-      owners: 'by owner',
-      'own-indices': 'own indices',
-    }[partition as string] ?? `α ${alpha}`
-  const gossip = findPartnerKind({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
-  const who = hasClients(config)
+  const partitionLabels: Record<string, string> = {
+    iid: 'IID',
+    classes: `${classesPerWorker} classes each`,
+    owners: 'by owner',
+    'own-indices': 'own indices',
+  }
+  const partitionLabel = partitionLabels[partition] ?? `α ${alpha}`
+  const topologyLabels =
+    findPartnerKind({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
+  const participantsLabel = hasClients(config)
     ? `${clients} clients`
     : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
-  const model = config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
+  const modelLabels =
+    config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
   return [
-    methodOf(algorithm),
-    ...model,
-    ...gossip,
-    who,
+    getAlgorithmTitle(algorithm),
+    ...modelLabels,
+    ...topologyLabels,
+    participantsLabel,
     shortLabel(dataset),
-    ...(userDataOf(config)?.staysWithOwners ? [] : [shards]),
+    ...(userDataOf(config)?.staysWithOwners ? [] : [partitionLabel]),
   ].join(', ')
 }
 
-/** The title of an algorithm, or the name that somebody has given a typed rule. */
-export function methodOf(algorithm: string | AlgorithmConfig): string {
+/** Returns the title of an algorithm, or the name that the user has given a typed update rule. */
+export function getAlgorithmTitle(algorithm: string | AlgorithmConfig): string {
   const { id, rule = '' } =
     typeof algorithm === 'string' ? { id: algorithm } : (algorithm as { id: string; rule?: string })
-  return nameOfRule(rule).trim() || (findAlgorithm(id)?.title ?? id)
+  return readRuleName(rule).trim() || (findAlgorithm(id)?.title ?? id)
 }
 
-export function figuresOf(metrics: MetricsStore): RunFigures {
+export function computeRunFigures(metrics: MetricsStore): RunFigures {
   const result = findLatestResult(metrics)
-  const serverBytes = serverBytesOf(metrics.listWorkers().flatMap(({ finished }) => finished ?? []))
+  const serverBytes = countServerBytes(
+    metrics.listWorkers().flatMap(({ finished }) => finished ?? []),
+  )
   return {
     steps: metrics.maxStep,
     seconds: metrics.seconds,
@@ -149,61 +161,62 @@ export function figuresOf(metrics: MetricsStore): RunFigures {
   }
 }
 
-/** The evaluations of the averaged model. */
-export function averagedCurveOf(metrics: MetricsStore, config: RunConfig): Evaluation[] {
-  const curve = averagedCurve(metrics.evaluationEvents(), meanOf)
+/**
+ * Lists the evaluations of the averaged model. In a cross-device run, their bytes are those that
+ * the clients would have sent.
+ */
+export function listAveragedEvaluations(metrics: MetricsStore, config: RunConfig): Evaluation[] {
+  const curve = buildAveragedCurve(metrics.evaluationEvents(), meanOf)
   return hasClients(config)
-    ? sentByClients(curve, figuresOf(metrics).serverBytes ?? 0, config.steps)
+    ? withClientBytes(curve, computeRunFigures(metrics).serverBytes ?? 0, config.steps)
     : curve
 }
 
-/**
- * How good a run's models are: an accuracy, R², or for text the bits that they need for a
- * character.
- */
-export function resultText(
+/** Formats the score of a run: its accuracy, its R², or for text its bits per character. */
+export function formatRunScore(
   { dataset }: Pick<RunConfig, 'dataset'>,
   figures: Pick<RunFigures, 'accuracy' | 'loss' | 'regression'>,
-  which: 'averaged' | 'mean' | 'worst' = 'averaged',
+  statistic: 'averaged' | 'mean' | 'worst' = 'averaged',
 ): string | null {
   const { field, factor, unit } = scores[taskOf({ dataset })]
-  const reached = (figures.regression?.r2 ?? figures[field])?.[which]
-  if (reached == null) return null
-  return unit ? formatPercent(reached) : chartTexts.languageModel.bits(formatBits(factor * reached))
+  const score = (figures.regression?.r2 ?? figures[field])?.[statistic]
+  if (score == null) return null
+  return unit ? formatPercent(score) : chartTexts.languageModel.bits(formatBits(factor * score))
 }
 
-/** The record that would be stored for the run on screen now. */
-export function keptRunOf(
+/** Builds the record for the run on screen, as it is now. */
+export function toStoredRun(
   run: ShownRun,
   metrics: MetricsStore,
   room: Pick<ShownRoom, 'tabs'>,
   nowMs: number,
-): KeptRun {
+): StoredRun {
   const { id, phase, message, config, workers, shards, parameters, simulation } = run
-  const backendOf = ({ id }: WorkerOfRun) => room.tabs.find((tab) => tab.id === id)?.backend ?? null
+  const findBackend = ({ id }: WorkerOfRun) =>
+    room.tabs.find((tab) => tab.id === id)?.backend ?? null
   return {
     id,
-    name: runTitle(config),
-    end: endOf(phase),
+    name: formatRunTitle(config),
+    end: toRunEnd(phase),
     message: phase === 'failed' ? message : '',
     endedAtMs: nowMs,
     simulated: simulation !== null,
     config,
     ...(run.notes && { notes: run.notes }),
     seats: workers,
-    backends: workers.map((worker) => (simulation ? simulation.backend : backendOf(worker))),
+    backends: workers.map((worker) => (simulation ? simulation.backend : findBackend(worker))),
     shards,
     parameters,
-    figures: figuresOf(metrics),
+    figures: computeRunFigures(metrics),
   }
 }
 
-/** The record for a metrics file, as far as the file has the information. */
-export function importedRun(
+/** Builds the record for an imported metrics file, as far as the file has the information. */
+export function toImportedRun(
   { run, simulated, config, from, facts }: MetricHeader,
   metrics: MetricsStore,
   writtenAtMs: number,
-): KeptRun {
+): StoredRun {
   // Workers may have joined during the run.
   const workerCount = Math.max(
     config.workers,
@@ -211,11 +224,11 @@ export function importedRun(
     ...metrics.listWorkers().map(({ rank }) => rank + 1),
   )
   const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
-  const finished = workers.filter((worker) => worker?.finished)
+  const finishedWorkers = workers.filter((worker) => worker?.finished)
   return {
     id: run,
-    name: runTitle(config),
-    end: finished.length >= config.workers ? 'finished' : 'stopped',
+    name: formatRunTitle(config),
+    end: finishedWorkers.length >= config.workers ? 'finished' : 'stopped',
     message: '',
     endedAtMs: writtenAtMs,
     simulated,
@@ -228,13 +241,12 @@ export function importedRun(
     })),
     backends: workers.map(() => null),
     shards: facts?.shards ?? null,
-    parameters: facts?.parameters ?? finished[0]?.finished?.parameters ?? null,
-    figures: figuresOf(metrics),
+    parameters: facts?.parameters ?? finishedWorkers[0]?.finished?.parameters ?? null,
+    figures: computeRunFigures(metrics),
   }
 }
 
-/** The header of the run's metrics file. */
-export function headerOf({
+export function toMetricHeader({
   id,
   simulated,
   config,
@@ -242,9 +254,9 @@ export function headerOf({
   seats,
   shards,
   parameters,
-}: KeptRun): MetricHeader {
+}: StoredRun): MetricHeader {
   return {
-    ...metricHeader(
+    ...createMetricHeader(
       { run: id, simulated, config },
       { names: seats.map(({ name }) => name), shards, parameters },
     ),
@@ -252,8 +264,7 @@ export function headerOf({
   }
 }
 
-/** The run to show during a replay. */
-export function replayedRun({
+export function toReplayedRun({
   id,
   simulated,
   config,
@@ -261,7 +272,7 @@ export function replayedRun({
   backends,
   shards,
   parameters,
-}: KeptRun): ShownRun {
+}: StoredRun): ShownRun {
   return {
     id,
     config,
@@ -274,8 +285,8 @@ export function replayedRun({
   }
 }
 
-/** A run's epsilon with what must stand beside it; null without noise. */
-export function epsilonText(
+/** Formats a run's privacy budget ε with its caveats. Returns null without differential privacy. */
+export function formatRunEpsilon(
   config: RunConfig,
   simulated: boolean,
   metrics: MetricsStore,
@@ -286,8 +297,8 @@ export function epsilonText(
   )
 }
 
-/** The metrics of the averaged model beside its score, by name. */
-export function moreMetrics({
+/** Lists further metrics of the averaged model, as pairs of label and formatted value. */
+export function listSecondaryMetrics({
   regression,
   classification,
 }: Partial<Pick<RunResult, 'regression' | 'classification'>>): [string, string][] {
@@ -299,8 +310,8 @@ export function moreMetrics({
 }
 
 /**
- * Whether the run has diverged. With the same settings, it always will, so that is its result.
- * Browsers keep only the reason of a failure, which says so.
+ * Returns whether the run has diverged, which counts as a result because the same settings always
+ * will. The record has no flag for that, so the message of its failure is searched.
  */
-export const hasDiverged = ({ end, message }: Pick<KeptRun, 'end' | 'message'>): boolean =>
+export const hasDiverged = ({ end, message }: Pick<StoredRun, 'end' | 'message'>): boolean =>
   end === 'failed' && message.includes(DIVERGED)

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
-import { runTitle } from './kept-run.ts'
+import { formatRunTitle } from './stored-run.ts'
 
-it('names the topology of a run only where vectors have travelled along it', () => {
-  const titleOf = (config: RunConfigInput) => runTitle(parseRunConfig(config))
+it('names the topology in the title only if the algorithm gossips over it', () => {
+  const titleOf = (config: RunConfigInput) => formatRunTitle(parseRunConfig(config))
   expect(titleOf({})).toBe('D-SUM, ring, 4 workers, Shapes-10, α 0.5')
   expect(titleOf({ workers: 1 })).toBe('D-SUM, 1 worker, Shapes-10, α 0.5')
   expect(titleOf({ algorithm: { id: 'gmc' }, partition: 'iid' })).toBe(
