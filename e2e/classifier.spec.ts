@@ -3,7 +3,7 @@ import { pathToFileURL } from 'node:url'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
 import { pictureOf } from '../src/app/base/pen.ts'
-import { trainedIn } from '../src/cluster/index.ts'
+import { toTrainedModel } from '../src/cluster/index.ts'
 import {
   buildModel,
   buildTableRecipe,
@@ -48,7 +48,7 @@ test('the page that people take along gives the answers of the lab, from a disk,
     )
     const state = initialState(model).map((value, i) => value || Math.sin(i))
     const weights = Float32Array.from([...initialParameters(model, 1), ...state])
-    const trained = trainedIn(
+    const trained = toTrainedModel(
       { dataset: 'own', model: 'fast-bn', whitening: true, classNames, pictureSize: 32 },
       weights,
     )
@@ -97,7 +97,7 @@ test('the same page with a model of text writes what the lab would write, until 
 }, info) => {
   // The model has learned nothing, so it writes babble. That shows as well that the page computes
   // like the lab.
-  const trained = trainedIn(
+  const trained = toTrainedModel(
     { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
     initialParameters(
       buildModel('gpt-tiny', { ...speeches, classes: speeches.classNames.length }),
@@ -168,7 +168,7 @@ test('the same page with the model of a table has a form, which gives the answer
   const tryWith = async (label: string) => {
     const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
     const config = parseRunConfig(buildTableRecipe(layout, 1))
-    const trained = trainedIn(
+    const trained = toTrainedModel(
       config,
       initialParameters(buildTrainedModel({ ...config, ...resolveInputFormat(config) }), 1),
     ) as TableModel

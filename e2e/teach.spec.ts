@@ -3,7 +3,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page, Request } from '@playwright/test'
 import sharp from 'sharp'
-import { trainedIn, writeSafetensors } from '../src/cluster/index.ts'
+import { toTrainedModel, writeSafetensors } from '../src/cluster/index.ts'
 import { buildModel } from '../src/engine/index.ts'
 import { presenceSchema, VISITORS_PATH } from '../src/p2p/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
@@ -214,7 +214,7 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   await expect(blue).toHaveCount(10)
   await page.getByLabel('A picture to try').setInputFiles(sheet('Blue', 900))
   await expect(saying(page, 'Your model'), 'the model is still there').toHaveText('Blue')
-  const ofText = trainedIn(
+  const ofText = toTrainedModel(
     { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
     new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 257, 1], classes: 43 }).size),
   )

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { base64Of, readSafetensors } from '../src/cluster/index.ts'
+import { encodeBase64, readSafetensors } from '../src/cluster/index.ts'
 import { expect, openMoreExports, test } from './lab-fixture.ts'
 
 // Set-up gets them from npm's registry, if it can.
@@ -61,5 +61,5 @@ test('two tabs learn to write together, and continue what somebody types', async
   const trained = readSafetensors(await save('Model (.safetensors)'))
   expect(createHash('sha256').update(trained.weights).digest('hex')).toBe(own?.parametersSha256)
   const offline = await save('Page that writes offline (.html)')
-  expect(offline.toString()).toContain(base64Of(new Uint8Array(trained.weights.buffer)))
+  expect(offline.toString()).toContain(encodeBase64(new Uint8Array(trained.weights.buffer)))
 })

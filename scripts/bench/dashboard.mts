@@ -8,7 +8,7 @@
 import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
 import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
-import { metricHeader, metricLines } from '../../src/cluster/index.ts'
+import { createMetricHeader, formatMetricLines } from '../../src/cluster/index.ts'
 import {
   findNextEvaluation,
   type MetricEvent,
@@ -153,7 +153,7 @@ function metricsFile(): string {
     evaluateEvery: EVALUATE_EVERY,
     algorithm: { id: 'd-sum' },
   })
-  const header = metricHeader({ run: 'dashboard-bench', simulated: true, config })
+  const header = createMetricHeader({ run: 'dashboard-bench', simulated: true, config })
   const events: MetricEvent[] = []
   for (let step = 1; step <= steps; step++)
     for (let rank = 0; rank < workers; rank++) {
@@ -161,7 +161,7 @@ function metricsFile(): string {
       if (step === steps || findNextEvaluation(config, step - 1) === step)
         events.push(evaluationEvent(rank, step))
     }
-  return metricLines(header, events)
+  return formatMetricLines(header, events)
 }
 
 /** A value between -1 and 1 that changes with every step and differs between workers. */

@@ -4,7 +4,7 @@
 //   npx tsx scripts/bench/gpu-share.mts [--tabs 4] [--steps 100] [--gpu "Radeon 780M"] [--recipe cifar10-resnet20] '{"valueBits":2}' ...
 
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
-import { parametersOf } from '../../src/cluster/limits/rehearsal.ts'
+import { countSharedParameters } from '../../src/cluster/limits/dry-run.ts'
 import {
   type MetricEvent,
   meanOf,
@@ -68,7 +68,7 @@ for (const variant of variants.length > 0 ? variants : ['{}']) {
   })
   const times = {
     stepMs: estimates[gpus.indexOf(gpu)].ms,
-    vectorMs: estimateVectorKernel(gpu, parametersOf(config)),
+    vectorMs: estimateVectorKernel(gpu, countSharedParameters(config)),
   }
   const cluster = await openCluster(lab.browser, { tabs })
   const events: Step[] = []

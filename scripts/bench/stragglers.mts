@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process'
 import { setUp } from '../../setup/index.mjs'
 import { startServer } from '../../src/cli/server/server.ts'
 import { launchChromium, launchOptionsFor } from '../../src/cli/system/chromium.ts'
-import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
+import { predictStepSeconds } from '../../src/cluster/limits/dry-run.ts'
 import {
   chooseBatchSizesBySpeed,
   measureRunSpeed,
@@ -65,7 +65,7 @@ for (const mbits of [100 / 8, 100]) {
     )
     return [
       run.batchSizes,
-      await secondsPerStep({
+      await predictStepSeconds({
         config,
         gradientSeconds,
         linksFrom: () => ({ latencyMs: 5, bitsPerSecond: 1e6 * mbits }),

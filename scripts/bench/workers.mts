@@ -3,7 +3,7 @@
 // CSV. Evaluations and the codec are left out.
 //   npx tsx scripts/bench/workers.mts > docs/results/workers-time.csv
 
-import { secondsPerStep } from '../../src/cluster/limits/rehearsal.ts'
+import { predictStepSeconds } from '../../src/cluster/limits/dry-run.ts'
 import { measureRunSpeed, resolveConfig } from '../../src/engine/index.ts'
 
 const configOf = (workers: number) =>
@@ -14,7 +14,7 @@ for (const workers of [1, 2, 4, 7, 16, 30]) {
   const config = configOf(workers)
   const computing = config.batchSize * secondsPerImage + secondsPerUpdate
   const link = { latencyMs: 5, bitsPerSecond: 100e6 / workers, downBitsPerSecond: 100e6 / workers }
-  const step = await secondsPerStep({
+  const step = await predictStepSeconds({
     config,
     gradientSeconds: new Array(workers).fill(computing),
     linksFrom: () => link,

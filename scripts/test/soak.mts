@@ -4,7 +4,7 @@
  * again, and memory must not grow. Otherwise the exit code is 1.
  */
 import { parseArgs } from 'node:util'
-import { datasetLoader } from '../../src/cluster/index.ts'
+import { createDatasetLoader } from '../../src/cluster/index.ts'
 import { createRunWorker } from '../../src/cluster/worker/run-worker.ts'
 import type { RunWorker } from '../../src/cluster/worker/types.ts'
 import {
@@ -116,7 +116,7 @@ async function create(worker: number, joins: boolean): Promise<Place> {
     from,
     joinsAs: joins ? (from ? 'returned' : 'new') : undefined,
     transport: network.transport(self),
-    load: datasetLoader(),
+    load: createDatasetLoader(),
     backend,
     renewRoster: () => {},
     onEvent,

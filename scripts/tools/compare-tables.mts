@@ -2,7 +2,7 @@
 // scripts/tools/compare-tables.mts FOLDER
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { simulate, trainedIn } from '../../src/cluster/index.ts'
+import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
 import { chooseBackend, openBackend } from '../../src/engine/index.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
 import { prepare } from '../../src/extras/own-data/pipeline/prepare.ts'
@@ -35,7 +35,7 @@ for (const split of splits) {
       if (insight.type === 'models') averaged = insight.averaged
     },
   })
-  const trained = trainedIn(config, averaged) as TableModel
+  const trained = toTrainedModel(config, averaged) as TableModel
   const answers = (
     await answersFor(trained, await read(`${split.id}-test.csv`, wishesFor(trained.layout)))
   ).map((answer) =>

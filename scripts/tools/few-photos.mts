@@ -6,7 +6,7 @@
 import { type Line, pictureOf } from '../../src/app/base/pen.ts'
 import { ensureBackbone } from '../../src/cli/datasets/backbone.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
-import { simulate, trainedIn } from '../../src/cluster/index.ts'
+import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
 import {
   chooseBackend,
   type Examples,
@@ -214,7 +214,7 @@ async function accuracyOf(
   })
   if (!weights) throw new Error('the run has reported no model')
   const { images, labels, rows } = await withItsRows(labeled(tested)(config))
-  const answers = await classify(trainedIn(config, weights), rows ?? images)
+  const answers = await classify(toTrainedModel(config, weights), rows ?? images)
   const right = labels.filter(
     (label, i) => answers[3 * i + label] === Math.max(...answers.subarray(3 * i, 3 * i + 3)),
   )

@@ -1,16 +1,16 @@
 export {
   type Checkpoint,
   CheckpointError,
-  checkpointPieces,
-  type OpenedRun,
+  type OpenedCheckpoint,
   openCheckpoint,
   packWorker,
   readCheckpoint,
+  streamCheckpoint,
   unpackWorker,
   writeCheckpoint,
 } from './checkpoint/checkpoint.ts'
-export { type CheckpointStore, isReplaced } from './checkpoint/checkpoint-store.ts'
-export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
+export { type CheckpointStore, isCheckpointSuperseded } from './checkpoint/checkpoint-store.ts'
+export { type CheckpointSink, yieldWithHookBeforeLast } from './checkpoint/checkpointing.ts'
 export {
   type CheckpointPart,
   explainNoCheckpoints,
@@ -51,84 +51,89 @@ export {
 } from './coordinator/workers.ts'
 export { type RetryHints, readRetryHints, TransientError, withBackoff } from './datasets/backoff.ts'
 export {
-  checksumOf,
-  datasetLoader,
-  identifyCopy,
+  computeJsonChecksum,
+  createDatasetLoader,
+  identifyDatasetCopy,
   withFeatureSkew,
 } from './datasets/dataset-loader.ts'
-export { fetchBackbone, filesAt, NOT_YET, PROGRESS_HEADER } from './datasets/fetch-backbone.ts'
-export { browserDatasets } from './datasets/fetch-dataset.ts'
-export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
 export {
-  computingSeconds,
+  BACKBONE_PENDING_STATUS,
+  BACKBONE_PROGRESS_HEADER,
+  createServerDataAccess,
+  fetchBackbone,
+} from './datasets/fetch-backbone.ts'
+export { createBrowserDatasetOpener } from './datasets/fetch-dataset.ts'
+export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
+export { describeBottleneck, findBottleneck, type RunPace } from './limits/bottleneck.ts'
+export {
+  countTrainedExamples,
+  describeTrafficCost,
+  estimateComputeSeconds,
   estimateLastEvaluation,
-  exchangeSecondsPerStep,
-  imagesLearned,
-  secondsLeft,
-  wantsCompression,
-  wireCost,
+  estimateSecondsLeft,
+  estimateWebRtcSecondsPerStep,
+  wouldBenefitFromCompression,
 } from './limits/duration.ts'
-export { findLimit, limitText, type RunPace } from './limits/limits.ts'
-export { type MachineMemory, MemoryRefusal } from './limits/memory.ts'
+export { type MachineMemory, NotEnoughMemoryError } from './limits/memory.ts'
 export { PaceMeter } from './limits/pace-meter.ts'
 export {
-  countOfWeights,
-  hashOfWeights,
-  importedIn,
-  modelOfRun,
-  parentOf,
-  trainedIn,
-  workersFrom,
+  buildImportedModel,
+  countImportedWeights,
+  createWorkersFromModel,
+  formatParentSetting,
+  hashWeights,
+  toModelWithProvenance,
+  toTrainedModel,
 } from './model-files/models-of-runs.ts'
 export {
-  base64Of,
+  encodeBase64,
+  encodeSafetensors,
   readSafetensors,
-  safetensorsOf,
   writeSafetensors,
 } from './model-files/safetensors.ts'
-export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
+export { computeMeanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
-  angleAmong,
+  computeMeanPairAngle,
+  computeMeanVector,
+  computeOffsetsFromMean,
   type Disagreement,
-  disagreementsIn,
   dot,
-  meanVector,
+  listDisagreements,
+  listSketchedSteps,
   measureDisagreement,
-  offsetsOf,
   type SketchEvent,
   type SketchedStep,
-  sketchedStepsIn,
-  unit,
-  type WorkerPull,
+  toUnitVector,
+  type WorkerSketches,
 } from './results/disagreement.ts'
 export {
+  createMetricHeader,
+  formatMetricLines,
   type MetricHeader,
   MetricsFileError,
-  metricHeader,
-  metricLines,
   NotMetricsError,
   readMetricHeader,
   readMetricLine,
 } from './results/metric-lines.ts'
 export {
-  averagedCurve,
-  classNotes,
+  buildAveragedCurve,
+  computeRunResult,
+  computeWilsonInterval,
+  countServerBytes,
+  describeTestSets,
   type Evaluation,
   evaluationSchema,
-  evaluationsByStep,
-  MAX_POINTS,
+  groupEvaluationsByStep,
+  listClassNotes,
+  MAX_CURVE_POINTS,
   type RunResult,
-  runResult,
   type Scores,
   scoresSchema,
-  sentByClients,
-  serverBytesOf,
-  testedOn,
   type WorkerEvaluation,
-  wilsonInterval,
+  withClientBytes,
 } from './results/result.ts'
 export { findStepsToLoss, scoreStepsToLoss, smoothLosses } from './results/steps-to-loss.ts'
-export { RunningSummary, type RunSummary, summarize } from './results/summary.ts'
+export { RunningSummary, type RunSummary, summarizeRun } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
 export { placeSimulation } from './simulation/placement.ts'
 export { readSavedWorker, simulate } from './simulation/simulation.ts'

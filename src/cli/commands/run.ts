@@ -1,10 +1,10 @@
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
 import {
-  exchangeSecondsPerStep,
+  describeTrafficCost,
+  estimateWebRtcSecondsPerStep,
   PaceMeter,
-  wantsCompression,
-  wireCost,
+  wouldBenefitFromCompression,
 } from '../../cluster/index.ts'
 import { usesBackbone } from '../../engine/index.ts'
 import { loadBackbone } from '../datasets/backbone.ts'
@@ -51,8 +51,8 @@ export function runCommand(extras: Extras): Command {
     const cost =
       !flags.headlessWorkers &&
       !run.resumed &&
-      wantsCompression(config) &&
-      wireCost(config, await exchangeSecondsPerStep(config))
+      wouldBenefitFromCompression(config) &&
+      describeTrafficCost(config, await estimateWebRtcSecondsPerStep(config))
     if (cost) console.error(`${cost} --value-bits 2 saves most of it.`)
     if (run.resumed?.saved.links)
       console.error(
@@ -85,7 +85,7 @@ export function runCommand(extras: Extras): Command {
         ? ''
         : limitLine({
             config,
-            workers: paces.workers(),
+            workers: paces.listWorkerPaces(),
             oneBrowser: { cores: availableParallelism() },
           }),
     )

@@ -129,7 +129,7 @@ export async function simulateHere(
       memory: machineMemory(),
       startThread,
       prepareDataset: openDataset,
-      here: dataHere({
+      localDataAccess: dataHere({
         openDataset,
         sources: extras.data,
         threads: flags.threads,

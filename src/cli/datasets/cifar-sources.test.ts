@@ -16,7 +16,7 @@ import { encode } from 'fast-png'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
-import { datasetLoader } from '../../cluster/datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../../cluster/datasets/dataset-loader.ts'
 import { buildOfficialArchive, buildOfficialFiles } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, type PublishedDataset, parseRunConfig } from '../../engine/index.ts'
 import { openFileDataset } from './file-dataset.ts'
@@ -143,7 +143,10 @@ describe('a download', () => {
       batchSize: 2,
     })
     const load = () =>
-      datasetLoader({ openDataset: (name) => openFileDataset(root, name) })({ config, worker: 0 })
+      createDatasetLoader({ openDataset: (name) => openFileDataset(root, name) })({
+        config,
+        worker: 0,
+      })
     await download()
     const ofHub = await load()
     disturb = (url, response) => url.endsWith('.parquet') && response.writeHead(404).end()

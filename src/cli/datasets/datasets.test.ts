@@ -20,7 +20,7 @@ import path from 'node:path'
 import { zipSync } from 'fflate'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
-import { identifyCopy, simulate } from '../../cluster/index.ts'
+import { identifyDatasetCopy, simulate } from '../../cluster/index.ts'
 import {
   buildOfficialArchive,
   buildOfficialFiles,
@@ -573,7 +573,7 @@ describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
       expect((await stat(path.join(place, name))).size).toBeLessThan(25e6)
     const dataset = await openFileDataset(root, 'cifar10')
     expect(
-      describeUnofficialOrder('cifar10', (await identifyCopy(dataset)).orderChecksum),
+      describeUnofficialOrder('cifar10', (await identifyDatasetCopy(dataset)).orderChecksum),
     ).toBeNull()
     const records = await dataset.trainRecords()
     const official = await readFile(path.join(shared, 'cifar-10-batches-bin/data_batch_2.bin'))

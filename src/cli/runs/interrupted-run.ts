@@ -3,12 +3,12 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import {
   CheckpointError,
-  type OpenedRun,
+  type OpenedCheckpoint,
   openCheckpoint,
   type RunSummary,
 } from '../../cluster/index.ts'
 import { getProgressUnit, type RunConfig, readPastConfig, userDataOf } from '../../engine/index.ts'
-import { asFlag, datasetFlagOf } from '../../library/index.ts'
+import { formatDatasetFlagValue, toFlag } from '../../library/index.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import { openPieces } from '../system/read-files.ts'
 import { withAskedLength } from './longer-run.ts'
@@ -24,7 +24,7 @@ import {
 export interface InterruptedRun {
   /** null for a file saved by the dashboard, which contains the metrics too */
   folder: string | null
-  saved: OpenedRun
+  saved: OpenedCheckpoint
   /** whether it goes on beyond its length, in a new folder */
   isLonger?: boolean
 }
@@ -52,7 +52,7 @@ export async function readInterrupted(place: string, beside: Beside = {}): Promi
   return { folder: null, saved }
 }
 
-async function readFolder(folder: string, beside: Beside): Promise<OpenedRun> {
+async function readFolder(folder: string, beside: Beside): Promise<OpenedCheckpoint> {
   const summaryFile = path.join(folder, 'summary.json')
   const ended = await summaryIn(folder)
   if (!ended)
@@ -104,9 +104,9 @@ async function finishedText(
  */
 export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[] {
   if (!userDataOf({ dataset })) return []
-  const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(dataset) }
+  const given: Beside = { ...beside, dataset: beside.dataset ?? formatDatasetFlagValue(dataset) }
   return ['dataset', 'owners', 'types', 'missing', 'notMissing', 'sheet'].flatMap((flag) =>
-    given[flag] === undefined ? [] : [`${asFlag(flag)} ${shellWord(String(given[flag]))}`],
+    given[flag] === undefined ? [] : [`${toFlag(flag)} ${shellWord(String(given[flag]))}`],
   )
 }
 
@@ -121,7 +121,7 @@ const commandAnew = (folder: string, { config, simulated }: RunSummary, beside: 
  * Reads the checkpoint in a folder; null if there is none. No process may be writing there.
  * @throws ResultsError or CheckpointError if it is damaged
  */
-export async function savedIn(folder: string): Promise<OpenedRun | null> {
+export async function savedIn(folder: string): Promise<OpenedCheckpoint | null> {
   const file = path.join(folder, CHECKPOINT_FILE)
   if (!(await stat(file).catch(() => null))) return null
   const saved = await readSaved(file)
@@ -137,10 +137,10 @@ export async function savedIn(folder: string): Promise<OpenedRun | null> {
  * Reads every worker once, so that a damaged file is found before the run continues. One at a time,
  * because all of them may not fit into memory.
  */
-async function readSaved(file: string): Promise<OpenedRun> {
+async function readSaved(file: string): Promise<OpenedCheckpoint> {
   try {
     const saved = await openCheckpoint(await openPieces(file))
-    for (let rank = 0; rank < saved.config.workers; rank++) await saved.worker(rank)
+    for (let rank = 0; rank < saved.config.workers; rank++) await saved.readWorker(rank)
     return saved
   } catch (error) {
     throw error instanceof CheckpointError ? new CheckpointError(`${file} ${error.message}`) : error

@@ -2,7 +2,12 @@
 
 import { readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
-import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from '../../cluster/index.ts'
+import {
+  createWorkersFromModel,
+  readSafetensors,
+  toTrainedModel,
+  writeSafetensors,
+} from '../../cluster/index.ts'
 import { buildRunModel } from '../../cluster/worker/run-model.ts'
 import {
   type BackendName,
@@ -50,7 +55,7 @@ function madeUp(settings: Lora) {
   const weights = new Float32Array(plain.size)
   for (const { name, values } of listTensors(plain, weights))
     if (name !== 'head.bias') values.set(values.map((_, k) => wave(k, name)))
-  return { config, plain, weights, trained: trainedIn(config, weights) }
+  return { config, plain, weights, trained: toTrainedModel(config, weights) }
 }
 
 describe.skipIf(!packed)('with the published weights', () => {
@@ -136,7 +141,7 @@ it('says what does not go with a fine-tuned model', () => {
   const { trained, config } = madeUp(cases[1].settings)
   expect(() => writeOnnx(trained)).toThrow('needs the pretrained backbone')
   expect(() => peftFiles({ ...trained, loraRank: 0 })).toThrow('has no adapters')
-  expect(() => workersFrom(trained, { ...config, loraRank: 8 })).toThrow(
+  expect(() => createWorkersFromModel(trained, { ...config, loraRank: 8 })).toThrow(
     'loraRank: got 8; allowed: that of the file, 3',
   )
   expect(() => parseRunConfig({ ...config, inputSize: 100 })).toThrow(

@@ -6,11 +6,11 @@
 import path from 'node:path'
 import type { Command } from 'commander'
 import {
-  parentOf,
+  createWorkersFromModel,
+  formatParentSetting,
   type RunSummary,
   type SavedWorkers,
-  trainedIn,
-  workersFrom,
+  toTrainedModel,
 } from '../../cluster/index.ts'
 import {
   CONFIG_VERSION,
@@ -93,7 +93,7 @@ export async function plannedRun(
   const earlier = flags.from === undefined ? undefined : await readModel(flags.from)
   const imported = await firstOf(extras, (extra) => extra.findModel?.(flags))
   const found = earlier
-    ? { parent: parentOf(earlier, path.basename(String(flags.from))) }
+    ? { parent: formatParentSetting(earlier, path.basename(String(flags.from))) }
     : imported?.found
   const all = earlier ? flagsForModel(earlier, flags) : { ...flags, ...imported?.settings }
   const run = await settingsOfRun(
@@ -176,7 +176,7 @@ export async function carryOut<Ended extends RecordedRun>(
   const { config, out, links, resumed, trained, user, notes, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
-  const saved = resumed?.saved.worker ?? (trained && workersFrom(trained, config))
+  const saved = resumed?.saved.readWorker ?? (trained && createWorkersFromModel(trained, config))
   const filesBeside = (name: string, model: TrainedModel) =>
     Object.assign({}, ...extras.commands.map((extra) => extra.filesBeside?.(name, model)))
   let folder = out
@@ -216,7 +216,7 @@ export async function carryOut<Ended extends RecordedRun>(
   )
   const lines =
     averaged && summary.status === 'finished'
-      ? await user?.findings?.(trainedIn(config, averaged))
+      ? await user?.findings?.(toTrainedModel(config, averaged))
       : []
   return { summary, folder, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }

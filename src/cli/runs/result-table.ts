@@ -1,6 +1,11 @@
 /* What the terminal shows of a run that has ended. */
 
-import { classNotes, type RunSummary, type Scores, testedOn } from '../../cluster/index.ts'
+import {
+  describeTestSets,
+  listClassNotes,
+  type RunSummary,
+  type Scores,
+} from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   buildTrainedModel,
@@ -28,7 +33,7 @@ export function resultTable(summary: RunSummary): string {
   const percent = (fraction: number | null) =>
     fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
-  const tested = testedOn(summary.tested, config)
+  const tested = describeTestSets(summary.tested, config)
   const hasOwn = personalizedAccuracy && isPersonalized(config)
   const workers = summary.workers.map((worker) => [
     String(worker.rank),
@@ -129,7 +134,7 @@ function metricLines({ config, regression, classification }: RunSummary): string
     .join(', ')
   return [
     `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${some === all ? '' : 'lowest '}recall: ${recalls}`,
-    ...classNotes(classification, config),
+    ...listClassNotes(classification, config),
   ]
 }
 

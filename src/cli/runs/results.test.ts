@@ -11,7 +11,7 @@ import {
   type RunSummary,
   readMetricHeader,
   readMetricLine,
-  summarize,
+  summarizeRun,
 } from '../../cluster/index.ts'
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engine/index.ts'
@@ -61,7 +61,7 @@ const events: MetricEvent[] = [
   ),
 ]
 const facts = { run: 'run-id', config, backends: [backend, backend], simulated: true }
-const summary: RunSummary = summarize(facts, 'finished', events)
+const summary: RunSummary = summarizeRun(facts, 'finished', events)
 
 describe('the summary', () => {
   it('takes the last common evaluation and adds up bytes and speed', () => {
@@ -89,21 +89,21 @@ describe('the summary', () => {
       config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }),
     }
     // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
-    expect(summarize(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
+    expect(summarizeRun(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
     // (2 x 20 up + 2 x 30 down) / (2 x 2 workers x 100 parameters x 2 steps)
-    expect(summarize(withServer, 'finished', events).relativeUnicastCost).toBe(100 / 800)
+    expect(summarizeRun(withServer, 'finished', events).relativeUnicastCost).toBe(100 / 800)
     expect(summary.relativeCommunicationCost).toBeNull()
     expect(summary).not.toHaveProperty('relativeUnicastCost')
   })
 
   it('counts a worker that has joined, even if its backend is unknown', () => {
-    const joined = summarize(facts, 'finished', [...events, finishedEvent(2, 2, { sentBytes })])
+    const joined = summarizeRun(facts, 'finished', [...events, finishedEvent(2, 2, { sentBytes })])
     expect(joined.workers).toMatchObject([{}, {}, { rank: 2, backend: 'unknown', sentBytes }])
     expect(joined.sentBytes.payload).toBe(3000)
   })
 
   it('says null for what there is none of yet', () => {
-    expect(summarize({ ...facts, backends: [null] }, 'stopped', [])).toMatchObject({
+    expect(summarizeRun({ ...facts, backends: [null] }, 'stopped', [])).toMatchObject({
       steps: 0,
       accuracy: null,
       consensusDistance: null,
@@ -113,7 +113,7 @@ describe('the summary', () => {
   })
 
   it('of a stopped run counts what was sent up to the last step, kinds and all', () => {
-    const { sentBytes } = summarize(
+    const { sentBytes } = summarizeRun(
       { ...facts, backends: [backend] },
       'stopped',
       events.slice(0, 1),
@@ -139,7 +139,7 @@ describe('the summary', () => {
     const waits = [[{ rank: 1, ms: 2_500 }], [{ rank: 0, ms: 700 }]]
     const finished = waits.map((waitedFor, rank) => finishedEvent(rank, 2, { waitedFor }))
     const lines = (simulated: boolean) =>
-      resultTable(summarize({ ...facts, simulated }, 'finished', finished))
+      resultTable(summarizeRun({ ...facts, simulated }, 'finished', finished))
     expect(lines(false)).toContain('the others waited longest for worker 1: 2.5 s in all')
     expect(lines(true)).not.toContain('waited')
   })
@@ -190,7 +190,7 @@ describe('results on disk', () => {
         onEvent(event)
       }
       return {
-        summary: running.now('finished'),
+        summary: running.build('finished'),
         attachments: { 'dashboard.png': Uint8Array.of(1, 2) },
       }
     })
@@ -225,7 +225,7 @@ describe('results on disk', () => {
     const { folder } = await record(async ({ onBegin, onEvent }) => {
       onBegin(running)
       for (const event of [...events, evaluation(2, 2, 0.4)]) onEvent(event)
-      return { summary: running.now('finished') }
+      return { summary: running.build('finished') }
     })
     const table = (await readFile(path.join(folder, 'workers.csv'), 'utf8')).split('\r\n')
     expect(table.map((row) => row.split(',')[7])).toEqual(['accuracy 2', '', '0.4', undefined])
@@ -244,7 +244,7 @@ describe('results on disk', () => {
         events: [events[0]],
         summary: { status: 'unfinished', config },
       })
-      return { summary: running.now('finished') }
+      return { summary: running.build('finished') }
     })
   })
 
@@ -263,7 +263,7 @@ describe('results on disk', () => {
     const run = async ({ onBegin }: RunRecorder) => {
       const running = new RunningSummary(facts)
       onBegin(running)
-      return { summary: running.now('finished') }
+      return { summary: running.build('finished') }
     }
     vi.useFakeTimers({ now: new Date('2026-01-02T03:04:05Z'), toFake: ['Date'] })
     const folders = [await record(run), await record(run), await record(run)].map(({ folder }) =>
@@ -279,7 +279,7 @@ describe('results on disk', () => {
         const running = new RunningSummary(facts)
         onBegin(running)
         for (const event of events) running.add(event)
-        return { summary: running.now(status) }
+        return { summary: running.build(status) }
       })
       return folder
     }
@@ -316,7 +316,7 @@ describe('results on disk', () => {
       for (const event of events) running.add(event)
       const next = () => Promise.reject(new Error('a thread has ended'))
       await onSave({ [Symbol.asyncIterator]: () => ({ next }) })
-      return { summary: running.now('finished') }
+      return { summary: running.build('finished') }
     })
     expect(error).toBeFalsy()
     expect(summary).toMatchObject({ status: 'finished' })
@@ -340,7 +340,7 @@ describe('results on disk', () => {
             next: () => Promise.reject(new CheckpointSkipped('worker 1 is away')),
           }),
         })
-        return { summary: running.now('finished') }
+        return { summary: running.build('finished') }
       },
     )
     expect(told).toEqual(['warning: worker 1 is away'])
@@ -366,7 +366,7 @@ describe('results on disk', () => {
         await rm(place, { recursive: true, maxRetries: 50, retryDelay: 10 })
         vi.advanceTimersByTime(60_000)
         await stopped
-        return { summary: running.now('stopped') }
+        return { summary: running.build('stopped') }
       },
     )
     await expect(recorded).rejects.toThrow(
@@ -393,7 +393,7 @@ describe('results on disk', () => {
       )
       expect(run.signal.aborted).toBe(false)
       await rm(obstacle, { recursive: true })
-      return { summary: running.now('finished') }
+      return { summary: running.build('finished') }
     })
     expect(JSON.parse(await readFile(obstacle, 'utf8')).status).toBe('finished')
   })

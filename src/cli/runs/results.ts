@@ -18,18 +18,18 @@ import { gunzipSync } from 'node:zlib'
 import { errorCode, renameWithRetries } from '../../../setup/files.mjs'
 import {
   type Checkpoint,
-  checkpointPieces,
+  type CheckpointSink,
+  createMetricHeader,
   type MetricHeader,
-  metricHeader,
-  modelOfRun,
-  type OnSave,
   openCheckpoint,
   type RunningSummary,
   type RunSummary,
   type SavedWorkers,
+  streamCheckpoint,
+  toModelWithProvenance,
   type WorkerEvaluation,
-  withLast,
   writeSafetensors,
+  yieldWithHookBeforeLast,
 } from '../../cluster/index.ts'
 import {
   type EvaluationEvent,
@@ -43,7 +43,7 @@ import {
   type RunConfig,
   toStoredConfig,
 } from '../../engine/index.ts'
-import { csvOf, workerTable } from '../../library/index.ts'
+import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import { openPieces } from '../system/read-files.ts'
@@ -144,7 +144,7 @@ class ResultsFolder {
       for (const [name, content] of Object.entries(place.files ?? {}))
         writeFileSync(path.join(this.path, name), content)
       const parent = parseProvenance(facts.config.parent)?.from?.file
-      const header = jsonLine({ ...metricHeader(facts), ...(parent && { from: parent }) })
+      const header = jsonLine({ ...createMetricHeader(facts), ...(parent && { from: parent }) })
       // The header of the dashboard's file has more facts, and holds unless the length has changed.
       let isInHeader = !from || Boolean(from.isLonger)
       writeFileSync(metricsFile, isInHeader ? header : '')
@@ -168,7 +168,7 @@ class ResultsFolder {
    * Saves the run, so that it can continue from here. Workers are written one at a time, because
    * all of them may not fit into memory.
    */
-  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links']): Promise<void> {
+  async keep(workers: Parameters<CheckpointSink>[0], links: Checkpoint['links']): Promise<void> {
     if (this.broken) return
     const { run, config, simulated } = this.summary.facts
     const saved = {
@@ -198,9 +198,9 @@ class ResultsFolder {
         throw error
       }
     }
-    saved.workers = withLast(read(), config.workers, onLast)
+    saved.workers = yieldWithHookBeforeLast(read(), config.workers, onLast)
     try {
-      await writeWhole(path.join(this.path, CHECKPOINT_FILE), checkpointPieces(saved))
+      await writeWhole(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(saved))
       this.canGoOn = true
     } catch (error) {
       if (error !== unread) return this.break(error)
@@ -211,7 +211,8 @@ class ResultsFolder {
   /** The workers of the last checkpoint in this folder; null without one. @throws CheckpointError */
   async loadCheckpoint(): Promise<SavedWorkers | null> {
     if (!this.canGoOn) return null
-    return (await openCheckpoint(await openPieces(path.join(this.path, CHECKPOINT_FILE)))).worker
+    return (await openCheckpoint(await openPieces(path.join(this.path, CHECKPOINT_FILE))))
+      .readWorker
   }
 
   /** Writes the attachments and the last summary. @throws ResultsError */
@@ -247,7 +248,7 @@ class ResultsFolder {
 
   private save(): void {
     this.saved = this.saved
-      .then(() => this.write(this.summary.now('unfinished')))
+      .then(() => this.write(this.summary.build('unfinished')))
       .catch((error) => this.onSummaryFailure(error))
   }
 
@@ -274,7 +275,7 @@ class ResultsFolder {
     if (results.length > 0)
       await writeWhole(
         path.join(this.path, WORKERS_FILE),
-        csvOf(workerTable(this.summary.facts.config, results)),
+        formatCsv(buildWorkerTable(this.summary.facts.config, results)),
       )
   }
 
@@ -381,7 +382,7 @@ export interface RunRecorder {
   onBegin(summary: RunningSummary): void
   onEvent(event: MetricEvent): void
   /** Called with the state of all workers, from which the run can continue. */
-  onSave: OnSave
+  onSave: CheckpointSink
   /** The workers that `onSave` has written last; null before that. */
   loadCheckpoint(): Promise<SavedWorkers | null>
   savesEnd: boolean
@@ -430,7 +431,12 @@ export async function recordRun<Ended extends RecordedRun>(
   async function writeResults({ summary, attachments }: RecordedRun): Promise<void> {
     broken.signal.throwIfAborted()
     const files = [...models].flatMap(([name, weights]) => {
-      const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
+      const trained = toModelWithProvenance(
+        summary.config,
+        weights,
+        summary.privacy,
+        place.provenance,
+      )
       return [
         [name, writeSafetensors(trained)],
         ...Object.entries(place.filesBeside?.(name, trained) ?? {}),
@@ -484,7 +490,7 @@ export async function recordRun<Ended extends RecordedRun>(
     if (results) {
       // This fails on a full disk, where the last complete summary stays.
       await results
-        .end(results.summary.now('failed'))
+        .end(results.summary.build('failed'))
         .catch(logIgnored('storage', 'writing the summary of a failed run'))
       progress.done(`failed; what there was until then is in ${results.path}`)
     }

@@ -113,7 +113,7 @@ export async function runInRoom(
     const summary = follow(run)
     if (run.phase === 'finished' && listener.savesEnd) await save?.()
     if (summary && (run.phase === 'finished' || run.phase === 'stopped')) {
-      const result = summary.now(run.phase)
+      const result = summary.build(run.phase)
       return { ...result, warnings: [...(result.warnings ?? []), ...recoveryNotes] }
     }
     const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)

@@ -1,10 +1,10 @@
 import {
+  describeBottleneck,
   estimateLastEvaluation,
-  findLimit,
-  limitText,
+  estimateSecondsLeft,
+  findBottleneck,
   PaceMeter,
   type RunPace,
-  secondsLeft,
   watchForWarnings,
 } from '../../cluster/index.ts'
 import {
@@ -17,7 +17,7 @@ import {
   scores,
   taskOf,
 } from '../../engine/index.ts'
-import { flagOf, toDraft } from '../../library/index.ts'
+import { getFieldFlag, toDraft } from '../../library/index.ts'
 import { formatDuration, type ProgressLine, progressLine } from '../system/progress.ts'
 
 const LOG_EVERY_MS = 30_000
@@ -94,7 +94,7 @@ export class RunProgress {
     const round = countTrainedClients(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
     const place = `${getProgressUnit(this.config)} ${slowest} of ${steps}${clients}`
-    const left = secondsLeft(this.config, slowest, this.seconds)
+    const left = estimateSecondsLeft(this.config, slowest, this.seconds)
     const time = left ? `, ${formatDuration(left)} left` : ''
     this.line.update(
       'training',
@@ -127,12 +127,12 @@ export class RunProgress {
 
 /** Says what limits a run, and which flags would help most. Empty before the first step. */
 export async function limitLine(run: RunPace): Promise<string> {
-  const limit = await findLimit(run)
+  const limit = await findBottleneck(run)
   if (!limit) return ''
   const before = toDraft(run.config)
   const changed = limit.advice
     ? Object.entries(toDraft(limit.advice.config)).filter(([path, value]) => value !== before[path])
     : []
-  const flags = changed.map(([path, value]) => `${flagOf({ path })} ${value}`).join(' ')
-  return `${limitText(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
+  const flags = changed.map(([path, value]) => `${getFieldFlag({ path })} ${value}`).join(' ')
+  return `${describeBottleneck(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
 }

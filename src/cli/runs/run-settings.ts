@@ -3,7 +3,7 @@
  * `--dry-run`.
  */
 
-import type { OpenedRun } from '../../cluster/index.ts'
+import type { OpenedCheckpoint } from '../../cluster/index.ts'
 import {
   ConfigError,
   differentialPrivacyOf,
@@ -22,7 +22,7 @@ import {
   toStoredConfig,
   userDataOf,
 } from '../../engine/index.ts'
-import { flagOf, resolveDraft, toDraft } from '../../library/index.ts'
+import { getFieldFlag, resolveDraft, toDraft } from '../../library/index.ts'
 import { type DealtData, type Earlier, type Extras, type FoundData, firstOf } from '../extras.ts'
 import { refuseChanges, resolveFlags } from '../flags/config-flags.ts'
 import { progressLine } from '../system/progress.ts'
@@ -93,7 +93,11 @@ async function begun(flags: Flags, options: ResolveOptions): Promise<RunSettings
   return { config, origins, notes: listNoteTexts(notes) }
 }
 
-async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promise<RunSettings> {
+async function resumed(
+  flags: Flags,
+  saved: OpenedCheckpoint,
+  files?: FoundData,
+): Promise<RunSettings> {
   await refuseChanges(
     { ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) },
     saved.config,
@@ -134,7 +138,7 @@ export function printDryRun({ config, origins, notes }: RunSettings, asJson = fa
   const row = (name: string, value: unknown, origin: string) =>
     `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
-    row(flagOf({ path }), toStandardValue(path, value), origins[path]),
+    row(getFieldFlag({ path }), toStandardValue(path, value), origins[path]),
   )
   const leftOut = 'Settings that are off or have no effect here are left out; --json has all.'
   const table = [

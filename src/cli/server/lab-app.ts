@@ -4,7 +4,7 @@ import path from 'node:path'
 import express, { type ErrorRequestHandler, type Express, Router } from 'express'
 import compressedStatic from 'express-static-gzip'
 import { FORMER_ASSETS, placeFor } from '../../../setup/places.mjs'
-import { NOT_YET, PROGRESS_HEADER } from '../../cluster/index.ts'
+import { BACKBONE_PENDING_STATUS, BACKBONE_PROGRESS_HEADER } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
 import { type LabSettings, LOCAL_STUN_HEADER, SETTINGS_FILE } from '../../p2p/index.ts'
 import { BACKBONE } from '../datasets/backbone.ts'
@@ -74,7 +74,7 @@ export function createLabApp(
         response.set({
           'Access-Control-Allow-Origin': origin,
           'Access-Control-Allow-Headers': 'Range',
-          'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}, ${LOCAL_STUN_HEADER}`,
+          'Access-Control-Expose-Headers': `Content-Range, ${BACKBONE_PROGRESS_HEADER}, ${LOCAL_STUN_HEADER}`,
         })
       if (method === 'OPTIONS') response.sendStatus(204)
       else next()
@@ -215,8 +215,12 @@ function datasetRoutes(root: string, board: DatasetBoard): Router {
     if ((await board.statusOf(BACKBONE)).state === 'on-demand') void board.prepare(BACKBONE)
     const { state, fraction, message } = await board.statusOf(BACKBONE)
     if (state === 'ready') return next()
-    if (state === 'preparing') response.set(PROGRESS_HEADER, String(fraction))
-    response.status(NOT_YET).set('Cache-Control', 'no-store').type('text').send(message)
+    if (state === 'preparing') response.set(BACKBONE_PROGRESS_HEADER, String(fraction))
+    response
+      .status(BACKBONE_PENDING_STATUS)
+      .set('Cache-Control', 'no-store')
+      .type('text')
+      .send(message)
   })
   // The speeches take only seconds, so the request waits for them.
   router.get(`/datasets/${speeches.name}/manifest.json`, async (_request, _response, next) => {

@@ -2,7 +2,7 @@
 
 import { beforeAll, expect, it, vi } from 'vitest'
 import { type SimulationResult, simulate } from '../../cluster/index.ts'
-import { withEvents } from '../../cluster/results/events.fixture.ts'
+import { simulateWithEvents } from '../../cluster/results/events.fixture.ts'
 import { startBatchHelpers } from '../../cluster/threads/thread-link.ts'
 import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
 import {
@@ -37,7 +37,7 @@ const inThreads = (
   onEvent?: (event: MetricEvent) => void,
   signal?: AbortSignal,
 ) =>
-  withEvents(simulateInThreads, {
+  simulateWithEvents(simulateInThreads, {
     run: 'test',
     config: parseRunConfig({ ...small, ...change }),
     choice,
@@ -69,7 +69,7 @@ it.each<[number, RunConfigInput]>([
   [3, { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } }],
 ])('%i threads of Node give the numbers of one: %j', async (threads, change) => {
   const config = parseRunConfig({ ...small, ...change })
-  const alone = await withEvents(simulate, {
+  const alone = await simulateWithEvents(simulate, {
     run: 'test',
     config,
     backend: await openBackend(choice),
@@ -81,7 +81,7 @@ it.each<[number, RunConfigInput]>([
 it('threads that compute parts of the batches change no number, nor does their end', async () => {
   const config = parseRunConfig({ ...small, workers: 2, batchSize: 20, steps: 6 })
   const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) =>
-    withEvents(simulate, { run: 'test', config, backend, onEvent })
+    simulateWithEvents(simulate, { run: 'test', config, backend, onEvent })
   const alone = await run(await openBackend(choice))
   const helped = await openBackend(choice)
   const shareBatches = vi.spyOn(helped, 'shareBatches')

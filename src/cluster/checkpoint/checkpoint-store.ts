@@ -9,9 +9,9 @@
 import type { SavedWorkers } from '../simulation/types.ts'
 
 export interface CheckpointStore {
-  /** The ids of the runs of which anything is stored. */
+  /** Lists the ids of the runs of which anything is stored. */
   listRuns(): Promise<string[]>
-  /** The steps of a run's *whole* checkpoints, which have the states of all its workers. */
+  /** Lists the steps of a run's *whole* checkpoints, which have the states of all its workers. */
   listWholeSteps(run: string, workerCount: number): Promise<number[]>
   /** Null if there is no such checkpoint. @throws CheckpointError */
   load(run: string, step: number): Promise<SavedWorkers | null>
@@ -20,10 +20,14 @@ export interface CheckpointStore {
 }
 
 /**
- * Whether a stored step can be deleted while a checkpoint of `newStep` is written. The last whole
- * one stays until the checkpoint after the new one, so that the run's metrics can catch up.
+ * Returns whether a stored step can be deleted while a checkpoint of `newStep` is written. The last
+ * whole one stays until the checkpoint after the new one, so that the run's metrics can catch up.
  */
-export function isReplaced(step: number, wholeSteps: readonly number[], newStep: number): boolean {
-  const lastWholeStep = Math.max(...wholeSteps.filter((whole) => whole < newStep))
+export function isCheckpointSuperseded(
+  step: number,
+  wholeSteps: readonly number[],
+  newStep: number,
+): boolean {
+  const lastWholeStep = Math.max(...wholeSteps.filter((wholeStep) => wholeStep < newStep))
   return step < newStep && step !== lastWholeStep
 }

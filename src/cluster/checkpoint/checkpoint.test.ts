@@ -3,7 +3,8 @@ import { expect, it, vi } from 'vitest'
 import { parseRunConfig } from '../../engine/index.ts'
 import { crc32, zeroPayload } from '../../p2p/index.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
-import { type Checkpoint, npyHeader, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
+import { type Checkpoint, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
+import { buildNpyHeader } from './npy.ts'
 import { ZipWriter } from './zip.ts'
 
 const long = Float32Array.from({ length: 5_000 }, (_, i) => i / 7)
@@ -56,7 +57,7 @@ const fileOf = async (run: Checkpoint) =>
   new Uint8Array(await new Blob(await writeCheckpoint(run)).arrayBuffer())
 const read = (file: Uint8Array) => readCheckpoint(new Blob([file as Uint8Array<ArrayBuffer>]))
 
-it('gives back what was saved', async () => {
+it('reads back what was written', async () => {
   expect(await read(await fileOf(saved))).toEqual(saved)
   expect((await read(await fileOf({ ...saved, metrics: 77 }))).metrics).toBe(77)
 })
@@ -64,7 +65,7 @@ it('gives back what was saved', async () => {
 it('has arrays as NumPy writes them', () => {
   // This is what numpy.save writes for an array of three float32, without its last 12 bytes.
   const header = `\x93NUMPY\x01\x00v\x00${"{'descr': '<f4', 'fortran_order': False, 'shape': (3,), }".padEnd(117)}\n`
-  expect(Buffer.from(npyHeader(long.subarray(0, 3))).toString('latin1')).toBe(header)
+  expect(Buffer.from(buildNpyHeader(long.subarray(0, 3))).toString('latin1')).toBe(header)
 })
 
 it.each<[string, (file: Uint8Array) => Uint8Array, RegExp]>([

@@ -6,125 +6,127 @@
 import { logIgnored } from '../../engine/index.ts'
 import type { SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
-/** As in WholeRunOptions. Training continues once the last worker has been taken. */
-export type OnSave = (workers: AsyncIterable<SimulatedWorkerState>) => Promise<void>
+/** Stores the states of all workers. Training continues once the last one has been read. */
+export type CheckpointSink = (workers: AsyncIterable<SimulatedWorkerState>) => Promise<void>
 
 /**
- * Passes on the workers of a run, and does something before the last one: then everything that
- * happened before the pause has been reported, and training has not continued yet.
+ * Yields the workers of a run, and calls `beforeLast` before the last one. At that moment,
+ * everything that happened before the pause has been reported, and training has not continued yet.
  */
-export async function* withLast(
+export async function* yieldWithHookBeforeLast(
   workers: AsyncIterable<SimulatedWorkerState>,
   count: number,
   beforeLast: () => void | Promise<void>,
 ): AsyncGenerator<SimulatedWorkerState> {
-  let passed = 0
+  let yieldedCount = 0
   for await (const worker of workers) {
-    if (++passed === count) await beforeLast()
+    yieldedCount++
+    if (yieldedCount === count) await beforeLast()
     yield worker
   }
 }
 
 /**
- * What was trained since the last save is lost when the process is killed. The next one comes after
- * 20 times as long as the last one took, within these limits. Workers train while the file is
- * written, and only wait until they are copied.
+ * The interval between two saves is 20 times as long as the last one took, within these limits.
+ * What was trained since the last save is lost when the process is killed. Workers train while the
+ * file is written, and only wait until they are copied.
  */
-const SAVE_EVERY_MS = 5_000
+const MIN_SAVE_INTERVAL_MS = 5_000
 const MAX_SAVE_INTERVAL_MS = 60_000
-const PAUSE_FOR_COST = 20
+const INTERVAL_PER_SAVE_TIME = 20
 
-type Controls = Pick<Simulation, 'run' | 'runUntil' | 'save' | 'stop'>
+type SimulationControls = Pick<Simulation, 'run' | 'runUntil' | 'save' | 'stop'>
 
-/** Passes on orders to a simulation, and saves it at intervals and whenever it is told to pause. */
-export class Checkpointing implements Controls {
-  /** True from when an order to pause is carried out. Otherwise, workers only wait to be copied. */
+/**
+ * Wraps a simulation, and saves it at intervals and whenever it is paused. `runUntil(step)` pauses
+ * the workers before that step, `runUntil(0)` as soon as possible, and `runUntil(null)` resumes.
+ */
+export class Checkpointing implements SimulationControls {
+  /**
+   * True while the caller has paused the run, as opposed to the short pause for copying workers.
+   */
   isPaused = false
   private timer: ReturnType<typeof setTimeout> | undefined
   /**
-   * Settles when all orders are carried out and no save reads the workers any more. Orders wait for
-   * that, but not for the disk.
+   * Settles when all commands are carried out and no save reads the workers any more. A new command
+   * waits for that, but not for the disk.
    */
-  private turns: Promise<unknown> = Promise.resolve()
+  private commandQueue: Promise<unknown> = Promise.resolve()
   /** Settles when the last save has ended. */
-  private saved: Promise<unknown> = Promise.resolve()
-  private isSaving = true
+  private lastSave: Promise<unknown> = Promise.resolve()
+  private isSavingEnabled = true
 
   constructor(
-    private readonly simulation: Controls,
-    private readonly onSave: OnSave,
+    private readonly simulation: SimulationControls,
+    private readonly onSave: CheckpointSink,
   ) {}
 
   /** Resolves when the last save has ended too. */
   async run(): Promise<boolean> {
-    this.plan(SAVE_EVERY_MS)
+    this.scheduleSave(MIN_SAVE_INTERVAL_MS)
     // After a failure, a save may wait for a thread that is gone, so nothing waits for that save.
-    const finished = await this.simulation.run().finally(() => this.saveNoMore())
-    await this.turns
-    await this.saved
-    return finished
+    const isFinished = await this.simulation.run().finally(() => this.disableSaving())
+    await this.commandQueue
+    await this.lastSave
+    return isFinished
   }
 
   runUntil(step: number | null): void {
-    void this.inTurn(async () => {
+    void this.enqueue(async () => {
       clearTimeout(this.timer)
       this.isPaused = step !== null
       this.simulation.runUntil(step)
-      if (step === null) this.plan(SAVE_EVERY_MS)
-      else if (this.isSaving) await this.checkpoint()
+      if (step === null) this.scheduleSave(MIN_SAVE_INTERVAL_MS)
+      else if (this.isSavingEnabled) await this.checkpoint()
     })
   }
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
-    await this.turns
+    await this.commandQueue
     yield* this.simulation.save()
   }
 
   stop(): void {
-    this.saveNoMore()
+    this.disableSaving()
     this.simulation.stop()
   }
 
   /** Stops at the end of the next round, once that is saved. */
   async saveAndStop(): Promise<void> {
     this.runUntil(0)
-    await this.turns
-    await this.saved
+    await this.commandQueue
+    await this.lastSave
     this.stop()
   }
 
-  saveNoMore(): void {
-    this.isSaving = false
+  disableSaving(): void {
+    this.isSavingEnabled = false
     clearTimeout(this.timer)
   }
 
-  private inTurn(task: () => Promise<void>): Promise<void> {
-    const done = this.turns.then(task)
-    this.turns = done
-    return done
+  private enqueue(task: () => Promise<void>): Promise<void> {
+    const taskDone = this.commandQueue.then(task)
+    this.commandQueue = taskDone
+    return taskDone
   }
 
-  private plan(afterMs: number): void {
+  private scheduleSave(delayMs: number): void {
     clearTimeout(this.timer)
-    if (this.isSaving && !this.isPaused)
-      this.timer = setTimeout(() => void this.saveOnTheWay(), afterMs)
+    if (this.isSavingEnabled && !this.isPaused)
+      this.timer = setTimeout(() => void this.savePeriodically(), delayMs)
   }
 
-  private async saveOnTheWay(): Promise<void> {
+  private async savePeriodically(): Promise<void> {
     let startMs = performance.now()
-    await this.inTurn(async () => {
-      if (!this.isSaving || this.isPaused) return
+    await this.enqueue(async () => {
+      if (!this.isSavingEnabled || this.isPaused) return
       this.simulation.runUntil(0)
       startMs = await this.checkpoint()
       this.simulation.runUntil(null)
     })
-    await this.saved
-    this.plan(
-      Math.min(
-        MAX_SAVE_INTERVAL_MS,
-        Math.max(SAVE_EVERY_MS, PAUSE_FOR_COST * (performance.now() - startMs)),
-      ),
-    )
+    await this.lastSave
+    const intervalMs = INTERVAL_PER_SAVE_TIME * (performance.now() - startMs)
+    this.scheduleSave(Math.min(MAX_SAVE_INTERVAL_MS, Math.max(MIN_SAVE_INTERVAL_MS, intervalMs)))
   }
 
   /**
@@ -135,17 +137,17 @@ export class Checkpointing implements Controls {
    */
   private async checkpoint(): Promise<number> {
     const workers = this.simulation.save()
-    const first = await workers.next().catch(logIgnored('storage', 'saving a worker', null))
-    await this.saved
+    const firstWorker = await workers.next().catch(logIgnored('storage', 'saving a worker', null))
+    await this.lastSave
     const startMs = performance.now()
-    if (!first) return startMs
-    await new Promise<void>((onTaken) => {
-      const all = async function* () {
-        if (first.value) yield first.value
+    if (!firstWorker) return startMs
+    await new Promise<void>((onAllRead) => {
+      const yieldAllWorkers = async function* () {
+        if (firstWorker.value) yield firstWorker.value
         yield* workers
-        onTaken()
+        onAllRead()
       }
-      this.saved = this.onSave(all()).then(onTaken, () => onTaken())
+      this.lastSave = this.onSave(yieldAllWorkers()).then(onAllRead, () => onAllRead())
     })
     return startMs
   }

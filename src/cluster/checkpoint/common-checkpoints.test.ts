@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { config, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
-import { isReplaced } from './checkpoint-store.ts'
+import { isCheckpointSuperseded } from './checkpoint-store.ts'
 import { type CheckpointPart, listWholeSteps } from './common-checkpoints.ts'
 
 it('never loses the newest whole checkpoint, and keeps only one before that being written, whichever writes fail or come late', () => {
@@ -16,7 +16,7 @@ it('never loses the newest whole checkpoint, and keeps only one before that bein
       for (const part of parts) {
         stored.push(part)
         const wholeSteps = listWholeSteps(stored, 3)
-        stored = stored.filter(({ step }) => !isReplaced(step, wholeSteps, part.step))
+        stored = stored.filter(({ step }) => !isCheckpointSuperseded(step, wholeSteps, part.step))
         expect(Math.max(...listWholeSteps(stored, 3))).toBe(Math.max(...wholeSteps))
         const earlierSteps = stored.map(({ step }) => step).filter((step) => step < part.step)
         expect(new Set(earlierSteps).size).toBeLessThanOrEqual(1)
@@ -60,7 +60,7 @@ it('orders the same end of a round from all workers every 30 s, until one of the
 it.each<[string, string[], typeof config]>([
   ['in several browsers', ['a', 'b'], {}],
   ['with differential privacy', ['a', 'a'], { privacy: { id: 'noise' } }],
-])('orders none %s', async (_, browsers, settings) => {
+])('orders no checkpoint %s', async (_, browsers, settings) => {
   const pages = await startRun(browsers, settings)
   await train(pages, 15)
   expect(pages.flatMap(listOrderedSteps)).toEqual([])

@@ -42,7 +42,7 @@ interface CheckpointedRun {
   browsers: readonly (string | null)[]
 }
 
-/** Why a run gets no common checkpoints, as a clause; null if it gets them. */
+/** Returns why a run gets no common checkpoints, as a clause; null if it gets them. */
 export function explainNoCheckpoints({
   config,
   parameters,

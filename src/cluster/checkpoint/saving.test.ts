@@ -117,7 +117,7 @@ it.each<RunConfigInput>([
   },
   { algorithm: { id: 'd-psgd' }, workers: 3, attack: 'nan', attackers: 1, defence: 'median' },
 ])(
-  'a run that was saved goes on elsewhere, and ends the same: %j',
+  'a run continues from its checkpoint in another simulation, with the same result: %j',
   { tags: 'long' },
   expectSameAfterSaving,
 )

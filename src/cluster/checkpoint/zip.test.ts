@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { unzipSync, Zip, ZipPassThrough } from 'fflate'
 import { expect, it } from 'vitest'
-import { readDirectory, readEntry, ZipWriter } from './zip.ts'
+import { readZipDirectory, readZipEntry, ZipWriter } from './zip.ts'
 
 type Entries = [name: string, content: Uint8Array<ArrayBuffer>][]
 
@@ -22,8 +22,8 @@ function written(entries: Entries, most?: number): Blob {
 
 async function contentsOf(file: Blob): Promise<Entries> {
   const contents: Entries = []
-  for (const [name, entry] of await readDirectory(file))
-    contents.push([name, await readEntry(file, entry)])
+  for (const [name, entry] of await readZipDirectory(file))
+    contents.push([name, await readZipEntry(file, entry)])
   return contents
 }
 
@@ -65,7 +65,7 @@ it('has room for more than 65,535 entries', { tags: 'long' }, async () => {
     String(i),
     Uint8Array.of(i),
   ])
-  const directory = await readDirectory(written(many))
+  const directory = await readZipDirectory(written(many))
   expect(directory.size).toBe(70_000)
 })
 

@@ -1,28 +1,35 @@
 /*
- * Writes and reads zip files of any size without compression, piece by piece. Runs are saved again
- * and again while they train: zip.js, which reads the archives that people bring, copies every
- * array and takes five times as long. The numbers below are sections of the format:
- * https://pkware.cachefly.net/webdocs/casestudies/APPNOTE.TXT
+ * Writes and reads uncompressed ZIP files of any size (with Zip64), piece by piece. The lab has its
+ * own code for this because checkpoints are written again and again during training: zip.js, which
+ * reads the archives that users bring, copies every array and takes five times as long. Section
+ * numbers and offsets are from https://pkware.cachefly.net/webdocs/casestudies/APPNOTE.TXT
  */
 
 import type { RangeReadable } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 
-const LOCAL_HEADER = 0x04034b50
-const DESCRIPTOR = 0x08074b50
-const DIRECTORY_ENTRY = 0x02014b50
-const DIRECTORY_END = 0x06054b50
-const DIRECTORY_END_64 = 0x06064b50
-const LOCATOR_64 = 0x07064b50
-/** Id of an extra field with 8-byte numbers. */
-const EXTRA_64 = 1
-/** Versions of the format that a reader must support. */
-const [PLAIN, WITH_64] = [20, 45]
+const LOCAL_HEADER_SIGNATURE = 0x04034b50
+const DESCRIPTOR_SIGNATURE = 0x08074b50
+const DIRECTORY_ENTRY_SIGNATURE = 0x02014b50
+const DIRECTORY_END_SIGNATURE = 0x06054b50
+const ZIP64_END_SIGNATURE = 0x06064b50
+const ZIP64_LOCATOR_SIGNATURE = 0x07064b50
+/** The id of the extra field with 8-byte numbers. */
+const ZIP64_EXTRA_ID = 1
+const BASIC_VERSION = 20
+const ZIP64_VERSION = 45
 /** Flag for an entry whose checksum and sizes follow its content. */
-const DESCRIPTOR_FOLLOWS = 8
-const UTF8 = 0x800
+const DESCRIPTOR_FOLLOWS_FLAG = 8
+const UTF8_NAME_FLAG = 0x800
 
-/** Largest numbers in fields of 2 and 4 bytes. Larger ones are in a longer field elsewhere. */
+// The lengths of the records, without their names, extra fields and comments.
+const LOCAL_HEADER_BYTES = 30
+const DIRECTORY_ENTRY_BYTES = 46
+const DIRECTORY_END_BYTES = 22
+const ZIP64_END_BYTES = 56
+const ZIP64_LOCATOR_BYTES = 20
+
+/** The largest number in a field of 2 or 4 bytes. Larger ones need a Zip64 field. */
 const MAX_IN_FIELD = { 2: 0xffff, 4: 0xffffffff }
 
 interface ZipEntry {
@@ -30,28 +37,22 @@ interface ZipEntry {
   size: number
   crc: number
   /** Offset of the entry's header in the file. */
-  at: number
+  offset: number
 }
 
 /** Writes the file, which consists of all pieces that `add` and `end` return, in this order. */
 export class ZipWriter {
   private readonly entries: { name: Uint8Array<ArrayBuffer>; entry: ZipEntry }[] = []
   private readonly encoder = new TextEncoder()
-  private readonly time: number
-  private length = 0
+  private readonly dosDateTime: number
+  private writtenBytes = 0
 
-  /** @param most from this offset on, offsets take 8 bytes */
+  /** @param zip64Threshold from this offset on, offsets take 8 bytes; tests lower it */
   constructor(
-    private readonly most: number = MAX_IN_FIELD[4],
+    private readonly zip64Threshold: number = MAX_IN_FIELD[4],
     time = new Date(),
   ) {
-    const date = ((time.getFullYear() - 1980) << 9) | ((time.getMonth() + 1) << 5) | time.getDate()
-    this.time =
-      ((date << 16) |
-        (time.getHours() << 11) |
-        (time.getMinutes() << 5) |
-        (time.getSeconds() >> 1)) >>>
-      0
+    this.dosDateTime = toDosDateTime(time)
   }
 
   /** Returns the pieces of one entry. They hold the contents themselves, not copies. */
@@ -59,112 +60,144 @@ export class ZipWriter {
     name: string,
     ...contents: Uint8Array<ArrayBuffer>[]
   ): { pieces: Uint8Array<ArrayBuffer>[]; crc: number } {
-    const encoded = this.encoder.encode(name)
-    const at = this.length
-    const crc = contents.reduce((soFar, content) => crc32(content, soFar), 0)
+    const nameBytes = this.encoder.encode(name)
+    const offset = this.writtenBytes
+    const crc = contents.reduce((previousCrc, content) => crc32(content, previousCrc), 0)
     const size = contents.reduce((sum, { length }) => sum + length, 0)
-    this.entries.push({ name: encoded, entry: { size, crc, at } })
+    this.entries.push({ name: nameBytes, entry: { size, crc, offset } })
     // Sections 4.3.7 and 4.3.9.
-    const header = packed(
-      [4, LOCAL_HEADER],
-      [2, PLAIN],
-      ...this.described(encoded, 0, 0),
-      [2, encoded.length],
-      [2, 0],
-      encoded,
+    const header = packFields(
+      [4, LOCAL_HEADER_SIGNATURE],
+      [2, BASIC_VERSION],
+      ...this.listCommonFields(nameBytes, 0, 0),
+      [2, nameBytes.length],
+      [2, 0], // length of the extra field
+      nameBytes,
     )
-    const pieces = [header, ...contents, packed([4, DESCRIPTOR], [4, crc], [4, size], [4, size])]
-    this.length += pieces.reduce((sum, { length }) => sum + length, 0)
+    const pieces = [
+      header,
+      ...contents,
+      packFields([4, DESCRIPTOR_SIGNATURE], [4, crc], [4, size], [4, size]),
+    ]
+    this.writtenBytes += pieces.reduce((sum, { length }) => sum + length, 0)
     return { pieces, crc }
   }
 
+  /** Returns the central directory and the records that end the file. */
   end(): Uint8Array<ArrayBuffer>[] {
-    const start = this.length
-    // Sections 4.3.12 and 4.5.3.
-    const directory = this.entries.map(({ name, entry: { size, crc, at } }) => {
-      const isFar = at >= this.most
-      const extra = isFar ? packed([2, EXTRA_64], [2, 8], [8, at]) : packed()
-      const header = packed(
-        [4, DIRECTORY_ENTRY],
-        [2, PLAIN],
-        [2, isFar ? WITH_64 : PLAIN],
-        ...this.described(name, crc, size),
-      )
-      return packed(
-        header,
-        [2, name.length],
-        [2, extra.length],
-        [2, 0],
-        [2, 0],
-        [2, 0],
-        [4, 0],
-        [4, isFar ? MAX_IN_FIELD[4] : at],
-        name,
-        extra,
-      )
-    })
+    const start = this.writtenBytes
+    const directory = this.entries.map(({ name, entry }) => this.packDirectoryEntry(name, entry))
     const size = directory.reduce((sum, { length }) => sum + length, 0)
     const count = this.entries.length
-    const isLarge = start + size >= this.most || count >= MAX_IN_FIELD[2]
-    // Sections 4.3.14 to 4.3.16.
-    const large = isLarge
-      ? [
-          packed(
-            [4, DIRECTORY_END_64],
-            [8, 44],
-            [2, WITH_64],
-            [2, WITH_64],
-            [4, 0],
-            [4, 0],
-            [8, count],
-            [8, count],
-            [8, size],
-            [8, start],
-          ),
-          packed([4, LOCATOR_64], [4, 0], [8, start + size], [4, 1]),
-        ]
-      : []
-    const counts = [2, isLarge ? MAX_IN_FIELD[2] : count] as const
-    const places = [
-      [4, isLarge ? MAX_IN_FIELD[4] : size] as const,
-      [4, isLarge ? MAX_IN_FIELD[4] : start] as const,
-    ]
-    return [
-      ...directory,
-      ...large,
-      packed([4, DIRECTORY_END], [2, 0], [2, 0], counts, counts, ...places, [2, 0]),
-    ]
+    const needsZip64 = start + size >= this.zip64Threshold || count >= MAX_IN_FIELD[2]
+    if (!needsZip64) return [...directory, packDirectoryEnd({ count, size, start })]
+    // The largest values refer a reader to the Zip64 record.
+    const seeZip64 = { count: MAX_IN_FIELD[2], size: MAX_IN_FIELD[4], start: MAX_IN_FIELD[4] }
+    return [...directory, ...packZip64End({ count, size, start }), packDirectoryEnd(seeZip64)]
+  }
+
+  /** Sections 4.3.12 and 4.5.3. */
+  private packDirectoryEntry(
+    name: Uint8Array,
+    { size, crc, offset }: ZipEntry,
+  ): Uint8Array<ArrayBuffer> {
+    const needsZip64 = offset >= this.zip64Threshold
+    const extra = needsZip64 ? packFields([2, ZIP64_EXTRA_ID], [2, 8], [8, offset]) : packFields()
+    return packFields(
+      [4, DIRECTORY_ENTRY_SIGNATURE],
+      [2, BASIC_VERSION], // version of the writer
+      [2, needsZip64 ? ZIP64_VERSION : BASIC_VERSION], // version that a reader needs
+      ...this.listCommonFields(name, crc, size),
+      [2, name.length],
+      [2, extra.length],
+      [2, 0], // length of the comment
+      [2, 0], // disk number
+      [2, 0], // internal attributes
+      [4, 0], // external attributes
+      [4, needsZip64 ? MAX_IN_FIELD[4] : offset],
+      name,
+      extra,
+    )
   }
 
   /** Returns the fields that both headers of an entry have in common. */
-  private described(name: Uint8Array, crc: number, size: number): Field[] {
+  private listCommonFields(name: Uint8Array, crc: number, size: number): Field[] {
     const isAscii = name.every((byte) => byte < 128)
     return [
-      [2, DESCRIPTOR_FOLLOWS | (isAscii ? 0 : UTF8)],
-      [2, 0],
-      [4, this.time],
+      [2, DESCRIPTOR_FOLLOWS_FLAG | (isAscii ? 0 : UTF8_NAME_FLAG)],
+      [2, 0], // no compression
+      [4, this.dosDateTime],
       [4, crc],
-      [4, size],
-      [4, size],
+      [4, size], // compressed
+      [4, size], // uncompressed
     ]
   }
 }
 
-/** A number and the bytes that it takes. */
+/** Packs a time into the 32 bits of MS-DOS (section 4.4.6). */
+function toDosDateTime(time: Date): number {
+  const date = ((time.getFullYear() - 1980) << 9) | ((time.getMonth() + 1) << 5) | time.getDate()
+  const timeOfDay = (time.getHours() << 11) | (time.getMinutes() << 5) | (time.getSeconds() >> 1)
+  return ((date << 16) | timeOfDay) >>> 0
+}
+
+/** The central directory's number of entries, its length in bytes and its offset in the file. */
+interface DirectoryLocation {
+  count: number
+  size: number
+  start: number
+}
+
+/** Section 4.3.16. */
+const packDirectoryEnd = ({ count, size, start }: DirectoryLocation) =>
+  packFields(
+    [4, DIRECTORY_END_SIGNATURE],
+    [2, 0], // number of this disk
+    [2, 0], // disk with the directory
+    [2, count], // on this disk
+    [2, count], // on all disks
+    [4, size],
+    [4, start],
+    [2, 0], // length of the comment
+  )
+
+/** Returns the Zip64 end record and its locator (sections 4.3.14 and 4.3.15). */
+const packZip64End = ({ count, size, start }: DirectoryLocation) => [
+  packFields(
+    [4, ZIP64_END_SIGNATURE],
+    [8, ZIP64_END_BYTES - 12], // length of the record after this field
+    [2, ZIP64_VERSION], // version of the writer
+    [2, ZIP64_VERSION], // version that a reader needs
+    [4, 0], // number of this disk
+    [4, 0], // disk with the directory
+    [8, count], // on this disk
+    [8, count], // on all disks
+    [8, size],
+    [8, start],
+  ),
+  packFields(
+    [4, ZIP64_LOCATOR_SIGNATURE],
+    [4, 0], // disk with the end record
+    [8, start + size], // offset of the end record
+    [4, 1], // number of disks
+  ),
+]
+
+/** A little-endian number with its width in bytes. */
 type Field = readonly [bytes: 2 | 4 | 8, value: number]
 
-function packed(...parts: readonly (Field | Uint8Array)[]): Uint8Array<ArrayBuffer> {
-  const lengthOf = (part: Field | Uint8Array) =>
+function packFields(...parts: readonly (Field | Uint8Array)[]): Uint8Array<ArrayBuffer> {
+  const countBytes = (part: Field | Uint8Array) =>
     part instanceof Uint8Array ? part.length : part[0]
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + lengthOf(part), 0))
+  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + countBytes(part), 0))
   const view = new DataView(bytes.buffer)
-  let at = 0
+  let offset = 0
   for (const part of parts) {
-    if (part instanceof Uint8Array) bytes.set(part, at)
-    else if (part[0] === 8) view.setBigUint64(at, BigInt(part[1]), true)
-    else if (part[0] === 4) view.setUint32(at, part[1], true)
-    else view.setUint16(at, part[1], true)
-    at += lengthOf(part)
+    if (part instanceof Uint8Array) bytes.set(part, offset)
+    else if (part[0] === 8) view.setBigUint64(offset, BigInt(part[1]), true)
+    else if (part[0] === 4) view.setUint32(offset, part[1], true)
+    else view.setUint16(offset, part[1], true)
+    offset += countBytes(part)
   }
   return bytes
 }
@@ -173,74 +206,90 @@ function packed(...parts: readonly (Field | Uint8Array)[]): Uint8Array<ArrayBuff
  * Finds the uncompressed entries of a zip file, by name.
  * @throws RangeError if the file is not a complete zip
  */
-export async function readDirectory(file: RangeReadable): Promise<Map<string, ZipEntry>> {
-  const tailStart = Math.max(0, file.size - 22 - MAX_IN_FIELD[2])
-  const tail = await viewOf(file, tailStart, file.size)
-  let end = tail.byteLength - 22
-  while (end >= 0 && tail.getUint32(end, true) !== DIRECTORY_END) end--
-  if (end < 0) throw new RangeError('the end of the zip is missing')
-  let [count, size, start] = [
-    tail.getUint16(end + 10, true),
-    tail.getUint32(end + 12, true),
-    tail.getUint32(end + 16, true),
-  ]
-  if (end >= 20 && tail.getUint32(end - 20, true) === LOCATOR_64) {
-    const at = Number(tail.getBigUint64(end - 12, true))
-    const large = await viewOf(file, at, at + 56)
-    if (large.getUint32(0, true) !== DIRECTORY_END_64)
-      throw new RangeError('the directory of the zip is not where it should be')
-    ;[count, size, start] = [32, 40, 48].map((offset) => Number(large.getBigUint64(offset, true)))
-  }
-
+export async function readZipDirectory(file: RangeReadable): Promise<Map<string, ZipEntry>> {
+  const { count, size, start } = await locateDirectory(file)
   const entries = new Map<string, ZipEntry>()
   const decoder = new TextDecoder()
-  const directory = await viewOf(file, start, start + size)
-  for (let i = 0, at = 0; i < count; i++) {
-    if (directory.getUint32(at, true) !== DIRECTORY_ENTRY)
+  const directory = await readRange(file, start, start + size)
+  for (let i = 0, offset = 0; i < count; i++) {
+    if (directory.getUint32(offset, true) !== DIRECTORY_ENTRY_SIGNATURE)
       throw new RangeError('the directory of the zip is damaged')
-    const [nameLength, extraLength, commentLength] = [28, 30, 32].map((offset) =>
-      directory.getUint16(at + offset, true),
-    )
-    const name = decoder.decode(new Uint8Array(directory.buffer, at + 46, nameLength))
+    const isCompressed = directory.getUint16(offset + 10, true) !== 0
+    const nameLength = directory.getUint16(offset + 28, true)
+    const extraLength = directory.getUint16(offset + 30, true)
+    const commentLength = directory.getUint16(offset + 32, true)
+    const nameStart = offset + DIRECTORY_ENTRY_BYTES
+    const name = decoder.decode(new Uint8Array(directory.buffer, nameStart, nameLength))
     const entry = {
-      crc: directory.getUint32(at + 16, true),
-      size: directory.getUint32(at + 24, true),
-      at: directory.getUint32(at + 42, true),
+      crc: directory.getUint32(offset + 16, true),
+      size: directory.getUint32(offset + 24, true),
+      offset: directory.getUint32(offset + 42, true),
     }
-    if (entry.at === MAX_IN_FIELD[4])
-      entry.at = farOffset(directory, at + 46 + nameLength, extraLength)
+    if (entry.offset === MAX_IN_FIELD[4])
+      entry.offset = readZip64Offset(directory, nameStart + nameLength, extraLength)
     // Compressed entries are ignored, because a small file could fill the memory with them.
-    if (directory.getUint16(at + 10, true) === 0) entries.set(name, entry)
-    at += 46 + nameLength + extraLength + commentLength
+    if (!isCompressed) entries.set(name, entry)
+    offset = nameStart + nameLength + extraLength + commentLength
   }
   return entries
+}
+
+/** Reads the end record, which a comment may follow, and the Zip64 end record if there is one. */
+async function locateDirectory(file: RangeReadable): Promise<DirectoryLocation> {
+  const tailStart = Math.max(0, file.size - DIRECTORY_END_BYTES - MAX_IN_FIELD[2])
+  const tail = await readRange(file, tailStart, file.size)
+  let end = tail.byteLength - DIRECTORY_END_BYTES
+  while (end >= 0 && tail.getUint32(end, true) !== DIRECTORY_END_SIGNATURE) end--
+  if (end < 0) throw new RangeError('the end of the zip is missing')
+  const locator = end - ZIP64_LOCATOR_BYTES
+  if (locator < 0 || tail.getUint32(locator, true) !== ZIP64_LOCATOR_SIGNATURE)
+    return {
+      count: tail.getUint16(end + 10, true),
+      size: tail.getUint32(end + 12, true),
+      start: tail.getUint32(end + 16, true),
+    }
+  const recordStart = Number(tail.getBigUint64(locator + 8, true))
+  const record = await readRange(file, recordStart, recordStart + ZIP64_END_BYTES)
+  if (record.getUint32(0, true) !== ZIP64_END_SIGNATURE)
+    throw new RangeError('the directory of the zip is not where it should be')
+  return {
+    count: Number(record.getBigUint64(32, true)),
+    size: Number(record.getBigUint64(40, true)),
+    start: Number(record.getBigUint64(48, true)),
+  }
 }
 
 /**
  * Reads the content of an entry into a buffer of its own.
  * @throws RangeError if the file is too short
  */
-export async function readEntry(
+export async function readZipEntry(
   file: RangeReadable,
-  { at, size }: ZipEntry,
+  { offset, size }: ZipEntry,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const header = await viewOf(file, at, at + 30)
-  const start = at + 30 + header.getUint16(26, true) + header.getUint16(28, true)
-  return new Uint8Array((await viewOf(file, start, start + size)).buffer)
+  const header = await readRange(file, offset, offset + LOCAL_HEADER_BYTES)
+  const nameLength = header.getUint16(26, true)
+  const extraLength = header.getUint16(28, true)
+  const start = offset + LOCAL_HEADER_BYTES + nameLength + extraLength
+  return new Uint8Array((await readRange(file, start, start + size)).buffer)
 }
 
 /**
  * Reads an offset that takes 8 bytes from its extra field. That field holds nothing else if only
  * the offset is large.
  */
-function farOffset(directory: DataView, start: number, length: number): number {
-  for (let at = start; at < start + length; at += 4 + directory.getUint16(at + 2, true))
-    if (directory.getUint16(at, true) === EXTRA_64)
-      return Number(directory.getBigUint64(at + 4, true))
+function readZip64Offset(directory: DataView, start: number, length: number): number {
+  for (
+    let offset = start;
+    offset < start + length;
+    offset += 4 + directory.getUint16(offset + 2, true)
+  )
+    if (directory.getUint16(offset, true) === ZIP64_EXTRA_ID)
+      return Number(directory.getBigUint64(offset + 4, true))
   throw new RangeError('the zip does not say where an entry is')
 }
 
-async function viewOf(
+async function readRange(
   file: RangeReadable,
   start: number,
   end: number,

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { buildBaseModel, parseRunConfig } from '../../engine/index.ts'
 import { Transfers } from '../../p2p/room/transfers.ts'
 import { packWorker } from '../checkpoint/checkpoint.ts'
-import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
+import { createWorkersFromModel, toTrainedModel } from '../model-files/models-of-runs.ts'
 import { config, freshWorld } from './coordinator-world.fixture.ts'
 
 const world = freshWorld()
@@ -12,7 +12,10 @@ it.each(['none', 'masks', 'noise'] as const)(
   'a state leaves its tab only in a run without protection, whatever the host asks for: %s',
   async (id) => {
     const run = parseRunConfig({ ...config, algorithm: { id: 'fedavg' }, privacy: { id } })
-    const workers = workersFrom(trainedIn(run, new Float32Array(buildBaseModel(run).size)), run)
+    const workers = createWorkersFromModel(
+      toTrainedModel(run, new Float32Array(buildBaseModel(run).size)),
+      run,
+    )
     const pages = await world.join(3)
     const [host, other] = pages
     await Promise.all([host.coordinator.start(run), world.settle()])
@@ -34,8 +37,8 @@ it.each(['none', 'masks', 'noise'] as const)(
 )
 
 const twoWorkers = parseRunConfig({ ...config, workers: 2 })
-const states = workersFrom(
-  trainedIn(twoWorkers, new Float32Array(buildBaseModel(twoWorkers).size)),
+const states = createWorkersFromModel(
+  toTrainedModel(twoWorkers, new Float32Array(buildBaseModel(twoWorkers).size)),
   twoWorkers,
 )
 const packed = await new Blob(await packWorker(states[0])).arrayBuffer()

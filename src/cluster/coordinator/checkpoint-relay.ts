@@ -6,7 +6,7 @@
 
 import { logIgnored, type MetricEvent, type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
-import { joinedBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
+import { concatenateBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import type { RunCoordinator } from './coordinator.ts'
 import { readRoomPlan } from './plan.ts'
@@ -159,7 +159,7 @@ export class CheckpointRelay {
   private async sendState(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
     const { run } = this.coordinator.getState()
     const pieces = await packWorker(worker, run?.id)
-    this.room.sendData(to, 'worker', joinedBytes(pieces, checkPackedSize(pieces)).buffer)
+    this.room.sendData(to, 'worker', concatenateBytes(pieces, checkPackedSize(pieces)).buffer)
   }
 
   /**

@@ -34,7 +34,7 @@ it.each([
   expect(pauses.totalMs).toBe(pauseMs)
 })
 
-it('repeats no failure that will stay, and ends a pause when it is told to', async () => {
+it('does not retry a permanent failure, and ends a pause when it is aborted', async () => {
   expect(readRetryHints(new Response('', { status: 404 }))).toBeNull()
   await expect(withBackoff(() => Promise.reject(new Error('wrong file')))).rejects.toThrow(
     'wrong file',

@@ -1,11 +1,14 @@
 /*
- * How every download is tried again, in Node and in pages: with exponential backoff, and for longer
- * once the network has been seen to work.
+ * Retries downloads, in Node and in pages: with exponential backoff, and for longer once the
+ * network has been seen to work.
  */
 
 import { LabError, sleep } from '../../engine/index.ts'
 
-/** A computer without internet should hear so soon. */
+/**
+ * The pauses while nothing has arrived yet. They are few, so that a computer without internet fails
+ * soon.
+ */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000]
 /**
  * A download that has begun outlasts a change of Wi-Fi, or the first minutes after a laptop wakes
@@ -25,9 +28,9 @@ const MAX_RETRY_AFTER_MS = 30_000
 const TICK_MS = 500
 
 export interface RetryHints {
-  /** whether the failed attempt has brought new bytes */
+  /** Whether the failed attempt has brought new bytes. */
   madeProgress?: boolean
-  /** how long the host has asked to wait */
+  /** How long the server has asked to wait. */
   retryAfterMs?: number
 }
 
@@ -44,7 +47,7 @@ export class TransientError extends LabError {
 
 export interface BackoffOptions {
   signal?: AbortSignal
-  /** called again and again during a pause */
+  /** Called twice a second during a pause. */
   onPause?(secondsLeft: number): void
 }
 
@@ -85,8 +88,8 @@ async function pause(durationMs: number, { signal, onPause }: BackoffOptions): P
 }
 
 /**
- * The hints of an HTTP answer that is worth another request. Null for a success, and for a failure
- * that will stay.
+ * Returns the hints of an HTTP response that is worth a retry. Returns null for a success, and for
+ * a permanent failure.
  */
 export function readRetryHints({
   status,

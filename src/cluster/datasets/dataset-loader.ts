@@ -1,6 +1,6 @@
 /*
- * Decides which images a worker learns from, and loads only those. All workers work this out alike,
- * so nobody has to hand out images.
+ * Loads the data of one worker from a published data set: its shard and the evaluation set. All
+ * workers compute the same partition from the run's seed, so nobody has to hand out examples.
  */
 
 import {
@@ -32,26 +32,32 @@ import { crc32 } from '../../p2p/index.ts'
 import type { DataAccess, DataLoader } from '../worker/data-loader.ts'
 
 /** Returns the loader of published data sets. Each is opened once for all workers. */
-export function datasetLoader({ openDataset, loadBackbone }: DataAccess = {}): DataLoader {
-  const opened = new Map<string, Promise<Dataset>>([['shapes10', Promise.resolve(shapes10)]])
+export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = {}): DataLoader {
+  const datasetsByName = new Map<string, Promise<Dataset>>([
+    ['shapes10', Promise.resolve(shapes10)],
+  ])
   return async ({ config, worker, onProgress }) => {
-    const opening =
-      opened.get(config.dataset) ?? (userDataOf(config) ? undefined : openDataset?.(config.dataset))
-    if (!opening)
+    const datasetPromise =
+      datasetsByName.get(config.dataset) ??
+      (userDataOf(config) ? undefined : openDataset?.(config.dataset))
+    if (!datasetPromise)
       throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
-    opened.set(config.dataset, opening)
-    const load = hasClients(config) ? clientData : shardData
-    const data = await load(config, worker, await opening, (fraction) =>
+    datasetsByName.set(config.dataset, datasetPromise)
+    const load = hasClients(config) ? loadClientData : loadShardData
+    const data = await load(config, worker, await datasetPromise, (fraction) =>
       onProgress?.('data', fraction),
     )
     const datasetCopy =
-      config.dataset === 'shapes10' ? undefined : await identifyCopy(await opening)
+      config.dataset === 'shapes10' ? undefined : await identifyDatasetCopy(await datasetPromise)
     return { ...data, datasetCopy, loadWeights: loadBackbone }
   }
 }
 
-/** The record numbers are sorted by class, so they differ if the labels came in another order. */
-export async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
+/**
+ * Identifies this copy of a data set. The checksum covers the original index of each image in the
+ * file that is sorted by class, so it differs between copies with another order.
+ */
+export async function identifyDatasetCopy(dataset: Dataset): Promise<DatasetCopy> {
   const { buffer, byteOffset, byteLength } = await dataset.trainRecords()
   return {
     source: dataset.manifest.source.slice(0, 500),
@@ -59,14 +65,14 @@ export async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
   }
 }
 
-async function shardData(
+async function loadShardData(
   config: RunConfig,
   worker: number,
   dataset: Dataset,
   onProgress: (fraction: number) => void,
 ): Promise<WorkerData> {
   const { workers } = config
-  const deals = await dealsFor(worker, dataset, config)
+  const partitions = await listPartitionsUpTo(worker, dataset, config)
   const rank = worker % workers
   const { imageShape, classes, canFlip } = dataset.manifest
   return withFeatureSkew(
@@ -77,20 +83,21 @@ async function shardData(
       classes,
       table: buildNormalizationTable(dataset.manifest),
       canFlip,
-      shard: await loadShard(dataset, deals[deals.length - 1], rank, onProgress),
-      shardSize: deals[0].shardSize,
+      shard: await loadShard(dataset, partitions[partitions.length - 1], rank, onProgress),
+      shardSize: partitions[0].shardSize,
       test: await loadEvaluationSet(dataset, config),
       testIsOwn: false,
-      counts: deals.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
-      checksum: checksumOfPieces(deals[0]),
+      counts: partitions.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
+      checksum: getPartitionChecksum(partitions[0]),
     },
     await loadTestSplit(dataset, config, rank),
   )
 }
 
 /**
- * Gives a worker's shard its feature skew, and adds the worker's own distribution, on which its
- * model is tested too.
+ * Applies a worker's feature skew to its shard, and adds `local`: the worker's own distribution, on
+ * which its model is tested too.
+ * @param split the worker's own test split, if the user's partition has one
  */
 export function withFeatureSkew(
   { shift, workers, ownModelTests }: RunConfig,
@@ -101,23 +108,25 @@ export function withFeatureSkew(
   const { shard, test, classes, imageShape } = data
   const counts = countExamplesByClass(shard.labels, classes)
   if (shift === 'none') return { ...data, local: { counts, split } }
-  const skewed = (images: Uint8Array) =>
+  const applySkew = (images: Uint8Array) =>
     applyFeatureShift(images, imageShape, shift, { rank: worker % workers, workers })
   const labels = test.labels.subarray(0, ownModelTests || undefined)
-  const images = skewed(test.images.subarray(0, labels.length * countImageBytes(imageShape)))
+  const images = applySkew(test.images.subarray(0, labels.length * countImageBytes(imageShape)))
   return {
     ...data,
-    shard: { ...shard, images: skewed(shard.images) },
+    shard: { ...shard, images: applySkew(shard.images) },
     local: {
       counts,
       test: { labels, images },
-      split: split && { ...split, images: skewed(split.images) },
+      split: split && { ...split, images: applySkew(split.images) },
     },
   }
 }
 
-/** All workers can read the images of all clients. */
-async function clientData(
+/**
+ * Loads the data for cross-device FL, in which every worker can read the examples of all clients.
+ */
+async function loadClientData(
   config: RunConfig,
   worker: number,
   dataset: Dataset,
@@ -143,47 +152,55 @@ async function clientData(
     counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
       countExamplesByClass(labels, classes),
     ),
-    checksum: checksumOfPieces(partition),
+    checksum: getPartitionChecksum(partition),
   }
 }
 
-export const checksumOf = (value: unknown) => crc32(new TextEncoder().encode(JSON.stringify(value)))
+export const computeJsonChecksum = (value: unknown) =>
+  crc32(new TextEncoder().encode(JSON.stringify(value)))
 
 /** Checksums of partitions, which workers share. */
 const checksums = new WeakMap<Partition, number>()
 
-function checksumOfPieces(partition: Partition): number {
-  const checksum = checksums.get(partition) ?? checksumOf(partition.pieces)
+function getPartitionChecksum(partition: Partition): number {
+  const checksum = checksums.get(partition) ?? computeJsonChecksum(partition.pieces)
   checksums.set(partition, checksum)
   return checksum
 }
 
-/** Larger than every seed that a user can choose. */
-const ANOTHER_DEAL = 2 ** 40
+/**
+ * The offset between the seeds of successive partitions. It exceeds every seed that a user can
+ * choose.
+ */
+const PARTITION_SEED_STRIDE = 2 ** 40
 
 /**
- * Partitions the images among config.workers workers. For latecomers it partitions them again, with
- * another seed, so their shards overlap with the first ones. Resolves with all partitions up to the
- * one that contains this worker.
+ * Partitions the examples among `config.workers` workers. For workers that join later, it
+ * partitions them again with another seed, so their shards overlap with the first ones. Resolves
+ * with all partitions up to the one that contains this worker.
  */
-function dealsFor(worker: number, dataset: Dataset, config: RunConfig): Promise<Partition[]> {
+function listPartitionsUpTo(
+  worker: number,
+  dataset: Dataset,
+  config: RunConfig,
+): Promise<Partition[]> {
   const count = 1 + Math.floor(worker / config.workers)
   return Promise.all(
-    Array.from({ length: count }, (_, deal) =>
-      getRunPartition(dataset, { ...config, seed: config.seed + deal * ANOTHER_DEAL }),
+    Array.from({ length: count }, (_, index) =>
+      getRunPartition(dataset, { ...config, seed: config.seed + index * PARTITION_SEED_STRIDE }),
     ),
   )
 }
 
 /**
- * Merges what workers report about the images per class. Each worker is believed about itself
- * first.
+ * Merges the class counts that workers report for all shards, as counts[worker][class]. A worker's
+ * report about its own shard takes precedence.
  */
-export function mergedCounts(
+export function mergeShardClassCounts(
   reports: readonly { worker: number; counts: readonly number[][] }[],
-  earlier: readonly number[][] = [],
+  earlierCounts: readonly number[][] = [],
 ): number[][] {
-  const rows = [...earlier]
+  const rows = [...earlierCounts]
   for (const { counts } of reports)
     for (const [worker, row] of counts.entries()) rows[worker] ??= row
   for (const { worker, counts } of reports) if (counts[worker]) rows[worker] = counts[worker]
@@ -191,7 +208,7 @@ export function mergedCounts(
 }
 
 /** @throws LabError `dataset` if no worker has images of a class */
-export function refuseMissingClass(config: RunConfig, counts: readonly number[][]): void {
+export function checkAllClassesPresent(config: RunConfig, counts: readonly number[][]): void {
   const message = missingClass(config, counts)
   if (message !== null) throw new LabError('dataset', message)
 }

@@ -2,7 +2,11 @@ import { createHash } from 'node:crypto'
 import { afterEach, expect, it, vi } from 'vitest'
 import { backbone } from '../../engine/index.ts'
 import { skipBackoffPauses } from './backoff.fixture.ts'
-import { fetchBackbone, NOT_YET, PROGRESS_HEADER } from './fetch-backbone.ts'
+import {
+  BACKBONE_PENDING_STATUS,
+  BACKBONE_PROGRESS_HEADER,
+  fetchBackbone,
+} from './fetch-backbone.ts'
 
 skipBackoffPauses()
 
@@ -69,7 +73,10 @@ it('waits for as long as the lab’s server is downloading, and shows its progre
   let asked = 0
   vi.spyOn(globalThis, 'fetch').mockImplementation(async () =>
     ++asked <= 20
-      ? new Response('', { status: NOT_YET, headers: { [PROGRESS_HEADER]: String(asked / 20) } })
+      ? new Response('', {
+          status: BACKBONE_PENDING_STATUS,
+          headers: { [BACKBONE_PROGRESS_HEADER]: String(asked / 20) },
+        })
       : new Response(file),
   )
   const onBytes = vi.fn()

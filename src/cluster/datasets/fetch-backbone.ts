@@ -1,6 +1,7 @@
 /*
- * How a tab gets the backbone: from its browser's storage, else from the lab's server, else from
- * its makers' page on Hugging Face. Wherever it comes from, the packed file is the same.
+ * Gets the weights of the pretrained backbone (DINOv2) in a tab: from the browser's IndexedDB, else
+ * from the lab's server, else from Hugging Face. The published file is quantized to 8 bits
+ * ("packed") here, so the result is the same wherever it comes from.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -16,62 +17,68 @@ import {
 } from '../../engine/index.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
-import { browserDatasets } from './fetch-dataset.ts'
+import { createBrowserDatasetOpener } from './fetch-dataset.ts'
 
 const { packed, published } = backbone
 
 /**
- * The answer of a lab's server that lacks the backbone. Its pages do not go elsewhere, because the
- * server gets it for all of them.
+ * The HTTP status of a lab's server that does not have the backbone yet. Its pages then do not ask
+ * Hugging Face, because the server downloads it for all of them.
  */
-export const NOT_YET = 202
-/** With that answer while the server is downloading: the fraction that it has. */
-export const PROGRESS_HEADER = 'Tabswarm-Progress'
+export const BACKBONE_PENDING_STATUS = 202
+/**
+ * The header that comes with that status while the server is downloading: the fraction that it has.
+ */
+export const BACKBONE_PROGRESS_HEADER = 'Tabswarm-Progress'
 
 /** Another page can block a database for good. */
 const STORAGE_WAIT_MS = 10_000
 const STALL_TIMEOUT_MS = 30_000
 
-type OnBytes = (got: number, total: number) => void
+type OnDownloadProgress = (receivedBytes: number, total: number) => void
 
 /**
  * Resolves with the packed backbone. The tabs of a browser download it only once.
  * @param datasetsUrl absolute address of the folder of data sets on the server
  * @throws LabError `model`
  */
-export async function fetchBackbone(datasetsUrl: string, onBytes?: OnBytes): Promise<Uint8Array> {
-  const get = async () => {
-    const kept = await inStorage((files) => files.get('files', packed.sha256))
-    if (kept instanceof Uint8Array && kept.length === packed.bytes) return kept
+export async function fetchBackbone(
+  datasetsUrl: string,
+  onBytes?: OnDownloadProgress,
+): Promise<Uint8Array> {
+  const loadCachedOrDownload = async () => {
+    const cachedFile = await withCacheDatabase((database) => database.get('files', packed.sha256))
+    if (cachedFile instanceof Uint8Array && cachedFile.length === packed.bytes) return cachedFile
     const file = await download(
       new URL(packed.path, datasetsUrl.replace(/\/*$/, '/')).href,
       onBytes,
     )
-    await inStorage((files) => files.put('files', file, packed.sha256))
+    await withCacheDatabase((database) => database.put('files', file, packed.sha256))
     return file
   }
   let hasLock = false
-  const alone = () => {
+  const loadUnderLock = () => {
     hasLock = true
-    return get()
+    return loadCachedOrDownload()
   }
   // Pages that came by http have no locks, and browsers that block site data refuse them.
-  if (!globalThis.navigator?.locks) return get()
+  if (!globalThis.navigator?.locks) return loadCachedOrDownload()
   return navigator.locks
-    .request('tabswarm photo network', alone)
-    .catch((error) => (hasLock ? Promise.reject(error) : get()))
+    .request('tabswarm photo network', loadUnderLock)
+    .catch((error) => (hasLock ? Promise.reject(error) : loadCachedOrDownload()))
 }
 
 /**
- * Resolves with undefined where nothing can be stored. The network is then downloaded each time.
+ * Calls `use` with the cache's database. Resolves with undefined where nothing can be stored, so
+ * that the backbone is downloaded each time.
  */
-function inStorage(use: (files: IDBPDatabase) => Promise<unknown>): Promise<unknown> {
+function withCacheDatabase(use: (database: IDBPDatabase) => Promise<unknown>): Promise<unknown> {
   if (typeof indexedDB === 'undefined') return Promise.resolve()
   const attempt = async () => {
-    const files = await openDB('tabswarm-photo-network', 1, {
-      upgrade: (fresh) => void fresh.createObjectStore('files'),
+    const database = await openDB('tabswarm-photo-network', 1, {
+      upgrade: (newDatabase) => void newDatabase.createObjectStore('files'),
     })
-    return use(files).finally(() => files.close())
+    return use(database).finally(() => database.close())
   }
   return Promise.race([
     attempt().catch(logIgnored('storage', 'using the cache of the backbone')),
@@ -79,119 +86,138 @@ function inStorage(use: (files: IDBPDatabase) => Promise<unknown>): Promise<unkn
   ])
 }
 
-async function download(url: string, onBytes?: OnBytes): Promise<Uint8Array> {
-  // Static hosts answer requests for missing files with a web page, or refuse them. From the hub,
-  // such an answer means something else.
-  const own = await bytesAt(
+async function download(url: string, onBytes?: OnDownloadProgress): Promise<Uint8Array> {
+  // Static hosts answer requests for missing files with a web page, or refuse them. From Hugging
+  // Face, such an answer means that something blocks the download.
+  const packedFile = await downloadVerified(
     url,
     packed,
     onBytes,
-    (response) => [403, 404].includes(response.status) || (response.ok && isPage(response)),
+    (response) => [403, 404].includes(response.status) || (response.ok && isHtmlResponse(response)),
   )
-  if (own) return own
-  const original = await bytesAt(published.url, published, onBytes, ({ status }) => status === 404)
-  if (!original)
+  if (packedFile) return packedFile
+  const publishedFile = await downloadVerified(
+    published.url,
+    published,
+    onBytes,
+    ({ status }) => status === 404,
+  )
+  if (!publishedFile)
     throw new LabError(
       'model',
       `the pretrained backbone is neither at ${url} nor at ${published.url}`,
     )
-  return packBackbone(original)
+  return packBackbone(publishedFile)
 }
 
-const isPage = ({ headers }: Response) =>
+const isHtmlResponse = ({ headers }: Response) =>
   headers.get('Content-Type')?.startsWith('text/html') === true
 
-/** Says why a server sends no file; null if it does. */
-function refusalIn(response: Response): string | null {
+/** Returns why a response has no file, or null if it has one. */
+function describeRefusal(response: Response): string | null {
   const { ok, status } = response
   if (status === 429 || status === 503)
     return `HTTP ${status}: it is busy or limits downloads; try again in a few minutes`
-  if (status === 403 || (ok && isPage(response)))
+  if (status === 403 || (ok && isHtmlResponse(response)))
     return `${ok ? 'a web page came instead' : 'HTTP 403'}: a firewall or proxy may block it`
   return ok ? null : `HTTP ${status}`
 }
 
 /**
- * Resolves with null if there is no such file. If the connection breaks, it asks for the rest with
- * a range request.
+ * Downloads a file and verifies its checksum. Resolves with null if there is no such file. If the
+ * connection breaks, it asks for the rest with a range request.
  */
-async function bytesAt(
+async function downloadVerified(
   url: string,
   expected: { bytes: number; sha256: string },
-  onBytes: OnBytes | undefined,
+  onBytes: OnDownloadProgress | undefined,
   isMissing: (response: Response) => boolean,
 ): Promise<Uint8Array | null> {
   const file = new Uint8Array(expected.bytes)
-  const explain = (why: string) =>
-    `the pretrained backbone could not be loaded from ${new URL(url).host} (${why})`
-  const failure = (why: string) => new LabError('model', explain(why))
-  let got = 0
+  const formatFailure = (reason: string) =>
+    `the pretrained backbone could not be loaded from ${new URL(url).host} (${reason})`
+  const createFailure = (reason: string) => new LabError('model', formatFailure(reason))
+  let receivedBytes = 0
   let furthestByte = 0
   let hash = sha256.create()
   return withBackoff(async () => {
-    furthestByte = Math.max(furthestByte, got)
-    const stall = new AbortController()
-    const watch = () =>
+    furthestByte = Math.max(furthestByte, receivedBytes)
+    const stallController = new AbortController()
+    const startStallTimer = () =>
       setTimeout(
-        () => stall.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)),
+        () => stallController.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)),
         STALL_TIMEOUT_MS,
       )
-    let timer = watch()
+    let timer = startStallTimer()
     try {
-      const headers: HeadersInit = got > 0 ? { Range: `bytes=${got}-` } : {}
+      const headers: HeadersInit = receivedBytes > 0 ? { Range: `bytes=${receivedBytes}-` } : {}
       const response = await fetch(url, {
         cache: 'no-store',
         referrerPolicy: 'no-referrer',
         headers,
-        signal: stall.signal,
+        signal: stallController.signal,
       })
-      if (response.status === NOT_YET) throw await explainNotYet(response, onBytes)
+      if (response.status === BACKBONE_PENDING_STATUS)
+        throw await createPendingError(response, onBytes)
       if (isMissing(response)) return null
-      const refusal = refusalIn(response)
+      const refusal = describeRefusal(response)
       const hints = readRetryHints(response)
-      if (refusal && hints) throw new TransientError('model', explain(refusal), hints)
-      if (refusal || !response.body) throw failure(refusal ?? 'an empty answer')
+      if (refusal && hints) throw new TransientError('model', formatFailure(refusal), hints)
+      if (refusal || !response.body) throw createFailure(refusal ?? 'an empty answer')
       // A server without range requests sends the whole file again.
-      if (response.status !== 206) [got, hash] = [0, sha256.create()]
-      const reader = response.body.getReader()
-      for (let { value } = await reader.read(); value; { value } = await reader.read()) {
-        clearTimeout(timer)
-        timer = watch()
-        if (got + value.length > file.length)
-          throw failure(`it has more than the expected ${file.length} bytes`)
-        file.set(value, got)
-        hash.update(value)
-        got += value.length
-        onBytes?.(got, file.length)
+      if (response.status !== 206) {
+        receivedBytes = 0
+        hash = sha256.create()
       }
-      const found = bytesToHex(hash.digest())
-      if (found !== expected.sha256)
-        throw failure(`the sha256 of its ${got} bytes is ${found}, expected ${expected.sha256}`)
+      const reader = response.body.getReader()
+      while (true) {
+        const { value: chunk } = await reader.read()
+        if (!chunk) break
+        clearTimeout(timer)
+        timer = startStallTimer()
+        if (receivedBytes + chunk.length > file.length)
+          throw createFailure(`it has more than the expected ${file.length} bytes`)
+        file.set(chunk, receivedBytes)
+        hash.update(chunk)
+        receivedBytes += chunk.length
+        onBytes?.(receivedBytes, file.length)
+      }
+      const actualHash = bytesToHex(hash.digest())
+      if (actualHash !== expected.sha256)
+        throw createFailure(
+          `the sha256 of its ${receivedBytes} bytes is ${actualHash}, expected ${expected.sha256}`,
+        )
       return file
     } catch (cause) {
       if (cause instanceof LabError) throw cause
-      throw new TransientError('model', explain(messageOf(cause)), {
+      throw new TransientError('model', formatFailure(messageOf(cause)), {
         cause,
-        madeProgress: got > furthestByte,
+        madeProgress: receivedBytes > furthestByte,
       })
     } finally {
       clearTimeout(timer)
-      stall.abort()
+      stallController.abort()
     }
   })
 }
 
-/** A tab waits for as long as the server is downloading, and shows that progress as its own. */
-async function explainNotYet(response: Response, onBytes?: OnBytes): Promise<LabError> {
+/**
+ * Returns the error for a server without the backbone. While the server is downloading, the error
+ * is transient, so that the tab waits and shows that progress as its own.
+ */
+async function createPendingError(
+  response: Response,
+  onBytes?: OnDownloadProgress,
+): Promise<LabError> {
   const message = `the server has no pretrained backbone yet. ${await response.text()}`
-  const fraction = response.headers.get(PROGRESS_HEADER)
+  const fraction = response.headers.get(BACKBONE_PROGRESS_HEADER)
   if (fraction === null) return new LabError('model', message)
   onBytes?.(Math.round(Number(fraction) * published.bytes), published.bytes)
   return new TransientError('model', message, { madeProgress: true })
 }
 
-/** Data sets and the backbone as a lab's server offers them. */
-export const filesAt = (datasetsUrl: string): DataAccess => ({
-  openDataset: browserDatasets(datasetsUrl),
+/** Returns access to the data sets and the backbone on a lab's server. */
+export const createServerDataAccess = (datasetsUrl: string): DataAccess => ({
+  openDataset: createBrowserDatasetOpener(datasetsUrl),
   loadBackbone: () => fetchBackbone(datasetsUrl),
 })

@@ -5,7 +5,7 @@ import { afterEach, expect, it } from 'vitest'
 import { buildOfficialFiles, IMAGE_BYTES } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, type PreparedDataset, prepareImages } from '../../engine/index.ts'
 import { skipBackoffPauses } from './backoff.fixture.ts'
-import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
+import { createBrowserDatasetOpener, openFetchDataset } from './fetch-dataset.ts'
 
 skipBackoffPauses()
 
@@ -80,7 +80,7 @@ it('fetches only the bytes asked for', async () => {
   )
 })
 
-it('puts a stretch together that lies in several parts', async () => {
+it('joins a range that spans several parts', async () => {
   const { manifest, files } = await prepared()
   const asked: string[] = []
   const url = await serve((request, response) => {
@@ -140,7 +140,7 @@ it.each([206, 416])(
   },
 )
 
-it('does not remember a whole file that failed', async () => {
+it('does not cache a whole file whose download failed', async () => {
   const set = await prepared()
   let requests = 0
   const dataset = await openFetchDataset(
@@ -179,7 +179,7 @@ it('says what to do when the data set is not there or not whole', async () => {
   await expect(openFetchDataset(missing, 'cifar10')).rejects.toThrow(
     /no data set "cifar10" yet; prepare it with: node scripts\/lab.mjs datasets cifar10/,
   )
-  await expect(browserDatasets(missing)('cifar10')).rejects.toThrow(
+  await expect(createBrowserDatasetOpener(missing)('cifar10')).rejects.toThrow(
     /no data set "cifar10" yet.*; or drop the official files on the page/,
   )
   server?.close()

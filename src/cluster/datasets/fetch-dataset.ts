@@ -26,9 +26,9 @@ const KEEP_FILES_MS = 30_000
  * @throws LabError `dataset` if it is missing or incomplete
  */
 export async function openFetchDataset(datasetsUrl: string, name: string): Promise<Dataset> {
-  const base = `${datasetsUrl.replace(/\/+$/, '')}/${name}`
-  const manifest = await withBackoff(() => fetchManifest(`${base}/manifest.json`, name))
-  const files = new RemoteFiles(base)
+  const baseUrl = `${datasetsUrl.replace(/\/+$/, '')}/${name}`
+  const manifest = await withBackoff(() => fetchManifest(`${baseUrl}/manifest.json`, name))
+  const files = new RemoteFiles(baseUrl)
   // With forty tabs loading at once, one connection usually breaks, and no worker can start before
   // all are ready.
   return openPreparedDataset(manifest, (file, start, count) =>
@@ -36,8 +36,8 @@ export async function openFetchDataset(datasetsUrl: string, name: string): Promi
   )
 }
 
-async function fetchManifest(place: string, name: string) {
-  const response = await request(place)
+async function fetchManifest(url: string, name: string) {
+  const response = await request(url)
   // Some hosts answer requests for missing files with a web page.
   if (response.status === 404 || response.headers.get('Content-Type')?.startsWith('text/html')) {
     await response.body?.cancel()
@@ -47,8 +47,8 @@ async function fetchManifest(place: string, name: string) {
     )
   }
   if (!response.ok)
-    throw new LabError('dataset', `${place}: HTTP ${response.status} ${response.statusText}`)
-  return parseManifest(new TextDecoder().decode(await bodyOf(place, response)), place, name)
+    throw new LabError('dataset', `${url}: HTTP ${response.status} ${response.statusText}`)
+  return parseManifest(new TextDecoder().decode(await readBody(url, response)), url, name)
 }
 
 /**
@@ -56,33 +56,34 @@ async function fetchManifest(place: string, name: string) {
  * reads share it.
  */
 class RemoteFiles {
-  private hasRanges = true
+  private supportsRanges = true
   /**
-   * Other reads wait for the answer to the first range, or each of them would start a transfer of a
-   * whole file.
+   * The first range request. Other reads wait for it, because if the host ignores ranges, each of
+   * them would start a transfer of a whole file.
    */
   private firstRange: Promise<unknown> | undefined
   private readonly wholeFiles = new Map<string, Promise<Uint8Array>>()
-  private reads = 0
-  private forgetting: ReturnType<typeof setTimeout> | undefined
+  private pendingReads = 0
+  private evictionTimer: ReturnType<typeof setTimeout> | undefined
 
-  constructor(private readonly base: string) {}
+  constructor(private readonly baseUrl: string) {}
 
   async read({ name, bytes }: StoredFile, start: number, count: number): Promise<Uint8Array> {
-    const url = `${this.base}/${name}`
+    const url = `${this.baseUrl}/${name}`
     if (this.firstRange) await this.firstRange
-    if (this.hasRanges) {
+    if (this.supportsRanges) {
       if (count === bytes) return fetchWhole(url, bytes, 'no-store')
-      const asking = this.requestRange(url, start, count)
-      this.firstRange ??= asking.catch(logIgnored('data', 'the first range request'))
-      const response = await asking
+      const rangeRequest = this.requestRange(url, start, count)
+      this.firstRange ??= rangeRequest.catch(logIgnored('data', 'the first range request'))
+      const response = await rangeRequest
       if (response) {
         checkContentRange(url, response.headers.get('Content-Range'), start, count, bytes)
-        return exactly(url, await bodyOf(url, response), count)
+        return checkLength(url, await readBody(url, response), count)
       }
     }
-    // A copy, because a view would keep the whole file in memory, and its reader might change it.
-    return (await this.sharedFile(url, bytes)).slice(start, start + count)
+    // The range is copied, because a view would keep the whole file in memory, and its reader might
+    // change it.
+    return (await this.fetchSharedFile(url, bytes)).slice(start, start + count)
   }
 
   /**
@@ -94,29 +95,31 @@ class RemoteFiles {
       headers: { Range: `bytes=${start}-${start + count - 1}` },
     })
     if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
-    if (![200, 206, 416].includes(response.status)) return refuse(url, response, start, count)
-    this.hasRanges = false
+    if (![200, 206, 416].includes(response.status))
+      return throwHttpError(url, response, start, count)
+    this.supportsRanges = false
     await response.body?.cancel().catch(logIgnored('data', 'canceling a response'))
     return null
   }
 
-  private async sharedFile(url: string, bytes: number): Promise<Uint8Array> {
+  private async fetchSharedFile(url: string, bytes: number): Promise<Uint8Array> {
     // With `no-cache`, the browser keeps the file for other threads, tabs and runs, and only asks
     // the host whether it has changed.
     const file = this.wholeFiles.get(url) ?? fetchWhole(url, bytes, 'no-cache')
     this.wholeFiles.set(url, file)
-    clearTimeout(this.forgetting)
-    this.reads++
+    clearTimeout(this.evictionTimer)
+    this.pendingReads++
     try {
       return await file
     } catch (error) {
       this.wholeFiles.delete(url)
       throw error
     } finally {
-      if (--this.reads === 0) {
-        this.forgetting = setTimeout(() => this.wholeFiles.clear(), KEEP_FILES_MS)
+      this.pendingReads--
+      if (this.pendingReads === 0) {
+        this.evictionTimer = setTimeout(() => this.wholeFiles.clear(), KEEP_FILES_MS)
         // In Node, the timer must not keep a program from ending.
-        ;(this.forgetting as { unref?: () => void }).unref?.()
+        ;(this.evictionTimer as { unref?: () => void }).unref?.()
       }
     }
   }
@@ -125,11 +128,11 @@ class RemoteFiles {
 async function fetchWhole(url: string, bytes: number, cache: RequestCache): Promise<Uint8Array> {
   const response = await request(url, { cache })
   return response.ok
-    ? exactly(url, await bodyOf(url, response), bytes)
-    : refuse(url, response, 0, bytes)
+    ? checkLength(url, await readBody(url, response), bytes)
+    : throwHttpError(url, response, 0, bytes)
 }
 
-async function refuse(
+async function throwHttpError(
   url: string,
   response: Response,
   start: number,
@@ -157,7 +160,7 @@ function checkContentRange(
     )
 }
 
-function exactly(url: string, bytes: Uint8Array, expected: number): Uint8Array {
+function checkLength(url: string, bytes: Uint8Array, expected: number): Uint8Array {
   if (bytes.length === expected) return bytes
   throw new LabError(
     'dataset',
@@ -186,7 +189,7 @@ async function request(url: string, init?: RequestInit): Promise<Response> {
   )
 }
 
-async function bodyOf(url: string, response: Response): Promise<Uint8Array> {
+async function readBody(url: string, response: Response): Promise<Uint8Array> {
   try {
     return new Uint8Array(await response.arrayBuffer())
   } catch (error) {
@@ -199,11 +202,11 @@ async function bodyOf(url: string, response: Response): Promise<Uint8Array> {
 }
 
 /**
- * Opens data sets for a tab: from the server if it has them, because all tabs of the room get the
- * same there, and otherwise those that were dropped on the page.
+ * Returns the opener of data sets for a tab. It prefers the server, where all tabs of the room get
+ * the same copy, and falls back to files that the user has dropped on the page.
  * @param datasetsUrl absolute address of the folder of data sets on the server
  */
-export function browserDatasets(datasetsUrl: string): OpenDataset {
+export function createBrowserDatasetOpener(datasetsUrl: string): OpenDataset {
   return async (name) => {
     try {
       return await openFetchDataset(datasetsUrl, name)

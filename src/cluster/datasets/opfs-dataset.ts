@@ -17,83 +17,85 @@ import {
   recognizeDatasetFiles,
 } from '../../engine/index.ts'
 
-/**
- * Folder in the browser's private file system (OPFS), which has a folder for each prepared data
- * set.
- */
+/** The folder in the origin private file system (OPFS) that has a subfolder for each data set. */
 const ROOT_FOLDER = 'tabswarm-datasets'
 
 export interface OpfsProgress {
   format: Pick<PublishedDataset, 'name' | 'title'>
   stage: 'check' | 'unpack' | 'convert' | 'store'
-  /** progress of all stages together, from 0 to 1 */
+  /** The progress of all stages together, from 0 to 1. */
   fraction: number
 }
 
 interface OpfsOptions {
   skipChecksum?: boolean
-  /** the data set that the user has chosen, for files that contain several */
+  /** The data set that the user has chosen, for files that contain several. */
   chosen?: string
   onProgress?: (progress: OpfsProgress) => void
 }
 
 /**
  * Prepares official files that the user dropped on the page, and stores them in OPFS: an archive,
- * or all files of a data set. Pages leave this to a worker, because it takes seconds, and because
- * Safari before version 26 lets only workers write. The manifest is written last, so an incomplete
- * data set is never mistaken for a complete one.
+ * or all files of a data set. Pages leave this to a Web Worker, because it takes seconds, and
+ * because Safari before version 26 lets only Web Workers write. The manifest is written last, so an
+ * incomplete data set is never mistaken for a complete one.
  * @throws LabError `dataset` if the files are not official ones, or the browser cannot store them
  */
 export async function prepareInOpfs(
   files: readonly File[],
   options: OpfsOptions = {},
 ): Promise<DatasetManifest> {
-  const format = await formatOf(files, options.chosen)
+  const format = await recognizeCompleteDataset(files, options.chosen)
   const { name, title } = format
-  const report = (stage: OpfsProgress['stage'], fraction: number) =>
+  const reportProgress = (stage: OpfsProgress['stage'], fraction: number) =>
     options.onProgress?.({ format: { name, title }, stage, fraction })
-  report('check', 0)
+  reportProgress('check', 0)
   // This comes first, because browsers that store nothing, as on plain http, have no WebCrypto for
   // the checksum either.
-  const root = await datasetsFolder({ create: true })
-  const official = await getFileFormat(format).read(format, files, {
+  const root = await openDatasetsFolder({ create: true })
+  const officialFiles = await getFileFormat(format).read(format, files, {
     skipChecksum: options.skipChecksum,
-    onProgress: (stage, fraction) => report(stage, stage === 'unpack' ? 0.1 + 0.5 * fraction : 0),
+    onProgress: (stage, fraction) =>
+      reportProgress(stage, stage === 'unpack' ? 0.1 + 0.5 * fraction : 0),
   })
-  const prepared = await prepareImages(format, official, {
+  const prepared = await prepareImages(format, officialFiles, {
     partial: false,
     source: `${files.map(({ name }) => name).join(', ')}, dropped on the page`,
-    onProgress: (fraction) => report('convert', 0.6 + 0.2 * fraction),
+    onProgress: (fraction) => reportProgress('convert', 0.6 + 0.2 * fraction),
   })
-  await store(root, prepared, (fraction) => report('store', 0.8 + 0.2 * fraction))
+  await storeDataset(root, prepared, (fraction) => reportProgress('store', 0.8 + 0.2 * fraction))
   return prepared.manifest
 }
 
-async function formatOf(files: readonly File[], chosen?: string): Promise<PublishedDataset> {
-  const format = await recognizeDatasetFiles(files, chosen)
+async function recognizeCompleteDataset(
+  files: readonly File[],
+  preferredName?: string,
+): Promise<PublishedDataset> {
+  const format = await recognizeDatasetFiles(files, preferredName)
   if (!format)
     throw new LabError(
       'dataset',
       `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
     )
-  const there = files.map(({ name }) => getFileFormat(format).findOfficialName(name))
-  const missing = there[0]
-    ? [...format.trainFiles, ...format.testFiles].filter((name) => !there.includes(name))
+  const officialNames = files.map(({ name }) => getFileFormat(format).findOfficialName(name))
+  // An archive has no official file name, and is checked when it is unpacked.
+  const missingFiles = officialNames[0]
+    ? [...format.trainFiles, ...format.testFiles].filter((name) => !officialNames.includes(name))
     : []
-  if (missing.length > 0) {
+  if (missingFiles.length > 0) {
     const advice = format.python
       ? 'drop the whole folder on the page (the Python version has them without .bin)'
       : 'drop all four files on the page'
-    throw new LabError('dataset', `${missing.join(', ')}: missing; ${advice}.`)
+    throw new LabError('dataset', `${missingFiles.join(', ')}: missing; ${advice}.`)
   }
   return format
 }
 
 /**
- * Only one tab stores at a time, so that whatever is incomplete by then was left by a tab that has
- * been closed, and can be removed.
+ * Writes a data set. Only one tab writes at a time, so any incomplete data set was left by a tab
+ * that has been closed, and can be removed.
  */
-const store = async (
+const storeDataset = async (
   root: FileSystemDirectoryHandle,
   prepared: PreparedDataset,
   onProgress: (fraction: number) => void,
@@ -106,20 +108,20 @@ const store = async (
     ]
     await removeIncomplete(root)
     await root.removeEntry(manifest.name, { recursive: true }).catch(ignoreNotFound)
-    let writing = ''
+    let currentFileName = ''
     try {
       const folder = await root.getDirectoryHandle(manifest.name, { create: true })
       for (const [i, [fileName, bytes]] of contents.entries()) {
-        writing = fileName
+        currentFileName = fileName
         await writeFile(folder, fileName, bytes)
         onProgress((i + 1) / contents.length)
       }
     } catch (error) {
       await root.removeEntry(manifest.name, { recursive: true }).catch(ignoreNotFound)
-      const needed = contents.reduce((sum, [, { length }]) => sum + length, 0)
+      const neededBytes = contents.reduce((sum, [, { length }]) => sum + length, 0)
       throw new LabError(
         'dataset',
-        `the browser could not store ${manifest.title}: ${await whyNotStored(error, writing, needed)}`,
+        `the browser could not store ${manifest.title}: ${await explainWriteFailure(error, currentFileName, neededBytes)}`,
         {
           cause: error,
         },
@@ -128,18 +130,19 @@ const store = async (
   })
 
 async function removeIncomplete(root: FileSystemDirectoryHandle): Promise<void> {
-  const incomplete: string[] = []
-  for await (const [name, folder] of root.entries())
-    if (
-      folder instanceof FileSystemDirectoryHandle &&
-      !(await folder.getFileHandle('manifest.json').catch(() => null))
-    )
-      incomplete.push(name)
-  for (const name of incomplete) await root.removeEntry(name, { recursive: true })
+  const incompleteNames: string[] = []
+  for await (const [name, folder] of root.entries()) {
+    if (!(folder instanceof FileSystemDirectoryHandle)) continue
+    const manifestFile = await folder.getFileHandle('manifest.json').catch(() => null)
+    if (!manifestFile) incompleteNames.push(name)
+  }
+  for (const name of incompleteNames) await root.removeEntry(name, { recursive: true })
 }
 
-/** Browsers say little about a full storage, and some nothing at all. */
-async function whyNotStored(
+/**
+ * Explains why a write failed. Browsers say little about a full storage, and some nothing at all.
+ */
+async function explainWriteFailure(
   error: unknown,
   fileName: string,
   neededBytes: number,
@@ -147,12 +150,13 @@ async function whyNotStored(
   const { quota = 0, usage = 0 } = await navigator.storage
     .estimate()
     .catch(() => ({}) as StorageEstimate)
-  const free = quota - usage
+  const freeBytes = quota - usage
   const isFull =
-    (error instanceof DOMException && error.name === 'QuotaExceededError') || free < neededBytes
-  const reason = isFull ? 'its storage is full' : messageOf(error)
-  const megabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`
-  return `${reason} (while writing ${fileName}). It needs ${megabytes(neededBytes)}, and ${megabytes(Math.max(free, 0))} are free for this site. Free some disk space, or delete data of this site in the browser's settings.`
+    (error instanceof DOMException && error.name === 'QuotaExceededError') ||
+    freeBytes < neededBytes
+  const reason = isFull ? 'its storage is full' : describeError(error)
+  const formatMegabytes = (bytes: number) => `${Math.ceil(bytes / 1e6)} MB`
+  return `${reason} (while writing ${fileName}). It needs ${formatMegabytes(neededBytes)}, and ${formatMegabytes(Math.max(freeBytes, 0))} are free for this site. Free some disk space, or delete data of this site in the browser's settings.`
 }
 
 /**
@@ -163,8 +167,10 @@ export async function openOpfsDataset(name: string): Promise<Dataset> {
   let folder: FileSystemDirectoryHandle
   let manifestJson: string
   try {
-    folder = await (await datasetsFolder({ create: false })).getDirectoryHandle(name)
-    manifestJson = await (await (await folder.getFileHandle('manifest.json')).getFile()).text()
+    const root = await openDatasetsFolder({ create: false })
+    folder = await root.getDirectoryHandle(name)
+    const manifestHandle = await folder.getFileHandle('manifest.json')
+    manifestJson = await (await manifestHandle.getFile()).text()
   } catch (error) {
     throw new LabError(
       'dataset',
@@ -182,7 +188,7 @@ export async function openOpfsDataset(name: string): Promise<Dataset> {
     } catch (error) {
       throw new LabError(
         'dataset',
-        `${name}/${fileName} in this browser: ${messageOf(error)}; drop its official files on the page again.`,
+        `${name}/${fileName} in this browser: ${describeError(error)}; drop its official files on the page again.`,
         {
           cause: error,
         },
@@ -195,7 +201,7 @@ export async function openOpfsDataset(name: string): Promise<Dataset> {
 export async function listOpfsDatasets(): Promise<string[]> {
   const names: string[] = []
   try {
-    const root = await datasetsFolder({ create: false })
+    const root = await openDatasetsFolder({ create: false })
     for await (const name of root.keys())
       if (await openOpfsDataset(name).catch(() => null)) names.push(name)
   } catch (error) {
@@ -205,7 +211,9 @@ export async function listOpfsDatasets(): Promise<string[]> {
   return names
 }
 
-async function datasetsFolder(options: { create: boolean }): Promise<FileSystemDirectoryHandle> {
+async function openDatasetsFolder(options: {
+  create: boolean
+}): Promise<FileSystemDirectoryHandle> {
   if (typeof navigator === 'undefined' || !navigator.storage?.getDirectory)
     throw new LabError(
       'dataset',
@@ -214,7 +222,7 @@ async function datasetsFolder(options: { create: boolean }): Promise<FileSystemD
   const root = await navigator.storage.getDirectory().catch((error: unknown) => {
     throw new LabError(
       'dataset',
-      `this browser keeps no data sets for this page (${messageOf(error)}); a private window may be why.`,
+      `this browser keeps no data sets for this page (${describeError(error)}); a private window may be why.`,
       {
         cause: error,
       },
@@ -232,14 +240,14 @@ async function writeFile(
     fileName,
     { create: true },
   )
-  // Only workers have this way of writing, and Safari before version 26 has no other.
+  // Only Web Workers have this way of writing, and Safari before version 26 has no other.
   if (file.createSyncAccessHandle) {
     const access = await file.createSyncAccessHandle()
     try {
-      const written = access.write(bytes as Uint8Array<ArrayBuffer>)
-      if (written !== bytes.length)
+      const writtenBytes = access.write(bytes as Uint8Array<ArrayBuffer>)
+      if (writtenBytes !== bytes.length)
         throw new DOMException(
-          `${written} of ${bytes.length} bytes were written`,
+          `${writtenBytes} of ${bytes.length} bytes were written`,
           'QuotaExceededError',
         )
     } finally {
@@ -252,7 +260,7 @@ async function writeFile(
   await writable.close()
 }
 
-/** What TypeScript knows only of files in workers. */
+/** The part of a file handle that TypeScript declares only for Web Workers. */
 interface SyncFileHandle {
   createSyncAccessHandle(): Promise<{
     write(bytes: Uint8Array<ArrayBuffer>): number
@@ -265,5 +273,5 @@ function ignoreNotFound(error: unknown): void {
 }
 
 /** Errors of some browsers have a name only. */
-const messageOf = (error: unknown) =>
+const describeError = (error: unknown) =>
   error instanceof Error ? error.message || error.name : String(error)

@@ -18,48 +18,49 @@ export interface Faults {
   isCompatibility?: boolean
 }
 
-/** @param atEnd registers the clean-up; by default for the end of the test */
+/** @param registerCleanup by default, cleans up at the end of the test */
 export async function watchDriver(
   faults: Faults = {},
-  atEnd: (cleanUp: () => void) => void = onTestFinished,
+  registerCleanup: (cleanUp: () => void) => void = onTestFinished,
 ) {
-  const seen = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
+  const observations = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
   const gpu = (await findGpu()) as GPU
   const { requestAdapter } = gpu
-  atEnd(() => {
+  registerCleanup(() => {
     gpu.requestAdapter = requestAdapter
-    for (const device of seen.devices) device.destroy()
+    for (const device of observations.devices) device.destroy()
   })
   gpu.requestAdapter = async (options) => {
     if (faults.isCompatibility && options?.featureLevel !== 'compatibility') return null
     const adapter = (await requestAdapter.call(gpu, options)) as GPUAdapter
     const requestDevice = adapter.requestDevice.bind(adapter)
-    adapter.requestDevice = async (wanted) => {
-      if (faults.refuses?.(seen.devices.length))
+    adapter.requestDevice = async (descriptor) => {
+      if (faults.refuses?.(observations.devices.length))
         throw new DOMException('the device could not be created', 'OperationError')
-      return watched(await requestDevice(faults.isCompatibility ? {} : wanted))
+      return instrumentDevice(await requestDevice(faults.isCompatibility ? {} : descriptor))
     }
     return adapter
   }
-  return seen
+  return observations
 
-  function watched(device: GPUDevice): GPUDevice {
+  function instrumentDevice(device: GPUDevice): GPUDevice {
     const { createShaderModule, createComputePipelineAsync, createBuffer } = device
-    seen.devices.push(device)
+    observations.devices.push(device)
     device.createShaderModule = ({ code, label = '' }) =>
       createShaderModule.call(device, { label, code: faults.miscompile?.(code, label) ?? code })
-    device.createComputePipelineAsync = (wanted) => {
-      if (wanted.label !== faults.hangs) return createComputePipelineAsync.call(device, wanted)
-      seen.hangs = true
+    device.createComputePipelineAsync = (descriptor) => {
+      if (descriptor.label !== faults.hangs)
+        return createComputePipelineAsync.call(device, descriptor)
+      observations.hangs = true
       return new Promise(() => {})
     }
-    device.createBuffer = (wanted) => {
-      const buffer = createBuffer.call(device, wanted)
+    device.createBuffer = (descriptor) => {
+      const buffer = createBuffer.call(device, descriptor)
       const mapAsync = buffer.mapAsync.bind(buffer)
       buffer.mapAsync = (mode, offset = 0, size = buffer.size) => {
-        seen.readBacks++
-        seen.readBytes += size
-        seen.hangs ||= faults.isSilent ?? false
+        observations.readBacks++
+        observations.readBytes += size
+        observations.hangs ||= faults.isSilent ?? false
         return faults.isSilent ? new Promise(() => {}) : mapAsync(mode, offset, size)
       }
       return buffer

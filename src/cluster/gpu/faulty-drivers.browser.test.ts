@@ -8,14 +8,19 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   BackendSelector,
   chooseBackend,
+  getWorkload,
   type RunConfig,
   type TuningStore,
-  workloadOf,
 } from '../../engine/index.ts'
 import type { SelectOptions } from '../../engine/selection/selector.ts'
 import type { Tuning } from '../../engine/selection/tuning-store.ts'
 import { type Faults, watchDriver } from './driver.fixture.ts'
-import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
+import {
+  batchNormSettings,
+  createSmallRunConfig,
+  expectSameAsOnCpu,
+  trainAndCollect,
+} from './small-run.fixture.ts'
 
 const asHardware: typeof chooseBackend = async (wish) =>
   wish === 'simd' ? chooseBackend(wish) : { ...(await chooseBackend('wgsl')), hardware: true }
@@ -30,16 +35,20 @@ function select(
     measureContendedMs,
   }: { tunings?: TuningStore; gradients?: number } & SelectOptions = {},
 ) {
-  const selector = new BackendSelector({ chooseBackend: asHardware, tunings, patienceMs: 600_000 })
+  const selector = new BackendSelector({
+    chooseBackend: asHardware,
+    tunings,
+    compileTimeoutMs: 600_000,
+  })
   return selector.open(
     config.backend,
-    { ...workloadOf(config, config.workers), gradients },
+    { ...getWorkload(config, config.workers), gradients },
     { cores, measureContendedMs },
   )
 }
 
-const linear = smallRun({ model: 'logistic' })
-const convolutional = smallRun({ workers: 1 })
+const linear = createSmallRunConfig({ model: 'logistic' })
+const convolutional = createSmallRunConfig({ workers: 1 })
 const changing = (
   which: (code: string, label: string) => boolean,
   from: string | RegExp,
@@ -105,7 +114,7 @@ describe('auto', () => {
     await watchDriver(faults)
     const backend = await select(config)
     expect(backend.choice.reason).toMatch(reason)
-    await expectAsOnCpu(config, await trained(config, backend))
+    await expectSameAsOnCpu(config, await trainAndCollect(config, backend))
   })
 
   it.each<[string, Faults, RegExp]>([
@@ -130,13 +139,13 @@ describe('auto', () => {
     vi.advanceTimersByTime(2_000_000)
     const backend = await selecting
     expect(backend.choice.reason).toMatch(reason)
-    await expectAsOnCpu(linear, await trained(linear, backend))
+    await expectSameAsOnCpu(linear, await trainAndCollect(linear, backend))
   })
 
   /** Loses each device after a step on it, and returns what worker 0 was told. */
   async function messagesOfLosses(faults: Faults): Promise<string[]> {
     const { devices } = await watchDriver(faults)
-    const config = smallRun({
+    const config = createSmallRunConfig({
       model: 'logistic',
       steps: 60,
       algorithm: { id: 'gt-dsum', localSteps: 1 },
@@ -145,7 +154,7 @@ describe('auto', () => {
     // However slow this machine is, the losses are within a minute.
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
-    const { events } = await trained(
+    const { events } = await trainAndCollect(
       config,
       backend,
       ({ type, rank }) => type === 'step' && rank === 0 && devices.at(-1)?.destroy(),
@@ -168,11 +177,16 @@ describe('auto', () => {
   })
 
   it('compiles and tests the plan with folded BatchNorm before the run', async () => {
-    const config = smallRun({ ...withBatchNorm, steps: 8, freezeBatchNorm: 0.5, trainerVersion: 8 })
+    const config = createSmallRunConfig({
+      ...batchNormSettings,
+      steps: 8,
+      freezeBatchNorm: 0.5,
+      trainerVersion: 8,
+    })
     const faults: Faults = {}
     await watchDriver(faults)
     const lateShaders: string[] = []
-    await trained(config, await select(config), (event) => {
+    await trainAndCollect(config, await select(config), (event) => {
       if (event.type !== 'step') return
       const isTraining = event.step < config.steps
       faults.miscompile = (code, label) => {
@@ -184,7 +198,7 @@ describe('auto', () => {
   })
 
   it('also tests a plan that a run needs only later', async () => {
-    const config = smallRun({ ...withBatchNorm, steps: 8, freezeBatchNorm: 0.5 })
+    const config = createSmallRunConfig({ ...batchNormSettings, steps: 8, freezeBatchNorm: 0.5 })
     const faults: Faults = {}
     await watchDriver(faults)
     // The backend is not told of the freeze, so it has to compile that plan at step 4.
@@ -197,7 +211,7 @@ describe('auto', () => {
       return runner
     })
     faults.miscompile = (code) => code.replaceAll(/(fn store_.* = \w+\()value/g, '$1 0.5 * value')
-    const { events } = await trained(config, backend)
+    const { events } = await trainAndCollect(config, backend)
     expect(events.find(({ type }) => type === 'view')).toMatchObject({
       step: 4,
       message: expect.stringMatching(/fails the self-test.* on the CPU/),

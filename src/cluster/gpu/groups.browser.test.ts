@@ -1,25 +1,30 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { chooseBackend, openBackend, type RunConfigInput, workloadOf } from '../../engine/index.ts'
-import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
+import { chooseBackend, getWorkload, openBackend, type RunConfigInput } from '../../engine/index.ts'
+import {
+  batchNormSettings,
+  createSmallRunConfig,
+  expectSameAsOnCpu,
+  trainAndCollect,
+} from './small-run.fixture.ts'
 
 const open = async (hardware: boolean) =>
   openBackend({ ...(await chooseBackend('wgsl')), hardware })
 
 it.each<[RunConfigInput, boolean]>([
-  [{ ...withBatchNorm, personal: 'fedbn', fineTuneSteps: 2 }, false],
+  [{ ...batchNormSettings, personal: 'fedbn', fineTuneSteps: 2 }, false],
   [{ frozen: '*2', personal: 'head' }, true],
 ])('WebGPU trains with parameter groups as the CPU does (%#)', async (settings, hardware) => {
-  const config = smallRun(settings)
-  await expectAsOnCpu(config, await trained(config, await open(hardware)))
+  const config = createSmallRunConfig(settings)
+  await expectSameAsOnCpu(config, await trainAndCollect(config, await open(hardware)))
 })
 
 it.each([false, true])(
   'two workers compute LoRA on one base as the CPU does (kernels for hardware: %s)',
   async (hardware) => {
-    const { model } = workloadOf(
-      smallRun({
+    const { model } = getWorkload(
+      createSmallRunConfig({
         model: 'dinov2-small',
         inputSize: 28,
         loraBlocks: 2,

@@ -20,12 +20,17 @@ import {
 } from '../../engine/index.ts'
 import { calibrate } from '../../engine/trainer/calibration.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { Training } from '../worker/types.ts'
 import { watchDriver } from './driver.fixture.ts'
-import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
+import {
+  batchNormSettings,
+  createSmallRunConfig,
+  expectSameAsOnCpu,
+  trainAndCollect,
+} from './small-run.fixture.ts'
 
 // The model is copied to the host once a second, so counts would depend on the machine's speed.
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
@@ -78,7 +83,7 @@ compressed['GT-Muon with 4 bits'] = {
 }
 
 const configOf = (settings: RunConfigInput) =>
-  smallRun({ ...(!settings.model && withBatchNorm), workers: 6, ...settings })
+  createSmallRunConfig({ ...(!settings.model && batchNormSettings), workers: 6, ...settings })
 
 /**
  * Returns what a step reads back, after the first two.
@@ -142,7 +147,7 @@ it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])(
       run: 'counted',
       config,
       roster: { number: 1, members: [...members] },
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       onEvent() {},
       renewRoster() {},
     }
@@ -192,8 +197,8 @@ it.each(Object.keys(compared))(
   'a simulation on the GPU gives the model and the bytes of the CPU: %s',
   async (name) => {
     const config = configOf(compared[name])
-    const found = await trained(config, backends.wgsl)
-    const expected = await expectAsOnCpu(config, found)
+    const found = await trainAndCollect(config, backends.wgsl)
+    const expected = await expectSameAsOnCpu(config, found)
     const bytesIn = (events: MetricEvent[]) =>
       Object.fromEntries(
         events.flatMap((one) =>
@@ -236,7 +241,7 @@ it('a nudged device gives the same results, and stops nudging once they have arr
   const gpu = await Gpu.open({ name: 'wgsl' })
   gpu.commands.isNudging = true
   const nudge = vi.spyOn(gpu.commands.device, 'pushErrorScope')
-  const vector = gpu.backend(backends.wgsl.choice, 'plain').vectors(3).zeros()
+  const vector = gpu.createBackend(backends.wgsl.choice, 'plain').vectors(3).zeros()
   vector.write(Float32Array.of(1, 2, 3))
   expect(await vector.scale(2).read()).toEqual(Float32Array.of(2, 4, 6))
   expect(nudge).toHaveBeenCalled()
@@ -248,7 +253,7 @@ it('a nudged device gives the same results, and stops nudging once they have arr
 
 it('a simulation on the GPU still ends when it diverges', async () => {
   const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }
-  await expect(trained(config, backends.wgsl)).rejects.toThrow('training diverged')
+  await expect(trainAndCollect(config, backends.wgsl)).rejects.toThrow('training diverged')
 })
 
 it('compressed updates in both directions and a calibration give the model of the CPU', async () => {
@@ -264,5 +269,5 @@ it('compressed updates in both directions and a calibration give the model of th
     ...compression,
     calibrationImages: 24,
   })
-  await expectAsOnCpu(config, await trained(config, backends.wgsl))
+  await expectSameAsOnCpu(config, await trainAndCollect(config, backends.wgsl))
 })

@@ -10,7 +10,7 @@ import {
 } from '../../engine/index.ts'
 import { simulate } from '../simulation/simulation.ts'
 
-export const smallRun = (settings: RunConfigInput = {}): RunConfig =>
+export const createSmallRunConfig = (settings: RunConfigInput = {}): RunConfig =>
   parseRunConfig({
     model: 'cnn-tiny',
     workers: 2,
@@ -24,7 +24,7 @@ export const smallRun = (settings: RunConfigInput = {}): RunConfig =>
   })
 
 /** A network with an inner matrix and running statistics, and few shaders. */
-export const withBatchNorm = {
+export const batchNormSettings = {
   model: 'own-layers',
   layers: JSON.stringify([
     { op: 'conv', out: 4, stride: 2 },
@@ -34,7 +34,7 @@ export const withBatchNorm = {
   ]),
 } as const
 
-export async function trained(
+export async function trainAndCollect(
   config: RunConfig,
   backend: Backend,
   onEvent?: (event: MetricEvent) => void,
@@ -58,13 +58,13 @@ export async function trained(
 }
 
 /**
- * Trains on the CPU too, and expects the same model of worker 0, to within a fiftieth of the way
- * that it has come.
+ * Trains on the CPU too, and expects the same model of worker 0, to within 2 % of its distance from
+ * the initial weights.
  */
-export async function expectAsOnCpu(config: RunConfig, { model }: { model: Float32Array }) {
+export async function expectSameAsOnCpu(config: RunConfig, { model }: { model: Float32Array }) {
   const cpu = await openBackend(await chooseBackend('simd'))
-  const expected = await trained(config, cpu)
-  const start = await trained({ ...config, learningRate: 1e-12 }, cpu)
+  const expected = await trainAndCollect(config, cpu)
+  const start = await trainAndCollect({ ...config, learningRate: 1e-12 }, cpu)
   const distanceTo = (other: Float32Array) =>
     Math.sqrt(
       expected.model.reduce((sum, value, k) => sum + (value - other[k]) * (value - other[k]), 0),

@@ -1,6 +1,6 @@
 /*
- * Estimates how long a run will take, from its work and from a short measurement of its model on
- * this device (`measureRunSpeed`).
+ * Estimates how long a run will take, from its amount of work and from a short measurement of its
+ * model on this device. The time for communication comes from a dry run (dry-run.ts).
  */
 
 import {
@@ -19,102 +19,127 @@ import {
   stepsPerRound,
   tryResolveConfig,
 } from '../../engine/index.ts'
-import { parametersOf, secondsPerStep } from './rehearsal.ts'
+import { countSharedParameters, predictStepSeconds } from './dry-run.ts'
 
-/** Evaluating a model on an image takes about a third of the time of learning from it. */
-const EVALUATING = 1 / 3
+/** Evaluating an example takes about a third of the time of training on it. */
+const EVALUATION_COST_RATIO = 1 / 3
 /**
  * What all tabs of one Chromium together send over WebRTC in a second while they train
  * (docs/benchmarks.md).
  */
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
 /**
- * With rounds this rare, or workers this many, a rehearsal would take long. With rare rounds,
+ * With rounds this rare, or workers this many, a dry run would take long. With rare rounds,
  * communication time is negligible.
  */
-const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
+const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
 
 /**
- * The number of images that all workers together learn from. For the same model, a run's cost is
- * proportional to it.
+ * Returns the number of examples that all workers together train on. For the same model, a run's
+ * cost is proportional to it.
  */
-export const imagesLearned = (config: RunConfig): number =>
-  hasClients(config)
-    ? (config.steps / countRoundsPerEpoch(config)) * dealtImages(config)
-    : (config.steps * countActiveWorkers(config, config.workers) +
-        config.fineTuneSteps * config.workers) *
-      config.batchSize
+export function countTrainedExamples(config: RunConfig): number {
+  const { steps, fineTuneSteps, workers, batchSize } = config
+  if (hasClients(config)) return (steps / countRoundsPerEpoch(config)) * dealtImages(config)
+  const batchCount = steps * countActiveWorkers(config, workers) + fineTuneSteps * workers
+  return batchCount * batchSize
+}
 
-/** Every worker tests its local model, and all workers together test the averaged model. */
-function imagesEvaluated(config: RunConfig): number {
+/**
+ * Returns the number of forward passes in all evaluations of a run. Every worker tests its local
+ * model, and all workers together test the averaged model. With quick evaluations, all but the last
+ * use a sample of the test set.
+ */
+function countEvaluatedExamples(config: RunConfig): number {
   const { workers, heldOutImages, ownModelTests, testViews } = config
   const layout = parseTableLayout(config.table)
-  // A worker tests on the fifth of its own rows that it has set aside.
-  const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  const part = config.splitLocalTests ? Math.min(all, getMaxSplitExamples(config)) / workers : 0
-  const own = Math.min(all, Math.max(part, ownModelTests || all))
-  const quick = getQuickEvaluationSizes(config, config.steps / 4)
-  const each =
-    quick &&
-    Math.min(all, quick.averagedModelTests) + workers * Math.min(own, quick.localModelTests)
-  const count = countEvaluations(config)
+  // With a table, a worker tests on the fifth of its own rows that it has set aside.
+  const testSetSize = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
+  const splitSize = config.splitLocalTests
+    ? Math.min(testSetSize, getMaxSplitExamples(config)) / workers
+    : 0
+  const localTestSize = Math.min(testSetSize, Math.max(splitSize, ownModelTests || testSetSize))
+  const quickSizes = getQuickEvaluationSizes(config, config.steps / 4)
+  const examplesPerQuickEvaluation =
+    quickSizes &&
+    Math.min(testSetSize, quickSizes.averagedModelTests) +
+      workers * Math.min(localTestSize, quickSizes.localModelTests)
+  const evaluationCount = countEvaluations(config)
+  if (examplesPerQuickEvaluation)
+    return (
+      testViews *
+      ((evaluationCount - 1) * examplesPerQuickEvaluation + testSetSize + workers * localTestSize)
+    )
   return (
     testViews *
-    (each
-      ? (count - 1) * each + all + workers * own
-      : averagedEvaluations(config) * all + count * workers * own)
+    (countAveragedEvaluations(config) * testSetSize + evaluationCount * workers * localTestSize)
   )
 }
 
 /**
- * In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round
- * about two, as far as they are not compressed.
+ * Returns how many evaluations test the averaged model. In gossip, they may take a tenth of the
+ * traffic. Each costs a worker one model for every other worker, while a round of training costs
+ * about two, less with compression.
  */
-function averagedEvaluations(config: RunConfig): number {
+function countAveragedEvaluations(config: RunConfig): number {
   if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors')
     return countEvaluations(config)
   const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
   return Math.min(countEvaluations(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
 }
 
-/** The first steps also compile. */
-const FIRST_STEPS = 5
+/** The first steps include compilation, so they do not show the pace. */
+const WARM_UP_STEPS = 5
 /**
  * A quick evaluation takes as long as about this many steps. Half of them come at the very
  * beginning.
  */
-const QUICK_STEPS = 3
+const STEPS_PER_QUICK_EVALUATION = 3
 
 /**
- * How long a run will still take at its pace so far; null at its very beginning. The last
- * evaluation is always ahead.
+ * Estimates how long a run will still take at its pace so far, including the last evaluation.
+ * Returns null at its very beginning.
  */
-export function secondsLeft(config: RunConfig, step: number, seconds: number): number | null {
-  if (step < FIRST_STEPS) return null
-  const last =
-    (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) /
-    imagesLearned(config)
-  const upTo = (steps: number) =>
-    steps + (config.quickEvaluations ? QUICK_STEPS * countEvaluations({ ...config, steps }) : 0)
-  return (seconds / upTo(step)) * (upTo(config.steps) - upTo(step) + last)
+export function estimateSecondsLeft(
+  config: RunConfig,
+  step: number,
+  seconds: number,
+): number | null {
+  if (step < WARM_UP_STEPS) return null
+  const lastEvaluationSteps =
+    (config.steps *
+      EVALUATION_COST_RATIO *
+      countEvaluatedExamples({ ...config, evaluateEvery: 0 })) /
+    countTrainedExamples(config)
+  const countStepsWithEvaluations = (steps: number) =>
+    steps +
+    (config.quickEvaluations
+      ? STEPS_PER_QUICK_EVALUATION * countEvaluations({ ...config, steps })
+      : 0)
+  return (
+    (seconds / countStepsWithEvaluations(step)) *
+    (countStepsWithEvaluations(config.steps) -
+      countStepsWithEvaluations(step) +
+      lastEvaluationSteps)
+  )
 }
 
 export interface EvaluationProgress {
   fraction: number
-  /** null once it has taken longer than expected */
+  /** Null once the evaluation has taken longer than expected. */
   secondsLeft: number | null
 }
 
 /**
- * How far the evaluation after the last step has come. It reports nothing until it ends, so this
- * follows from the pace of training.
+ * Estimates the progress of the evaluation after the last step. It reports nothing until it ends,
+ * so the estimate follows from the pace of training.
  */
 export function estimateLastEvaluation(
   config: RunConfig,
   trainedSeconds: number,
   waitedSeconds: number,
 ): EvaluationProgress {
-  const expectedSeconds = secondsLeft(config, config.steps, trainedSeconds) ?? 0
+  const expectedSeconds = estimateSecondsLeft(config, config.steps, trainedSeconds) ?? 0
   if (waitedSeconds >= expectedSeconds) return { fraction: 0.99, secondsLeft: null }
   return {
     fraction: Math.min(0.99, waitedSeconds / expectedSeconds),
@@ -122,58 +147,61 @@ export function estimateLastEvaluation(
   }
 }
 
-/** The seconds that all workers together compute, on one core or on the GPU. */
-export function computingSeconds(
+/** Estimates the seconds that all workers together compute, on one core or on the GPU. */
+export function estimateComputeSeconds(
   config: RunConfig,
   { secondsPerImage, secondsPerUpdate }: RunSpeed,
 ): number {
-  const learned = imagesLearned(config)
+  const trainedExamples = countTrainedExamples(config)
   return (
-    (learned + EVALUATING * imagesEvaluated(config)) * secondsPerImage +
-    (learned / config.batchSize) * secondsPerUpdate
+    (trainedExamples + EVALUATION_COST_RATIO * countEvaluatedExamples(config)) * secondsPerImage +
+    (trainedExamples / config.batchSize) * secondsPerUpdate
   )
 }
 
 /**
- * The seconds for each step that tabs of one browser spend on WebRTC. That is work for the CPU, so
- * it comes on top of computing.
+ * Estimates the seconds per step that tabs of one browser spend on WebRTC. That is work for the
+ * CPU, so it comes on top of computing.
  */
-export async function exchangeSecondsPerStep(config: RunConfig): Promise<number> {
+export async function estimateWebRtcSecondsPerStep(config: RunConfig): Promise<number> {
   if (
     config.workers === 1 ||
     config.links === 'direct' ||
-    stepsPerRound(config) > MAX_REHEARSED.stepsPerRound
+    stepsPerRound(config) > DRY_RUN_LIMITS.stepsPerRound
   )
     return 0
-  const workers = Math.min(config.workers, MAX_REHEARSED.workers)
+  const workers = Math.min(config.workers, DRY_RUN_LIMITS.workers)
   const link = { bitsPerSecond: BROWSER_BITS_PER_SECOND / config.workers }
-  return secondsPerStep({
+  return predictStepSeconds({
     config: { ...config, workers },
     gradientSeconds: new Array<number>(workers).fill(0),
     linksFrom: () => link,
   })
 }
 
-/** As many as ResNet20 has, with a round after every fourth step. */
-const MANY_VALUES_PER_STEP = 60_000
+/** About what ResNet20 sends with a round after every fourth step. */
+const HEAVY_VALUES_PER_STEP = 60_000
 
-/** Whether real tabs would send so much that WebRTC sets their pace, and could compress it. */
-export const wantsCompression = (config: RunConfig): boolean =>
+/**
+ * Returns whether real tabs would send so much that WebRTC sets their pace, and could compress it.
+ */
+export const wouldBenefitFromCompression = (config: RunConfig): boolean =>
   config.workers > 1 &&
   config.links === 'webrtc' &&
   !config.compressUpdates &&
-  parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
+  countSharedParameters(config) / stepsPerRound(config) > HEAVY_VALUES_PER_STEP &&
   tryResolveConfig(parseChoices({ ...config, compressUpdates: true })).issues.length === 0
 
 /**
- * Says what such a run will spend on the wire; null for others, and for less than a minute.
- * @param secondsPerStep from `exchangeSecondsPerStep`
+ * Returns a warning about the traffic of a run that would benefit from compression. Returns null
+ * for other runs, and if the traffic takes less than a minute.
+ * @param secondsPerStep from `estimateWebRtcSecondsPerStep`
  */
-export function wireCost(config: RunConfig, secondsPerStep: number): string | null {
+export function describeTrafficCost(config: RunConfig, secondsPerStep: number): string | null {
   const seconds = config.steps * secondsPerStep
-  if (seconds < 60 || !wantsCompression(config)) return null
-  const [gigabytes, minutes] = [(seconds * BROWSER_BITS_PER_SECOND) / 8e9, seconds / 60].map(
-    (value) => Number(value.toPrecision(2)),
-  )
+  if (seconds < 60 || !wouldBenefitFromCompression(config)) return null
+  const roundToTwoDigits = (value: number) => Number(value.toPrecision(2))
+  const gigabytes = roundToTwoDigits((seconds * BROWSER_BITS_PER_SECOND) / 8e9)
+  const minutes = roundToTwoDigits(seconds / 60)
   return `Without compression, this run sends about ${gigabytes} GB. Between tabs of one browser, WebRTC needs about ${minutes} minutes for that, however fast they compute.`
 }

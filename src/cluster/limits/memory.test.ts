@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
-import { memoryLine } from './memory.ts'
+import { checkMemory } from './memory.ts'
 
 const GB = 1e9
 const line = (config: RunConfigInput, threads: number, total: number | null, free = total) =>
-  memoryLine(
+  checkMemory(
     parseRunConfig(config),
     threads,
     total !== null && free !== null ? { total: total * GB, free: free * GB } : null,

@@ -1,20 +1,20 @@
 /*
- * Says before a simulation begins how much memory it will need. Most of it are vectors as long as
- * the model: those that every worker has, and those that are under way while workers exchange.
- * docs/results/memory.csv compares this with measurements.
+ * Estimates how much memory a simulation will need, before it begins. Most of it is vectors as long
+ * as the model: those that every worker keeps, and those that are in flight during an exchange.
+ * docs/results/memory.csv compares the estimate with measurements.
  */
 
 import {
   buildTrainedModel,
   compressorsOf,
+  createPlainVectorSpace,
   findAlgorithm,
   getAlgorithmWithCompression,
   hasClients,
   isChanging,
   LabError,
-  loadNeeds,
+  loadPlanBytes,
   Memory,
-  plainVectors,
   type RunConfig,
   resolveInputFormat,
   usesCompressor,
@@ -23,12 +23,13 @@ import { listGatherSteps } from '../../p2p/index.ts'
 
 /** Bytes that a simulation on the CPU needs. */
 export interface MemoryNeeds {
-  all: number
-  /** what the thread that needs most has in the memory of WebAssembly, and the limit of that */
-  inKernels: number
-  mostInKernels: number
-  /** what is under way while all workers send to each other */
-  underWay: number
+  totalBytes: number
+  /** The largest use of WebAssembly memory in one thread. */
+  wasmBytes: number
+  /** The limit of a thread's WebAssembly memory. */
+  maxWasmBytes: number
+  /** The messages in flight while all workers send to each other. */
+  inFlightBytes: number
 }
 
 const MIB = 2 ** 20
@@ -37,128 +38,141 @@ const THREAD_BYTES = 50 * MIB
 /** Everything of a worker that does not grow with its model. */
 const WORKER_BYTES = 0.5 * MIB
 /**
- * Vectors on the host for each one that all workers average to evaluate: their own, the mean, and
- * what is sent to compute it, until it is collected as garbage.
+ * The copies outside of WebAssembly of each vector that is averaged for an evaluation: the worker's
+ * own, the mean, and the messages that compute it, until they are garbage collected.
  */
 const VECTORS_PER_MEAN = 5
-/** The same for each worker that plays clients: a sum in float64, and what a client adds to it. */
+/**
+ * The same for each worker that simulates clients: a sum in float64, and what a client adds to it.
+ */
 const VECTORS_PER_SUM = 5
 
-async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNeeds> {
+async function estimateMemory(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
-  const { plannedBytes, MAX_KERNEL_BYTES } = await loadNeeds()
-  const images = resolveInputFormat(config)
-  const model = buildTrainedModel({ ...config, ...images })
-  const vector = 4 * model.size
-  const imageBytes = images.imageShape.reduce((product, size) => product * size, 1)
-  const { kept, evaluated } = vectorsOf(config)
-  const inKernels =
-    Math.ceil(workers / threads) * (kept + 1) * vector + 2 * vector + plannedBytes(model, batchSize)
-  const underWay = averagesOverAll(config) ? bytesUnderWay(config, vector) : 0
-  const perWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluated * vector
-  const clients = hasClients(config) ? ofClients(config, vector) : null
-  const data = ((clients ? threads : 1) * trainImages + threads * testImages) * imageBytes
-  const all =
+  const { countPlanBytes: plannedBytes, MAX_KERNEL_BYTES } = await loadPlanBytes()
+  const inputFormat = resolveInputFormat(config)
+  const model = buildTrainedModel({ ...config, ...inputFormat })
+  const vectorBytes = 4 * model.size
+  const imageBytes = inputFormat.imageShape.reduce((product, size) => product * size, 1)
+  const { kept: keptVectors, evaluated: evaluatedVectors } = countAlgorithmVectors(config)
+  const wasmBytes =
+    Math.ceil(workers / threads) * (keptVectors + 1) * vectorBytes +
+    2 * vectorBytes +
+    plannedBytes(model, batchSize)
+  const inFlightBytes = usesGlobalAverage(config) ? estimateInFlightBytes(config, vectorBytes) : 0
+  const bytesPerWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluatedVectors * vectorBytes
+  const clientBytes = hasClients(config) ? estimateClientBytes(config, vectorBytes) : null
+  const dataBytes = ((clientBytes ? threads : 1) * trainImages + threads * testImages) * imageBytes
+  const totalBytes =
     PROGRAM_BYTES +
     threads * THREAD_BYTES +
-    threads * inKernels +
-    workers * perWorker +
-    underWay +
-    data +
-    (clients?.kept ?? 0) +
-    workers * (clients?.sums ?? 0)
-  return { all, inKernels, mostInKernels: MAX_KERNEL_BYTES, underWay }
+    threads * wasmBytes +
+    workers * bytesPerWorker +
+    inFlightBytes +
+    dataBytes +
+    (clientBytes?.kept ?? 0) +
+    workers * (clientBytes?.sums ?? 0)
+  return { totalBytes, wasmBytes, maxWasmBytes: MAX_KERNEL_BYTES, inFlightBytes }
 }
 
 /**
- * What clients keep until they take part again, and what a worker needs to add up what they send.
+ * Returns the bytes that all clients keep between their rounds, and those that one worker needs to
+ * sum their updates.
  */
-function ofClients(
+function estimateClientBytes(
   { algorithm, clients, clientsPerRound, steps }: RunConfig,
-  vector: number,
+  vectorBytes: number,
 ): { kept: number; sums: number } {
   const { keptByClients = [] } = findAlgorithm(algorithm) ?? {}
   return {
-    kept: keptByClients.length * Math.min(clients, clientsPerRound * steps) * vector,
-    sums: VECTORS_PER_SUM * vector,
+    kept: keptByClients.length * Math.min(clients, clientsPerRound * steps) * vectorBytes,
+    sums: VECTORS_PER_SUM * vectorBytes,
   }
 }
 
-/** What a machine has, in bytes. */
+/** A machine's memory, in bytes. */
 export interface MachineMemory {
-  /** all of it, or what a container may have */
+  /** All of the memory, or the limit of a container. */
   total: number
-  /** what programs do not use now, as far as the system says */
+  /** The unused memory, as far as the system reports it. */
   free: number
 }
 
 /**
- * What a run needs is an estimate. It begins although it seems to need up to this many times all
- * memory.
+ * The need is only an estimate, so a run is refused only if it exceeds all memory by this factor.
  */
-const DOUBT = 1.5
+const REFUSAL_FACTOR = 1.5
 
 /**
- * Says what a simulation on the CPU will need, and what would help if that is not free. Systems
- * count free memory in their own ways, so only a run that cannot fit is refused.
- * @param machine null if nobody says
- * @throws LabError `backend` if the machine, or a thread in WebAssembly, can never have as much
+ * Returns a sentence about the memory that a simulation on the CPU will need, and about what would
+ * help if that is not free. Systems count free memory in their own ways, so only a run that cannot
+ * fit is refused.
+ * @param machine null if its memory is unknown
+ * @throws LabError `backend` if the machine, or a thread's WebAssembly memory, is too small
  */
-export async function memoryLine(
+export async function checkMemory(
   config: RunConfig,
   threads: number,
   machine: MachineMemory | null,
 ): Promise<string> {
-  const { all, inKernels, mostInKernels, underWay } = await memoryNeeds(config, threads)
+  const { totalBytes, wasmBytes, maxWasmBytes, inFlightBytes } = await estimateMemory(
+    config,
+    threads,
+  )
   const { keptByClients } = findAlgorithm(config.algorithm) ?? {}
-  const keeps =
+  const algorithmAdvice =
     hasClients(config) && keptByClients
       ? 'an algorithm whose clients keep nothing, such as fedavg, '
       : ''
-  const fewer = `${keeps}fewer workers than ${config.workers}, or a smaller model than ${config.model}`
-  const refuse = (need: string, helps: string) => {
-    throw new MemoryRefusal('backend', `memory: this run needs about ${need}. What helps: ${helps}`)
-  }
-  if (inKernels > mostInKernels)
-    refuse(
-      `${gigabytes(inKernels)} in a thread, and WebAssembly has at most ${gigabytes(mostInKernels)}`,
-      `more threads, ${fewer}`,
+  const sizeAdvice = `${algorithmAdvice}fewer workers than ${config.workers}, or a smaller model than ${config.model}`
+  const refuse = (need: string, advice: string) => {
+    throw new NotEnoughMemoryError(
+      'backend',
+      `memory: this run needs about ${need}. What helps: ${advice}`,
     )
-  const needs = `${gigabytes(all)} of memory`
-  if (!machine) return `this run needs about ${needs}`
+  }
+  if (wasmBytes > maxWasmBytes)
+    refuse(
+      `${formatGigabytes(wasmBytes)} in a thread, and WebAssembly has at most ${formatGigabytes(maxWasmBytes)}`,
+      `more threads, ${sizeAdvice}`,
+    )
+  const neededMemory = `${formatGigabytes(totalBytes)} of memory`
+  if (!machine) return `this run needs about ${neededMemory}`
   const { total, free } = machine
-  if (all <= free) return `this run needs about ${needs}; ${gigabytes(free)} are free`
-  const gathers = underWay > all / 3 && config.aggregation === 'all-gather'
-  const helps = `${gathers ? 'aggregation server, which gives the same numbers, ' : ''}${fewer}`
-  if (all > DOUBT * total) refuse(`${needs}, and this machine has ${gigabytes(total)}`, helps)
-  return `this run needs about ${needs}, and ${gigabytes(free)} are free. What helps if that is too little: ${helps}`
+  if (totalBytes <= free)
+    return `this run needs about ${neededMemory}; ${formatGigabytes(free)} are free`
+  const isAllGatherCostly = inFlightBytes > totalBytes / 3 && config.aggregation === 'all-gather'
+  const advice = `${isAllGatherCostly ? 'aggregation server, which gives the same numbers, ' : ''}${sizeAdvice}`
+  if (totalBytes > REFUSAL_FACTOR * total)
+    refuse(`${neededMemory}, and this machine has ${formatGigabytes(total)}`, advice)
+  return `this run needs about ${neededMemory}, and ${formatGigabytes(free)} are free. What helps if that is too little: ${advice}`
 }
 
-const gigabytes = (bytes: number): string => `${(bytes / 1e9).toPrecision(2)} GB`
+const formatGigabytes = (bytes: number): string => `${(bytes / 1e9).toPrecision(2)} GB`
 
 /**
  * Counts the vectors that the algorithm keeps for each worker, with its model, and those that
- * evaluations average.
+ * evaluations average. For that, it creates the algorithm for a model with one parameter.
  */
-function vectorsOf(config: RunConfig): { kept: number; evaluated: number } {
+function countAlgorithmVectors(config: RunConfig): { kept: number; evaluated: number } {
   const { id, ...hyperparameters } = config.algorithm
   let count = 0
   const space = {
     size: 1,
     zeros() {
       count++
-      return plainVectors(1).zeros()
+      return createPlainVectorSpace(1).zeros()
     },
   }
   const memory = new Memory(space)
-  const place = { size: 1, seed: config.seed, worker: 0 }
+  const compressorContext = { size: 1, seed: config.seed, worker: 0 }
   const definition = findAlgorithm(id)
   const algorithm =
     definition &&
     getAlgorithmWithCompression(config).create(hyperparameters, {
       model: memory.vector('model'),
       memory,
-      ...compressorsOf(config, place),
+      ...compressorsOf(config, compressorContext),
       optimizer: config.optimizer,
       weightDecay: config.weightDecay,
       isGraphChanging: isChanging(config.topology) || config.participation < 1,
@@ -170,28 +184,33 @@ function vectorsOf(config: RunConfig): { kept: number; evaluated: number } {
   }
 }
 
-const averagesOverAll = ({ algorithm, workers }: RunConfig): boolean =>
+const usesGlobalAverage = ({ algorithm, workers }: RunConfig): boolean =>
   workers > 1 && findAlgorithm(algorithm)?.partners === 'everybody'
 
 /**
- * In a gathering, workers forward what they have received, and each frame with it is a copy.
- * Otherwise everybody sends its own vector.
+ * Returns the bytes in flight during a global average. In an all-gather, workers forward what they
+ * have received, and each frame is a copy. Otherwise every worker sends its own vector.
  */
-function bytesUnderWay(config: RunConfig, vector: number): number {
+function estimateInFlightBytes(config: RunConfig, vectorBytes: number): number {
   const { workers, aggregation, float16 } = config
-  const sent = vector * (usesCompressor(config) ? shareSent(config) : float16 ? 0.5 : 1)
+  const denseRatio = float16 ? 0.5 : 1
+  const messageBytes =
+    vectorBytes * (usesCompressor(config) ? computeCompressionRatio(config) : denseRatio)
   const copies =
     aggregation === 'all-gather'
       ? listGatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0)
       : 2
-  return workers * copies * sent
+  return workers * copies * messageBytes
 }
 
-/** How much of a vector a compressed message is. */
-function shareSent({ compressor }: RunConfig): number {
+/**
+ * Returns the size of a compressed message relative to the float32 vector. A sparse one has an
+ * index for each value.
+ */
+function computeCompressionRatio({ compressor }: RunConfig): number {
   if ('ratio' in compressor) return Math.min(1, 2 * Number(compressor.ratio))
   return { byte: 1 / 4, sign: 1 / 32 }[compressor.id as string] ?? 1
 }
 
-/** A run is too large for this machine. */
-export class MemoryRefusal extends LabError {}
+/** Thrown if a run is too large for this machine. */
+export class NotEnoughMemoryError extends LabError {}

@@ -1,7 +1,7 @@
 import type { MetricEvent } from '../../engine/index.ts'
-import type { WorkerPace } from './limits.ts'
+import type { WorkerPace } from './bottleneck.ts'
 
-interface Sums {
+interface TimeTotals {
   steps: number
   busyMs: number
   exchangeMs: number
@@ -13,24 +13,25 @@ interface Sums {
  * includes set-up.
  */
 export class PaceMeter {
-  private readonly sums = new Map<number, Sums>()
+  private readonly totalsByRank = new Map<number, TimeTotals>()
 
   add(event: MetricEvent): void {
     if (event.type !== 'step') return
     const { rank, computeMs, encodeMs, sendMs, waitMs, waitedFor, waitedForMs } = event
-    const sums = this.sums.get(rank)
-    if (!sums) {
-      this.sums.set(rank, { steps: 0, busyMs: 0, exchangeMs: 0, waitedForMs: new Map() })
+    const totals = this.totalsByRank.get(rank)
+    if (!totals) {
+      this.totalsByRank.set(rank, { steps: 0, busyMs: 0, exchangeMs: 0, waitedForMs: new Map() })
       return
     }
-    sums.steps++
-    sums.busyMs += computeMs + encodeMs
-    sums.exchangeMs += sendMs + waitMs
-    if (waitedFor !== null && waitedForMs !== null) sums.waitedForMs.set(waitedFor, waitedForMs)
+    totals.steps++
+    totals.busyMs += computeMs + encodeMs
+    totals.exchangeMs += sendMs + waitMs
+    if (waitedFor !== null && waitedForMs !== null) totals.waitedForMs.set(waitedFor, waitedForMs)
   }
 
-  workers(): WorkerPace[] {
-    return [...this.sums]
+  /** Returns each worker's mean times per step, by rank. */
+  listWorkerPaces(): WorkerPace[] {
+    return [...this.totalsByRank]
       .filter(([, { steps }]) => steps > 0)
       .map(([rank, { steps, busyMs, exchangeMs, waitedForMs }]) => ({
         rank,

@@ -1,23 +1,25 @@
 import { inBrowser, LabError, type TrainedModel } from '../../engine/index.ts'
 import { readSafetensors } from './safetensors.ts'
 
-let loading: Promise<TrainedModel> | null = null
+let modelPromise: Promise<TrainedModel> | null = null
 
 /**
  * Loads the `cnn` trained on CIFAR-10 that comes with the lab, once per thread.
  * docs/guides/own-images.md says how it was made.
  * @throws LabError `model`
  */
-export function cifar10Model(): Promise<TrainedModel> {
-  loading ??= (inBrowser() ? fromPage() : fromFile()).then(readSafetensors).catch((error) => {
-    // Lets the next call try again.
-    loading = null
-    throw error
-  })
-  return loading
+export function loadCifar10Model(): Promise<TrainedModel> {
+  modelPromise ??= (inBrowser() ? fetchModelFile() : readModelFile())
+    .then(readSafetensors)
+    .catch((error) => {
+      // Lets the next call try again.
+      modelPromise = null
+      throw error
+    })
+  return modelPromise
 }
 
-async function fromPage(): Promise<Uint8Array> {
+async function fetchModelFile(): Promise<Uint8Array> {
   const { modelUrl } = await import('./cifar10-model-url.ts')
   const response = await fetch(modelUrl)
   if (!response.ok)
@@ -28,7 +30,7 @@ async function fromPage(): Promise<Uint8Array> {
   return new Uint8Array(await response.arrayBuffer())
 }
 
-async function fromFile(): Promise<Uint8Array> {
+async function readModelFile(): Promise<Uint8Array> {
   // The name is in a variable so that the bundler of the pages ignores this import.
   const fileSystem = 'node:fs/promises'
   const { readFile } = await import(/* @vite-ignore */ fileSystem)

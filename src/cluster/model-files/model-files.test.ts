@@ -25,8 +25,8 @@ import { writeLayers } from '../../extras/models/export/onnx-layers.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { writePage } from '../../extras/own-data/inference/write-page.ts'
 import { continueText } from '../../extras/own-data/text/continue-text.ts'
-import { cifar10Model } from './cifar10-model.ts'
-import { trainedIn, workersFrom } from './models-of-runs.ts'
+import { loadCifar10Model } from './cifar10-model.ts'
+import { createWorkersFromModel, toTrainedModel } from './models-of-runs.ts'
 import { readSafetensors, writeSafetensors } from './safetensors.ts'
 
 const IMAGES = 6
@@ -57,12 +57,12 @@ function modelOf(
     start,
     (value) => (value + 0.05 * (uniform() - 0.5)) * (1 + 0.2 * (uniform() - 0.5)),
   )
-  return trainedIn({ dataset: 'own', model, classNames, pictureSize: 32, whitening }, weights)
+  return toTrainedModel({ dataset: 'own', model, classNames, pictureSize: 32, whitening }, weights)
 }
 
 describe('a model as safetensors', () => {
   it.each(['cnn-tiny', 'fast-bn', 'cnn-niid'] as const)(
-    '%s comes back as it was, and with half the bytes rounded',
+    '%s survives a round trip, and takes half the bytes in float16',
     (name) => {
       const trained = modelOf(name)
       const file = writeSafetensors(trained)
@@ -79,7 +79,7 @@ describe('a model as safetensors', () => {
     },
   )
 
-  it('keeps the names of its classes, be there commas or quotes in them', () => {
+  it('keeps class names that contain commas or quotes', () => {
     const named = (classNames: string[]) =>
       readSafetensors(writeSafetensors(modelOf('cnn-tiny', classNames))).classNames
     for (const names of [
@@ -94,7 +94,7 @@ describe('a model as safetensors', () => {
     expect(readSafetensors(file).classNames).toEqual(['"cat', 'tabby"', 'dog'])
   })
 
-  it('keeps the shape of its images, and a run with others refuses it', () => {
+  it('keeps the shape of its images, and a run with another shape refuses it', () => {
     const gray: Omit<TrainedModel, 'weights'> = {
       model: 'vit',
       classNames: ['a', 'b'],
@@ -107,13 +107,16 @@ describe('a model as safetensors', () => {
     expect(() => readSafetensors(writeSafetensors({ ...trained, mean: [0.5, 0.5] }))).toThrow(
       'is not a model of this lab',
     )
-    expect(() => workersFrom(trained, parseRunConfig({ model: 'vit', whitening: false }))).toThrow(
-      'takes images of 16 x 8 x 1, not 32 x 32 x 3',
-    )
+    expect(() =>
+      createWorkersFromModel(trained, parseRunConfig({ model: 'vit', whitening: false })),
+    ).toThrow('takes images of 16 x 8 x 1, not 32 x 32 x 3')
     const own = parseRunConfig({ dataset: 'own', classNames: ['a', 'b'], pictureSize: 64 })
     const large = modelFor({ ...own, ...resolveInputFormat(own) })
     expect(() =>
-      workersFrom(trainedIn(own, initialParameters(large, 1)), { ...own, pictureSize: 32 }),
+      createWorkersFromModel(toTrainedModel(own, initialParameters(large, 1)), {
+        ...own,
+        pictureSize: 32,
+      }),
     ).toThrow('takes images of 64 x 64 x 3, not 32 x 32 x 3; take pictureSize 64')
   })
 
@@ -131,8 +134,8 @@ describe('a model as safetensors', () => {
   })
 })
 
-it('a run of other classes starts from the model that knows CIFAR-10, with a new last layer', async () => {
-  const cifarModel = await cifar10Model()
+it('a run with other classes starts from the CIFAR-10 model, with a new last layer', async () => {
+  const cifarModel = await loadCifar10Model()
   expect(cifarModel).toMatchObject({ model: 'cnn', classNames: cifarFormats.cifar10.classNames })
   const config = parseRunConfig({
     dataset: 'own',
@@ -141,7 +144,7 @@ it('a run of other classes starts from the model that knows CIFAR-10, with a new
     workers: 2,
   })
   expect(config.startFrom).toBe('cifar10')
-  const [{ algorithm }] = workersFrom(cifarModel, config)
+  const [{ algorithm }] = createWorkersFromModel(cifarModel, config)
   const { parameters, size } = buildModel('cnn', { ...shapes10.manifest, classes: 3 })
   const head = parameters.find(({ name }) => name === 'head.weight')?.offset ?? 0
   expect(algorithm.vectors.model.subarray(0, head)).toEqual(cifarModel.weights.subarray(0, head))
@@ -158,8 +161,8 @@ it('a run of other classes starts from the model that knows CIFAR-10, with a new
 const { Worker } = globalThis
 afterAll(() => Object.assign(globalThis, { Worker }))
 
-it('a model of text writes the same after it was a file, and its page keeps the credit of what it has learned from', async () => {
-  const trained = trainedIn(
+it('a language model generates the same text after a round trip, and its page keeps the credit for its training data', async () => {
+  const trained = toTrainedModel(
     { dataset: 'speeches', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
     modelOf('gpt-tiny').weights,
   )
@@ -172,7 +175,7 @@ it('a model of text writes the same after it was a file, and its page keeps the 
   }
   expect(await written(readSafetensors(writeSafetensors(trained)))).toBe(await written(trained))
   // People's own texts are one class, of which a model of pictures could learn nothing.
-  const ofOwn = trainedIn(
+  const ofOwn = toTrainedModel(
     { dataset: 'own-texts', model: 'gpt-tiny', classNames: [], pictureSize: 32 },
     trained.weights,
   )

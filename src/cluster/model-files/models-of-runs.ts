@@ -1,3 +1,8 @@
+/*
+ * Converts between runs and trained models: describes the weights that a run has trained, and
+ * builds the starting state of a run from a trained or an imported (ONNX) model.
+ */
+
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import {
@@ -32,8 +37,10 @@ import { zeroPayload } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import { extractSharedPart } from '../worker/run-model.ts'
 
-/** Returns the model that a run has trained: the weights, and what is known about the images. */
-export const trainedIn = (
+/**
+ * Returns a run's weights together with the architecture and the input format that they belong to.
+ */
+export const toTrainedModel = (
   config: InputSettings &
     Pick<RunConfig, 'model'> &
     Partial<Pick<RunConfig, 'whitening' | 'layers'> & Lora>,
@@ -48,62 +55,74 @@ export const trainedIn = (
 })
 
 /**
- * The same with what a later run must know: its data, the model before it, and the privacy budget
- * that is spent.
+ * Returns a run's trained model with its provenance: its data, the model from which it started, and
+ * the privacy budget that it has spent.
  */
-export function modelOfRun(
+export function toModelWithProvenance(
   config: RunConfig,
   weights: Float32Array,
   budget?: Provenance['privacy'] | null,
-  ofData?: Provenance,
+  dataProvenance?: Provenance,
 ): TrainedModel {
   const { dataset, heldOutImages, parent } = config
   const privacy = budget ? { rho: budget.rho, isPublic: budget.isPublic } : undefined
   return {
-    ...trainedIn(config, weights),
-    provenance: { dataset, heldOutImages, ...ofData, privacy, from: parseProvenance(parent)?.from },
+    ...toTrainedModel(config, weights),
+    provenance: {
+      dataset,
+      heldOutImages,
+      ...dataProvenance,
+      privacy,
+      from: parseProvenance(parent)?.from,
+    },
   }
 }
 
-export const hashOfWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
+export const hashWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
   bytesToHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)))
 
-const originalTensors = (layers: string) => tensorsOfGraph(readLayerGraph(layers))
+const listImportedTensors = (layers: string) => tensorsOfGraph(readLayerGraph(layers))
 
 /**
- * The number of values in the file of an imported model. Its graph may come from another tab;
- * running statistics are at most as many as parameters.
+ * Returns the number of values in the file of an imported model. It is capped, because the graph
+ * may come from another tab; running statistics are at most as many as parameters.
  */
-export const countOfWeights = (layers: string): number =>
+export const countImportedWeights = (layers: string): number =>
   Math.min(
     2 * IMPORT_LIMITS.parameters,
-    sum(originalTensors(layers).map(([, shape]) => productOf(shape))),
+    sum(listImportedTensors(layers).map(([, shape]) => productOf(shape))),
   )
 
 /**
- * What a run of an imported model begins with. The head is fresh if it has another number of
- * classes.
- * @param values as in `ImportedWeights`
+ * Returns the model from which a run with an imported graph starts. Its head is initialized anew if
+ * it has another number of classes.
+ * @param values the imported tensors, concatenated in the order of the graph
  */
-export function importedIn(config: RunConfig, values: Float32Array): TrainedModel {
+export function buildImportedModel(config: RunConfig, values: Float32Array): TrainedModel {
   const model = buildBaseModel(config)
-  const isWhole = values.length === model.size + model.stateSize
-  const start = isWhole
+  const isComplete = values.length === model.size + model.stateSize
+  const weights = isComplete
     ? new Float32Array(values.length)
     : joinWeights(initialParameters(model, config.seed), initialState(model))
-  const places = new Map(listTensors(model, start).map(({ name, values }) => [name, values]))
+  const targetsByName = new Map(
+    listTensors(model, weights).map(({ name, values }) => [name, values]),
+  )
   let end = 0
-  for (const [name, shape] of originalTensors(config.layers)) {
+  for (const [name, shape] of listImportedTensors(config.layers)) {
     const size = productOf(shape)
     end += size
-    if (places.get(name)?.length === size) places.get(name)?.set(values.subarray(end - size, end))
+    const target = targetsByName.get(name)
+    if (target?.length === size) target.set(values.subarray(end - size, end))
   }
-  return trainedIn(config, start)
+  return toTrainedModel(config, weights)
 }
 
-/** The setting `parent` of a run that begins from this model. The hash is that of its weights. */
-export function parentOf({ provenance, weights }: TrainedModel, file = ''): string {
-  const from = { file: file.slice(-200), sha256: hashOfWeights(weights) }
+/**
+ * Returns the setting `parent` of a run that starts from this model. The hash is that of its
+ * weights.
+ */
+export function formatParentSetting({ provenance, weights }: TrainedModel, file = ''): string {
+  const from = { file: file.slice(-200), sha256: hashWeights(weights) }
   return JSON.stringify({ ...provenance, from } satisfies Provenance)
 }
 
@@ -112,37 +131,56 @@ export function parentOf({ provenance, weights }: TrainedModel, file = ''): stri
  * the first step. If the classes differ, the last layer is new.
  * @throws LabError `model` if the run trains another kind of model
  */
-export function workersFrom(trained: TrainedModel, config: RunConfig): SimulatedWorkerState[] {
-  if (trained.model !== config.model)
+export function createWorkersFromModel(
+  trainedModel: TrainedModel,
+  config: RunConfig,
+): SimulatedWorkerState[] {
+  checkSameArchitecture(trainedModel, config)
+  return buildStartingStates(trainedModel, config)
+}
+
+function checkSameArchitecture(trainedModel: TrainedModel, config: RunConfig): void {
+  if (trainedModel.model !== config.model)
     throw new LabError(
       'model',
-      `model: got ${config.model}, but the file has the model ${trained.model}; a run can only go on from its own kind`,
+      `model: got ${config.model}, but the file has the model ${trainedModel.model}; a run can only go on from its own kind`,
     )
-  if ((trained.whitening ?? false) !== config.whitening)
+  if ((trainedModel.whitening ?? false) !== config.whitening)
     throw new LabError(
       'model',
-      `whitening: got ${config.whitening}, but the model in the file ${trained.whitening ? 'whitens its images' : 'does not whiten images'}; a run can only go on from its own kind`,
+      `whitening: got ${config.whitening}, but the model in the file ${trainedModel.whitening ? 'whitens its images' : 'does not whiten images'}; a run can only go on from its own kind`,
     )
-  if (trained.layers !== undefined && trained.layers !== config.layers)
+  if (trainedModel.layers !== undefined && trainedModel.layers !== config.layers)
     throw new LabError(
       'model',
-      `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trained.layers}`,
+      `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trainedModel.layers}`,
     )
-  for (const [name, value] of Object.entries(isPretrained(config.model) ? loraOf(trained) : {}))
+  for (const [name, value] of Object.entries(
+    isPretrained(config.model) ? loraOf(trainedModel) : {},
+  ))
     if (value !== config[name as keyof Lora])
       throw new LabError(
         'model',
         `${name}: got ${quoteValue(config[name as keyof Lora])}; allowed: that of the file, ${value}`,
       )
-  const [plain, whole] = [buildBaseModel(config), readStartingSnapshot(trained, config)]
-  const { parameters, state } = extractSharedPart(config, plain, whole)
+}
+
+function buildStartingStates(
+  trainedModel: TrainedModel,
+  config: RunConfig,
+): SimulatedWorkerState[] {
+  const baseModel = buildBaseModel(config)
+  const snapshot = readStartingSnapshot(trainedModel, config)
+  const { parameters, state } = extractSharedPart(config, baseModel, snapshot)
   const personal = {
-    state: whole.state && copyToLayout(whole.state, plain.state, withGroups(plain, config).state),
+    state:
+      snapshot.state &&
+      copyToLayout(snapshot.state, baseModel.state, withGroups(baseModel, config).state),
   }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,
     algorithm: { vectors: { [MODEL]: parameters }, values: {} },
-    start: whole.parameters,
+    start: snapshot.parameters,
     ...(hasGroups(config) && { personal }),
     modelState: state,
     evaluated: null,

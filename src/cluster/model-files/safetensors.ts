@@ -1,11 +1,11 @@
 /*
- * Format of safetensors: length of the header (8 bytes), header as JSON, then all tensors one after
- * the other, little-endian. https://huggingface.co/docs/safetensors
+ * Writes and reads the lab's model files. Their format is safetensors: the length of the header (8
+ * bytes), the header as JSON, then all tensors, little-endian. The header's metadata, which can
+ * only be strings, describe the model and its inputs. https://huggingface.co/docs/safetensors
  */
 
 import { z } from 'zod'
 import {
-  type AsGiven,
   backbone,
   buildTrainedModel,
   createRowFormat,
@@ -14,6 +14,7 @@ import {
   isPretrained,
   joinNames,
   LabError,
+  type LibraryInputFormat,
   listTensors,
   loraOf,
   loraSettings,
@@ -30,27 +31,36 @@ import { fromFloat16, toFloat16 } from '../../p2p/index.ts'
 
 const LENGTH_BYTES = 8
 const SPACE = 0x20
+const BYTES_BY_DTYPE = new Map([
+  ['F32', 4],
+  ['F16', 2],
+])
 /** Same limit as in the reference implementation. */
 const MAX_HEADER_BYTES = 100_000_000
 
 /**
- * Version of files in which some names are in quotes. Files without a version have none, so quotes
- * in them are part of the names.
+ * The version of files in which some class names are quoted. In files without a version, quotes are
+ * part of the names.
  */
 const QUOTED_VERSION = '2'
 
-const numbers = z.string().transform((text) => text.split(',').map(Number))
-const namesSchema = z.array(z.string().min(1)).min(1).max(256)
-const embedded = createRowFormat(backbone.width)
+const numberListSchema = z.string().transform((text) => text.split(',').map(Number))
+const classNamesSchema = z.array(z.string().min(1)).min(1).max(256)
+const embeddingFormat = createRowFormat(backbone.width)
 const rowsFromSchema = z.literal(backbone.name).optional()
-const stored = z.string().transform(Number)
+const numberTextSchema = z.string().transform(Number)
 const loraSchema = z.object({
-  loraRank: stored.pipe(loraSettings.loraRank.schema.unwrap()),
-  loraAlpha: stored.pipe(loraSettings.loraAlpha.schema.unwrap()),
+  loraRank: numberTextSchema.pipe(loraSettings.loraRank.schema.unwrap()),
+  loraAlpha: numberTextSchema.pipe(loraSettings.loraAlpha.schema.unwrap()),
   loraTargets: loraSettings.loraTargets.schema.unwrap(),
-  loraBlocks: stored.pipe(loraSettings.loraBlocks.schema.unwrap()),
-  inputSize: stored.pipe(loraSettings.inputSize.schema.unwrap()),
+  loraBlocks: numberTextSchema.pipe(loraSettings.loraBlocks.schema.unwrap()),
+  inputSize: numberTextSchema.pipe(loraSettings.inputSize.schema.unwrap()),
 })
+/**
+ * Parses the strings of the metadata, then validates the values. `rowsFrom` names the backbone whose
+ * embeddings are the model's inputs. `labelType` and `rowLength` record the form of the labels and
+ * rows that a user of the library has given.
+ */
 const metadataSchema = z
   .object({
     version: z.literal(QUOTED_VERSION).optional(),
@@ -72,14 +82,14 @@ const metadataSchema = z
       .regex(/^\d{1,4}$/)
       .optional(),
     classNames: z.string(),
-    imageShape: numbers.optional(),
-    mean: numbers,
-    std: numbers.refine((std) => std.every((value) => value > 0)),
+    imageShape: numberListSchema.optional(),
+    mean: numberListSchema,
+    std: numberListSchema.refine((std) => std.every((value) => value > 0)),
   })
-  .transform(({ version, classNames, labelType, rowLength, ...others }) => ({
-    ...others,
+  .transform(({ version, classNames, labelType, rowLength, ...otherFields }) => ({
+    ...otherFields,
     ...((labelType || rowLength) && {
-      given: { labels: labelType, rowLength: Number(rowLength) || undefined } as AsGiven,
+      given: { labels: labelType, rowLength: Number(rowLength) || undefined } as LibraryInputFormat,
     }),
     classNames: version ? splitNames(classNames) : classNames.split(','),
   }))
@@ -89,22 +99,23 @@ const metadataSchema = z
         model: z.enum(modelNames),
         whitening: z.boolean().optional(),
         layers: z.string().optional(),
-        classNames: namesSchema,
-        given: z.custom<AsGiven>().optional(),
+        classNames: classNamesSchema,
+        given: z.custom<LibraryInputFormat>().optional(),
         table: z.string().optional(),
         rowsFrom: rowsFromSchema,
       })
       .and(imageFormatSchema),
   )
-  .transform(({ table, ...others }) =>
-    table ? { ...others, ...toTableInputFormat(parseTableLayout(table)) } : others,
+  .transform(({ table, ...otherFields }) =>
+    table ? { ...otherFields, ...toTableInputFormat(parseTableLayout(table)) } : otherFields,
   )
   .refine(
     ({ rowsFrom, kind, imageShape }) =>
-      !rowsFrom || (kind === embedded.kind && String(imageShape) === String(embedded.imageShape)),
+      !rowsFrom ||
+      (kind === embeddingFormat.kind && String(imageShape) === String(embeddingFormat.imageShape)),
   )
-  // A model of pictures has to choose, but one of text may have learned from a single author.
-  .refine((about) => about.classNames.length >= modalityOfModel(about).minClasses)
+  // A classifier needs at least two classes, but a language model may have a single author.
+  .refine((description) => description.classNames.length >= modalityOfModel(description).minClasses)
 
 const headerSchema = z.record(
   z.string(),
@@ -116,10 +127,13 @@ const headerSchema = z.record(
 )
 
 /**
- * Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to
- * 16 bits, for half the size.
+ * Writes a model to a file, with metadata that describes how to use it. `useFloat16` rounds the
+ * values to 16 bits, for half the size.
  */
-export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
+export function writeSafetensors(
+  trainedModel: TrainedModel,
+  useFloat16 = false,
+): Uint8Array<ArrayBuffer> {
   const {
     model,
     layers,
@@ -132,13 +146,12 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
     imageShape,
     mean,
     std,
-  } = trained
-  const names = joinNames(classNames, ',')
-  const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
-  const lora = Object.entries(isPretrained(model) ? loraOf(trained) : {}).map(([name, value]) => [
-    name,
-    `${value}`,
-  ])
+  } = trainedModel
+  const joinedClassNames = joinNames(classNames, ',')
+  const version = joinedClassNames === classNames.join(',') ? {} : { version: QUOTED_VERSION }
+  const loraEntries = Object.entries(isPretrained(model) ? loraOf(trainedModel) : {}).map(
+    ([name, value]) => [name, `${value}`],
+  )
   const metadata = {
     format: 'pt',
     ...version,
@@ -148,30 +161,34 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
     ...(rowsFrom && { rowsFrom }),
     ...(layout && { table: JSON.stringify(layout) }),
     ...(layers && { layers }),
-    ...Object.fromEntries(lora),
-    labelType: trained.given?.labels,
-    rowLength: trained.given?.rowLength?.toString(),
-    provenance: trained.provenance && JSON.stringify(trained.provenance),
-    classNames: names,
+    ...Object.fromEntries(loraEntries),
+    labelType: trainedModel.given?.labels,
+    rowLength: trainedModel.given?.rowLength?.toString(),
+    provenance: trainedModel.provenance && JSON.stringify(trainedModel.provenance),
+    classNames: joinedClassNames,
     imageShape: `${imageShape}`,
     mean: `${mean}`,
     std: `${std}`,
   }
-  return safetensorsOf(listTensors(buildTrainedModel(trained), weights), metadata, half)
+  return encodeSafetensors(
+    listTensors(buildTrainedModel(trainedModel), weights),
+    metadata,
+    useFloat16,
+  )
 }
 
-export function safetensorsOf(
+export function encodeSafetensors(
   tensors: Tensor[],
   metadata: Record<string, string | undefined>,
-  half = false,
+  useFloat16 = false,
 ): Uint8Array<ArrayBuffer> {
-  const bytesEach = half ? 2 : 4
+  const bytesPerValue = useFloat16 ? 2 : 4
   const header: Record<string, unknown> = { __metadata__: metadata }
   let end = 0
   for (const { name, shape, values } of tensors) {
     const start = end
-    end += values.length * bytesEach
-    header[name] = { dtype: half ? 'F16' : 'F32', shape, data_offsets: [start, end] }
+    end += values.length * bytesPerValue
+    header[name] = { dtype: useFloat16 ? 'F16' : 'F32', shape, data_offsets: [start, end] }
   }
   const text = new TextEncoder().encode(JSON.stringify(header))
   // Spaces after the header align the tensors to a multiple of 8 bytes.
@@ -183,11 +200,11 @@ export function safetensorsOf(
   )
   new DataView(file.buffer).setBigUint64(0, BigInt(headerBytes), true)
   file.set(text, LENGTH_BYTES)
-  let at = LENGTH_BYTES + headerBytes
+  let offset = LENGTH_BYTES + headerBytes
   for (const { values } of tensors) {
-    const { buffer, byteOffset, byteLength } = half ? toFloat16(values) : values
-    file.set(new Uint8Array(buffer, byteOffset, byteLength), at)
-    at += byteLength
+    const { buffer, byteOffset, byteLength } = useFloat16 ? toFloat16(values) : values
+    file.set(new Uint8Array(buffer, byteOffset, byteLength), offset)
+    offset += byteLength
   }
   return file
 }
@@ -202,10 +219,10 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const file = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const headerBytes = file.length < LENGTH_BYTES ? 0 : Number(view.getBigUint64(0, true))
-  const start = LENGTH_BYTES + headerBytes
-  if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || start > file.length)
+  const dataStart = LENGTH_BYTES + headerBytes
+  if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || dataStart > file.length)
     throw new LabError('model', 'is no safetensors file')
-  const { __metadata__, ...tensors } = parsed(file.subarray(LENGTH_BYTES, start))
+  const { __metadata__, ...tensors } = parseHeaderJson(file.subarray(LENGTH_BYTES, dataStart))
   const metadata = metadataSchema.safeParse(__metadata__)
   const header = headerSchema.safeParse(tensors)
   if (!metadata.success || !header.success)
@@ -219,40 +236,40 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
       'model',
       `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`,
     )
-  const written = (__metadata__ as { provenance?: string }).provenance
-  const provenance = parseProvenance(written)
-  if (written !== undefined && !provenance)
+  const provenanceJson = (__metadata__ as { provenance?: string }).provenance
+  const provenance = parseProvenance(provenanceJson)
+  if (provenanceJson !== undefined && !provenance)
     throw new LabError('model', 'is damaged: its metadata have no valid provenance')
-  const about = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }
-  const model = buildTrainedModel(about)
+  const description = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }
+  const model = buildTrainedModel(description)
   const weights = new Float32Array(model.size + model.stateSize)
-  for (const { name: tensor, shape, values } of listTensors(model, weights)) {
-    const {
-      dtype = '',
-      shape: storedShape,
-      data_offsets: [from, to] = [0, 0],
-    } = Object.hasOwn(header.data, tensor) ? header.data[tensor] : {}
-    const bytes = file.slice(start + from, start + to)
-    const bytesEach = dtype === 'F32' ? 4 : dtype === 'F16' ? 2 : 0
+  for (const { name: tensorName, shape, values } of listTensors(model, weights)) {
+    const entry = Object.hasOwn(header.data, tensorName) ? header.data[tensorName] : undefined
+    const [from, to] = entry?.data_offsets ?? [0, 0]
+    const bytes = file.slice(dataStart + from, dataStart + to)
+    const bytesPerValue = BYTES_BY_DTYPE.get(entry?.dtype ?? '') ?? 0
     if (
       bytes.length !== to - from ||
-      bytes.length !== values.length * bytesEach ||
-      String(storedShape) !== String(shape)
+      bytes.length !== values.length * bytesPerValue ||
+      String(entry?.shape) !== String(shape)
     )
       throw new LabError(
         'model',
-        `is damaged, or of another version: expected ${tensor} with ${shape.join(' x ')} values of F32 or F16`,
+        `is damaged, or of another version: expected ${tensorName} with ${shape.join(' x ')} values of F32 or F16`,
       )
     values.set(
-      bytesEach === 4 ? new Float32Array(bytes.buffer) : fromFloat16(new Uint16Array(bytes.buffer)),
+      bytesPerValue === 4
+        ? new Float32Array(bytes.buffer)
+        : fromFloat16(new Uint16Array(bytes.buffer)),
     )
   }
-  const wrong = weights.findIndex((value) => !Number.isFinite(value))
-  if (wrong >= 0) throw new LabError('model', `has a weight that is no number (${weights[wrong]})`)
-  return { ...about, weights }
+  const invalidIndex = weights.findIndex((value) => !Number.isFinite(value))
+  if (invalidIndex >= 0)
+    throw new LabError('model', `has a weight that is no number (${weights[invalidIndex]})`)
+  return { ...description, weights }
 }
 
-function parsed(json: Uint8Array): Record<string, unknown> {
+function parseHeaderJson(json: Uint8Array): Record<string, unknown> {
   try {
     const value = JSON.parse(new TextDecoder().decode(json))
     return typeof value === 'object' && value !== null ? value : {}
@@ -262,17 +279,17 @@ function parsed(json: Uint8Array): Record<string, unknown> {
 }
 
 /**
- * Largest number of letters converted at once, because functions accept a limited number of
+ * The most bytes that are converted at once, because functions accept a limited number of
  * arguments.
  */
-const LETTERS = 0x8000
+const BASE64_CHUNK_BYTES = 0x8000
 
-export function base64Of(bytes: Uint8Array): string {
+export function encodeBase64(bytes: Uint8Array): string {
   // Newer browsers have this, which is many times as fast.
   const native = (bytes as { toBase64?(): string }).toBase64?.()
   if (native !== undefined) return native
-  const pieces = Array.from({ length: Math.ceil(bytes.length / LETTERS) }, (_, i) =>
-    bytes.subarray(i * LETTERS, (i + 1) * LETTERS),
+  const pieces = Array.from({ length: Math.ceil(bytes.length / BASE64_CHUNK_BYTES) }, (_, i) =>
+    bytes.subarray(i * BASE64_CHUNK_BYTES, (i + 1) * BASE64_CHUNK_BYTES),
   )
   return btoa(pieces.map((piece) => String.fromCharCode(...piece)).join(''))
 }

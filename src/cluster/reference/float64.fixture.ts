@@ -3,10 +3,12 @@ import { type Trial, type TrialState, tryRule } from '../../app/dashboard/update
 import { findAlgorithm, ruleOf, ruleTextOf } from '../../engine/index.ts'
 
 /**
- * Values of an algorithm's hyperparameters for its reference cases, where those of the defaults do
- * not reach all of it.
+ * Hyperparameters for the reference cases of algorithms whose defaults leave some code unused, by
+ * algorithm and variant.
  */
-export const unusualValues: Readonly<Record<string, Record<string, Record<string, unknown>>>> = {
+export const nonDefaultHyperparameters: Readonly<
+  Record<string, Record<string, Record<string, unknown>>>
+> = {
   'd-sum': { '': { s: 0.5, localSteps: 2, mixMomentum: true } },
   'gt-dsum': {
     '': { s: 0.5, localSteps: 2, momentumChanges: 'each-step' },
@@ -37,8 +39,8 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
   motef: { '': { gamma: 0.4 } },
 }
 
-/** Runs the box of an algorithm in float64. */
-export async function inFloat64(
+/** Runs an algorithm's written update rule in float64, with top-k compression of `kept` entries. */
+export async function runRuleInFloat64(
   { id, ...hyperparameters }: { id: string } & Record<string, unknown>,
   { kept, pull, ...trial }: Omit<Trial, 'compress'> & { kept: number; pull?: number },
 ): Promise<TrialState[]> {
@@ -47,17 +49,17 @@ export async function inFloat64(
     ruleTextOf(definition, definition.hyperparameters.parse(hyperparameters), pull),
   )
   if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
-  return tryRule(found.rule, { ...trial, compress: (values) => largest(values, kept) })
+  return tryRule(found.rule, { ...trial, compress: (values) => keepTopK(values, kept) })
 }
 
 /**
- * Returns the k entries of largest size, with zeros for the rest. Throws if float32 might choose
- * other entries.
+ * Returns the k entries of largest magnitude, with zeros for the rest. Throws if float32 might
+ * choose other entries.
  */
-function largest(row: number[], k: number): number[] {
+function keepTopK(row: number[], k: number): number[] {
   if (k >= row.length) return row
-  const sizes = row.map(Math.abs).sort((a, b) => b - a)
-  if (sizes[k - 1] - sizes[k] < 1e-4 * sizes[k - 1])
+  const magnitudes = row.map(Math.abs).sort((a, b) => b - a)
+  if (magnitudes[k - 1] - magnitudes[k] < 1e-4 * magnitudes[k - 1])
     throw new Error('two entries are too near to each other: take another problem')
-  return row.map((value) => (Math.abs(value) >= sizes[k - 1] ? value : 0))
+  return row.map((value) => (Math.abs(value) >= magnitudes[k - 1] ? value : 0))
 }

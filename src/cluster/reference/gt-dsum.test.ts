@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { mixingMatrix, type TopologyName } from '../../engine/index.ts'
-import { inFloat64 } from './float64.fixture.ts'
+import { runRuleInFloat64 } from './float64.fixture.ts'
 
 // What gradient tracking promises with local steps: the optimum of all shards together, however
 // much they differ.
@@ -39,7 +39,7 @@ async function distance(
     const pull = curvature.reduce((sum, row, i) => sum + row[d] * minimizer[i][d], 0)
     return pull / curvature.reduce((sum, row) => sum + row[d], 0)
   })
-  const states = await inFloat64(
+  const states = await runRuleInFloat64(
     { beta: BETA, s: 0, localSteps, ...algorithm },
     {
       steps: STEPS,
@@ -74,14 +74,14 @@ describe.each([1, 2, 4, 8])('with %i local steps', (localSteps) => {
     },
   )
 
-  it('D-SUM stays away from it, the farther the more shards differ', async () => {
+  it('D-SUM misses the optimum, by more the more shards differ', async () => {
     for (const zeta of [1, 100])
       expect(
         (await distance(dSum, { localSteps, learningRate: 0.01, zeta })) / zeta,
       ).toBeGreaterThan(0.1)
   })
 
-  it('QG-DSUM has no corrections and stays away from it too, but comes nearer than D-SUM', async () => {
+  it('QG-DSUM has no corrections and misses the optimum too, but by less than D-SUM', async () => {
     const run = { localSteps, learningRate: 0.01 }
     const near = await distance(qgDsum, run)
     expect(near).toBeGreaterThan(1e-3)
@@ -90,14 +90,14 @@ describe.each([1, 2, 4, 8])('with %i local steps', (localSteps) => {
 
   // On one worker, heavy ball diverges above 2 (1 + beta) / curvature, which is at least 2.2 here.
   it.each(['ring', 'exponential', 'torus'] as const)(
-    'each-round does not diverge at half the highest rate of one worker (%s)',
+    'each-round does not diverge at half the highest stable learning rate of one worker (%s)',
     async (topology) => {
       expect(await distance(eachRound, { localSteps, learningRate: 1.1, topology })).toBeLessThan(1)
     },
   )
 })
 
-it('with 8 local steps, each-step diverges at a rate that D-SUM and each-round bear', async () => {
+it('with 8 local steps, each-step diverges at a learning rate at which D-SUM and each-round are stable', async () => {
   const run = { localSteps: 8, learningRate: 0.2 }
   expect(await distance(eachStep, run)).toBeGreaterThan(1e6)
   expect(await distance(dSum, run)).toBeLessThan(1)

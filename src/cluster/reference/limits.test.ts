@@ -290,7 +290,7 @@ describe('GMC', () => {
       run('gmc', { beta: 0.9 }, { compressor: top3 }),
     ))
 
-  it('with the learning rate in the residual is the same while it stays, and another when it decays', async () => {
+  it('with the learning rate in the residual is the same at a constant learning rate, and differs when it decays', async () => {
     await expectEqual(
       run('gmc-lr-residual', { beta: 0.9 }, { compressor: top3 }),
       run('gmc', { beta: 0.9 }, { compressor: top3 }),
@@ -302,7 +302,7 @@ describe('GMC', () => {
     )
   })
 
-  it('with the momentum on the server is another method under compression', () =>
+  it('with the momentum on the server is another algorithm under compression', () =>
     expectDifferent(
       run('gmc-server-momentum', { beta: 0.9 }, { compressor: top3 }),
       run('gmc', { beta: 0.9 }, { compressor: top3 }),
@@ -644,7 +644,7 @@ describe('decentralized baselines', () => {
     },
   )
 
-  it('RelaySGD goes to the optimum on a chain where D-PSGD stays beside it', async () => {
+  it('RelaySGD reaches the optimum on a chain where D-PSGD keeps a bias', async () => {
     const optimum = Array.from({ length: DIMENSION }, (_, d) => {
       const curvatures = problem.curvature.map((row) => row[d] + 0.01)
       return (

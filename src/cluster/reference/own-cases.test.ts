@@ -13,7 +13,7 @@ import {
   topologyNames,
 } from '../../engine/index.ts'
 import { verifyTrajectory } from '../../extras/measure/verify/trajectory.ts'
-import { inFloat64, unusualValues } from './float64.fixture.ts'
+import { nonDefaultHyperparameters, runRuleInFloat64 } from './float64.fixture.ts'
 
 // Compares every method with its box, which runs in float64, and with the stored cases of
 // `lab verify`.
@@ -62,7 +62,7 @@ async function caseOf(
   other = '',
 ) {
   const workers = WORKERS[topology]
-  const algorithm = { id, ...schema.parse(unusualValues[id]?.[other] ?? {}) }
+  const algorithm = { id, ...schema.parse(nonDefaultHyperparameters[id]?.[other] ?? {}) }
   const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 5) }
   const matrices = Array.from({ length: isChanging(topology) ? STEPS : 1 }, (_, round) =>
     mixingMatrix(topology, workers, { seed: 42, round }),
@@ -84,7 +84,7 @@ async function caseOf(
     problem: { kind: 'quadratic', ...problem },
     ...(compressors > 0 && { compressor: { id: 'top-k', k: KEPT } }),
     topology: { kind: topology, mixingPerStep: matrices },
-    checkpoints: (await inFloat64(algorithm, { ...run, problem, matrices, kept: KEPT }))
+    checkpoints: (await runRuleInFloat64(algorithm, { ...run, problem, matrices, kept: KEPT }))
       .filter(({ step }) => CHECKPOINTS.includes(step))
       .map(({ sentScalars, ...state }) => ({
         ...state,
@@ -102,7 +102,7 @@ function graphsFor({ id, partners, onTimeVaryingTopologies }: AlgorithmDefinitio
 
 const cases = boxed.flatMap((definition) =>
   graphsFor(definition).flatMap((topology) =>
-    Object.keys(unusualValues[definition.id] ?? { '': {} }).map((other) => ({
+    Object.keys(nonDefaultHyperparameters[definition.id] ?? { '': {} }).map((other) => ({
       definition,
       topology,
       other,
@@ -119,7 +119,7 @@ describe('the repository’s own reference cases', () => {
     cases.map(
       (each) => [`${each.definition.id} ${each.other}`.trim(), each.topology, each] as const,
     ),
-  )('%s on %s does what its box says', async (_, topology, { definition, other }) => {
+  )('%s on %s follows its written update rule', async (_, topology, { definition, other }) => {
     const referenceCase = await caseOf(definition, topology, other)
     const before = backend.allocations()
     expect(await verifyTrajectory(referenceCase, backend)).toMatchObject({ status: 'passed' })
@@ -134,7 +134,7 @@ describe('the repository’s own reference cases', () => {
   })
 
   it.each(graphs)(
-    'what tracks gradients reaches the optimum on %s, and what does not stays beside it',
+    'gradient tracking reaches the optimum on %s, and algorithms without it keep a bias',
     { tags: 'long' },
     async (topology) => {
       const steps = 2_000
@@ -147,7 +147,7 @@ describe('the repository’s own reference cases', () => {
         )
         return pull / problem.curvature.reduce((sum, row) => sum + row[d], 0)
       })
-      const distance = async (algorithm: Parameters<typeof inFloat64>[0]) => {
+      const distance = async (algorithm: Parameters<typeof runRuleInFloat64>[0]) => {
         const run = {
           steps,
           problem,
@@ -159,7 +159,7 @@ describe('the repository’s own reference cases', () => {
           ),
           learningRate: new Array<number>(steps).fill(0.02),
         }
-        const x = (await inFloat64(algorithm, run)).at(-1)?.x ?? []
+        const x = (await runRuleInFloat64(algorithm, run)).at(-1)?.x ?? []
         return Math.max(...x.flatMap((row) => row.map((value, d) => Math.abs(value - optimum[d]))))
       }
       const tracking = [

@@ -1,7 +1,7 @@
 /*
  * Runs an algorithm on simple quadratic functions instead of a model, with the real exchange
- * between the workers. Results can then be compared with those of a second implementation, digit by
- * digit.
+ * between the workers. Results can then be compared digit by digit with reference cases, which come
+ * from a second implementation.
  */
 
 import {
@@ -47,7 +47,7 @@ export interface QuadraticRun {
   resetCompressor: Compressor
   /** Mixing matrices, used in turn for the communication rounds. */
   matrices: number[][][]
-  /** as in `AlgorithmParts` */
+  /** The share of gossip's movement that a quasi-global momentum takes up; see `AlgorithmParts`. */
   pull?: number
   /** How vectors are sent, as in the options of the exchange. */
   exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'secureAggregation'>
@@ -69,9 +69,9 @@ export interface QuadraticRun {
    * of them.
    */
   ownSteps?: readonly number[]
-  /** of the workers' own steps; default SGD */
+  /** The local optimizer. Default: SGD. */
   optimizer?: OptimizerConfig
-  /** the parts of the vector that Muon treats as matrices; default none */
+  /** The parts of the vector that Muon treats as matrices. Default: none. */
   innerMatrices?: AlgorithmParts['matrices']
   initial: number[]
 }
@@ -95,9 +95,9 @@ export async function runQuadratic(
   backend: Pick<Backend, 'vectors'>,
   onStep: (steps: number, workers: QuadraticWorker[], sentScalars: number) => Promise<void>,
 ): Promise<void> {
-  const count = new ScalarCount(run)
+  const counter = new ScalarCounter(run)
   const space = backend.vectors(run.dimension)
-  const workers = createWorkers(run, count, () => {
+  const workers = createWorkers(run, counter, () => {
     const memory = new Memory(space)
     const model = memory.vector('model')
     model.write(Float32Array.from(run.initial))
@@ -125,7 +125,7 @@ export async function runQuadratic(
   try {
     for (let step = 0; step < run.steps; step++) {
       await Promise.all(workers.map((worker) => worker.step(step)))
-      await onStep(step + 1, workers, count.total)
+      await onStep(step + 1, workers, counter.total)
     }
   } finally {
     for (const worker of workers) worker.dispose()
@@ -133,25 +133,27 @@ export async function runQuadratic(
 }
 
 /** Counts floats as the reference cases do. Every worker reports its part of a round. */
-class ScalarCount {
+class ScalarCounter {
   private scalars = 0
 
   constructor(private readonly run: QuadraticRun) {}
 
-  /** Counts n vectors over every edge from this worker, for gossip. */
-  mixed(scalarsPerEdge: number, matrix: number[][], rank: number): void {
-    this.scalars += scalarsPerEdge * matrix.filter((row, i) => i !== rank && row[rank] !== 0).length
+  /** Counts a gossip message over every edge from this worker. */
+  countGossip(scalarsPerEdge: number, matrix: number[][], rank: number): void {
+    const receiverCount = matrix.filter((row, i) => i !== rank && row[rank] !== 0).length
+    this.scalars += scalarsPerEdge * receiverCount
   }
 
   /** Counts messages that differ between neighbors. */
-  traded(messages: ReadonlyMap<number, readonly Message[]>): void {
+  countPairwise(messages: ReadonlyMap<number, readonly Message[]>): void {
     for (const message of [...messages.values()].flat()) this.scalars += scalarCount(message)
   }
 
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
-  averaged(up: number, down: number): void {
-    this.scalars +=
-      up + (this.run.definition.denseDown ? this.run.dimension : down) / this.run.workers
+  countServerRound(up: number, down: number): void {
+    const { definition, dimension, workers } = this.run
+    const broadcastScalars = definition.denseDown ? dimension : down
+    this.scalars += up + broadcastScalars / workers
   }
 
   get total(): number {
@@ -161,8 +163,8 @@ class ScalarCount {
 
 function createWorkers(
   run: QuadraticRun,
-  count: ScalarCount,
-  create: () => { memory: Memory; algorithm: Algorithm; gradient: Vector },
+  counter: ScalarCounter,
+  createAlgorithm: () => { memory: Memory; algorithm: Algorithm; gradient: Vector },
 ): QuadraticWorker[] {
   const roster: Roster = {
     number: 1,
@@ -176,27 +178,27 @@ function createWorkers(
   const network = createMemoryNetwork(roster.members, {
     links: (from) => time?.linksFrom(roster.members.indexOf(from)) ?? {},
   })
-  return roster.members.map((self, rank) => {
+  return roster.members.map((selfId, rank) => {
     let round = 0
     const exchange = new Exchange({
       run: 'quadratic',
-      self,
+      self: selfId,
       roster,
-      transport: network.transport(self),
+      transport: network.transport(selfId),
       mixing: (_, round) => matrices[round % matrices.length],
       rosterChanged: (number) => new RosterChanged(number),
       ...run.exchange,
     })
     const nextMatrix = () => matrices[round++ % matrices.length]
-    const clock = network.clock(self)
-    const { memory, algorithm, gradient } = create()
-    const length = run.definition.stepsPerRound(run.hyperparameters)
-    const isSlowAt = (step: number) =>
-      run.ownSteps !== undefined && step % length >= run.ownSteps[rank]
-    const viewAt = (
+    const clock = network.clock(selfId)
+    const { memory, algorithm, gradient } = createAlgorithm()
+    const roundLength = run.definition.stepsPerRound(run.hyperparameters)
+    const isRestingAt = (step: number) =>
+      run.ownSteps !== undefined && step % roundLength >= run.ownSteps[rank]
+    const createStepContext = (
       step: number,
       participation = run.participation?.(rank, step),
-      isIdle = participation?.own === false || isSlowAt(step),
+      isIdle = participation?.own === false || isRestingAt(step),
     ): StepContext => ({
       rank,
       size: run.workers,
@@ -204,9 +206,9 @@ function createWorkers(
       learningRate: run.learningRate[step],
       participation,
       isIdle,
-      async gradient(at) {
+      async gradient(position) {
         if (isIdle) return gradient.zero()
-        const point = await at.read()
+        const point = await position.read()
         const { curvature, minimizer } = run.problem
         gradient.write(
           point.map((p, d) => curvature[rank][d] * (p - minimizer[rank][d]) + decay * p),
@@ -215,55 +217,57 @@ function createWorkers(
         return gradient
       },
       mix(vectors) {
-        count.mixed(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
+        counter.countGossip(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
         return exchangeVectors(vectors, (arrays) => exchange.mix(arrays))
       },
       beginMix(vectors) {
-        count.mixed(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
+        counter.countGossip(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
         return beginExchange(vectors, (arrays) => exchange.beginMix(arrays))
       },
       average(vectors, numbers) {
         const scalars = Object.keys(vectors).length * run.dimension
-        count.averaged(scalars, scalars)
+        counter.countServerRound(scalars, scalars)
         return exchangeVectors(vectors, (arrays) =>
-          averageWithNumbers(arrays, numbers, (all) => exchange.average(all, participation?.ranks)),
+          averageWithNumbers(arrays, numbers, (allArrays) =>
+            exchange.average(allArrays, participation?.ranks),
+          ),
         )
       },
-      async averageMessage(message, { kind = 'gradient', ...how } = {}) {
+      async averageMessage(message, { kind = 'gradient', ...options } = {}) {
         const mean = await exchange.averageMessage(kind, message, {
-          ...how,
+          ...options,
           of: participation?.ranks,
         })
-        count.averaged(scalarCount(message), scalarCount(mean))
+        counter.countServerRound(scalarCount(message), scalarCount(mean))
         return mean
       },
       async averageSideData(numbers) {
         if (numbers)
-          await averageWithNumbers([], numbers, (all) =>
-            exchange.average(all, participation?.ranks),
+          await averageWithNumbers([], numbers, (allArrays) =>
+            exchange.average(allArrays, participation?.ranks),
           )
         return 1
       },
       mixMessages(messages, kinds) {
         const scalars = messages.reduce((sum, message) => sum + scalarCount(message), 0)
-        count.mixed(scalars, nextMatrix(), rank)
+        counter.countGossip(scalars, nextMatrix(), rank)
         return exchange.mixMessages(kinds ?? 'model', messages)
       },
       neighbors: () => exchange.neighbors(),
       trade(messages) {
-        count.mixed(run.dimension, nextMatrix(), rank)
+        counter.countGossip(run.dimension, nextMatrix(), rank)
         return tradeModelSums(exchange, messages)
       },
       weights: () => exchange.weights(),
       tradeMessages(messages, kind = 'model') {
-        count.traded(messages)
+        counter.countPairwise(messages)
         return exchange.tradeMessages(kind, messages)
       },
     })
     return {
       algorithm,
       clock,
-      step: (step) => algorithm.step(viewAt(step)),
+      step: (step) => algorithm.step(createStepContext(step)),
       sentPayloadBytes: () => exchange.sentBytes().payload,
       dispose() {
         exchange.close()
@@ -277,7 +281,7 @@ function createWorkers(
  * Returns the mean over the workers of the point where the algorithm is evaluated, which is the
  * model by default. Overwrites the scratch vector.
  */
-export async function meanEvaluationPoint(
+export async function computeMeanEvaluationPoint(
   workers: QuadraticWorker[],
   scratch: Vector,
 ): Promise<Float32Array> {

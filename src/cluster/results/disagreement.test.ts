@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolveConfig } from '../../engine/index.ts'
 import { simd as backend, runCluster, smallNetwork } from '../worker/cluster.fixture.ts'
-import { disagreementsIn, meanVector, measureDisagreement } from './disagreement.ts'
+import { computeMeanVector, listDisagreements, measureDisagreement } from './disagreement.ts'
 
 const small = {
   workers: 4,
@@ -40,7 +40,7 @@ it('sketches give the angle between the exact gradients, and the exact consensus
     algorithm: { id: 'd-sum', beta: 0, localSteps: 4 },
   })
   const { disagreement, consensusDistance } = (await runCluster(config, [], { backendOf })).summary
-  const means = gradients.map((own) => meanVector(own.slice(-10)))
+  const means = gradients.map((own) => computeMeanVector(own.slice(-10)))
   const exact = measureDisagreement(
     means.map((gradient, rank) => ({ rank, gradient, model: gradient, direction: gradient })),
   )
@@ -83,8 +83,8 @@ it.each<RunConfigInput>([
 it('leaves out a worker whose sketch is not finite', async () => {
   const events = (await run({ steps: 1 })).events.filter((event) => event.type === 'sketch')
   expect(
-    disagreementsIn([{ ...events[0], model: `${'/'.repeat(682)}8=` }, ...events.slice(1)]),
-  ).toEqual(disagreementsIn(events.slice(1)))
+    listDisagreements([{ ...events[0], model: `${'/'.repeat(682)}8=` }, ...events.slice(1)]),
+  ).toEqual(listDisagreements(events.slice(1)))
 })
 
 it('quick evaluations begin at step 0, end with all test images, and change nothing that is learned', async () => {

@@ -4,7 +4,7 @@ import { zeroPayload } from '../../p2p/index.ts'
 export const stepEvent = (
   rank: number,
   step: number,
-  more: Partial<StepEvent> = {},
+  overrides: Partial<StepEvent> = {},
 ): StepEvent => ({
   type: 'step',
   rank,
@@ -25,13 +25,13 @@ export const stepEvent = (
   framingBytes: 0,
   payloadByKind: { ...zeroPayload(), model: step * 0.75e6, momentum: step * 0.25e6 },
   seconds: step / 2,
-  ...more,
+  ...overrides,
 })
 
 export const evaluationEvent = (
   rank: number,
   step: number,
-  more: Partial<EvaluationEvent> = {},
+  overrides: Partial<EvaluationEvent> = {},
 ): EvaluationEvent => ({
   type: 'evaluation',
   rank,
@@ -69,13 +69,13 @@ export const evaluationEvent = (
   payloadBytes: step * 1e6,
   framingBytes: 0,
   seconds: step / 2,
-  ...more,
+  ...overrides,
 })
 
 export const finishedEvent = (
   rank: number,
   steps: number,
-  more: Partial<FinishedEvent> = {},
+  overrides: Partial<FinishedEvent> = {},
 ): FinishedEvent => ({
   type: 'finished',
   rank,
@@ -92,11 +92,14 @@ export const finishedEvent = (
   },
   imagesPerSecond: 9,
   seconds: steps / 2,
-  ...more,
+  ...overrides,
 })
 
 /** Runs a simulation and also returns its events, which the simulation itself does not keep. */
-export async function withEvents<Options extends { onEvent?(event: MetricEvent): void }, Result>(
+export async function simulateWithEvents<
+  Options extends { onEvent?(event: MetricEvent): void },
+  Result,
+>(
   simulate: (options: Options) => Promise<Result>,
   options: Options,
 ): Promise<Result & { events: MetricEvent[] }> {
@@ -108,16 +111,19 @@ export async function withEvents<Options extends { onEvent?(event: MetricEvent):
   return { ...(await simulate({ ...options, onEvent })), events }
 }
 
-const unitAt = (place: number) =>
-  btoa(String.fromCharCode(...new Uint8Array(new Float32Array(128).with(place, 1).buffer)))
+const encodeUnitVector = (index: number) =>
+  btoa(String.fromCharCode(...new Uint8Array(new Float32Array(128).with(index, 1).buffer)))
 
-/** Of workers with orthogonal models and gradients, which all take the same direction. */
+/**
+ * Creates the sketches of workers with orthogonal models and gradients, which all take the same
+ * direction.
+ */
 export const sketchEvent = (rank: number, step: number) =>
   ({
     type: 'sketch',
     rank,
     step,
-    model: unitAt(rank),
-    gradient: unitAt(rank),
-    direction: unitAt(0),
+    model: encodeUnitVector(rank),
+    gradient: encodeUnitVector(rank),
+    direction: encodeUnitVector(0),
   }) as const

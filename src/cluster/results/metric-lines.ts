@@ -1,6 +1,7 @@
 /*
- * Measurements are kept as text with one JSON object in each line, which can be appended during a
- * run, and still be read if the end is missing. The first line describes the run.
+ * Writes and reads metrics.jsonl. Its first line describes the run, and each later line is one
+ * event as JSON. So the file can be appended to during a run, and can still be read if its end is
+ * missing.
  */
 
 import { z } from 'zod'
@@ -44,11 +45,11 @@ export interface MetricHeader extends Pick<SummaryFacts, 'run' | 'simulated' | '
   facts?: HeaderFacts
 }
 
-export function metricHeader(
+export function createMetricHeader(
   { run, simulated, config }: Pick<SummaryFacts, 'run' | 'simulated' | 'config'>,
-  known?: Omit<HeaderFacts, 'spectralGap'>,
+  knownFacts?: Omit<HeaderFacts, 'spectralGap'>,
 ): MetricHeader {
-  const facts = known && { facts: { ...known, spectralGap: computeSpectralGap(config) } }
+  const facts = knownFacts && { facts: { ...knownFacts, spectralGap: computeSpectralGap(config) } }
   return {
     type: 'header',
     schema: 'tabswarm/metrics/1',
@@ -59,8 +60,8 @@ export function metricHeader(
   }
 }
 
-/** Content of metrics.jsonl: the header, then one event per line. */
-export function metricLines(header: MetricHeader, events: MetricEvent[]): string {
+/** Returns the content of metrics.jsonl: the header, then one event per line. */
+export function formatMetricLines(header: MetricHeader, events: MetricEvent[]): string {
   return [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join('')
 }
 
@@ -72,11 +73,11 @@ export class MetricsFileError extends Error {
   readonly kind = 'metrics-file'
 }
 
-/** Thrown if a file is something else altogether, such as a picture. */
+/** Thrown if a file is something else altogether, such as an image. */
 export class NotMetricsError extends MetricsFileError {}
 
-const count = z.int().min(0)
-const header = z.object({
+const countSchema = z.int().min(0)
+const headerSchema = z.object({
   type: z.literal('header'),
   schema: z.literal('tabswarm/metrics/1'),
   run: z.string().min(1).max(200),
@@ -86,9 +87,9 @@ const header = z.object({
   facts: z
     .object({
       names: z.array(z.string().max(60)).max(1_024),
-      shards: z.array(z.array(count).min(1).max(1_000)).max(1_024).nullable(),
+      shards: z.array(z.array(countSchema).min(1).max(1_000)).max(1_024).nullable(),
       spectralGap: z.number().nullable(),
-      parameters: count.nullable(),
+      parameters: countSchema.nullable(),
     })
     .optional(),
 })
@@ -99,12 +100,12 @@ const header = z.object({
  */
 export function readMetricHeader(line: string): MetricHeader {
   const value = parseJson(line)
-  const result = header.safeParse(value)
+  const result = headerSchema.safeParse(value)
   if (!result.success)
-    throw wrongLine(
+    throw createLineError(
       1,
       line,
-      header,
+      headerSchema,
       value,
       "a recorded run: the file metrics.jsonl from a run's folder",
     )
@@ -117,18 +118,24 @@ export function readMetricHeader(line: string): MetricHeader {
   }
 }
 
-/** Reads a later line; `number` counts from 1. @throws MetricsFileError if it is no metric event */
-export function readMetricLine(line: string, number: number): MetricEvent {
+/** Parses a line after the header. @throws MetricsFileError if it is no metric event */
+export function readMetricLine(line: string, lineNumber: number): MetricEvent {
   const value = parseJson(line)
   const event = readMetricEvent(value)
   if (!event)
-    throw wrongLine(number, line, metricEvent, value, 'a step, evaluation, view or finished event')
+    throw createLineError(
+      lineNumber,
+      line,
+      metricEvent,
+      value,
+      'a step, evaluation, view or finished event',
+    )
   return event
 }
 
 /** Names the wrong field if the line has the right type, and otherwise what was expected. */
-function wrongLine(
-  number: number,
+function createLineError(
+  lineNumber: number,
   line: string,
   schema: z.ZodType,
   value: unknown,
@@ -137,11 +144,11 @@ function wrongLine(
   const issue = schema.safeParse(value, { reportInput: true }).error?.issues[0]
   if (issue && issue.path.length > 0 && issue.path[0] !== 'type')
     return new MetricsFileError(
-      `line ${number}: ${issue.path.join('.')}: got ${quoteValue(issue.input)}; ${issue.message}`,
+      `line ${lineNumber}: ${issue.path.join('.')}: got ${quoteValue(issue.input)}; ${issue.message}`,
     )
-  const Reason = number === 1 ? NotMetricsError : MetricsFileError
-  return new Reason(
-    `line ${number}: got ${line === '' ? 'an empty line' : shortened(line)}; expected ${expected}`,
+  const ErrorClass = lineNumber === 1 ? NotMetricsError : MetricsFileError
+  return new ErrorClass(
+    `line ${lineNumber}: got ${line === '' ? 'an empty line' : shortened(line)}; expected ${expected}`,
   )
 }
 

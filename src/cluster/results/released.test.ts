@@ -64,7 +64,7 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
   expect(summary.parametersSha256).toBe(summaryBefore.parametersSha256)
 })
 
-it('a run of eb034445 goes on with the same numbers, although shards, clients and steps would be others today', {
+it('a run of eb034445 continues with the same numbers, although today’s defaults would draw other shards, clients and steps', {
   tags: 'long',
 }, async () => {
   const written = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { evaluationEvent } from './events.fixture.ts'
-import { averagedCurve, runResult, sentByClients } from './result.ts'
+import { buildAveragedCurve, computeRunResult, withClientBytes } from './result.ts'
 
 const latest = (seconds: number[]) => Math.max(...seconds)
 
@@ -12,24 +12,27 @@ it('has a point for each evaluation of the averaged model, with what all workers
     evaluationEvent(0, 30),
   ]
   const tested = { accuracy: 0.6, loss: 0.9, consensusDistance: 0.25 }
-  const curve = averagedCurve(reports, latest)
+  const curve = buildAveragedCurve(reports, latest)
   expect(curve).toEqual([
     { step: 10, epoch: 1, ...tested, sentBytes: 30e6 + 9, seconds: 7 },
     { step: 30, epoch: 3, ...tested, sentBytes: 30e6 + 20e6 + 10e6 + 3, seconds: 15 },
   ])
-  expect(sentByClients(curve, 600, 60).map(({ sentBytes }) => sentBytes)).toEqual([100, 300])
+  expect(withClientBytes(curve, 600, 60).map(({ sentBytes }) => sentBytes)).toEqual([100, 300])
 })
 
 it('keeps the last point of a curve that is too long', () => {
   const reports = Array.from({ length: 10 }, (_, i) => evaluationEvent(0, i + 1))
-  expect(averagedCurve(reports, latest, 4).map(({ step }) => step)).toEqual([1, 4, 7, 10])
-  expect(averagedCurve([], latest)).toEqual([])
+  expect(buildAveragedCurve(reports, latest, 4).map(({ step }) => step)).toEqual([1, 4, 7, 10])
+  expect(buildAveragedCurve([], latest)).toEqual([])
 })
 
 it('has the result of the last evaluation, however many there were', { tags: 'long' }, () => {
   const reports = Array.from({ length: 200_000 }, (_, i) =>
     evaluationEvent(i % 2, 1 + Math.floor(i / 2), { accuracy: i % 2 ? 0.4 : 0.6 }),
   )
-  expect(runResult(reports)).toMatchObject({ step: 100_000, accuracy: { mean: 0.5, worst: 0.4 } })
-  expect(runResult([])).toBeNull()
+  expect(computeRunResult(reports)).toMatchObject({
+    step: 100_000,
+    accuracy: { mean: 0.5, worst: 0.4 },
+  })
+  expect(computeRunResult([])).toBeNull()
 })

@@ -1,6 +1,8 @@
 /*
- * What a run has reached, at its end and at each evaluation. Summaries, sweeps, the dashboard and
- * assignments all have it from here.
+ * Combines the workers' evaluation events into the result of a run and its learning curve. Each
+ * worker evaluates its local model; some evaluations also test the averaged model, the mean of all
+ * workers. Summaries, sweeps, the dashboard and assignments all use this. The keys are stored in
+ * files.
  */
 
 import { z } from 'zod'
@@ -17,14 +19,14 @@ import {
   userDataOf,
 } from '../../engine/index.ts'
 
-const size = z.number().min(0)
-const fraction = z.number().min(0).max(1)
+const amountSchema = z.number().min(0)
+const fractionSchema = z.number().min(0).max(1)
 
 /** Accuracies of the workers' local models, and of the averaged one; null if that was not tested. */
 export const scoresSchema = z.object({
-  mean: fraction,
-  worst: fraction,
-  averaged: fraction.nullable(),
+  mean: fractionSchema,
+  worst: fractionSchema,
+  averaged: fractionSchema.nullable(),
 })
 /** Accuracies as fractions, or losses in nats, of which the worst is the highest. */
 export type Scores = z.output<typeof scoresSchema>
@@ -41,11 +43,13 @@ export interface RunResult {
   regression: Record<'r2' | 'rmse' | 'mae', Scores> | null
   /** For classification, of the averaged model. A class without test examples has no recall. */
   classification: { balancedAccuracy: number; recall: (number | null)[]; support: number[] } | null
-  /** of the workers' local models, each on its own distribution; null unless they classify */
+  /**
+   * The accuracy of the local models, each on its worker's distribution; null unless they classify.
+   */
   personalizedAccuracy: { mean: number; worst: number } | null
   /**
-   * on how many examples the averaged model was tested, and each worker's own at least and at most;
-   * null in older files
+   * The numbers of test examples: for the averaged model, and the fewest and the most for a local
+   * model. Null in older files.
    */
   tested: {
     averaged: number | null
@@ -54,110 +58,128 @@ export interface RunResult {
     /** If the local models were tested on a sample: the averaged model's accuracy on that sample. */
     averagedAccuracyOnSample?: number
   } | null
-  /** when the averaged model was tested, which may have been earlier; null if it never was */
+  /** The step at which the averaged model was last tested; null if it never was. */
   averagedStep: number | null
-  /** at the same step */
+  /** The consensus distance at `averagedStep`. */
   consensusDistance: number | null
   /**
-   * accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed;
-   * null without clients, and with noise
+   * The 10th, 50th and 90th percentile of the clients' accuracies on their own examples. Null
+   * without clients, and with differential privacy.
    */
   clientAccuracy: { low: number; median: number; high: number } | null
-  /** payload and framing that a worker had sent, as the mean over the workers */
+  /** The payload and framing that a worker had sent, as the mean over the workers. */
   sentBytes: number
 }
 
 /**
- * Returns null before the first evaluation. Workers that were lost before the last one are left
- * out.
+ * Returns the result of the last evaluation, or null before the first. Workers that were lost
+ * before it are left out.
  * @param evaluations at least the last one of each worker
- * @param tested the last one that has tested the averaged model, if that was earlier
+ * @param lastAveraged the last one that has tested the averaged model, if that was earlier
  */
-export function runResult(
+export function computeRunResult(
   evaluations: readonly EvaluationEvent[],
-  tested?: EvaluationEvent,
+  lastAveraged?: EvaluationEvent,
 ): RunResult | null {
-  const step = evaluations.reduce((most, evaluation) => Math.max(most, evaluation.step), 0)
+  const step = evaluations.reduce((maxStep, evaluation) => Math.max(maxStep, evaluation.step), 0)
   const byRank = new Map(
     evaluations
       .filter((evaluation) => evaluation.step === step)
       .map((evaluation) => [evaluation.rank, evaluation]),
   )
   // Each page receives the events in another order, but their sums must be the same.
-  const last = [...byRank.values()].sort((a, b) => a.rank - b.rank)
-  if (last.length === 0) return null
-  const [accuracies, losses] = [last.map(({ accuracy }) => accuracy), last.map(({ loss }) => loss)]
-  const { clientsLow: low, clientsMedian: median, clientsHigh: high } = last[0]
-  const personalized = last
-    .flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])
-    .filter(Number.isFinite)
-  const counts = last.flatMap(({ examples }) => examples ?? [])
-  const onSamples = last.flatMap(({ averagedAccuracyOnSample }) => averagedAccuracyOnSample ?? [])
-  const common = tested ?? last[0]
-  const scoresOf = (
-    name: 'r2' | 'rmse' | 'mae',
-    averaged: number | null,
-    worstOf = Math.max,
-  ): Scores => {
-    const values = last.map((evaluation) => evaluation[name] ?? Number.NaN)
-    return { mean: meanOf(values), worst: worstOf(...values), averaged }
-  }
-  const {
-    averagedBalancedAccuracy: balancedAccuracy,
-    classSupport: support,
-    averagedClassAccuracy: recall,
-  } = common
+  const lastEvaluations = [...byRank.values()].sort((a, b) => a.rank - b.rank)
+  if (lastEvaluations.length === 0) return null
+  const accuracies = lastEvaluations.map(({ accuracy }) => accuracy)
+  const losses = lastEvaluations.map(({ loss }) => loss)
+  const { clientsLow: low, clientsMedian: median, clientsHigh: high } = lastEvaluations[0]
+  const averagedEvaluation = lastAveraged ?? lastEvaluations[0]
   return {
     step,
     accuracy: {
       mean: meanOf(accuracies),
       worst: Math.min(...accuracies),
-      averaged: common.averagedAccuracy,
+      averaged: averagedEvaluation.averagedAccuracy,
     },
-    loss: { mean: meanOf(losses), worst: Math.max(...losses), averaged: common.averagedLoss },
-    regression:
-      last[0].r2 == null
-        ? null
-        : {
-            r2: scoresOf('r2', common.averagedR2, Math.min),
-            rmse: scoresOf('rmse', common.averagedRmse),
-            mae: scoresOf('mae', common.averagedMae),
-          },
-    classification:
-      balancedAccuracy != null && support && recall
-        ? {
-            balancedAccuracy,
-            recall: recall.map((share, label) => (support[label] > 0 ? share : null)),
-            support,
-          }
-        : null,
-    personalizedAccuracy:
-      personalized.length > 0
-        ? { mean: meanOf(personalized), worst: Math.min(...personalized) }
-        : null,
-    tested:
-      counts.length > 0
-        ? {
-            averaged: common.averagedExamples,
-            fewest: Math.min(...counts),
-            most: Math.max(...counts),
-            ...(onSamples.length === last.length && {
-              averagedAccuracyOnSample: meanOf(onSamples),
-            }),
-          }
-        : null,
-    averagedStep: common.averagedAccuracy === null ? null : common.step,
-    consensusDistance: common.consensusDistance,
+    loss: {
+      mean: meanOf(losses),
+      worst: Math.max(...losses),
+      averaged: averagedEvaluation.averagedLoss,
+    },
+    regression: summarizeRegression(lastEvaluations, averagedEvaluation),
+    classification: summarizeClassification(averagedEvaluation),
+    personalizedAccuracy: summarizePersonalized(lastEvaluations),
+    tested: summarizeTestSizes(lastEvaluations, averagedEvaluation),
+    averagedStep: averagedEvaluation.averagedAccuracy === null ? null : averagedEvaluation.step,
+    consensusDistance: averagedEvaluation.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
-    sentBytes: meanOf(last.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes)),
+    sentBytes: meanOf(
+      lastEvaluations.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes),
+    ),
+  }
+}
+
+function summarizeRegression(
+  evaluations: readonly EvaluationEvent[],
+  averagedEvaluation: EvaluationEvent,
+): RunResult['regression'] {
+  if (evaluations[0].r2 == null) return null
+  const toScores = (
+    name: 'r2' | 'rmse' | 'mae',
+    averaged: number | null,
+    findWorst = Math.max,
+  ): Scores => {
+    const values = evaluations.map((evaluation) => evaluation[name] ?? Number.NaN)
+    return { mean: meanOf(values), worst: findWorst(...values), averaged }
+  }
+  return {
+    r2: toScores('r2', averagedEvaluation.averagedR2, Math.min),
+    rmse: toScores('rmse', averagedEvaluation.averagedRmse),
+    mae: toScores('mae', averagedEvaluation.averagedMae),
+  }
+}
+
+function summarizeClassification({
+  averagedBalancedAccuracy: balancedAccuracy,
+  classSupport: support,
+  averagedClassAccuracy: classAccuracy,
+}: EvaluationEvent): RunResult['classification'] {
+  if (balancedAccuracy == null || !support || !classAccuracy) return null
+  const recall = classAccuracy.map((accuracy, label) => (support[label] > 0 ? accuracy : null))
+  return { balancedAccuracy, recall, support }
+}
+
+function summarizePersonalized(
+  evaluations: readonly EvaluationEvent[],
+): RunResult['personalizedAccuracy'] {
+  const accuracies = evaluations
+    .flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])
+    .filter(Number.isFinite)
+  if (accuracies.length === 0) return null
+  return { mean: meanOf(accuracies), worst: Math.min(...accuracies) }
+}
+
+function summarizeTestSizes(
+  evaluations: readonly EvaluationEvent[],
+  averagedEvaluation: EvaluationEvent,
+): RunResult['tested'] {
+  const counts = evaluations.flatMap(({ examples }) => examples ?? [])
+  if (counts.length === 0) return null
+  const sampleAccuracies = evaluations.flatMap((event) => event.averagedAccuracyOnSample ?? [])
+  const haveAllSampled = sampleAccuracies.length === evaluations.length
+  return {
+    averaged: averagedEvaluation.averagedExamples,
+    fewest: Math.min(...counts),
+    most: Math.max(...counts),
+    ...(haveAllSampled && { averagedAccuracyOnSample: meanOf(sampleAccuracies) }),
   }
 }
 
 /**
- * Says on what the averaged model and the workers' own were tested: "10,000 test images", "250 test
- * images each". Null if that is unknown.
+ * Describes on what the averaged model and the local models (`own`) were tested, such as "10,000
+ * test images" and "250 test images each". Each is null if that is unknown.
  */
-export function testedOn(
+export function describeTestSets(
   tested: RunResult['tested'] | undefined,
   config: RunConfig,
 ): { averaged: string | null; own: string | null } {
@@ -165,71 +187,75 @@ export function testedOn(
     count?.toLocaleString('en-US'),
   )
   const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${nounsOf(config.dataset).examples}`
-  const whose =
+  const tester =
     getRunBehavior(config).firstTestsAveraged && !userDataOf(config)
       ? 'worker 0'
       : 'whoever tests, which no single file has'
   const isSplit = config.splitLocalTests && most !== averaged
-  const onSample = tested?.averagedAccuracyOnSample
-  let each = isSplit ? 'each, which together are the same ones' : 'each'
-  if (onSample !== undefined)
-    each = `each, on which the averaged model reaches ${(100 * onSample).toFixed(1)} %`
+  const sampleAccuracy = tested?.averagedAccuracyOnSample
+  let eachPhrase = isSplit ? 'each, which together are the same ones' : 'each'
+  if (sampleAccuracy !== undefined)
+    eachPhrase = `each, on which the averaged model reaches ${(100 * sampleAccuracy).toFixed(1)} %`
+  const personalNote = config.personal === 'none' ? '' : `, with the personal tensors of ${tester}`
+  const localCounts = fewest === most ? most : `${fewest} to ${most}`
   return {
-    averaged: averaged
-      ? `${averaged} ${examples}${config.personal === 'none' ? '' : `, with the personal tensors of ${whose}`}`
-      : null,
-    own: most ? `${fewest === most ? most : `${fewest} to ${most}`} ${examples} ${each}` : null,
+    averaged: averaged ? `${averaged} ${examples}${personalNote}` : null,
+    own: most ? `${localCounts} ${examples} ${eachPhrase}` : null,
   }
 }
 
 /**
- * Names the classes that the averaged model never finds, which a high accuracy can hide, and those
- * on which it was not tested.
+ * Returns notes that name the classes with a recall of 0, which a high accuracy can hide, and those
+ * on which the averaged model was not tested.
  */
-export function classNotes(
+export function listClassNotes(
   classification: RunResult['classification'] | undefined,
   config: RunConfig,
 ): string[] {
   const { recall = [], support = [] } = classification ?? {}
   const { classNames } = resolveInputFormat(config)
-  const missed = classNames.flatMap((name, label) =>
+  const missedClasses = classNames.flatMap((name, label) =>
     recall[label] === 0 ? [`${name} (0 of ${support[label]})`] : [],
   )
-  const untested = classNames.filter((_, label) => recall[label] === null)
+  const untestedClasses = classNames.filter((_, label) => recall[label] === null)
   return [
-    ...(missed.length > 0 ? [`The averaged model never finds ${named(missed)}.`] : []),
-    ...(untested.length > 0
-      ? [`The test set has no ${nounsOf(config.dataset).example} of ${named(untested)}.`]
+    ...(missedClasses.length > 0
+      ? [`The averaged model never finds ${named(missedClasses)}.`]
+      : []),
+    ...(untestedClasses.length > 0
+      ? [`The test set has no ${nounsOf(config.dataset).example} of ${named(untestedClasses)}.`]
       : []),
   ]
 }
 
 /**
- * Bytes that all workers, or all clients, would have sent to a server, as float32. Null until a
- * worker has finished.
+ * Returns the bytes that all workers, or all clients, would have sent to a server as float32. Null
+ * until a worker has finished.
  */
-export const serverBytesOf = (finished: readonly FinishedEvent[]): number | null =>
-  finished.length === 0 ? null : 4 * sum(finished.map(({ serverScalars }) => serverScalars.up))
+export const countServerBytes = (finishedEvents: readonly FinishedEvent[]): number | null =>
+  finishedEvents.length === 0
+    ? null
+    : 4 * sum(finishedEvents.map(({ serverScalars }) => serverScalars.up))
 
 /** One evaluation of the averaged model. */
 export const evaluationSchema = z.object({
   step: z.int().min(0),
-  epoch: size,
-  accuracy: fraction,
+  epoch: amountSchema,
+  accuracy: fractionSchema,
   /** Null also stands for infinity, which JSON lacks. */
   loss: z.number().nullable(),
-  consensusDistance: size.nullable(),
+  consensusDistance: amountSchema.nullable(),
   /**
    * Payload and framing sent by all workers up to this evaluation, or what clients would have sent
    * to a server.
    */
-  sentBytes: size,
-  seconds: size,
+  sentBytes: amountSchema,
+  seconds: amountSchema,
 })
 export type Evaluation = z.output<typeof evaluationSchema>
 
 /** More points than any figure can show. */
-export const MAX_POINTS = 1_000
+export const MAX_CURVE_POINTS = 1_000
 
 /** What a worker reports at an evaluation, without the results of single classes. */
 export type WorkerEvaluation = Omit<
@@ -238,40 +264,39 @@ export type WorkerEvaluation = Omit<
 >
 
 /**
- * For each evaluation, ascending, what the workers have reported, at their ranks. Those that were
- * lost have left a gap.
+ * Groups the workers' reports by step, ascending. Each group is indexed by rank, and has holes for
+ * workers that were lost.
  */
-export function evaluationsByStep(reports: Iterable<WorkerEvaluation>): WorkerEvaluation[][] {
-  const steps = new Map<number, WorkerEvaluation[]>()
+export function groupEvaluationsByStep(reports: Iterable<WorkerEvaluation>): WorkerEvaluation[][] {
+  const reportsByStep = new Map<number, WorkerEvaluation[]>()
   for (const report of reports) {
-    const workers = steps.get(report.step) ?? []
+    const workers = reportsByStep.get(report.step) ?? []
     workers[report.rank] = report
-    steps.set(report.step, workers)
+    reportsByStep.set(report.step, workers)
   }
-  return [...steps].sort(([a], [b]) => a - b).map(([, workers]) => workers)
+  return [...reportsByStep].sort(([a], [b]) => a - b).map(([, workers]) => workers)
 }
 
 /**
- * The curve of the averaged model, from what the workers have reported. Evaluations that did not
- * test it are left out.
- * @param secondsOf the time of an evaluation from those of its workers, whose clocks differ: their
- * mean in charts, and the latest in sweeps
- * @param most of a longer curve, only every second, third, ... point is kept, and the last
+ * Builds the learning curve of the averaged model. Evaluations that did not test it are left out.
+ * @param combineSeconds returns the time of an evaluation from those of its workers, whose clocks
+ * differ: their mean in charts, and the latest in sweeps
+ * @param maxPoints of a longer curve, only every second, third, ... point is kept, and the last
  */
-export function averagedCurve(
+export function buildAveragedCurve(
   reports: Iterable<WorkerEvaluation>,
-  secondsOf: (seconds: number[]) => number,
-  most = MAX_POINTS,
+  combineSeconds: (seconds: number[]) => number,
+  maxPoints = MAX_CURVE_POINTS,
 ): Evaluation[] {
   // What a lost worker had sent still counts.
-  const sent = new Map<number, number>()
-  const curve = evaluationsByStep(reports).flatMap((all): Evaluation[] => {
-    const workers = all.filter(Boolean)
+  const sentBytesByRank = new Map<number, number>()
+  const curve = groupEvaluationsByStep(reports).flatMap((reportsByRank): Evaluation[] => {
+    const workers = reportsByRank.filter(Boolean)
     for (const { rank, payloadBytes, framingBytes } of workers)
-      sent.set(rank, payloadBytes + framingBytes)
+      sentBytesByRank.set(rank, payloadBytes + framingBytes)
     const { step, epoch, averagedAccuracy, averagedLoss, consensusDistance } = workers[0]
     if (averagedAccuracy === null) return []
-    const seconds = secondsOf(workers.map((worker) => worker.seconds))
+    const seconds = combineSeconds(workers.map((worker) => worker.seconds))
     return [
       {
         step,
@@ -279,33 +304,35 @@ export function averagedCurve(
         accuracy: averagedAccuracy,
         loss: averagedLoss,
         consensusDistance,
-        sentBytes: sum(sent.values()),
+        sentBytes: sum(sentBytesByRank.values()),
         seconds,
       },
     ]
   })
-  const stride = Math.ceil(curve.length / most)
+  const stride = Math.ceil(curve.length / maxPoints)
   return curve.filter((_, i) => (curve.length - 1 - i) % stride === 0)
 }
 
 /**
- * The curve of a run with clients, in which every round sends the same amount. What the workers
- * send depends on how many of them play the clients.
+ * Replaces the bytes of a curve by those that the clients would have sent, which are the same in
+ * every round. What the workers send depends on how many of them simulate the clients.
  * @param bytes what all clients would have sent to a server after `steps` rounds
  */
-export const sentByClients = (
+export const withClientBytes = (
   curve: readonly Evaluation[],
   bytes: number,
   steps: number,
 ): Evaluation[] => curve.map((point) => ({ ...point, sentBytes: (bytes * point.step) / steps }))
 
 /**
- * The 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not the
- * seed of training.
+ * Returns the 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not
+ * the seed of training.
  */
-export function wilsonInterval(right: number, count: number): [number, number] {
+export function computeWilsonInterval(correctCount: number, count: number): [number, number] {
   const z = 1.959964
-  const half = z * Math.sqrt((right * (count - right)) / count + (z * z) / 4)
-  const [low, high] = [-half, half].map((side) => (right + (z * z) / 2 + side) / (count + z * z))
+  const halfWidth = z * Math.sqrt((correctCount * (count - correctCount)) / count + (z * z) / 4)
+  const [low, high] = [-halfWidth, halfWidth].map(
+    (side) => (correctCount + (z * z) / 2 + side) / (count + z * z),
+  )
   return [Math.max(0, low), Math.min(1, high)]
 }

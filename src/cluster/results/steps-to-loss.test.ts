@@ -9,15 +9,15 @@ it('interpolates between two evaluations', () => {
   expect(findStepsToLoss(createCurve(5, 4, 3, 2, 1), 2.75)).toBeCloseTo(32.5, 9)
 })
 
-it('does not take one lucky evaluation for having arrived', () => {
+it('does not count one lucky evaluation as reaching the target', () => {
   expect(findStepsToLoss(createCurve(2, 2, 1.4, 2, 2), 1.5)).toBeNull()
 })
 
-it('takes a missing loss for an infinite one', () => {
+it('treats a missing loss as infinite', () => {
   expect(findStepsToLoss(createCurve(null, 1, 1, 1), 1.5)).toBe(30)
 })
 
-it('ranks trials that arrive by their steps, then the others by their loss, and diverged ones last', () => {
+it('ranks trials that reach the target by their steps, then the others by their loss, and diverged ones last', () => {
   const ranked = [
     createCurve(2, 1, 1, 1, 1),
     createCurve(3, 3, 2, 1, 1),

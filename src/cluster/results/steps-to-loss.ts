@@ -4,15 +4,15 @@ import { sum } from '../../engine/index.ts'
 
 interface LossPoint {
   step: number
-  /** of the averaged model; null stands for infinity */
+  /** The loss of the averaged model. Null stands for infinity. */
   loss: number | null
 }
 
 const SMOOTHED_EVALUATIONS = 3
 
 /**
- * A centered moving average. At a constant learning rate the loss jitters, and a single lucky
- * evaluation should not count as having arrived.
+ * Returns a centered moving average. At a constant learning rate the loss jitters, and a single
+ * lucky evaluation should not count as reaching the target.
  */
 export function smoothLosses(curve: readonly LossPoint[]): { step: number; loss: number }[] {
   return curve.slice(SMOOTHED_EVALUATIONS - 1).map((_, first) => {

@@ -1,4 +1,7 @@
-/* The result of a run in one small object, such as its accuracy and the bytes that it has sent. */
+/*
+ * Builds the summary of a run (summary.json) from its metric events: its accuracy, its traffic, and
+ * more. The keys are stored in files and documented, so they must stay.
+ */
 
 import {
   type BackendChoice,
@@ -21,13 +24,13 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
-import { type Disagreement, disagreementsIn } from './disagreement.ts'
-import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
+import { type Disagreement, listDisagreements } from './disagreement.ts'
+import { computeRunResult, countServerBytes, type RunResult, type Scores } from './result.ts'
 import {
   describeRosterChanges,
   identifyRosterChange,
+  listEvaluationWarnings,
   listIndexWarnings,
-  warningsOf,
 } from './warnings.ts'
 
 /** Bytes sent, by purpose, and the payload also by what its vectors hold. */
@@ -48,16 +51,19 @@ export interface RunSummary {
   simulated: boolean
   config: StoredConfig
   /**
-   * what the resolver and the data pipeline had to say, such as settings without an effect; absent
-   * in older files
+   * Notes from resolving the settings and preparing the data, such as settings without an effect.
+   * Absent in older files.
    */
   notes?: string[]
   /**
-   * indices into a copy in another order, invariants that the last evaluation found broken, and
-   * workers that came or left (warnings.ts); absent in older files
+   * Warnings about the order of the data set, broken invariants, and workers that came or left
+   * (warnings.ts). Absent in older files.
    */
   warnings?: string[]
-  /** of a published data set, once the run has finished; absent in older files */
+  /**
+   * Which copy of a published data set was used. Set once the run has finished; absent in older
+   * files.
+   */
   datasetCopy?: DatasetCopy
   workers: {
     rank: number
@@ -67,15 +73,15 @@ export interface RunSummary {
     selfTest: SelfTest | null
     steps: number
     accuracy: number | null
-    /** on its own distribution */
+    /** The accuracy on the worker's own distribution. */
     personalizedAccuracy?: number
-    /** of its shard, once it has finished */
+    /** The effective number of classes of its shard, once it has finished. */
     effectiveClasses?: number
-    /** as in FinishedEvent */
+    /** The labels that make up most of its shard, as in `FinishedEvent`. */
     mainClasses?: number[]
-    /** for regression */
+    /** Only for regression. */
     r2?: number
-    /** mean cross-entropy on the test images, in nats; absent in older files */
+    /** The mean cross-entropy on the test examples, in nats. Absent in older files. */
     loss?: number | null
     imagesPerSecond: number | null
     sentBytes: SummedBytes
@@ -101,8 +107,8 @@ export interface RunSummary {
   /** From the last sketches; absent in runs without any. */
   disagreement?: Disagreement & { step: number }
   /**
-   * Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed.
-   * Null without clients, absent in older files.
+   * The 10th, 50th and 90th percentile of the clients' accuracies on their own examples. Null
+   * without clients, absent in older files.
    */
   clientAccuracy?: RunResult['clientAccuracy']
   /**
@@ -125,19 +131,18 @@ export interface RunSummary {
    */
   relativeCommunicationCost: number | null
   /**
-   * The paper's prose also allows counting a broadcast once for each worker, against 2 N D T.
-   * Absent where the above is null, and in older files.
+   * The same with a broadcast counted once for each worker, against 2 N D T, which the paper's text
+   * also allows. Absent where the above is null, and in older files.
    */
   relativeUnicastCost?: number
   /**
-   * Differential privacy: the most that the run can have revealed about one image
-   * (engine/protection/accountant.ts). Null without noise. With too little noise it is Infinity,
-   * which JSON writes as null too.
+   * The epsilon of differential privacy for one example (engine/protection/accountant.ts). Null
+   * without noise. With too little noise it is Infinity, which JSON writes as null too.
    */
   epsilon: number | null
   /**
-   * With noise: the budget as a model's file carries it on, and whether the noise follows from the
-   * seed.
+   * With differential privacy: the budget that a model's file carries on, and whether the noise
+   * follows from the public seed.
    */
   privacy?: Provenance['privacy']
   wallSeconds: number
@@ -150,7 +155,7 @@ export interface RunSummary {
 /** What a summary contains besides facts from the events. */
 export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'notes'> {
   config: RunConfig
-  /** whether a simulation has done some of the steps of this run in real tabs */
+  /** True if this is a run in real tabs of which a simulation has done some steps. */
   wasSimulated?: boolean
   /** Backend of each worker, by rank; null where it is unknown. */
   backends: readonly (BackendChoice | null)[]
@@ -162,28 +167,30 @@ export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'no
  * run. Events of one worker must arrive in order.
  */
 export class RunningSummary {
-  private readonly last = new Map<string, MetricEvent>()
+  private readonly lastEvents = new Map<string, MetricEvent>()
 
   constructor(readonly facts: SummaryFacts) {}
 
   add(event: MetricEvent): void {
+    // A `view` event reports a change of the roster, the set of workers that train.
     if (event.type === 'view') {
       const key = `view ${identifyRosterChange(event)}`
-      const known = this.last.get(key)
-      if (known?.type !== 'view' || event.step > known.step) this.last.set(key, event)
+      const previousEvent = this.lastEvents.get(key)
+      if (previousEvent?.type !== 'view' || event.step > previousEvent.step)
+        this.lastEvents.set(key, event)
       return
     }
-    const about = event.type === 'refused' ? ` ${event.sender} ${event.reason}` : ''
-    this.last.set(`${event.type} ${event.rank}${about}`, event)
+    const keySuffix = event.type === 'refused' ? ` ${event.sender} ${event.reason}` : ''
+    this.lastEvents.set(`${event.type} ${event.rank}${keySuffix}`, event)
   }
 
   /** Returns all events that it keeps. Another summary that receives them continues from here. */
   events(): MetricEvent[] {
-    return [...this.last.values()]
+    return [...this.lastEvents.values()]
   }
 
-  now(status: RunSummary['status']): RunSummary {
-    return summarize(this.facts, status, this.events())
+  build(status: RunSummary['status']): RunSummary {
+    return summarizeRun(this.facts, status, this.events())
   }
 }
 
@@ -191,28 +198,28 @@ export class RunningSummary {
  * Summarizes all events of a run, or the last of each type and worker. Events of one worker must be
  * in order.
  */
-export function summarize(
+export function summarizeRun(
   { run, simulated, config, backends, notes = [], wasSimulated = false }: SummaryFacts,
   status: RunSummary['status'],
   events: readonly MetricEvent[],
 ): RunSummary {
   // A worker that has joined later may be known only by its events.
   const workerCount = events.reduce((count, { rank }) => Math.max(count, rank + 1), backends.length)
-  const ofRank = Array.from({ length: workerCount }, (_, rank) =>
+  const eventsByRank = Array.from({ length: workerCount }, (_, rank) =>
     events.filter((event) => event.rank === rank),
   )
-  const workers = ofRank.map((_, rank) => {
+  const workers = eventsByRank.map((_, rank) => {
     const backend = backends[rank]
-    const last = ofRank[rank].findLast((event) => event.type === 'step')
-    const evaluation = ofRank[rank].findLast((event) => event.type === 'evaluation')
-    const finished = ofRank[rank].findLast((event) => event.type === 'finished')
+    const lastStep = eventsByRank[rank].findLast((event) => event.type === 'step')
+    const evaluation = eventsByRank[rank].findLast((event) => event.type === 'evaluation')
+    const finished = eventsByRank[rank].findLast((event) => event.type === 'finished')
     return {
       rank,
       backend: backend?.name ?? 'unknown',
       reason: backend?.reason ?? 'unknown',
       adapter: backend?.adapter ?? null,
       selfTest: backend?.selfTest ?? null,
-      steps: finished?.steps ?? last?.step ?? 0,
+      steps: finished?.steps ?? lastStep?.step ?? 0,
       accuracy: evaluation?.accuracy ?? null,
       ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
       ...(typeof evaluation?.personalizedAccuracy === 'number' && {
@@ -224,25 +231,29 @@ export function summarize(
       ...(finished?.mainClasses && { mainClasses: finished.mainClasses }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
-      sentBytes: finished?.sentBytes ?? sentUpTo(last),
+      sentBytes: finished?.sentBytes ?? readSentBytes(lastStep),
       waitedFor: finished?.waitedFor ?? null,
     }
   })
   const sentBytes: SummedBytes = { payload: 0, framing: 0, control: 0, byKind: zeroPayload() }
-  for (const { sentBytes: own } of workers) {
-    addBytes(sentBytes, own)
-    addPayload(sentBytes.byKind, own.byKind)
+  for (const worker of workers) {
+    addBytes(sentBytes, worker.sentBytes)
+    addPayload(sentBytes.byKind, worker.sentBytes.byKind)
   }
   const evaluations = events.filter((event) => event.type === 'evaluation')
-  const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
-  const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
+  const result = computeRunResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
+  const finished = eventsByRank.flatMap(
+    (workerValues) => workerValues.findLast((event) => event.type === 'finished') ?? [],
+  )
   const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
   const isGossipOnly =
     findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
-  const disagreement = disagreementsIn(
-    ofRank.flatMap((own) => own.findLast(({ type }) => type === 'sketch') ?? []),
+  const disagreement = listDisagreements(
+    eventsByRank.flatMap(
+      (workerValues) => workerValues.findLast(({ type }) => type === 'sketch') ?? [],
+    ),
   ).at(-1)
-  const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
+  const furthestStep = Math.max(0, ...workers.map((worker) => worker.steps))
   return {
     schema: 'tabswarm/summary/1',
     run,
@@ -252,12 +263,12 @@ export function summarize(
     notes,
     warnings: [
       ...listIndexWarnings(config, events),
-      ...warningsOf(config, evaluations),
+      ...listEvaluationWarnings(config, evaluations),
       ...describeRosterChanges(events),
     ],
     ...(finished[0]?.datasetCopy && { datasetCopy: finished[0].datasetCopy }),
     workers,
-    steps: furthest,
+    steps: furthestStep,
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
@@ -268,16 +279,17 @@ export function summarize(
     ...(disagreement && { disagreement }),
     ...(hasClients(config) && {
       clientAccuracy: result?.clientAccuracy ?? null,
-      clientBytes: serverBytesOf(finished),
+      clientBytes: countServerBytes(finished),
     }),
-    refused: refusals(events),
+    refused: summarizeRefusals(events),
     sentBytes,
     // Gossip takes a global average when workers come or go, which does not give it a server.
-    ...relativeCosts(hasClients(config) || isGossipOnly ? [] : finished, workerCount),
+    ...computeRelativeCosts(hasClients(config) || isGossipOnly ? [] : finished, workerCount),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce(
-      (most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most),
+      (maxSeconds, event) =>
+        'seconds' in event ? Math.max(maxSeconds, event.seconds) : maxSeconds,
       0,
     ),
     imagesPerSecond:
@@ -286,22 +298,26 @@ export function summarize(
   }
 }
 
-function refusals(events: readonly MetricEvent[]): RunSummary['refused'] {
-  const refused = new Map<string, RunSummary['refused'][number]>()
+function summarizeRefusals(events: readonly MetricEvent[]): RunSummary['refused'] {
+  const refusalsByKey = new Map<string, RunSummary['refused'][number]>()
   for (const event of events) {
     if (event.type !== 'refused') continue
     const { sender, reason, count } = event
     const key = `${sender} ${reason}`
-    refused.set(key, { sender, reason, count: Math.max(count, refused.get(key)?.count ?? 0) })
+    refusalsByKey.set(key, {
+      sender,
+      reason,
+      count: Math.max(count, refusalsByKey.get(key)?.count ?? 0),
+    })
   }
-  return [...refused.values()].sort((a, b) => a.sender - b.sender)
+  return [...refusalsByKey.values()].sort((a, b) => a.sender - b.sender)
 }
 
 /**
- * Bytes sent by a worker that has not finished. Its control bytes are unknown, because they are
- * counted only at the end.
+ * Returns the bytes sent by a worker that has not finished. Its control bytes are unknown, because
+ * they are counted only at the end.
  */
-function sentUpTo(step: StepEvent | undefined): SummedBytes {
+function readSentBytes(step: StepEvent | undefined): SummedBytes {
   return {
     payload: step?.payloadBytes ?? 0,
     framing: step?.framingBytes ?? 0,
@@ -310,14 +326,15 @@ function sentUpTo(step: StepEvent | undefined): SummedBytes {
   }
 }
 
-function relativeCosts(
+function computeRelativeCosts(
   finished: FinishedEvent[],
   workers: number,
 ): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
   const [first] = finished
   if (!first || first.serverScalars.down === 0) return { relativeCommunicationCost: null }
-  const up = sum(finished.map((event) => event.serverScalars.up))
-  const costWith = (copies: number) =>
-    (up + copies * first.serverScalars.down) / ((workers + copies) * first.parameters * first.steps)
-  return { relativeCommunicationCost: costWith(1), relativeUnicastCost: costWith(workers) }
+  const uploadedScalars = sum(finished.map((event) => event.serverScalars.up))
+  const computeCost = (broadcastCopies: number) =>
+    (uploadedScalars + broadcastCopies * first.serverScalars.down) /
+    ((workers + broadcastCopies) * first.parameters * first.steps)
+  return { relativeCommunicationCost: computeCost(1), relativeUnicastCost: computeCost(workers) }
 }

@@ -1,6 +1,7 @@
 /*
- * What must hold in every run, as its evaluations show it. A run that breaks one of these still
- * ends with a figure, so it has to say so.
+ * Warnings about a run, from its metric events: broken invariants, workers that do not learn, and
+ * changes of the roster (the workers that train), which `view` events report. Such a run still ends
+ * with an accuracy, so it has to say that something was wrong.
  */
 
 import type { ViewEvent } from '../../engine/index.ts'
@@ -33,70 +34,93 @@ const invariants = [
   ],
 ] as const
 
-/**
- * A worker has less than the first share of the way from guessing to always being right, and the
- * others more than the second.
- */
-const [AT_CHANCE, LEARNING] = [0.02, 0.25]
-/** With fewer test examples, luck can look like that. */
+/** A worker is stuck if its skill is below this, while the others' median is above the next. */
+const MAX_STUCK_SKILL = 0.02
+const MIN_LEARNING_SKILL = 0.25
+/** With fewer test examples, a worker can look stuck by bad luck. */
 const MIN_EXAMPLES = 50
 
-/** The same fault always gets the same sentence. @param evaluations the last one of each worker */
-export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEvent[]): string[] {
-  const step = evaluations.reduce((most, one) => Math.max(most, one.step), 0)
-  const last = evaluations.filter((one) => one.step === step && !isAttacker(config, one.rank))
-  const broken = invariants.flatMap(([field, limit, text]) =>
-    last.some((one) => Number(one[field]) > limit) ? [text] : [],
+/**
+ * Lists the warnings of the latest evaluation. The same fault always gets the same sentence.
+ * @param evaluations the last one of each worker
+ */
+export function listEvaluationWarnings(
+  config: RunConfig,
+  evaluations: readonly EvaluationEvent[],
+): string[] {
+  const step = evaluations.reduce((maxStep, evaluation) => Math.max(maxStep, evaluation.step), 0)
+  const lastEvaluations = evaluations.filter(
+    (evaluation) => evaluation.step === step && !isAttacker(config, evaluation.rank),
   )
-  if (2 * step < config.steps || findPartnerKind(config) === 'nobody') return broken
-  const gainOf = (score: number | null, { classAccuracy: { length } }: EvaluationEvent) =>
-    ((score ?? Number.NaN) * length - 1) / (length - 1)
-  const stuck = last.filter((one) => {
-    if ((one.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false
-    const others = last.flatMap((other) =>
-      other === one ? [] : gainOf(other.balancedAccuracy, other),
-    )
+  const invariantWarnings = invariants.flatMap(([field, limit, text]) =>
+    lastEvaluations.some((evaluation) => Number(evaluation[field]) > limit) ? [text] : [],
+  )
+  if (2 * step < config.steps || findPartnerKind(config) === 'nobody') return invariantWarnings
+
+  const stuckWorkers = lastEvaluations.filter((evaluation) => {
+    if ((evaluation.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false
+    const otherSkills = lastEvaluations.filter((other) => other !== evaluation).map(computeSkill)
     return (
-      gainOf(one.balancedAccuracy, one) < AT_CHANCE &&
-      others.length > 0 &&
-      medianOf(others) > LEARNING
+      computeSkill(evaluation) < MAX_STUCK_SKILL &&
+      otherSkills.length > 0 &&
+      medianOf(otherSkills) > MIN_LEARNING_SKILL
     )
   })
   return [
-    ...broken,
-    ...stuck.map(
+    ...invariantWarnings,
+    ...stuckWorkers.map(
       ({ rank }) => `The model of worker ${rank} stays at chance while the others learn.`,
     ),
   ]
 }
 
-/** Indices from other software count in the official order, which the run's copy may lack. */
+/** Rescales the balanced accuracy so that guessing gives 0 and a perfect model 1. */
+function computeSkill({ balancedAccuracy, classAccuracy }: EvaluationEvent): number {
+  const classCount = classAccuracy.length
+  return ((balancedAccuracy ?? Number.NaN) * classCount - 1) / (classCount - 1)
+}
+
+/** Warns if the user's own indices refer to a copy of the data set that lacks the official order. */
 export function listIndexWarnings(config: RunConfig, events: readonly MetricEvent[]): string[] {
   if (config.partition !== 'own-indices') return []
-  const [copy] = events.flatMap((event) => ('datasetCopy' in event && event.datasetCopy) || [])
-  const warning = copy && describeUnofficialOrder(config.dataset, copy.orderChecksum)
+  const [datasetCopy] = events.flatMap(
+    (event) => ('datasetCopy' in event && event.datasetCopy) || [],
+  )
+  const warning = datasetCopy && describeUnofficialOrder(config.dataset, datasetCopy.orderChecksum)
   return warning ? [warning] : []
 }
 
 /** Returns a function that takes a run's events, and returns each warning once. */
 export function watchForWarnings(config: RunConfig): (event: MetricEvent) => string[] {
-  const [last, told] = [new Map<number, EvaluationEvent>(), new Set<string>()]
-  let members = config.workers
-  const isNew = (text: string) => !told.has(text) && told.add(text)
+  const lastByRank = new Map<number, EvaluationEvent>()
+  const reportedWarnings = new Set<string>()
+  let rosterSize = config.workers
+  const markIfNew = (text: string) => {
+    if (reportedWarnings.has(text)) return false
+    reportedWarnings.add(text)
+    return true
+  }
   return (event) => {
-    if (event.type === 'view') members = event.members
-    if (event.type !== 'evaluation') return listIndexWarnings(config, [event]).filter(isNew)
-    const all = [...last.set(event.rank, event).values()].filter(({ step }) => step === event.step)
-    return (all.length >= members ? warningsOf(config, all) : []).filter(isNew)
+    if (event.type === 'view') rosterSize = event.members
+    if (event.type !== 'evaluation') return listIndexWarnings(config, [event]).filter(markIfNew)
+    lastByRank.set(event.rank, event)
+    const stepEvaluations = [...lastByRank.values()].filter(({ step }) => step === event.step)
+    return (
+      stepEvaluations.length >= rosterSize ? listEvaluationWarnings(config, stepEvaluations) : []
+    ).filter(markIfNew)
   }
 }
 
-/** A continued run counts its rosters from 1 again, so their number is not enough. */
+/**
+ * Returns a key for a change of the roster. A continued run numbers its rosters from 1 again, so
+ * the key includes the first sentence of the message.
+ */
 export const identifyRosterChange = ({ view, message }: ViewEvent): string =>
   `${view} ${message.split('. ')[0]}`
 
 /**
- * One sentence for each time that a worker came, left or restarted, which changes a run's result.
+ * Returns one sentence for each time that a worker came, left or restarted, which changes a run's
+ * result.
  */
 export function describeRosterChanges(events: readonly MetricEvent[]): string[] {
   const changes = new Map<string, ViewEvent>()
@@ -106,6 +130,6 @@ export function describeRosterChanges(events: readonly MetricEvent[]): string[] 
     // Every worker reports a change, but one that has just joined does not know the step yet.
     if (event.step > (changes.get(key)?.step ?? -1)) changes.set(key, event)
   }
-  const inOrder = [...changes.values()].sort((a, b) => a.step - b.step)
-  return inOrder.map(({ step, message }) => `The workers changed at step ${step}: ${message}`)
+  const sortedChanges = [...changes.values()].sort((a, b) => a.step - b.step)
+  return sortedChanges.map(({ step, message }) => `The workers changed at step ${step}: ${message}`)
 }

@@ -94,7 +94,7 @@ it('a client whose steps grow without limit ends a run, but not if clients are c
   expect(losses.every(Number.isFinite)).toBe(true)
 })
 
-it.each(['scaffold', 'fednova', 'feddyn', 'fedadam'])('so it is with %s', async (id) => {
+it.each(['scaffold', 'fednova', 'feddyn', 'fedadam'])('the same holds with %s', async (id) => {
   await expect(train(growing(), { algorithm: { id }, rounds: 20 })).rejects.toThrow(
     'training diverged',
   )
@@ -116,7 +116,7 @@ it.each<[string, RunConfigInput]>([
   ['one that is the only client of a worker', { clipClients: 1, workers: 10 }],
   ['a client that noise hides', { privacy: noise }],
   ['an image that noise hides', { ...alone, privacy: noise }],
-])('%s counts as one that has learned nothing if it has no finite numbers', async (_, input) => {
+])('%s counts as a zero update if it is not finite', async (_, input) => {
   const [one, other] = [
     await train(
       withAstray((gradient) => gradient.scale(Number.NaN)),

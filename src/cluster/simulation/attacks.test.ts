@@ -6,14 +6,14 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { withEvents } from '../results/events.fixture.ts'
+import { simulateWithEvents } from '../results/events.fixture.ts'
 import { WorkerExchange } from '../worker/worker-exchange.ts'
 import { simulate } from './simulation.ts'
 
 const backend = await openBackend(await chooseBackend('simd'))
 
 const runWith = (config: RunConfigInput) =>
-  withEvents(simulate, {
+  simulateWithEvents(simulate, {
     run: 'attack',
     config: parseRunConfig({
       workers: 4,
@@ -27,7 +27,7 @@ const runWith = (config: RunConfigInput) =>
     backend,
   })
 
-it('a worker that sends NaN stops nobody, and is told of by its neighbors, not at every step', async () => {
+it('a worker that sends NaN stops nobody, and its neighbors report it, but not at every step', async () => {
   const { summary, events } = await runWith({
     attack: 'nan',
     algorithm: { id: 'gt-dsum', localSteps: 1 },
@@ -74,7 +74,7 @@ async function combined(
   return arrays.map(([{ values }]) => values[0])
 }
 
-it('a defence leaves out as many vectors as there are attackers', async () => {
+it('robust aggregation leaves out as many vectors as there are attackers', async () => {
   const numbers = [1, 1, 1, 1, 3, 90, 90]
   const fedavg = { algorithm: { id: 'fedavg' }, attackers: 2 }
   expect(await combined({ ...fedavg, defence: 'trimmed-mean' }, numbers, 'average')).toEqual(

@@ -9,7 +9,7 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { injectDelay } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 
@@ -51,7 +51,7 @@ async function runWithHiccups(
         self,
         roster: { number: 1, members: ids },
         transport: network.transport(self),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
         backend: injectDelay(backend, faults),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),

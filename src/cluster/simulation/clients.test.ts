@@ -66,7 +66,7 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
   { id: 'scaffold' },
   { id: 'feddyn' },
 ])('many clients with $id', (algorithm) => {
-  it('compress their updates in the same way whoever plays them, and learn nearly the same with 8 bits', async () => {
+  it('compress their updates in the same way on any worker, and learn nearly the same with 8 bits', async () => {
     const sparse = {
       algorithm,
       compressor: { id: 'sampled-top-k', ratio: 0.1 },
@@ -87,7 +87,7 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
     expect(share).toBeCloseTo(algorithm.id === 'scaffold' ? 40.5 / 64 : 8.5 / 32, 3)
   })
 
-  it('give the same model to the last bit, however many workers play them', async () => {
+  it('give bitwise the same model, however many workers simulate them', async () => {
     const models = await Promise.all(
       [1, 3, 4].map(async (workers) => [...modelOf(await train({ algorithm, workers }))]),
     )
@@ -95,7 +95,7 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
     expect(models).toEqual([models[0], models[0], models[0]])
   })
 
-  it('go on elsewhere after the run was saved', async () => {
+  it('continue from a checkpoint in another simulation', async () => {
     const config = parseRunConfig({ ...many, algorithm, workers: 2 })
     let saved: WorkerState[] = []
     const run = async (from?: WorkerState[]) => {
@@ -127,7 +127,7 @@ it.each<RunConfigInput>([
   {},
   { candidates: 12 },
   { model: 'fast-bn', whitening: true, clientsPerRound: 2, localEpochs: 1, trainImages: 60 },
-])('learn the same from a file that is read while they learn as from memory: %j', async (input) => {
+])('learn the same when read from a file on demand as from memory: %j', async (input) => {
   const from = async (isOnDisk: boolean) => {
     const events: MetricEvent[] = []
     let readLater = 0
@@ -199,7 +199,7 @@ it('learn for themselves: the mean of all clients is not what one of them learns
   expect(one).not.toEqual(modelOf(await train({ algorithm: { id: 'fedavg' } })))
 })
 
-it('are hidden by noise, which is the same however many workers play them', async () => {
+it('get the same noise of differential privacy, however many workers simulate them', async () => {
   const privacy = (clip: number, noise: number) => ({ id: 'noise', clip, noise }) as const
   const noisy = { algorithm: { id: 'fedavg' }, privacy: privacy(0.01, 1) } as const
   const one = modelOf(await train(noisy))
@@ -220,7 +220,7 @@ it('are hidden by noise, which is the same however many workers play them', asyn
   expect(told.filter((value) => value !== null && !Number.isNaN(value))).toEqual([])
 })
 
-it('are chosen by their loss if asked, the same ones however many workers play them', async () => {
+it('are selected by their loss if asked, the same ones however many workers simulate them', async () => {
   const chosen = { algorithm: { id: 'fedavg' }, candidates: 20 } as const
   const one = modelOf(await train(chosen))
   expect(modelOf(await train({ ...chosen, workers: 3 }))).toEqual(one)
@@ -235,7 +235,7 @@ it('are chosen by their loss if asked, the same ones however many workers play t
   expect(modelOf(await train({ ...few, candidates: 7 }))).toEqual(modelOf(await train(few)))
 })
 
-it('tell in a round that takes long how many of them have learned', async () => {
+it('report during a long round how many of them have trained', async () => {
   const clock = vi.spyOn(performance, 'now')
   const told = async (msPerLook: number) => {
     let nowMs = 0
@@ -265,7 +265,7 @@ it('tell in a round that takes long how many of them have learned', async () => 
   clock.mockRestore()
 })
 
-it('tell how well the model serves them, in order', async () => {
+it('report ordered percentiles of the model’s accuracy on their data', async () => {
   const events = await train({ algorithm: { id: 'fedavg' }, workers: 2 })
   const last = events.findLast((event) => event.type === 'evaluation')
   const { clientsLow = null, clientsMedian = null, clientsHigh = null } = last ?? {}

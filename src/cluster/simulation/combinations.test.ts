@@ -13,7 +13,7 @@ import {
 } from '../../engine/index.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
-import { modelOfRun } from '../model-files/models-of-runs.ts'
+import { toModelWithProvenance } from '../model-files/models-of-runs.ts'
 import { readSafetensors, writeSafetensors } from '../model-files/safetensors.ts'
 import { simd, smallNetwork } from '../worker/cluster.fixture.ts'
 import { createSimulation, saveAllWorkers } from './simulation.ts'
@@ -105,7 +105,7 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
         ).toBe(whole.hash)
       const { images, labels } = await loadEvaluationSet(shapes10, config)
       const all = await classify(
-        readSafetensors(writeSafetensors(modelOfRun(config, whole.weights))),
+        readSafetensors(writeSafetensors(toModelWithProvenance(config, whole.weights))),
         images,
       )
       const right = labels.filter(

@@ -5,16 +5,20 @@ import {
   type Backend,
   chooseBackend,
   compressorsOf,
+  createPlainVectorSpace,
   findAlgorithm,
   getAlgorithmWithCompression,
   openBackend,
   parseRunConfig,
-  plainVectors,
   pullOf,
   type RunConfigInput,
   randomStream,
 } from '../../engine/index.ts'
-import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
+import {
+  batchNormSettings,
+  createSmallRunConfig,
+  trainAndCollect,
+} from '../gpu/small-run.fixture.ts'
 import { runQuadratic } from '../reference/quadratic-run.ts'
 import { createMixingSchedule } from '../worker/partners.ts'
 import { simulate } from './simulation.ts'
@@ -46,9 +50,9 @@ describe('a compressor that keeps everything changes nothing', () => {
     { algorithm: { id: 'scaffold', localSteps: 2 }, participation: 0.5 },
     uneven,
   ])('%j', async (input) => {
-    const plain = { ...withBatchNorm, workers: 4, steps: 6, learningRate: 0.02, ...input }
-    const gossips = findAlgorithm(smallRun(plain).algorithm)?.partners === 'neighbors'
-    const config = smallRun({
+    const plain = { ...batchNormSettings, workers: 4, steps: 6, learningRate: 0.02, ...input }
+    const gossips = findAlgorithm(createSmallRunConfig(plain).algorithm)?.partners === 'neighbors'
+    const config = createSmallRunConfig({
       ...plain,
       compressUpdates: true,
       compressor: { id: 'identity' },
@@ -58,8 +62,8 @@ describe('a compressor that keeps everything changes nothing', () => {
     // These models include their running statistics.
     expect(
       distance(
-        (await trained(config, backend)).model,
-        (await trained(smallRun(plain), backend)).model,
+        (await trainAndCollect(config, backend)).model,
+        (await trainAndCollect(createSmallRunConfig(plain), backend)).model,
       ),
     ).toBeLessThan(1e-4)
     expect(backend.allocations()).toBe(before)
@@ -99,7 +103,7 @@ describe('on quadratics whose optima differ', () => {
       ),
       exchange: { aggregation: config.aggregation },
     }
-    await runQuadratic(run, { vectors: plainVectors }, async (step, all) => {
+    await runQuadratic(run, { vectors: createPlainVectorSpace }, async (step, all) => {
       if (step === steps) model = await all[1].algorithm.model.read()
     })
     return model
@@ -170,9 +174,9 @@ describe('on quadratics whose optima differ', () => {
 it('D-Muon is GT-Muon on the complete graph, where the tracker is the mean gradient', async () => {
   const modelOf = async (input: RunConfigInput) =>
     (
-      await trained(
-        smallRun({
-          ...withBatchNorm,
+      await trainAndCollect(
+        createSmallRunConfig({
+          ...batchNormSettings,
           workers: 4,
           steps: 6,
           learningRate: 0.02,
@@ -199,7 +203,7 @@ it('the server answers with no more bytes than a worker sends', { tags: 'long' }
       valueBits: 1,
       compressDownlink,
     } as const
-    const config = smallRun({
+    const config = createSmallRunConfig({
       workers: 8,
       steps: 8,
       algorithm: { id: 'diloco', localSteps: 2 },

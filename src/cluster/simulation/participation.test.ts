@@ -48,6 +48,6 @@ it.each<[RunConfigInput, RegExp]>([
   [{ algorithm: { id: 'd2' } }, /D2|D²/],
   [{ algorithm: { id: 'd-sum' }, topology: 'exponential' }, /one way/],
   [{ algorithm: { id: 'local' } }, /nobody exchanges/],
-])('is refused with a reason where it would break the method: %o', (input, reason) => {
+])('is refused with a reason where it would break the algorithm: %o', (input, reason) => {
   expect(() => config(input)).toThrow(reason)
 })

@@ -1,6 +1,6 @@
 /*
- * Where a simulation computes: its backend, its threads, and the files that these need. Tabs, the
- * library, `lab simulate` and sweeps all ask here.
+ * Decides where a simulation computes: its backend and its number of threads. It also prepares the
+ * files that these need. Tabs, the library, `lab simulate` and sweeps all use this.
  */
 
 import {
@@ -12,7 +12,7 @@ import {
   type RunConfig,
   userDataOf,
 } from '../../engine/index.ts'
-import { type MachineMemory, memoryLine } from '../limits/memory.ts'
+import { checkMemory, type MachineMemory } from '../limits/memory.ts'
 import { countCpuThreads, openBackendFor } from '../threads/open-backend.ts'
 import { startBatchHelpers } from '../threads/thread-link.ts'
 import { createThreadedSimulation } from '../threads/threaded-simulation.ts'
@@ -20,87 +20,98 @@ import type { Cores, StartThread } from '../threads/types.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 import { createSimulation } from './simulation.ts'
 import type { Simulation, SimulationOptions } from './types.ts'
-import { type SimulationResult, type WholeRunOptions, wholeRun } from './whole-run.ts'
+import { runToSummary, type SimulationResult, type WholeRunOptions } from './whole-run.ts'
 
 /** What a machine offers to a simulation. */
 export interface Machine {
   backends: BackendSelector
   maxThreads: number
   startThread: StartThread
-  /** Takes up to `most` cores that nobody else uses. Absent: all are free. */
-  takeCores?(most: number): Promise<Cores>
+  /** Reserves up to `maxCount` cores that nobody else uses. If absent, all cores are free. */
+  takeCores?(maxCount: number): Promise<Cores>
   /**
    * Makes the files of a data set ready, which each thread then opens itself. Absent if threads
    * fetch them.
    */
   prepareDataset?(name: string): Promise<unknown>
   /**
-   * What workers need in the calling thread. Absent if that has to stay free, so that even a single
-   * worker gets another.
+   * The access to data for workers in the calling thread. Absent if that thread has to stay free,
+   * so that even a single worker gets another one.
    */
-  here?: DataAccess
-  /** null if its size is not known */
+  localDataAccess?: DataAccess
+  /** Null if the size of the memory is not known. */
   memory: MachineMemory | null
 }
 
-type Planned = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
-type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | 'dataAccess' | 'ports'>
+type PlacementRequest = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
+type PlacedOptions = Omit<
+  SimulationOptions,
+  'config' | 'links' | 'backend' | 'dataAccess' | 'ports'
+>
 
 export interface Placement {
   choice: BackendChoice
-  /** number of threads that have workers */
+  /** The number of threads that have workers. */
   threads: number
-  /** how much memory the run needs, as a sentence; null where that is not known, as on a GPU */
+  /** A sentence about the memory that the run needs; null where that is not known, as on a GPU. */
   memoryNote: string | null
   /** Prepares the workers. */
-  create(options: Options): Promise<Simulation>
+  create(options: PlacedOptions): Promise<Simulation>
   /**
-   * Runs them from the beginning to the summary. A single worker shares its batches with the other
-   * threads.
+   * Prepares and runs the workers, up to the summary. A single worker shares its batches with the
+   * other threads.
    */
-  simulate(options: Options & Omit<WholeRunOptions, 'config'>): Promise<SimulationResult>
+  simulate(options: PlacedOptions & Omit<WholeRunOptions, 'config'>): Promise<SimulationResult>
+  /** Releases the reserved cores. */
   release(): void
 }
 
 /**
- * @param backend one that is decided already
+ * @param backend a backend that is open already
  * @throws LabError if the backend, the memory or the data set is not available here
  */
 export async function placeSimulation(
-  { config, links, ...following }: Planned,
+  { config, links, ...progressOptions }: PlacementRequest,
   machine: Machine,
   backend?: Backend,
 ): Promise<Placement> {
-  const { backends, here, startThread, memory } = machine
-  const { maxThreads } = machine
-  const workers = { kind: 'simulated', hasLinks: Boolean(links) } as const
+  const { backends, localDataAccess, startThread, memory, maxThreads } = machine
+  const localWorkers = { kind: 'simulated', hasLinks: Boolean(links) } as const
   const computer = { backends, cores: maxThreads, startThread }
-  const opened = backend ?? (here && (await openBackendFor(config, workers, computer, following)))
-  const useful = Math.min(countCpuThreads(config, workers, maxThreads), config.workers)
-  const choice = opened?.choice ?? (await backends.choose(config.backend, config))
+  const localBackend =
+    backend ??
+    (localDataAccess && (await openBackendFor(config, localWorkers, computer, progressOptions)))
+  const usefulThreads = Math.min(countCpuThreads(config, localWorkers, maxThreads), config.workers)
+  const choice = localBackend?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
-  const wanted = isOnGpu(choice.name) ? 1 : useful
-  const cores = await machine.takeCores?.(wanted)
-  const threads = Math.max(1, cores?.count ?? wanted)
+  const wantedThreads = isOnGpu(choice.name) ? 1 : usefulThreads
+  const cores = await machine.takeCores?.(wantedThreads)
+  const threads = Math.max(1, cores?.count ?? wantedThreads)
   const release = () => cores?.release()
-  const create = (options: Options) =>
-    here && opened && threads === 1
-      ? createSimulation({ ...options, dataAccess: here, config, links, backend: opened })
+  const create = (options: PlacedOptions) =>
+    localDataAccess && localBackend && threads === 1
+      ? createSimulation({
+          ...options,
+          dataAccess: localDataAccess,
+          config,
+          links,
+          backend: localBackend,
+        })
       : createThreadedSimulation({ ...options, config, links, choice, threads, startThread })
   const simulate: Placement['simulate'] = ({ signal, ...options }) => {
     const helpers =
-      opened && config.workers === 1
-        ? startBatchHelpers(opened, machine.maxThreads - 1, startThread)
+      localBackend && config.workers === 1
+        ? startBatchHelpers(localBackend, machine.maxThreads - 1, startThread)
         : null
-    return wholeRun({ ...options, config, signal }, choice, (onEvent) =>
+    return runToSummary({ ...options, config, signal }, choice, (onEvent) =>
       create({ ...options, onEvent }),
     ).finally(helpers?.end)
   }
   try {
-    const memoryNote = isOnGpu(choice.name) ? null : await memoryLine(config, threads, memory)
-    if (hasFiles(config)) await machine.prepareDataset?.(config.dataset)
-    // Otherwise all threads would download it at once.
-    if (isPretrained(config.model)) await here?.loadBackbone?.()
+    const memoryNote = isOnGpu(choice.name) ? null : await checkMemory(config, threads, memory)
+    if (needsDatasetFiles(config)) await machine.prepareDataset?.(config.dataset)
+    // The backbone is cached now, or else all threads would download it at once.
+    if (isPretrained(config.model)) await localDataAccess?.loadBackbone?.()
     return { choice, threads, memoryNote, create, simulate, release }
   } catch (error) {
     release()
@@ -108,4 +119,5 @@ export async function placeSimulation(
   }
 }
 
-const hasFiles = (config: RunConfig) => config.dataset !== 'shapes10' && !userDataOf(config)
+const needsDatasetFiles = (config: RunConfig) =>
+  config.dataset !== 'shapes10' && !userDataOf(config)

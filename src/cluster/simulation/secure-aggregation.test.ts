@@ -12,7 +12,7 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker } from '../worker/types.ts'
 
@@ -54,7 +54,7 @@ async function run(input: RunConfigInput, vanishes = false) {
         self,
         roster,
         transport: network.transport(self),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
         backend,
         repeatable: true,
         renewRoster: () => {},
@@ -71,7 +71,7 @@ it.each<AlgorithmConfig>([
   { id: 'scaffold', localSteps: 2 },
   { id: 'gmc' },
 ])(
-  '$id behind masks: whoever is left goes on with one model when a worker vanishes in a round',
+  '$id with secure aggregation: the remaining workers continue with one model when a worker vanishes in a round',
   async (algorithm) => {
     const ends = await run(
       { algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'masks' } },
@@ -82,7 +82,7 @@ it.each<AlgorithmConfig>([
   },
 )
 
-it('simulated noise follows from the seed, and is behind masks as well', async () => {
+it('simulated noise follows from the seed, and is masked as well', async () => {
   const privacy = { id: 'masks-and-noise' as const }
   const [first, again, other] = [
     await run({ algorithm: { id: 'dmsgd' }, privacy }),

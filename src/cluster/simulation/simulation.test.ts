@@ -15,7 +15,7 @@ import {
   topologyNames,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import { withEvents } from '../results/events.fixture.ts'
+import { simulateWithEvents } from '../results/events.fixture.ts'
 import { createSimulation, simulate } from './simulation.ts'
 
 const small: RunConfigInput = {
@@ -38,7 +38,7 @@ const run = (
   onEvent?: (event: MetricEvent) => void,
   signal?: AbortSignal,
 ) =>
-  withEvents(simulate, {
+  simulateWithEvents(simulate, {
     run: 'test',
     config: parseRunConfig({ ...small, ...change }),
     backend,
@@ -48,7 +48,7 @@ const run = (
 
 describe('simulate', () => {
   it.each(algorithms.map(({ id }) => id))(
-    'runs %s to its end and says what happened',
+    'runs %s to its end and summarizes it',
     { tags: 'long' },
     async (id) => {
       const workers = findAlgorithm(id)?.maxWorkers ?? 3
@@ -145,7 +145,7 @@ describe('simulate', () => {
       )
   })
 
-  it('tells accuracies class by class that add up to the whole, and differ where the data do', async () => {
+  it('reports per-class accuracies that add up to the total, and differ where the data do', async () => {
     const testImages = 60
     const { events } = await run({
       steps: 12,
@@ -294,14 +294,14 @@ describe('simulate', () => {
     expect(summary.sentBytes.control).toBeGreaterThan(2 * 4 * modelBytes)
   })
 
-  it('keeps one model on all workers where the method says so, and apart where it does not', async () => {
+  it('keeps the same model on all workers if the algorithm says so, and different ones if not', async () => {
     expect((await run({ algorithm: { id: 'dmsgd' } })).summary.consensusDistance).toBeLessThan(1e-5)
     expect((await run({ algorithm: { id: 'd-psgd' } })).summary.consensusDistance).toBeGreaterThan(
       1e-3,
     )
   })
 
-  it('stops when asked, with what there is', async () => {
+  it('stops when asked, with a summary of what was done', async () => {
     const controller = new AbortController()
     const { summary } = await run(
       { steps: 1000 },
@@ -407,7 +407,7 @@ describe('createSimulation', () => {
     expect(hashes).toHaveLength(2 * config.workers)
   })
 
-  it('tells how much of its preparation is done, never less than before', async () => {
+  it('reports a progress of its preparation that never decreases', async () => {
     const fractions: number[] = []
     const simulation = await createSimulation({
       run: 'test',

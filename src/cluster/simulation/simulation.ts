@@ -1,6 +1,7 @@
 /*
- * All workers of a run in one process, without tabs or a network. They do what tabs do, only their
- * messages go through memory, so the results are the same.
+ * Simulates the workers of a run in one thread, without tabs or a network. They run the same code
+ * as tabs, only their messages go through memory, so the results are the same. A simulation in
+ * several threads (threads/threaded-simulation.ts) has one of these in each thread.
  */
 
 import {
@@ -19,7 +20,7 @@ import {
   type Roster,
   type SimulatedClock,
 } from '../../p2p/index.ts'
-import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
+import { checkAllClassesPresent, mergeShardClassCounts } from '../datasets/dataset-loader.ts'
 import type { RunData } from '../worker/data-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import type { RunWorker, TrainingFacts } from '../worker/types.ts'
@@ -32,15 +33,25 @@ import type {
   Simulation,
   SimulationOptions,
 } from './types.ts'
-import { type SimulationResult, wholeRun } from './whole-run.ts'
+import { runToSummary, type SimulationResult } from './whole-run.ts'
 
 /**
- * If the workers' models of text have more parameters together, only the first worker shows its
- * own.
+ * If all workers' language models together have more parameters, only the first is sent to the UI.
  */
-const MAX_SHOWN = 4_000_000
+const MAX_SHOWN_PARAMETERS = 4_000_000
 
-type ShownModels = Extract<Insight, { type: 'models' }>
+/**
+ * Returns whether an insight (data for the UI) is passed on. The models of many workers are large,
+ * so those of other workers than the first are passed on only where the UI shows each of them.
+ */
+function isWorthShowing(insight: Insight, config: SimulationOptions['config']): boolean {
+  if (insight.type !== 'models' || insight.rank === 0) return true
+  if (userDataOf(config) !== undefined || isPersonalized(config)) return true
+  return (
+    Boolean(modalityOf(config).showsEachModel) &&
+    insight.own.length * config.workers <= MAX_SHOWN_PARAMETERS
+  )
+}
 
 /**
  * Runs a whole simulation in this process, from its beginning to its summary. The signal stops its
@@ -48,47 +59,50 @@ type ShownModels = Extract<Insight, { type: 'models' }>
  * @throws LabError if the configuration asks for something that is not available here
  */
 export function simulate({ signal, ...options }: SimulationOptions): Promise<SimulationResult> {
-  return wholeRun({ ...options, signal }, options.backend.choice, (onEvent) =>
+  return runToSummary({ ...options, signal }, options.backend.choice, (onEvent) =>
     createSimulation({ ...options, onEvent }),
   )
 }
 
 /**
  * Prepares `config.workers` workers on a network in memory. They use the same trainers, exchange
- * and codec as tabs, so the numbers are the same too (bitwise on wasm). The signal ends the
+ * and codec as tabs, so the numbers are the same too (bitwise on the CPU). The signal ends the
  * preparation.
  * @throws LabError if the configuration asks for something that is not available here; the signal's
  * reason
  */
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
-  const workers = new WorkersHere(options)
+  const simulation = new SingleThreadSimulation(options)
   try {
     await withData({ ...options, together: options }, options.dataAccess ?? {}, (data) =>
-      workers.prepare(data),
+      simulation.prepare(data),
     )
-    return workers
+    return simulation
   } catch (error) {
-    workers.dispose()
+    simulation.dispose()
     throw error
   }
 }
 
 /** The part of a simulation that runs in this thread. */
-class WorkersHere implements LocalSimulation {
+class SingleThreadSimulation implements LocalSimulation {
+  /** The ranks of the workers in this thread. */
   private readonly ranks: number[]
   private readonly network: MemoryNetwork
   private readonly workers: RunWorker[] = []
   private readonly sharedDevice = new SharedDevice()
   private roster: Roster
-  private shards: number[][] = []
+  /** The number of examples of each class, by rank. */
+  private classCounts: number[][] = []
   /** Indices of workers that wait because of `runUntil`. */
-  private readonly waiting = new Set<number>()
-  private limit: number | null = null
-  private training = false
+  private readonly pausedIndices = new Set<number>()
+  /** The step before which the workers pause. */
+  private pauseStep: number | null = null
+  private isTraining = false
   /** What a worker has thrown after its `run` had ended. */
   private failure: unknown = null
-  /** Called when all workers wait or the run is over. */
-  private readonly savers: (() => void)[] = []
+  /** Wakes the calls of `save` when all workers have paused or the run is over. */
+  private readonly saveWaiters: (() => void)[] = []
 
   constructor(private readonly options: SimulationOptions) {
     const { config, links, ports = [] } = options
@@ -111,52 +125,48 @@ class WorkersHere implements LocalSimulation {
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
       signal?.throwIfAborted()
-      this.workers.push(await this.workerAt(rank, index, data))
+      this.workers.push(await this.createWorker(rank, index, data))
     }
-    this.shards = mergedCounts(
+    this.classCounts = mergeShardClassCounts(
       this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })),
     )
     // A single worker may lack classes: that shows what it would gain from others.
     if (this.ranks.length === config.workers && config.workers > 1)
-      refuseMissingClass(config, this.shards)
+      checkAllClassesPresent(config, this.classCounts)
   }
 
-  private async workerAt(rank: number, index: number, data: RunData): Promise<RunWorker> {
+  private async createWorker(rank: number, index: number, data: RunData): Promise<RunWorker> {
     const { run, config, backend, links, onEvent, onInsight, onPaused, onProgress } = this.options
-    const self = this.roster.members[rank]
-    const clock = this.network.clock(self)
-    const from = await readSavedWorker(this.options.saved, rank)
-    if (from?.clock) clock.restore(from.clock)
+    const selfId = this.roster.members[rank]
+    const clock = this.network.clock(selfId)
+    const savedState = await readSavedWorker(this.options.saved, rank)
+    if (savedState?.clock) clock.restore(savedState.clock)
     return createRunWorker({
       run,
       config,
-      self,
+      self: selfId,
       roster: this.roster,
-      from,
-      transport: this.network.transport(self),
+      from: savedState,
+      transport: this.network.transport(selfId),
       repeatable: true,
       evaluatesAtStart: this.options.evaluatesAtStart,
       load: data.load,
-      backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
-      // Simulated time follows from the real frames.
+      backend: links
+        ? withSimulatedClock(backend, clock)
+        : withBatchedWorkers(backend, this.ranks.length),
+      // Simulated time is computed from real frames, so with links, workers must not exchange
+      // vectors directly on the GPU.
       sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
-      // The models of many workers are large. Only with own data, text or personalization does each
-      // of them show something of its own.
       onInsight: (insight) => {
-        const isOfUse = ({ own }: ShownModels) =>
-          userDataOf(config) !== undefined ||
-          isPersonalized(config) ||
-          (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
-        if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight))
-          onInsight?.(insight)
+        if (isWorthShowing(insight, config)) onInsight?.(insight)
       },
       renewRoster: (message) =>
         (this.options.askForRoster ?? this.renewRoster)(`worker ${rank}: ${message}`),
       onPaused: (step) => {
-        this.waiting.add(index)
-        if (this.waiting.size < this.workers.length) return
-        this.tellSavers()
+        this.pausedIndices.add(index)
+        if (this.pausedIndices.size < this.workers.length) return
+        this.wakeSaveWaiters()
         onPaused?.(step)
       },
       onFailure: (error) => {
@@ -166,7 +176,10 @@ class WorkersHere implements LocalSimulation {
       onProgress: data.reportsProgress
         ? undefined
         : (stage, fraction) =>
-            onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
+            onProgress?.(
+              stage,
+              (index + computeReadyFraction(stage, fraction)) / this.ranks.length,
+            ),
     })
   }
 
@@ -177,11 +190,11 @@ class WorkersHere implements LocalSimulation {
   }
 
   get facts(): TrainingFacts {
-    return { ...this.workers[0].facts, shards: this.shards }
+    return { ...this.workers[0].facts, shards: this.classCounts }
   }
 
   async run(): Promise<boolean> {
-    this.training = true
+    this.isTraining = true
     try {
       const finished = await Promise.all(this.workers.map((worker) => worker.run()))
       if (this.failure) throw this.failure
@@ -190,38 +203,39 @@ class WorkersHere implements LocalSimulation {
       this.stop()
       throw error
     } finally {
-      this.training = false
-      this.tellSavers()
+      this.isTraining = false
+      this.wakeSaveWaiters()
     }
   }
 
   runUntil(step: number | null): number {
-    if (step !== this.limit) {
-      this.waiting.clear()
+    if (step !== this.pauseStep) {
+      this.pausedIndices.clear()
       // Only completed steps are counted: the furthest worker may be in its next step, and no
       // worker can be beyond that.
-      const soonest = findRoundEnd(
+      const earliestPauseStep = findRoundEnd(
         this.options.config,
         Math.max(...this.workers.map(({ steps }) => steps)) + 1,
       )
-      this.limit = step === null ? null : Math.max(step, soonest)
-      for (const worker of this.workers) worker.runUntil(this.limit)
+      this.pauseStep = step === null ? null : Math.max(step, earliestPauseStep)
+      for (const worker of this.workers) worker.runUntil(this.pauseStep)
     }
-    return this.limit ?? Number.POSITIVE_INFINITY
+    return this.pauseStep ?? Number.POSITIVE_INFINITY
   }
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
-    const during = this.training
-    while (this.training && this.waiting.size < this.workers.length)
-      await new Promise<void>((resolve) => this.savers.push(resolve))
-    if (during && !this.training) throw new Error('the run was over before all workers waited')
-    const clocks = this.options.links && this.clocks()
+    const wasTraining = this.isTraining
+    while (this.isTraining && this.pausedIndices.size < this.workers.length)
+      await new Promise<void>((resolve) => this.saveWaiters.push(resolve))
+    if (wasTraining && !this.isTraining)
+      throw new Error('the run was over before all workers waited')
+    const clocks = this.options.links && this.listClocks()
     for (const [i, worker] of this.workers.entries())
       yield { ...(await worker.save()), ...(clocks && { clock: clocks[i].save() }) }
   }
 
   simulatedTime(): SimulatedTime | undefined {
-    return this.options.links && longest(this.clocks())
+    return this.options.links && findSlowestTime(this.listClocks())
   }
 
   stop(): void {
@@ -233,12 +247,12 @@ class WorkersHere implements LocalSimulation {
     this.sharedDevice.clear()
   }
 
-  private clocks(): SimulatedClock[] {
+  private listClocks(): SimulatedClock[] {
     return this.ranks.map((rank) => this.network.clock(this.roster.members[rank]))
   }
 
-  private tellSavers(): void {
-    for (const tell of this.savers.splice(0)) tell()
+  private wakeSaveWaiters(): void {
+    for (const wake of this.saveWaiters.splice(0)) wake()
   }
 }
 
@@ -255,37 +269,37 @@ export async function saveAllWorkers(
 }
 
 /** Returns the backend, which may compute the gradients of this many workers at once. */
-function inStep(backend: Backend, workers: number): Backend {
+function withBatchedWorkers(backend: Backend, workerCount: number): Backend {
   const { reopen } = backend
   return {
     ...backend,
-    reopen: reopen && (async () => inStep(await reopen(), workers)),
-    runner: (model) => backend.runner(model, workers),
+    reopen: reopen && (async () => withBatchedWorkers(await reopen(), workerCount)),
+    runner: (model) => backend.runner(model, workerCount),
   }
 }
 
 /** Returns the backend, which adds the time of every gradient to a worker's simulated clock. */
-function onClock(backend: Backend, clock: SimulatedClock): Backend {
+function withSimulatedClock(backend: Backend, clock: SimulatedClock): Backend {
   const { reopen } = backend
   return {
     ...backend,
-    reopen: reopen && (async () => onClock(await reopen(), clock)),
+    reopen: reopen && (async () => withSimulatedClock(await reopen(), clock)),
     runner(model) {
       const runner = backend.runner(model)
       return {
         ...runner,
-        async gradient(at, batch, into) {
-          const start = performance.now()
-          await runner.gradient(at, batch, into)
+        async gradient(parameters, batch, gradient) {
+          const startMs = performance.now()
+          await runner.gradient(parameters, batch, gradient)
           await runner.loss()
-          clock.advance((performance.now() - start) / 1000)
+          clock.advance((performance.now() - startMs) / 1000)
         },
       }
     },
   }
 }
 
-function longest(clocks: SimulatedClock[]): SimulatedTime {
+function findSlowestTime(clocks: SimulatedClock[]): SimulatedTime {
   const { seconds, computingSeconds, communicatingSeconds } = clocks.reduce((a, b) =>
     b.seconds > a.seconds ? b : a,
   )
@@ -293,8 +307,8 @@ function longest(clocks: SimulatedClock[]): SimulatedTime {
 }
 
 /**
- * Returns how much of a worker is ready, which never falls: it loads its images first, then its
+ * Returns the fraction of a worker's preparation that is done: it loads its data first, then its
  * model.
  */
-const partReady = (stage: string, fraction: number) =>
+const computeReadyFraction = (stage: string, fraction: number) =>
   stage === 'model' ? (1 + fraction) / 2 : fraction / 2

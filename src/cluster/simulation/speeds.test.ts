@@ -28,7 +28,7 @@ it('gives each worker the steps that it has time for, from all to a quarter of t
   expect(countActiveWorkers(config({}), 4)).toBeCloseTo((12 + 6 + 4 + 3) / 12, 12)
 })
 
-it('draws from the seed who is how fast', () => {
+it('draws the workers’ speeds from the seed', () => {
   const drawn = Array.from({ length: 20 }, (_, seed) => ownSteps({ seed }).join())
   expect(drawn).toEqual(Array.from({ length: 20 }, (_, seed) => ownSteps({ seed }).join()))
   expect(new Set(drawn).size).toBeGreaterThan(5)
@@ -61,7 +61,7 @@ it('lets the slower ones rest at the end of each round', async () => {
   }
 })
 
-it('is refused where a method needs the same steps of all', () => {
+it('is refused where an algorithm needs the same number of steps from all workers', () => {
   expect(() => config({ algorithm: { id: 'd-sum' } })).toThrow(
     /^speedRatio: got 4; allowed: 1 with D-SUM, .* fednova/,
   )

@@ -17,8 +17,8 @@ import {
   speeches,
 } from '../../engine/index.ts'
 import { exposureOf } from '../../extras/own-data/text/exposure.ts'
-import { trainedIn } from '../model-files/models-of-runs.ts'
-import { withEvents } from '../results/events.fixture.ts'
+import { toTrainedModel } from '../model-files/models-of-runs.ts'
+import { simulateWithEvents } from '../results/events.fixture.ts'
 import { simulate } from './simulation.ts'
 
 const AUTHORS = ['Ann', 'Bob', 'Eve']
@@ -65,7 +65,7 @@ async function run(change: RunConfigInput) {
     ...change,
   })
   const backend = await openBackend(await chooseBackend('simd'))
-  const result = await withEvents(simulate, {
+  const result = await simulateWithEvents(simulate, {
     run: 'text',
     config,
     dataAccess: { openDataset },
@@ -75,7 +75,7 @@ async function run(change: RunConfigInput) {
   return { ...result, insights }
 }
 
-it('workers with an author each learn what all of them say, and show passages of their own', async () => {
+it('workers with one author each learn the texts of all, and show passages of their own', async () => {
   const { summary, events, insights } = await run({
     dataset: 'speeches',
     partition: 'owners',
@@ -100,7 +100,7 @@ it('workers with an author each learn what all of them say, and show passages of
   }
 })
 
-it('teaches everyone’s model the secret of one worker', async () => {
+it('leaks one worker’s canary into every worker’s model', async () => {
   const { summary, insights } = await run({
     dataset: 'speeches',
     secret: 'My code is 4711.',
@@ -114,13 +114,13 @@ it('teaches everyone’s model the secret of one worker', async () => {
   })
   const models = insights.find((insight) => insight.type === 'models')
   if (!models) throw new Error('the run has shown no models')
-  const trained = trainedIn(summary.config, models.averaged)
+  const trained = toTrainedModel(summary.config, models.averaged)
   const rankOf = (code: string) => exposureOf(trained, { beginning: 'My code is ', code }).rank
   expect(rankOf('4711')).toBe(1)
   expect(rankOf('7411'), 'the same digits in another order').toBeGreaterThan(100)
 })
 
-it('shortens gradients to the longest that is allowed, and leaves others as they are', async () => {
+it('clips gradients to the clipping norm, and leaves shorter ones as they are', async () => {
   const start = initialParameters(buildModel('cnn-tiny', shapes10.manifest), 42)
   const moved = async (clipNorm: number) => {
     const { insights } = await run({

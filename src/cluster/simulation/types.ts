@@ -1,3 +1,7 @@
+/*
+ * The interface of a simulation: all workers of a run in one process, in one thread or in several.
+ */
+
 import type { Backend, Insight, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
 import type { ClockState, LinkModel } from '../../p2p/index.ts'
 import type { DataAccess, DataRun } from '../worker/data-loader.ts'
@@ -47,7 +51,7 @@ export interface SimulationOptions extends Pick<DataRun, 'brought'> {
    * default all are in this thread.
    */
   ports?: readonly (MessagePort | null)[]
-  /** With other threads: has `renewRoster` called in all of them. */
+  /** In a simulation with several threads: makes all of them call `renewRoster`. */
   askForRoster?(message: string): void
   signal?: AbortSignal
 }
@@ -75,5 +79,6 @@ export interface Simulation extends Training {
 export interface LocalSimulation extends Simulation {
   /** Also returns the step before which the workers will wait; Infinity for null. */
   runUntil(step: number | null): number
+  /** Gives all workers a new roster with the same members. `message` says why. */
   renewRoster(message: string): void
 }

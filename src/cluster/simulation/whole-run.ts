@@ -1,5 +1,5 @@
 import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
-import { Checkpointing, type OnSave } from '../checkpoint/checkpointing.ts'
+import { Checkpointing, type CheckpointSink } from '../checkpoint/checkpointing.ts'
 import { RunningSummary, type RunSummary } from '../results/summary.ts'
 import type { SimulatedTime, Simulation, SimulationOptions } from './types.ts'
 
@@ -19,8 +19,8 @@ export interface WholeRunOptions {
    * Receives all workers between two rounds, at intervals and once more before the signal stops
    * them. All events up to that point, and no later ones, have been reported before.
    */
-  onSave?: OnSave
-  /** Whether it also receives them after the last step, so that the run can be made longer. */
+  onSave?: CheckpointSink
+  /** Whether `onSave` is also called after the last step, so that the run can be made longer. */
   savesEnd?: boolean
   signal?: AbortSignal
 }
@@ -29,29 +29,30 @@ export interface WholeRunOptions {
  * Runs a simulation from its beginning to its summary. The signal stops its training; the summary
  * then covers what was done.
  */
-export async function wholeRun(
+export async function runToSummary(
   { run, config, onBegin, onEvent, onSave, savesEnd, signal }: WholeRunOptions,
   /** Backend of each worker. */
   choice: BackendChoice,
   prepare: (onEvent: (event: MetricEvent) => void) => Promise<Simulation>,
 ): Promise<SimulationResult> {
-  let running: RunningSummary | null = null
+  let runningSummary: RunningSummary | null = null
   const simulation = await prepare((event) => {
-    running?.add(event)
+    runningSummary?.add(event)
     onEvent?.(event)
   })
-  const saving = onSave && !signal?.aborted ? new Checkpointing(simulation, onSave) : null
-  const stop = () => void (saving ? saving.saveAndStop() : simulation.stop())
+  const checkpointing = onSave && !signal?.aborted ? new Checkpointing(simulation, onSave) : null
+  const stop = () => void (checkpointing ? checkpointing.saveAndStop() : simulation.stop())
   try {
     const backends = Array.from({ length: config.workers }, () => ({
       ...choice,
       selfTest: simulation.facts.selfTest,
     }))
-    running = new RunningSummary({ run, config, backends, simulated: true })
-    onBegin?.(running)
+    runningSummary = new RunningSummary({ run, config, backends, simulated: true })
+    onBegin?.(runningSummary)
     signal?.addEventListener('abort', stop)
     if (signal?.aborted) stop()
-    const summary = running.now((await (saving ?? simulation).run()) ? 'finished' : 'stopped')
+    const isFinished = await (checkpointing ?? simulation).run()
+    const summary = runningSummary.build(isFinished ? 'finished' : 'stopped')
     if (savesEnd && summary.status === 'finished') await onSave?.(simulation.save())
     const simulatedTime = simulation.simulatedTime()
     return { summary: simulatedTime ? { ...summary, simulatedTime } : summary }

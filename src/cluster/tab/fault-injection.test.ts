@@ -7,7 +7,7 @@ import {
   type StepEvent,
 } from '../../engine/index.ts'
 import { createMemoryNetwork, type PeerId, type Transport } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 import { type Faults, injectDelay, injectMessageLoss, noFaults } from './fault-injection.ts'
 
@@ -39,7 +39,7 @@ async function runWith(faults: Faults): Promise<MetricEvent[]> {
         self,
         roster: { number: 1, members: ids },
         transport: injectMessageLoss(network.transport(self), own, () => draws.shift() ?? 1),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
         backend: injectDelay(backend, own),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),

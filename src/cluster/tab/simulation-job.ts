@@ -38,7 +38,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       takeCores: platform.takeCores,
       prepareDataset: platform.ownFiles?.openDataset,
       startThread: (onBroken) => platform.createThreadStarter(datasetsUrl)(onBroken),
-      here: this.resources.createDataAccess(datasetsUrl),
+      localDataAccess: this.resources.createDataAccess(datasetsUrl),
     }
   }
 

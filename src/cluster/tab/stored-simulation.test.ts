@@ -32,7 +32,7 @@ function memoryStore() {
     listWholeSteps: async () => [...files.keys()],
     async load(_, step) {
       const file = files.get(step)
-      return file ? (await openCheckpoint(file)).worker : null
+      return file ? (await openCheckpoint(file)).readWorker : null
     },
     delete: async () => files.clear(),
   }

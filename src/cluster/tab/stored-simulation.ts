@@ -5,7 +5,7 @@
  */
 
 import { logIgnored, messageOf, type RunConfig } from '../../engine/index.ts'
-import { checkpointPieces } from '../checkpoint/checkpoint.ts'
+import { streamCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
@@ -70,9 +70,9 @@ export class StoredSimulation extends Checkpointing {
     return hasFinished
   }
 
-  override saveNoMore(): void {
+  override disableSaving(): void {
     this.hasEnded = true
-    super.saveNoMore()
+    super.disableSaving()
   }
 
   private async store(all: AsyncIterator<SimulatedWorkerState>): Promise<void> {
@@ -85,13 +85,13 @@ export class StoredSimulation extends Checkpointing {
       this.refuse(
         `its ${config.workers} workers take ${formatMegabytes(bytes)}, and the page stores at most ${formatMegabytes(MAX_BYTES)} of a run`,
       )
-      return this.saveNoMore()
+      return this.disableSaving()
     }
     const next = () =>
       all.next().catch((error) => {
         // Workers can be read to their end until the run is over. That is no problem of the
         // storage.
-        this.saveNoMore()
+        this.disableSaving()
         throw error
       })
     // Reading one worker ahead lets training go on while the last one is written.
@@ -105,7 +105,7 @@ export class StoredSimulation extends Checkpointing {
     try {
       await this.checkpoints.write(
         { run, step, bytes },
-        checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 }),
+        streamCheckpoint({ run, simulated: true, config, workers, events: [], metrics: 0 }),
       )
       if (!this.hasEnded) this.listener.onStored(step)
     } catch (error) {

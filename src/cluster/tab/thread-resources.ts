@@ -4,7 +4,7 @@
 
 import { type Backend, BackendSelector } from '../../engine/index.ts'
 import { Ledger, type PeerId } from '../../p2p/index.ts'
-import { filesAt } from '../datasets/fetch-backbone.ts'
+import { createServerDataAccess } from '../datasets/fetch-backbone.ts'
 import { startBatchHelpers } from '../threads/thread-link.ts'
 import type { DataAccess } from '../worker/data-loader.ts'
 import { noFaults } from './fault-injection.ts'
@@ -71,7 +71,7 @@ export class ThreadResources {
       take: (wanted: number) => platform.takeCores(Math.min(wanted, this.maxThreads, limit)),
       start: platform.createThreadStarter(datasetsUrl),
     }
-    const files = platform.ownFiles ?? filesAt(datasetsUrl)
+    const files = platform.ownFiles ?? createServerDataAccess(datasetsUrl)
     return { ...files, sources: platform.sources, threads }
   }
 

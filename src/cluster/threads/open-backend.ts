@@ -1,6 +1,6 @@
 /*
- * The one rule by which workers get the GPU or the CPU. The first screen's estimate, tabs and
- * simulations all ask here, so that a run takes what was announced.
+ * Decides whether workers get the GPU or the CPU. The start page's estimate, tabs and simulations
+ * all use this one rule, so that a run takes the backend that was announced.
  */
 
 import {
@@ -8,19 +8,21 @@ import {
   type BackendName,
   type BackendSelector,
   buildBaseModel,
+  getWorkload,
   LARGE_MODEL_SIZE,
   meanOf,
   modalityOf,
   type RunConfig,
-  workloadOf,
 } from '../../engine/index.ts'
 import type { SimulationOptions } from '../simulation/types.ts'
 import { ThreadLink } from './thread-link.ts'
 import type { StartThread } from './types.ts'
 
-/** A batch has few parts, so one worker gains little from more threads than these. */
+/**
+ * A batch is split into only a few parts, so one worker gains little from more threads than these.
+ */
 const THREADS_PER_WORKER = 2
-/** Each has a model of its own in memory. */
+/** The threads of a measurement are limited, because each has a model of its own in memory. */
 const MAX_MEASURING_THREADS = 16
 
 /** The workers that share this computer's GPU and cores. */
@@ -31,15 +33,15 @@ export type LocalWorkers =
 
 export interface Computer {
   backends: BackendSelector
-  /** the number of cores that all its workers may use together */
+  /** The number of cores that all its workers may use together. */
   cores: number
   startThread: StartThread
 }
 
-/** The number of threads on which these workers would train on a CPU. */
+/** Returns the number of threads on which these workers would train on a CPU. */
 export function countCpuThreads(config: RunConfig, workers: LocalWorkers, cores: number): number {
   if (workers.kind === 'tabs') return Math.min(cores, THREADS_PER_WORKER * workers.count)
-  // Behind the backbone there is little to train, and each thread would embed all test images.
+  // A head on the frozen backbone is little work, and each thread would embed all test images.
   if (modalityOf(config).needsBackbone) return 1
   return Math.min(cores, Math.max(THREADS_PER_WORKER, config.workers))
 }
@@ -52,10 +54,10 @@ export function openBackendFor(
   { signal, onProgress }: Pick<SimulationOptions, 'signal' | 'onProgress'> = {},
 ): Promise<Backend> {
   const threads = countCpuThreads(config, workers, cores)
-  const sharesSteps = workers.kind === 'simulated' && !workers.hasLinks
-  return backends.open(config.backend, workloadOf(config, sharesSteps ? config.workers : 1), {
+  const batchesWorkers = workers.kind === 'simulated' && !workers.hasLinks
+  return backends.open(config.backend, getWorkload(config, batchesWorkers ? config.workers : 1), {
     cores: threads,
-    sharers: workers.kind === 'tabs' ? workers.count : 1,
+    workloadCount: workers.kind === 'tabs' ? workers.count : 1,
     measureContendedMs: ({ name }) => measureContendedStepMs(config, name, threads, startThread),
     signal,
     onProgress,
@@ -63,12 +65,12 @@ export function openBackendFor(
 }
 
 /**
- * The mean time of one worker's step while so many threads compute. Null if they cannot be started,
- * or would need too much memory.
+ * Measures the mean time of one worker's step while this many threads compute. Resolves with null
+ * if they cannot be started, or would need too much memory.
  */
 export async function measureContendedStepMs(
   config: RunConfig,
-  cpu: BackendName,
+  cpuBackend: BackendName,
   threadCount: number,
   startThread: StartThread,
 ): Promise<number | null> {
@@ -77,11 +79,11 @@ export async function measureContendedStepMs(
   try {
     while (threads.length < Math.min(threadCount, MAX_MEASURING_THREADS))
       threads.push(new ThreadLink(startThread))
-    const times = await Promise.all(
-      threads.map((thread) => thread.call((remote) => remote.timeStep(config, cpu))),
+    const stepTimesMs = await Promise.all(
+      threads.map((thread) => thread.call((remote) => remote.timeStep(config, cpuBackend))),
     )
     // Fast and slow cores add up their steps per second, not their times.
-    return 1 / meanOf(times.map((stepMs) => 1 / stepMs))
+    return 1 / meanOf(stepTimesMs.map((stepMs) => 1 / stepMs))
   } catch {
     return null
   } finally {

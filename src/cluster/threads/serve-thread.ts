@@ -1,6 +1,7 @@
 /*
- * The far side of a further thread. It computes only one of these: some of a simulation's workers,
- * parts of a worker's batches, a measurement, or what a data source asks for. Each thread has a
+ * The code that runs inside an additional thread. It exposes functions with Comlink, which
+ * thread-link.ts calls. A thread has one of these jobs: some of a simulation's workers, parts of
+ * one worker's batches, a measurement of speed, or the work of a data source. Each thread has a
  * backend of its own.
  */
 
@@ -10,16 +11,16 @@ import {
   type BackendName,
   BackendSelector,
   chooseBackend,
+  getWorkload,
   type Insight,
   LabError,
   logIgnored,
   type MetricEvent,
+  measureSustainedStepMs,
   openHelper,
   type RunConfig,
   type SelectorOptions,
-  sustainedStepMs,
   type ThreadPort,
-  workloadOf,
 } from '../../engine/index.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import type {
@@ -30,14 +31,14 @@ import type {
 import type { DataAccess } from '../worker/data-loader.ts'
 
 /** Events are collected for this long, because their receiver shares the CPU with the workers. */
-const BATCH_MS = 100
+const EVENT_BATCH_MS = 100
 
 /** The workers that a thread is to prepare. */
-export interface ThreadOrder
+export interface ThreadAssignment
   extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought' | 'evaluatesAtStart'> {
   choice: BackendChoice
   /** Whether the thread asks for the state of each of its workers. */
-  restored: boolean
+  isRestored: boolean
   ports: (MessagePort | null)[]
 }
 
@@ -47,81 +48,89 @@ export interface ThreadListener
     Pick<SimulationOptions, 'onInsight' | 'onPaused' | 'onProgress' | 'askForRoster'>
   > {
   onEvents(events: MetricEvent[]): void
-  savedWorker(rank: number): Promise<SimulatedWorkerState>
+  readSavedWorker(rank: number): Promise<SimulatedWorkerState>
 }
 
 /** A LabError on its way between threads. */
 export type ThreadFailure = Pick<LabError, 'kind' | 'message' | 'stack'>
 
-export type ThreadFunctions = ReturnType<typeof functionsOf>
+export type ThreadFunctions = ReturnType<typeof createThreadFunctions>
 
 export function serveThread(
   port: ThreadPort,
   dataAccess: DataAccess,
-  selecting?: SelectorOptions,
+  selectorOptions?: SelectorOptions,
 ): void {
-  const all = Object.assign(
-    functionsOf(dataAccess, selecting),
+  const functions = Object.assign(
+    createThreadFunctions(dataAccess, selectorOptions),
     ...(dataAccess.sources ?? []).map(({ inThreads }) => inThreads),
   )
-  const keepingKind =
-    (call: (...args: unknown[]) => unknown) =>
-    async (...args: unknown[]) => {
-      try {
-        return await call(...args)
-      } catch (error) {
-        throw error instanceof LabError
-          ? ({
-              kind: error.kind,
-              message: error.message,
-              stack: error.stack,
-            } satisfies ThreadFailure)
-          : error
-      }
-    }
-  expose(Object.fromEntries(Object.keys(all).map((name) => [name, keepingKind(all[name])])), port)
+  const entries = Object.keys(functions).map((name) => [name, preserveErrorKind(functions[name])])
+  expose(Object.fromEntries(entries), port)
 }
 
-function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
+/** Wraps a function to throw a LabError as a plain object, because Comlink would drop its `kind`. */
+function preserveErrorKind(call: (...args: unknown[]) => unknown) {
+  return async (...args: unknown[]) => {
+    try {
+      return await call(...args)
+    } catch (error) {
+      if (!(error instanceof LabError)) throw error
+      const { kind, message, stack } = error
+      throw { kind, message, stack } satisfies ThreadFailure
+    }
+  }
+}
+
+function createThreadFunctions(dataAccess: DataAccess, selectorOptions?: SelectorOptions) {
   let helper: Awaited<ReturnType<typeof openHelper>>
   let simulation: LocalSimulation
-  let reports: ReturnType<typeof reportsTo>
-  let saving: ReturnType<LocalSimulation['save']>
+  let reporter: ReturnType<typeof createReporter>
+  let savedStates: ReturnType<LocalSimulation['save']>
   return {
+    /** Makes this a helper thread, which computes parts of another thread's batches. */
     async help(backend: BackendName) {
       helper = await openHelper(backend)
     },
     computeParts: ((job) => helper.computeParts(job)) as typeof helper.computeParts,
     computeLayer: ((job) => helper.computeLayer(job)) as typeof helper.computeLayer,
 
-    async timeStep(config: RunConfig, cpu: BackendName) {
-      const workload = workloadOf(config)
-      return sustainedStepMs(await new BackendSelector(selecting).open(cpu, workload), workload)
+    /** Measures the sustained time of a training step, in milliseconds. */
+    async timeStep(config: RunConfig, cpuBackend: BackendName) {
+      const workload = getWorkload(config)
+      return measureSustainedStepMs(
+        await new BackendSelector(selectorOptions).open(cpuBackend, workload),
+        workload,
+      )
     },
 
-    async prepare({ choice, restored, ...order }: ThreadOrder, listener: ThreadListener) {
-      const { config, links, ports } = order
-      reports = reportsTo(listener as unknown as Remote<ThreadListener>)
+    async prepare(
+      { choice, isRestored, ...assignment }: ThreadAssignment,
+      listener: ThreadListener,
+    ) {
+      const { config, links, ports } = assignment
+      reporter = createReporter(listener as unknown as Remote<ThreadListener>)
       // The choice has been made, and asking a browser for its adapter again takes time.
       const backends = new BackendSelector({
-        ...selecting,
-        chooseBackend: async (wish) => (wish === choice.name ? choice : chooseBackend(wish)),
+        ...selectorOptions,
+        chooseBackend: async (requestedName) =>
+          requestedName === choice.name ? choice : chooseBackend(requestedName),
       })
       simulation = await createSimulation({
         dataAccess,
-        ...order,
-        ...reports.handlers,
-        backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),
-        saved: restored ? (rank: number) => listener.savedWorker(rank) : undefined,
-        askForRoster: ports.some(Boolean) ? reports.handlers.askForRoster : undefined,
+        ...assignment,
+        ...reporter.handlers,
+        backend: await backends.open(choice.name, getWorkload(config, links ? 1 : config.workers)),
+        saved: isRestored ? (rank: number) => listener.readSavedWorker(rank) : undefined,
+        askForRoster: ports.some(Boolean) ? reporter.handlers.askForRoster : undefined,
       })
-      await reports.delivered()
+      await reporter.flush()
       return simulation.facts
     },
 
     /** `finished` is false if the run was stopped before its end. */
     async run() {
-      const finished = await simulation.run().finally(reports.delivered)
+      const finished = await simulation.run().finally(reporter.flush)
       return { finished, simulatedTime: simulation.simulatedTime() }
     },
 
@@ -129,10 +138,10 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
      * Like `save` of a simulation, but for one worker at a time. Null if there are no more, or the
      * run is over.
      */
-    async save(which: 'first' | 'next') {
-      if (which === 'first') saving = simulation.save()
-      const next = await saving.next().catch(logIgnored('storage', 'saving a worker', null))
-      await reports.delivered()
+    async save(position: 'first' | 'next') {
+      if (position === 'first') savedStates = simulation.save()
+      const next = await savedStates.next().catch(logIgnored('storage', 'saving a worker', null))
+      await reporter.flush()
       return next?.value ?? null
     },
 
@@ -143,10 +152,11 @@ function functionsOf(dataAccess: DataAccess, selecting?: SelectorOptions) {
 }
 
 /**
- * A listener has a channel of its own. So whoever answers a call first waits for `delivered`, or
- * the answer could overtake the last reports.
+ * Returns the handlers that forward a simulation's reports to the listener. The listener has a
+ * message channel of its own, so a function must await `flush` before it returns, or its result
+ * could overtake the last reports.
  */
-function reportsTo(listener: Remote<ThreadListener>) {
+function createReporter(listener: Remote<ThreadListener>) {
   let batch: MetricEvent[] = []
   let sentAtMs = performance.now()
   const sendBatch = () => {
@@ -158,7 +168,7 @@ function reportsTo(listener: Remote<ThreadListener>) {
   const handlers = {
     onEvent(event: MetricEvent) {
       batch.push(event)
-      if (performance.now() - sentAtMs >= BATCH_MS) void sendBatch()
+      if (performance.now() - sentAtMs >= EVENT_BATCH_MS) void sendBatch()
     },
     onPaused(step: number) {
       void sendBatch()
@@ -168,5 +178,5 @@ function reportsTo(listener: Remote<ThreadListener>) {
     onProgress: (stage: string, fraction: number) => void listener.onProgress(stage, fraction),
     askForRoster: (message: string) => void listener.askForRoster(message),
   }
-  return { handlers, delivered: sendBatch }
+  return { handlers, flush: sendBatch }
 }

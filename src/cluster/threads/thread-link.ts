@@ -1,4 +1,6 @@
-/* This side of a further thread, in which `serveThread` exposes functions with Comlink. */
+/*
+ * The caller's side of an additional thread, in which `serveThread` exposes functions with Comlink.
+ */
 
 import { type Remote, wrap } from 'comlink'
 import { type Backend, LabError, logIgnored, type ThreadPort } from '../../engine/index.ts'
@@ -6,20 +8,20 @@ import type { ThreadFailure, ThreadFunctions } from './serve-thread.ts'
 import type { SimulationThread, StartThread } from './types.ts'
 
 /**
- * Comlink would wait forever for a thread that has died, and loses the kind of a LabError. Calls
- * through this do neither.
+ * Starts a thread and calls its functions. Unlike plain Comlink, a call rejects if the thread dies,
+ * and a LabError keeps its `kind`.
  */
 export class ThreadLink<Functions = ThreadFunctions> {
   readonly port: ThreadPort
   readonly end: SimulationThread['end']
   private readonly remote: Remote<Functions>
-  private readonly waiting = new Set<(error: Error) => void>()
-  private broken: Error | null = null
+  private readonly pendingRejects = new Set<(error: Error) => void>()
+  private crashError: Error | null = null
 
-  constructor(start: StartThread, onBroken?: () => void) {
-    const thread = start((error) => {
-      this.broken ??= error
-      for (const reject of this.waiting) reject(error)
+  constructor(startThread: StartThread, onBroken?: () => void) {
+    const thread = startThread((error) => {
+      this.crashError ??= error
+      for (const reject of this.pendingRejects) reject(error)
       onBroken?.()
     })
     this.port = thread.port
@@ -27,18 +29,18 @@ export class ThreadLink<Functions = ThreadFunctions> {
     this.remote = wrap<Functions>(thread.port)
   }
 
-  call<Result>(use: (remote: Remote<Functions>) => Promise<Result>): Promise<Result> {
-    if (this.broken) return Promise.reject(this.broken)
+  call<Result>(invoke: (remote: Remote<Functions>) => Promise<Result>): Promise<Result> {
+    if (this.crashError) return Promise.reject(this.crashError)
     return new Promise((resolve, reject) => {
-      this.waiting.add(reject)
-      use(this.remote)
-        .then(resolve, (thrown) => reject(errorOf(thrown)))
-        .finally(() => this.waiting.delete(reject))
+      this.pendingRejects.add(reject)
+      invoke(this.remote)
+        .then(resolve, (thrown) => reject(restoreError(thrown)))
+        .finally(() => this.pendingRejects.delete(reject))
     })
   }
 }
 
-const errorOf = (thrown: Error | ThreadFailure): Error =>
+const restoreError = (thrown: Error | ThreadFailure): Error =>
   thrown instanceof Error
     ? thrown
     : Object.assign(new LabError(thrown.kind, thrown.message), { stack: thrown.stack })
@@ -52,9 +54,10 @@ export function startBatchHelpers(
   count: number,
   startThread: StartThread,
 ): { end(): void } {
-  let ready: ThreadPort[] | null = []
+  // Null after `end`.
+  let readyPorts: ThreadPort[] | null = []
   const end = () => {
-    ready = null
+    readyPorts = null
     // The backend itself now computes the parts that they had been asked for.
     shareBatches?.([])
     for (const thread of threads) void thread.end()
@@ -67,8 +70,9 @@ export function startBatchHelpers(
     thread
       .call((remote) => remote.help(choice.name))
       .then(() => {
-        ready &&= [...ready, thread.port]
-        if (ready) shareBatches?.(ready)
+        if (!readyPorts) return
+        readyPorts = [...readyPorts, thread.port]
+        shareBatches?.(readyPorts)
       })
       // Without this thread, training only takes longer.
       .catch(logIgnored('run', 'starting a helper thread'))

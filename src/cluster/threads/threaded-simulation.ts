@@ -3,7 +3,7 @@
 import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
 import { logIgnored } from '../../engine/index.ts'
-import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
+import { checkAllClassesPresent, mergeShardClassCounts } from '../datasets/dataset-loader.ts'
 import { readSavedWorker } from '../simulation/simulation.ts'
 import type {
   SimulatedTime,
@@ -12,7 +12,7 @@ import type {
   SimulationOptions,
 } from '../simulation/types.ts'
 import type { TrainingFacts } from '../worker/types.ts'
-import type { ThreadFunctions, ThreadListener, ThreadOrder } from './serve-thread.ts'
+import type { ThreadAssignment, ThreadFunctions, ThreadListener } from './serve-thread.ts'
 import { ThreadLink } from './thread-link.ts'
 import type { StartThread } from './types.ts'
 
@@ -34,70 +34,76 @@ export interface ThreadedSimulationOptions
 export async function createThreadedSimulation(
   options: ThreadedSimulationOptions,
 ): Promise<Simulation> {
-  const workers = new WorkersInThreads(options)
+  const simulation = new ThreadedSimulation(options)
   try {
-    await workers.prepare()
-    return workers
+    await simulation.prepare()
+    return simulation
   } catch (error) {
-    await workers.dispose()
+    await simulation.dispose()
     throw error
   }
 }
 
 /** All workers of a simulation, in several threads. */
-class WorkersInThreads implements Simulation {
+class ThreadedSimulation implements Simulation {
   private readonly threads: ThreadLink[]
   /** Index of the thread that has each worker, by rank. */
-  private readonly threadOf: number[]
+  private readonly threadByRank: number[]
   /** How much of the preparation each thread has done. */
-  private readonly fractions: number[]
-  private factsOf: TrainingFacts[] = []
-  private shards: number[][] = []
-  private times: SimulatedTime[] = []
+  private readonly progressByThread: number[]
+  private factsByThread: TrainingFacts[] = []
+  private classCounts: number[][] = []
+  private simulatedTimes: SimulatedTime[] = []
   /** The step before which the workers of each thread wait. */
-  private readonly waiting: (number | null)[]
+  private readonly pausedStepByThread: (number | null)[]
   /** The step before which all workers will wait. */
-  private target: number | null = null
+  private pauseStep: number | null = null
   /** Settles when the threads have carried out the last `runUntil`. */
-  private limited: Promise<void> = Promise.resolve()
+  private lastRunUntil: Promise<void> = Promise.resolve()
   /**
    * Settles when the last saved worker has been read. They are read one at a time, because together
    * they may be too large for the memory.
    */
-  private restored: Promise<unknown> = Promise.resolve()
+  private lastRestore: Promise<unknown> = Promise.resolve()
 
   constructor(private readonly options: ThreadedSimulationOptions) {
-    const { config, threads: count, startThread } = options
+    const { config, threads: threadCount, startThread } = options
     // Neighbors share a thread, because on a ring they send to each other. With clients, the first
-    // workers may have one more to play, so they are spread.
-    this.threadOf = Array.from({ length: config.workers }, (_, rank) =>
-      config.clients > 0 ? rank % count : Math.floor((rank * count) / config.workers),
+    // workers may have one more client to simulate, so they are spread.
+    this.threadByRank = Array.from({ length: config.workers }, (_, rank) =>
+      config.clients > 0 ? rank % threadCount : Math.floor((rank * threadCount) / config.workers),
     )
-    this.fractions = new Array(count).fill(0)
-    this.waiting = new Array(count).fill(null)
-    this.threads = Array.from({ length: count }, () => new ThreadLink(startThread))
+    this.progressByThread = new Array(threadCount).fill(0)
+    this.pausedStepByThread = new Array(threadCount).fill(null)
+    this.threads = Array.from({ length: threadCount }, () => new ThreadLink(startThread))
   }
 
   async prepare(): Promise<void> {
     const { config, signal } = this.options
-    this.factsOf = await Promise.race([Promise.all(this.orderPreparation()), abortOf(signal)])
-    this.shards = mergedCounts(
-      this.threadOf.map((thread, worker) => ({ worker, counts: this.factsOf[thread].shards })),
+    this.factsByThread = await Promise.race([
+      Promise.all(this.prepareThreads()),
+      rejectOnAbort(signal),
+    ])
+    this.classCounts = mergeShardClassCounts(
+      this.threadByRank.map((thread, worker) => ({
+        worker,
+        counts: this.factsByThread[thread].shards,
+      })),
     )
-    refuseMissingClass(config, this.shards)
+    checkAllClassesPresent(config, this.classCounts)
   }
 
   get facts(): TrainingFacts {
-    return { ...this.factsOf[0], shards: this.shards }
+    return { ...this.factsByThread[0], shards: this.classCounts }
   }
 
   async run(): Promise<boolean> {
     try {
-      const ends = await Promise.all(
+      const outcomes = await Promise.all(
         this.threads.map((thread) => thread.call((remote) => remote.run())),
       )
-      this.times = ends.flatMap(({ simulatedTime }) => simulatedTime ?? [])
-      return ends.every(({ finished }) => finished)
+      this.simulatedTimes = outcomes.flatMap(({ simulatedTime }) => simulatedTime ?? [])
+      return outcomes.every(({ finished }) => finished)
     } catch (error) {
       this.stop()
       throw error
@@ -106,35 +112,34 @@ class WorkersInThreads implements Simulation {
 
   runUntil(step: number | null): void {
     // An error in a thread is reported by `run`.
-    this.limited = this.limited
-      .then(() => this.limit(step))
+    this.lastRunUntil = this.lastRunUntil
+      .then(() => this.setPauseStep(step))
       .catch(logIgnored('run', 'limiting the threads’ steps'))
   }
 
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
-    await this.limited
-    for (const [rank, thread] of this.threadOf.entries()) {
-      const worker = await this.threads[thread].call((remote) =>
-        remote.save(this.threadOf.indexOf(thread) === rank ? 'first' : 'next'),
-      )
+    await this.lastRunUntil
+    for (const [rank, thread] of this.threadByRank.entries()) {
+      const position = this.threadByRank.indexOf(thread) === rank ? 'first' : 'next'
+      const worker = await this.threads[thread].call((remote) => remote.save(position))
       if (!worker) throw new Error('the run was over before all workers waited')
       yield worker
     }
   }
 
   simulatedTime(): SimulatedTime | undefined {
-    return this.times.toSorted((a, b) => b.totalSeconds - a.totalSeconds).at(0)
+    return this.simulatedTimes.toSorted((a, b) => b.totalSeconds - a.totalSeconds).at(0)
   }
 
   stop(): void {
-    this.tellAll((remote) => remote.stop())
+    this.callAllThreads((remote) => remote.stop())
   }
 
   async dispose(): Promise<void> {
     await Promise.all(this.threads.map((thread) => thread.end()))
   }
 
-  private listenerTo(thread: number): ThreadListener {
+  private createListener(thread: number): ThreadListener {
     const { onEvent, onInsight, onProgress } = this.options
     return {
       onEvents(events) {
@@ -142,80 +147,87 @@ class WorkersInThreads implements Simulation {
       },
       onInsight: (insight) => onInsight?.(insight),
       onPaused: (step) => {
-        this.waiting[thread] = step
-        this.checkWhetherAllWait()
+        this.pausedStepByThread[thread] = step
+        this.reportIfAllPaused()
       },
       onProgress: (stage, fraction) => {
-        this.fractions[thread] = fraction
-        onProgress?.(stage, this.fractions.reduce((sum, one) => sum + one) / this.fractions.length)
+        this.progressByThread[thread] = fraction
+        const total = this.progressByThread.reduce((sum, threadFraction) => sum + threadFraction)
+        onProgress?.(stage, total / this.progressByThread.length)
       },
-      askForRoster: (message) => this.tellAll((remote) => remote.renewRoster(message)),
-      savedWorker: (rank) => this.savedWorker(rank),
+      askForRoster: (message) => this.callAllThreads((remote) => remote.renewRoster(message)),
+      readSavedWorker: (rank) => this.readSavedWorkerInTurn(rank),
     }
   }
 
-  private orderPreparation(): Promise<TrainingFacts>[] {
+  private prepareThreads(): Promise<TrainingFacts>[] {
     const { run, config, choice, links, saved, brought, evaluatesAtStart } = this.options
-    const channels = channelsBetween(this.threads.length)
+    const channels = createChannelMesh(this.threads.length)
     return this.threads.map((thread, i) => {
-      const order: ThreadOrder = {
+      const assignment: ThreadAssignment = {
         run,
         config,
         choice,
         links,
         evaluatesAtStart,
-        restored: saved !== undefined,
-        brought: brought?.map((examples, rank) => (this.threadOf[rank] === i ? examples : null)),
-        ports: this.threadOf.map((other) => channels[i][other]),
+        isRestored: saved !== undefined,
+        // A thread gets only those of the user's own examples that belong to its workers.
+        brought: brought?.map((examples, rank) =>
+          this.threadByRank[rank] === i ? examples : null,
+        ),
+        ports: this.threadByRank.map((otherThread) => channels[i][otherThread]),
       }
       const ports = channels[i].filter((port) => port !== null)
       return thread.call((remote) =>
-        remote.prepare(transfer(order, ports), proxy(this.listenerTo(i))),
+        remote.prepare(transfer(assignment, ports), proxy(this.createListener(i))),
       )
     })
   }
 
-  private savedWorker(rank: number): Promise<SimulatedWorkerState> {
-    const worker = this.restored.then(async () => {
+  private readSavedWorkerInTurn(rank: number): Promise<SimulatedWorkerState> {
+    const worker = this.lastRestore.then(async () => {
       const saved = await readSavedWorker(this.options.saved, rank)
       if (saved) return saved
       throw new Error(`worker ${rank} was not saved`)
     })
-    this.restored = worker.catch(logIgnored('run', 'restoring a worker'))
+    this.lastRestore = worker.catch(logIgnored('run', 'restoring a worker'))
     return worker
   }
 
-  private async limit(step: number | null): Promise<void> {
-    this.target = null
+  /** Makes all threads pause before the same step, or resume if it is null. */
+  private async setPauseStep(step: number | null): Promise<void> {
+    this.pauseStep = null
     const runUntil = (thread: ThreadLink, step: number | null) =>
       thread.call((remote) => remote.runUntil(step))
-    const limits = await Promise.all(this.threads.map((thread) => runUntil(thread, step)))
+    const pauseSteps = await Promise.all(this.threads.map((thread) => runUntil(thread, step)))
     if (step === null) return
     // All threads have a limit now, so no worker can get beyond the furthest of them.
-    const furthest = Math.max(...limits)
+    const furthestStep = Math.max(...pauseSteps)
     await Promise.all(
-      this.threads.map((thread, i) => (limits[i] < furthest ? runUntil(thread, furthest) : null)),
+      this.threads.map((thread, i) =>
+        pauseSteps[i] < furthestStep ? runUntil(thread, furthestStep) : null,
+      ),
     )
-    this.target = furthest
-    this.checkWhetherAllWait()
+    this.pauseStep = furthestStep
+    this.reportIfAllPaused()
   }
 
-  private checkWhetherAllWait(): void {
-    const { target } = this
-    if (target === null || this.waiting.some((step) => step !== target)) return
-    this.target = null
-    this.options.onPaused?.(target)
+  private reportIfAllPaused(): void {
+    const { pauseStep } = this
+    if (pauseStep === null || this.pausedStepByThread.some((step) => step !== pauseStep)) return
+    this.pauseStep = null
+    this.options.onPaused?.(pauseStep)
   }
 
   /** An error in a thread is reported by `run`. */
-  private tellAll(tell: (remote: Remote<ThreadFunctions>) => Promise<void>): void {
+  private callAllThreads(invoke: (remote: Remote<ThreadFunctions>) => Promise<void>): void {
     for (const thread of this.threads)
-      thread.call(tell).catch(logIgnored('run', 'calling a thread'))
+      thread.call(invoke).catch(logIgnored('run', 'calling a thread'))
   }
 }
 
 /** Rejects when the signal is aborted, and never resolves. */
-function abortOf(signal?: AbortSignal): Promise<never> {
+function rejectOnAbort(signal?: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     signal?.addEventListener('abort', () => reject(signal.reason), { once: true })
     if (signal?.aborted) reject(signal.reason)
@@ -226,11 +238,11 @@ function abortOf(signal?: AbortSignal): Promise<never> {
  * Creates a channel between each two threads. [i][j] is the end at thread i of its channel to
  * thread j, or null if i = j.
  */
-function channelsBetween(count: number): (MessagePort | null)[][] {
-  const channels: (MessagePort | null)[][] = Array.from({ length: count }, () =>
-    new Array(count).fill(null),
+function createChannelMesh(threadCount: number): (MessagePort | null)[][] {
+  const channels: (MessagePort | null)[][] = Array.from({ length: threadCount }, () =>
+    new Array(threadCount).fill(null),
   )
-  for (let i = 0; i < count; i++)
+  for (let i = 0; i < threadCount; i++)
     for (let j = 0; j < i; j++) {
       const { port1, port2 } = new MessageChannel()
       channels[i][j] = port1

@@ -1,4 +1,8 @@
-import { type SimulationResult, type WholeRunOptions, wholeRun } from '../simulation/whole-run.ts'
+import {
+  runToSummary,
+  type SimulationResult,
+  type WholeRunOptions,
+} from '../simulation/whole-run.ts'
 import { createThreadedSimulation, type ThreadedSimulationOptions } from './threaded-simulation.ts'
 
 /** Runs a simulation like `simulate`, with the workers spread over threads. */
@@ -6,7 +10,7 @@ export function simulateInThreads({
   signal,
   ...options
 }: ThreadedSimulationOptions & WholeRunOptions): Promise<SimulationResult> {
-  return wholeRun({ ...options, signal }, options.choice, (onEvent) =>
+  return runToSummary({ ...options, signal }, options.choice, (onEvent) =>
     createThreadedSimulation({ ...options, onEvent }),
   )
 }

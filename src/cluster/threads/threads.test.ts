@@ -8,8 +8,8 @@ import {
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
-import { withLast } from '../checkpoint/checkpointing.ts'
-import { withEvents } from '../results/events.fixture.ts'
+import { yieldWithHookBeforeLast } from '../checkpoint/checkpointing.ts'
+import { simulateWithEvents } from '../results/events.fixture.ts'
 import { saveAllWorkers } from '../simulation/simulation.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 import { serveThread } from './serve-thread.ts'
@@ -72,7 +72,7 @@ function inThreads(threads: number, change: RunConfigInput) {
 
 function run(threads: number, change: RunConfigInput = {}, more: Partial<Options> = {}) {
   const { ended, options } = inThreads(threads, change)
-  return { ended, result: withEvents(simulateInThreads, { ...options, ...more }) }
+  return { ended, result: simulateWithEvents(simulateInThreads, { ...options, ...more }) }
 }
 
 describe('simulateInThreads', () => {
@@ -81,7 +81,7 @@ describe('simulateInThreads', () => {
     { algorithm: { id: 'dmsgd' }, aggregation: 'ring' },
     { algorithm: { id: 'relay-sgd' }, topology: 'chain' },
     { algorithm: { id: 'choco-sgd' }, topology: 'random-matching' },
-  ])('gives the same for any number of threads: %j', async (change) => {
+  ])('gives the same result for any number of threads: %j', async (change) => {
     const [one, two, three] = [
       await run(1, change).result,
       await run(2, change).result,
@@ -97,7 +97,7 @@ describe('simulateInThreads', () => {
     expect(one.parametersSha256).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('brings all events, those of each worker in order, and the progress of the preparation', async () => {
+  it('delivers all events, those of each worker in order, and the progress of the preparation', async () => {
     const heard: MetricEvent[] = []
     const stages = new Set<string>()
     const { result, ended } = run(
@@ -123,7 +123,7 @@ describe('simulateInThreads', () => {
     expect(ended).toEqual([0, 1])
   })
 
-  it('is saved before it stops, and goes on in another number of threads as if nothing had been', async () => {
+  it('is saved before it stops, and continues with the same result in another number of threads', async () => {
     const change: RunConfigInput = { steps: 90, algorithm: { id: 'd-sum', localSteps: 3 } }
     const links = { bitsPerSecond: 20e6, lossRate: 0.3 }
     const whole = await run(1, change, { links }).result
@@ -141,7 +141,7 @@ describe('simulateInThreads', () => {
       },
       onSave: async (workers) => {
         saved = []
-        for await (const worker of withLast(
+        for await (const worker of yieldWithHookBeforeLast(
           workers,
           3,
           () => void heardWhenSaved.splice(0, Infinity, ...heard),
@@ -219,7 +219,7 @@ describe('simulateInThreads', () => {
     expect(ended).toEqual([0, 1])
   })
 
-  it('tells the simulated time of the worker that takes longest', async () => {
+  it('reports the simulated time of the slowest worker', async () => {
     const { result } = run(
       3,
       { model: 'cnn', algorithm: { id: 'd-psgd' }, evaluateEvery: 0 },
@@ -233,7 +233,7 @@ describe('simulateInThreads', () => {
     expect(simulatedTime?.computingSeconds).toBeGreaterThan(0)
   })
 
-  it('stops when asked, with what there is', async () => {
+  it('stops when asked, with a summary of what was done', async () => {
     const controller = new AbortController()
     const onEvent = (event: MetricEvent) =>
       event.type === 'step' && event.step === 4 && controller.abort()
@@ -252,16 +252,13 @@ describe('simulateInThreads', () => {
       'diverged',
       /take a smaller learning rate than 100/,
     ],
-  ])(
-    'ends with the error of a thread that %s, as it was there',
-    async (_, change, kind, message) => {
-      const { result, ended } = run(2, change)
-      const error = await result.catch((error: unknown) => error)
-      expect(error).toBeInstanceOf(LabError)
-      expect(error).toMatchObject({ kind, message: expect.stringMatching(message) })
-      expect(ended).toEqual([0, 1])
-    },
-  )
+  ])('ends with the unchanged error of a thread that %s', async (_, change, kind, message) => {
+    const { result, ended } = run(2, change)
+    const error = await result.catch((error: unknown) => error)
+    expect(error).toBeInstanceOf(LabError)
+    expect(error).toMatchObject({ kind, message: expect.stringMatching(message) })
+    expect(ended).toEqual([0, 1])
+  })
 
   it('ends with the error of a thread that breaks', async () => {
     const silent = () => ({ port: new MessageChannel().port1, end: () => {} })

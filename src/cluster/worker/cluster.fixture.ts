@@ -9,8 +9,8 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
-import { summarize } from '../results/summary.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
+import { summarizeRun } from '../results/summary.ts'
 import { createRunWorker } from './run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from './types.ts'
 
@@ -79,7 +79,7 @@ export async function runCluster(
         onMessage: (handler) => link.onMessage(handler),
         send: (to, frame) => link.send(to, onFrame?.(worker, frame) ?? frame),
       },
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       backend: backendOf?.(worker) ?? simd,
       renewRoster: () => isDeaf || newRoster(),
       onEvent: (event) => events.push(event),
@@ -120,7 +120,7 @@ export async function runCluster(
     [...present.values()].map((member) => member.save().finally(() => member.dispose())),
   )
   if (failure) throw failure
-  const summary = summarize(
+  const summary = summarizeRun(
     { run: 'cluster', simulated: false, config, backends: ids.slice(0, -1).map(() => null) },
     'finished',
     events,

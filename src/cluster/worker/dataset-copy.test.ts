@@ -7,7 +7,7 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { watchForWarnings } from '../results/warnings.ts'
 import { runCluster } from './cluster.fixture.ts'
 
@@ -25,7 +25,7 @@ const small = {
 
 async function train(dataset: Dataset, settings: RunConfigInput = {}, from?: WorkerState) {
   const config = parseRunConfig({ ...small, ...settings })
-  const load = datasetLoader({ openDataset: async () => dataset })
+  const load = createDatasetLoader({ openDataset: async () => dataset })
   return { config, ...(await runCluster(config, [], { options: { load, from } })) }
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { randomStream, resolveConfig } from '../../engine/index.ts'
 import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
 import { evaluationEvent } from '../results/events.fixture.ts'
-import { warningsOf } from '../results/warnings.ts'
+import { listEvaluationWarnings } from '../results/warnings.ts'
 import { type Happening, runCluster, smallNetwork } from './cluster.fixture.ts'
 
 const small = {
@@ -152,7 +152,7 @@ it('a refused message leaves neither trackers nor public copies wrong', async ()
 
 it('names a worker that stays at chance, but only if the others learn', () => {
   const warningsAt = (...scores: number[]) =>
-    warningsOf(
+    listEvaluationWarnings(
       configOf({}),
       scores.map((balancedAccuracy, rank) =>
         evaluationEvent(rank, 200, { balancedAccuracy, classAccuracy: new Array(10).fill(0) }),

@@ -17,9 +17,9 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { readCheckpoint, writeCheckpoint } from '../checkpoint/checkpoint.ts'
-import { smallRun } from '../gpu/small-run.fixture.ts'
-import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
-import { summarize } from '../results/summary.ts'
+import { createSmallRunConfig } from '../gpu/small-run.fixture.ts'
+import { createWorkersFromModel, toTrainedModel } from '../model-files/models-of-runs.ts'
+import { summarizeRun } from '../results/summary.ts'
 import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 
@@ -38,7 +38,13 @@ const withStatistics = {
   ]),
 } as const
 const configOf = (settings: RunConfigInput) =>
-  smallRun({ workers: 3, algorithm: fedavg, learningRate: 0.05, weightDecay: 0.01, ...settings })
+  createSmallRunConfig({
+    workers: 3,
+    algorithm: fedavg,
+    learningRate: 0.05,
+    weightDecay: 0.01,
+    ...settings,
+  })
 
 async function run(
   config: RunConfig,
@@ -71,7 +77,7 @@ async function run(
   await simulation.run()
   await simulation.dispose()
   await expect.poll(backend.allocations).toBe(before)
-  const summary = summarize(
+  const summary = summarizeRun(
     { run: 'groups', simulated: true, config, backends: new Array(config.workers).fill(null) },
     'finished',
     events,
@@ -181,7 +187,7 @@ describe('frozen tensors', () => {
     for (const settings of [{ fineTuneSteps: 3 }, { clients: 12, clientsPerRound: 3 }]) {
       const config = configOf({ frozen: 'body', ...settings })
       const { models } = await run(config, {
-        saved: workersFrom(trainedIn(config, startOf(config, 7)), config),
+        saved: createWorkersFromModel(toTrainedModel(config, startOf(config, 7)), config),
       })
       expect(differences(config, models[0].own, startOf(config, 7))).toEqual(headNames)
     }

@@ -17,7 +17,7 @@ import {
   type StepEvent,
   shapes10,
 } from '../../engine/index.ts'
-import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
+import { createWorkersFromModel, toTrainedModel } from '../model-files/models-of-runs.ts'
 import { createSimulation, saveAllWorkers } from '../simulation/simulation.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
 
@@ -105,7 +105,10 @@ it('distances are from the model with which a run has begun, also if that was tr
     77,
   )
   const distances: (number | null)[] = []
-  let saved: SimulatedWorkerState[] = workersFrom(trainedIn(config, weights), config)
+  let saved: SimulatedWorkerState[] = createWorkersFromModel(
+    toTrainedModel(config, weights),
+    config,
+  )
   const train = async () => {
     const simulation = await createSimulation({
       run: 'test',

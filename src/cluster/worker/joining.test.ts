@@ -15,7 +15,7 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { simulate } from '../simulation/simulation.ts'
 import { createRunWorker } from './run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from './types.ts'
@@ -58,7 +58,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
       config,
       self,
       transport: network.transport(self),
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent: (event) => {
@@ -271,7 +271,7 @@ it('finished workers follow two rosters that come at once, and stopping meanwhil
         ...common,
         self,
         transport: network.transport(self),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
       }),
     ),
   )

@@ -10,7 +10,7 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { simd } from './cluster.fixture.ts'
 import { createRunWorker } from './run-worker.ts'
 import type { RunWorkerOptions } from './types.ts'
@@ -57,7 +57,7 @@ it('a worker with a large model returns with that alone, keeps the trackers’ s
       self,
       roster: { number: 1, members },
       transport: network.transport(self),
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       backend: simd,
       renewRoster: () => {},
       onEvent: (event) => events.push(event),

@@ -25,7 +25,7 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
-import { cifar10Model } from '../model-files/cifar10-model.ts'
+import { loadCifar10Model } from '../model-files/cifar10-model.ts'
 import type { RunWorkerOptions } from './types.ts'
 
 /**
@@ -58,7 +58,7 @@ export async function loadStartingModel(
   const ungrouped = buildBaseModel(config, data)
   const allTensors: Snapshot =
     config.startFrom === 'cifar10'
-      ? readStartingSnapshot(await cifar10Model(), config)
+      ? readStartingSnapshot(await loadCifar10Model(), config)
       : {
           parameters: (config.parent && from?.start) || commonParameters(ungrouped, config.seed),
           state: null,

@@ -12,7 +12,7 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from './run-worker.ts'
 import type { RunWorker, RunWorkerOptions } from './types.ts'
 
@@ -58,7 +58,7 @@ async function runLosingC(input: RunConfigInput, afterSteps: number) {
       self,
       roster: { number: 1, members: ids },
       transport: network.transport(self),
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent(event) {
@@ -81,7 +81,7 @@ it('tells by checksums whether two places work out the same run', async () => {
       self,
       roster: { number: 1, members: ids },
       transport: createMemoryNetwork(ids).transport(self),
-      load: datasetLoader(),
+      load: createDatasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent: () => {},
@@ -182,7 +182,7 @@ describe('a run into which somebody comes', () => {
         worker: three.indexOf(self),
         roster: { number: 1, members },
         transport: network.transport(self),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
         backend,
         renewRoster: () => {},
         onEvent(event) {
@@ -259,7 +259,7 @@ it('pauses at the end of the round under way where the step to pause at has pass
     self: 'a',
     roster: { number: 1, members: ['a'] },
     transport: createMemoryNetwork(['a']).transport('a'),
-    load: datasetLoader(),
+    load: createDatasetLoader(),
     backend,
     renewRoster: () => {},
     onEvent: (event) => event.type === 'step' && event.step === 1 && member.runUntil(0),
@@ -332,7 +332,7 @@ async function runLosingDevice(input: RunConfigInput, afterSteps: number[]) {
         self,
         roster,
         transport: network.transport(self),
-        load: datasetLoader(),
+        load: createDatasetLoader(),
         backend: self === 'b' ? device.backend : backend,
         renewRoster(message) {
           roster = { ...roster, number: roster.number + 1 }

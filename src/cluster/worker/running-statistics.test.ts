@@ -6,8 +6,12 @@ import {
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
-import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
-import { withEvents } from '../results/events.fixture.ts'
+import {
+  batchNormSettings,
+  createSmallRunConfig,
+  trainAndCollect,
+} from '../gpu/small-run.fixture.ts'
+import { simulateWithEvents } from '../results/events.fixture.ts'
 import { createSimulation, saveAllWorkers, simulate } from '../simulation/simulation.ts'
 
 /** Number of float values in the model, and in its running statistics. */
@@ -35,7 +39,7 @@ async function run(change: RunConfigInput) {
     whitening: false,
   }
   const before = backend.allocations()
-  const { summary, events } = await withEvents(simulate, {
+  const { summary, events } = await simulateWithEvents(simulate, {
     run: 'test',
     config: parseRunConfig({ ...input, learningRate: 0.05, ...change }),
     backend,
@@ -176,7 +180,7 @@ describe('calibration', () => {
   const STATISTICS = 8
   const ended = async (change: RunConfigInput) => {
     const settings = {
-      ...withBatchNorm,
+      ...batchNormSettings,
       workers: 3,
       alpha: 0.1,
       algorithm: { id: 'dmsgd' },
@@ -184,7 +188,7 @@ describe('calibration', () => {
       ...change,
     }
     const before = backend.allocations()
-    const { events, model } = await trained(smallRun(settings), backend)
+    const { events, model } = await trainAndCollect(createSmallRunConfig(settings), backend)
     expect(backend.allocations()).toBe(before)
     const { parametersSha256, sentBytes } =
       events.find((event) => event.type === 'finished') ?? expect.fail()
@@ -230,7 +234,7 @@ describe('calibration', () => {
     expect((await ended({ privacy: { id: 'masks' } })).statistics).toEqual(
       (await ended({})).statistics.map((value) => expect.closeTo(value, 5)),
     )
-    expect(() => smallRun({ calibrationImages: 30, privacy: { id: 'noise' } })).toThrow(
+    expect(() => createSmallRunConfig({ calibrationImages: 30, privacy: { id: 'noise' } })).toThrow(
       /^calibrationImages: got 30; allowed with differential privacy: 0/,
     )
   })

@@ -1,4 +1,4 @@
-import { datasetLoader } from '../datasets/dataset-loader.ts'
+import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import type { DataAccess, DataRun, RunData } from './data-loader.ts'
 
 /** Opens the data of a run for as long as `prepare` takes. */
@@ -8,7 +8,7 @@ export async function withData<Result>(
   prepare: (data: RunData) => Promise<Result>,
 ): Promise<Result> {
   const source = dataAccess.sources?.find(({ isFor }) => isFor(run.config))
-  const data = (await source?.open(run, dataAccess)) ?? { load: datasetLoader(dataAccess) }
+  const data = (await source?.open(run, dataAccess)) ?? { load: createDatasetLoader(dataAccess) }
   try {
     return await prepare(data)
   } finally {

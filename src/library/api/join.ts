@@ -1,14 +1,15 @@
 /*
- * A program in a room: it finds the room, brings its data, and follows the runs. To the others it
- * is a tab like any other.
+ * Implements the library's `join`. The program finds a room, which is a group of browser tabs that
+ * train together, offers its data there, and follows the runs. The other tabs see it as one more
+ * tab.
  */
 
 import {
   isActive,
-  modelOfRun,
   type RunState,
   readSettingsResponse,
   type Tab,
+  toModelWithProvenance,
   type WorkerEvent,
 } from '../../cluster/index.ts'
 import {
@@ -38,22 +39,27 @@ import { roomExtras } from '../../extras/room.ts'
 import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../../p2p/index.ts'
 import { createArgumentError } from '../argument-error.ts'
 import { HeadlessWorker } from '../headless-worker.ts'
-import { type JoinedRoom, roomAt } from '../room-link.ts'
-import { runOf, unlessAborted } from '../run.ts'
+import { parseRoomLink, type RoomAddress } from '../room-link.ts'
+import { createRunHandle, raceWithAbort } from '../run.ts'
 import type * as tabswarm from '../tabswarm.d.ts'
 import type { Environment, StartedWorker } from './environment.ts'
-import { modelFrom, outcomeOf } from './model.ts'
-import { defaultsOf, warnAbout, withNotes, withSettings } from './settings.ts'
+import { createPublicModel, describeRunOutcome } from './model.ts'
+import {
+  planWithSettings,
+  printWarnings,
+  readDefaultsVersion,
+  resolveWithNotes,
+} from './settings.ts'
 
-const JOIN_LIMIT_MS = 60_000
-/** Time for the last messages to be sent. */
-const GOODBYE_MS = 300
+const JOIN_TIMEOUT_MS = 60_000
+/** After leaving, WebRTC stays open this long, so that the last messages are sent. */
+const CLOSE_DELAY_MS = 300
 
 type JoinOptions = NonNullable<Parameters<typeof tabswarm.join>[1]>
 
-export async function joinIn(
+export async function joinRoom(
   environment: Environment,
-  place: string | URL,
+  linkOrCode: string | URL,
   options: JoinOptions = {},
 ): Promise<tabswarm.Room> {
   const { name = '', signal } = options
@@ -64,13 +70,13 @@ export async function joinIn(
       : ownData(
           options.data,
           'data',
-          usesLegacyPipeline({}, defaultsOf({ defaults: options.defaults })),
+          usesLegacyPipeline({}, readDefaultsVersion({ defaults: options.defaults })),
         )
-  warnAbout(data?.notes ?? [])
-  const found = await findRoom(place, options.lab ?? environment.lab, signal)
-  const { iceServers = found.iceServers, close = () => {} } =
-    (await environment.openWebRtc?.(found.iceServers)) ?? {}
-  const room = new ProgramInRoom(environment, { ...found, iceServers }, name, data, close)
+  printWarnings(data?.notes ?? [])
+  const address = await findRoom(linkOrCode, options.lab ?? environment.lab, signal)
+  const { iceServers = address.iceServers, close = () => {} } =
+    (await environment.openWebRtc?.(address.iceServers)) ?? {}
+  const room = new ProgramInRoom(environment, { ...address, iceServers }, name, data, close)
   try {
     await room.enter(signal)
     return room
@@ -80,104 +86,107 @@ export async function joinIn(
   }
 }
 
+/** Resolves a link or a room code to the room's connection details, by asking the lab's server. */
 async function findRoom(
-  place: string | URL,
+  linkOrCode: string | URL,
   lab: string | URL | null,
   signal?: AbortSignal,
-): Promise<JoinedRoom> {
-  const text = String(place ?? '').trim()
+): Promise<RoomAddress> {
+  const text = String(linkOrCode ?? '').trim()
   const isLink = /^https?:/i.test(text)
   if (text === '' || (isLink && !URL.canParse(text)))
-    throw createArgumentError('room', place, 'a link from “Copy link”, or the code of a room')
+    throw createArgumentError('room', linkOrCode, 'a link from “Copy link”, or the code of a room')
   if (!isLink && !URL.canParse(String(lab)))
     throw createArgumentError(
       'lab',
       lab ?? undefined,
       'the address of the lab in which this code was made. A link needs none',
     )
-  const page = isLink
+  const pageUrl = isLink
     ? mendedLink(new URL(text))
     : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
-  const limit = AbortSignal.timeout(JOIN_LIMIT_MS)
-  const answer = await unlessAborted(
-    fetch(new URL(SETTINGS_FILE, page), { signal: limit }),
+  const timeoutSignal = AbortSignal.timeout(JOIN_TIMEOUT_MS)
+  const response = await raceWithAbort(
+    fetch(new URL(SETTINGS_FILE, pageUrl), { signal: timeoutSignal }),
     signal,
   ).catch((cause: unknown) => {
     signal?.throwIfAborted()
-    const allow =
+    const allowHint =
       typeof document === 'undefined'
         ? ''
         : ` It must allow this page: start it with --allow ${location.hostname}.`
-    throw new Error(`The lab at ${page.origin} does not answer.${allow}`, { cause })
+    throw new Error(`The lab at ${pageUrl.origin} does not answer.${allowHint}`, { cause })
   })
-  // The lab says which names it accepts.
-  if (answer.status === 403) throw new Error((await answer.text()).trim())
-  const { settings, problem } = await readSettingsResponse(answer)
+  // The server's refusal lists the host names that it accepts.
+  if (response.status === 403) throw new Error((await response.text()).trim())
+  const { settings, problem } = await readSettingsResponse(response)
   if (problem) throw new Error(problem)
-  return roomAt(page, settings, 'room')
+  return parseRoomLink(pageUrl, settings, 'room')
 }
 
 class ProgramInRoom implements tabswarm.Room {
   private readonly worker: StartedWorker
   private readonly headless: HeadlessWorker
   private readonly tab: Tab
-  /** the model of a finished run */
-  private trained: { run: string; model: TrainedModel } | null = null
-  /** Fires when this tab is out of the room for good. */
-  private readonly gone = new AbortController()
-  private readonly waiting = new Set<() => void>()
-  /** of each worker, for the privacy budget */
-  private readonly lastSteps = new Map<number, MetricEvent>()
-  private readonly preparing = new Set<(event: tabswarm.RunEvent) => void>()
-  private leaving: Promise<void> | null = null
+  /** The model of the last finished run. */
+  private finishedRun: { run: string; model: TrainedModel } | null = null
+  /** Aborts when this tab has left the room for good. */
+  private readonly departure = new AbortController()
+  /** The checks of pending `waitUntil` calls, which run after every change of state. */
+  private readonly pendingChecks = new Set<() => void>()
+  /** The last step event of each worker, by rank, from which the privacy budget is computed. */
+  private readonly lastStepByRank = new Map<number, MetricEvent>()
+  private readonly progressListeners = new Set<(event: tabswarm.RunEvent) => void>()
+  private webRtcClosing: Promise<void> | null = null
 
   constructor(
     private readonly environment: Environment,
-    invitation: JoinedRoom,
+    roomAddress: RoomAddress,
     name: string,
     private readonly data: OwnData | null,
     private readonly closeWebRtc: () => void,
   ) {
-    const take = (event: WorkerEvent) => {
+    const handleWorkerEvent = (event: WorkerEvent) => {
       if (event.type === 'progress')
-        for (const tell of this.preparing)
-          tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
-      this.headless.take(event)
+        for (const emit of this.progressListeners)
+          emit({ type: 'preparing', stage: event.stage, fraction: event.fraction })
+      this.headless.handleWorkerEvent(event)
     }
     this.worker = environment.startWorker(
-      take,
+      handleWorkerEvent,
       (message) => void this.end(new Error(message)),
-      invitation.datasetsUrl,
+      roomAddress.datasetsUrl,
     )
     this.worker.post({ type: 'cores', most: environment.cores })
     this.headless = new HeadlessWorker({
-      invitation,
+      invitation: roomAddress,
       name,
       post: this.worker.post,
       extras: roomExtras,
     })
     this.tab = this.headless.tab
-    modelRelayOf(this.tab).listen((model) => this.keep(model))
+    modelRelayOf(this.tab).listen((model) => this.storeModel(model))
     this.tab.coordinator.onMetrics((events) => {
-      for (const event of events) if (event.type === 'step') this.lastSteps.set(event.rank, event)
+      for (const event of events)
+        if (event.type === 'step') this.lastStepByRank.set(event.rank, event)
     })
-    this.tab.coordinator.subscribe(() => this.follow())
-    // Browsers need 20 seconds to notice a page that has gone without a word.
+    this.tab.coordinator.subscribe(() => this.handleStateChange())
+    // Other tabs would need 20 seconds to notice a page that has closed without leaving.
     if (typeof document !== 'undefined')
-      addEventListener('pagehide', () => void this.leave(), { signal: this.gone.signal })
+      addEventListener('pagehide', () => void this.leave(), { signal: this.departure.signal })
   }
 
-  /** Waits until this tab is in the room, and says what it brings. */
+  /** Waits until this tab is in the room, and announces its data. */
   async enter(signal?: AbortSignal): Promise<void> {
     const { room } = this.tab
-    const late = () =>
+    const failOnTimeout = () =>
       this.end(
         new Error(
-          `The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim(),
+          `The room could not be entered within ${JOIN_TIMEOUT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim(),
         ),
       )
-    const timer = setTimeout(late, JOIN_LIMIT_MS)
-    await this.until(() => room.getState().phase === 'joined', signal).finally(() =>
+    const timer = setTimeout(failOnTimeout, JOIN_TIMEOUT_MS)
+    await this.waitUntil(() => room.getState().phase === 'joined', signal).finally(() =>
       clearTimeout(timer),
     )
     if (this.data) await bring(this.tab, this.data)
@@ -190,16 +199,19 @@ class ProgramInRoom implements tabswarm.Room {
   async waitFor(count: number, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
     if (!Number.isInteger(count) || count < 1 || count > MAX_TABS)
       throw createArgumentError('tabs', count, `1 to ${MAX_TABS}`)
-    await this.until(() => this.bringing().length >= count, signal)
+    await this.waitUntil(() => this.countExamplesByTab().length >= count, signal)
   }
 
-  /** How much each tab has that could train with this one. */
-  private bringing(): number[] {
+  /**
+   * Returns the number of examples of each tab that could train with this one; zeros without own
+   * data.
+   */
+  private countExamplesByTab(): number[] {
     const { data } = this
-    const all = [...this.tab.coordinator.getState().tabs.values()]
-    if (!data) return all.map(() => 0)
-    if (data.modality === 'tabular') return all.flatMap(({ table }) => table?.outline.rows ?? [])
-    return all
+    const tabs = [...this.tab.coordinator.getState().tabs.values()]
+    if (!data) return tabs.map(() => 0)
+    if (data.modality === 'tabular') return tabs.flatMap(({ table }) => table?.outline.rows ?? [])
+    return tabs
       .map(({ pictures, passages }) =>
         data.modality === 'text' ? (passages ?? 0) : sum(pictures.map(({ count }) => count)),
       )
@@ -207,17 +219,17 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
-    return runOf(async (tell, signal) => {
+    return createRunHandle(async (emit, signal) => {
       const { coordinator } = this.tab
-      const { config, notes, saved } = await withSettings(settings, (given, options) =>
-        this.configOf(given, options, signal),
+      const { config, notes, saved } = await planWithSettings(settings, (choices, options) =>
+        this.resolveRunConfig(choices, options, signal),
       )
       signal.throwIfAborted()
-      warnAbout(notes)
-      const before = coordinator.getState().run?.id
+      printWarnings(notes)
+      const previousRunId = coordinator.getState().run?.id
       await coordinator.start(config, saved)
       try {
-        return await this.modelAfter(before, tell, signal, notes)
+        return await this.followNextRun(previousRunId, emit, signal, notes)
       } catch (error) {
         if (signal.aborted) await coordinator.stop().catch(logIgnored('run', 'stopping the run'))
         throw error
@@ -227,29 +239,30 @@ class ProgramInRoom implements tabswarm.Room {
 
   nextRun({ signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     const { run } = this.tab.coordinator.getState()
-    return runOf(
-      (tell, signal) => this.modelAfter(isUnderWay(run) ? undefined : run?.id, tell, signal),
+    return createRunHandle(
+      (emit, signal) => this.followNextRun(isRunActive(run) ? undefined : run?.id, emit, signal),
       signal,
     )
   }
 
-  private async configOf(
-    given: SettingValues,
+  /** Resolves the settings of a run on a built-in data set, or on the data of the room's tabs. */
+  private async resolveRunConfig(
+    choices: SettingValues,
     options: ResolveOptions,
     signal: AbortSignal,
-  ): Promise<ReturnType<typeof withNotes>> {
+  ): Promise<ReturnType<typeof resolveWithNotes>> {
     const { data } = this
     const { coordinator } = this.tab
-    if (given.workers !== undefined)
+    if (choices.workers !== undefined)
       throw createArgumentError(
         'workers',
-        given.workers,
+        choices.workers,
         'none; the tabs of the room are its workers',
       )
-    if (!data || given.dataset !== undefined)
-      return withNotes({ ...given, workers: this.tabs.length }, options)
+    if (!data || choices.dataset !== undefined)
+      return resolveWithNotes({ ...choices, workers: this.tabs.length }, options)
     if (data.modality !== 'tabular') {
-      const counts = this.bringing()
+      const counts = this.countExamplesByTab()
       const classNames =
         data.modality === 'images' ? coordinator.getState().classes.map(({ name }) => name) : []
       const facts = {
@@ -258,44 +271,46 @@ class ProgramInRoom implements tabswarm.Room {
         count: sum(counts),
         ownerCount: Math.max(1, counts.length),
       }
-      return configure(facts, given, options)
+      return configure(facts, choices, options)
     }
     await chooseColumns(coordinator, data.choice)
-    const chosen = JSON.stringify(columnChoiceSchema.parse(data.choice))
-    await this.until(
+    const columnsJson = JSON.stringify(columnChoiceSchema.parse(data.choice))
+    await this.waitUntil(
       () =>
-        JSON.stringify(coordinator.getState().columns) === chosen &&
+        JSON.stringify(coordinator.getState().columns) === columnsJson &&
         Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
       signal,
     )
-    return tableSumsOf(this.tab).configure(given, options)
+    return tableSumsOf(this.tab).configure(choices, options)
   }
 
-  /** Follows the first run that is not the one with this id. */
-  private async modelAfter(
-    before: string | undefined,
-    tell: (event: tabswarm.RunEvent) => void,
+  /** Follows the first run whose id is not `previousRunId`, and returns its model. */
+  private async followNextRun(
+    previousRunId: string | undefined,
+    emit: (event: tabswarm.RunEvent) => void,
     signal: AbortSignal,
     notes: readonly string[] = [],
   ): Promise<tabswarm.Model> {
     const { coordinator } = this.tab
-    let last: EvaluationEvent | undefined
-    const stop = coordinator.onMetrics((events) => {
-      events.forEach(tell)
+    let lastEvaluation: EvaluationEvent | undefined
+    const unsubscribe = coordinator.onMetrics((events) => {
+      events.forEach(emit)
       for (const event of events)
-        if (event.type === 'evaluation' && event.step >= (last?.step ?? 0)) last = event
+        if (event.type === 'evaluation' && event.step >= (lastEvaluation?.step ?? 0))
+          lastEvaluation = event
     })
-    this.preparing.add(tell)
-    let id: string | undefined
+    this.progressListeners.add(emit)
+    let runId: string | undefined
     try {
-      const { trained, config } = await this.until(() => {
+      const { trained, config } = await this.waitUntil(() => {
         const { run, participates } = coordinator.getState()
-        if (!run || run.id === before) return null
-        id ??= run.id
-        if (this.trained?.run === id) return { trained: this.trained.model, config: run.config }
-        if (run.id !== id) throw new Error('Another run has begun.')
+        if (!run || run.id === previousRunId) return null
+        runId ??= run.id
+        if (this.finishedRun?.run === runId)
+          return { trained: this.finishedRun.model, config: run.config }
+        if (run.id !== runId) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
-        // Only models of own data are handed to those who have watched, and never personal ones.
+        // Tabs that have not trained receive only models of user data, and never personalized ones.
         if (
           run.phase === 'finished' &&
           !participates &&
@@ -305,14 +320,18 @@ class ProgramInRoom implements tabswarm.Room {
         return null
       }, signal)
       const { data } = this
-      const audit = auditOf(this.tab, data, trained.layout, controls)
+      const auditNotes = auditOf(this.tab, data, trained.layout, controls)
       return {
-        ...modelFrom({ ...trained, given: data?.given }, this.environment),
-        ...outcomeOf(config, last, [...(data?.notes ?? []), ...notes, ...warnAbout(audit)]),
+        ...createPublicModel({ ...trained, given: data?.given }, this.environment),
+        ...describeRunOutcome(config, lastEvaluation, [
+          ...(data?.notes ?? []),
+          ...notes,
+          ...printWarnings(auditNotes),
+        ]),
       }
     } finally {
-      stop()
-      this.preparing.delete(tell)
+      unsubscribe()
+      this.progressListeners.delete(emit)
     }
   }
 
@@ -337,58 +356,61 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   private end(reason: Error): Promise<void> {
-    if (!this.gone.signal.aborted) {
-      this.gone.abort(reason)
+    if (!this.departure.signal.aborted) {
+      this.departure.abort(reason)
       this.tab.room.leave()
       this.tab.coordinator.close()
       this.worker.close()
-      this.leaving = sleep(GOODBYE_MS).then(this.closeWebRtc)
+      this.webRtcClosing = sleep(CLOSE_DELAY_MS).then(this.closeWebRtc)
     }
-    return Promise.resolve(this.leaving).then(() => {})
+    return Promise.resolve(this.webRtcClosing).then(() => {})
   }
 
-  private follow(): void {
+  /** Ends this tab if it is out of the room, and stores and shares the model of a finished run. */
+  private handleStateChange(): void {
     const { headless } = this
     const { room, coordinator } = this.tab
     const { phase, errors } = room.getState()
     if (phase === 'left')
       return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
     const { run, participates } = coordinator.getState()
-    if (run?.phase === 'preparing') this.lastSteps.clear()
+    if (run?.phase === 'preparing') this.lastStepByRank.clear()
     if (
       run?.phase === 'finished' &&
       participates &&
       headless.models &&
-      this.trained?.run !== run.id
+      this.finishedRun?.run !== run.id
     ) {
-      const budget = computePrivacyBudget(run.config, false, [...this.lastSteps.values()])
-      const model = modelOfRun(
+      const budget = computePrivacyBudget(run.config, false, [...this.lastStepByRank.values()])
+      const model = toModelWithProvenance(
         run.config,
         headless.models[isPersonalized(run.config) ? 'own' : 'averaged'],
         budget,
       )
-      this.keep(model)
-      modelRelayOf(this.tab).share(modelOfRun(run.config, headless.models.averaged, budget))
+      this.storeModel(model)
+      modelRelayOf(this.tab).share(
+        toModelWithProvenance(run.config, headless.models.averaged, budget),
+      )
     }
-    for (const check of [...this.waiting]) check()
+    for (const check of [...this.pendingChecks]) check()
   }
 
-  private keep(model: TrainedModel): void {
+  private storeModel(model: TrainedModel): void {
     const { run } = this.tab.coordinator.getState()
-    if (run) this.trained = { run: run.id, model }
-    for (const check of [...this.waiting]) check()
+    if (run) this.finishedRun = { run: run.id, model }
+    for (const check of [...this.pendingChecks]) check()
   }
 
   /**
-   * Resolves with what a function finds, which is asked after every change. Rejects with what it
-   * throws, and when this tab is out of the room.
+   * Calls `find` after every change of state, and resolves with its first truthy result. Rejects if
+   * it throws, or when this tab leaves the room.
    */
-  private async until<Value>(
+  private async waitUntil<Value>(
     find: () => Value | null | false,
     signal?: AbortSignal,
   ): Promise<Value> {
     let check = () => {}
-    const found = new Promise<Value>((resolve, reject) => {
+    const result = new Promise<Value>((resolve, reject) => {
       check = () => {
         try {
           const value = find()
@@ -398,13 +420,13 @@ class ProgramInRoom implements tabswarm.Room {
         }
       }
     })
-    this.gone.signal.throwIfAborted()
-    this.waiting.add(check)
+    this.departure.signal.throwIfAborted()
+    this.pendingChecks.add(check)
     check()
-    return unlessAborted(unlessAborted(found, this.gone.signal), signal).finally(() =>
-      this.waiting.delete(check),
+    return raceWithAbort(raceWithAbort(result, this.departure.signal), signal).finally(() =>
+      this.pendingChecks.delete(check),
     )
   }
 }
 
-const isUnderWay = (run: RunState | null) => run !== null && isActive(run)
+const isRunActive = (run: RunState | null) => run !== null && isActive(run)

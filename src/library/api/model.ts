@@ -1,8 +1,13 @@
+/*
+ * Builds the public `Model` object of the library (../tabswarm.d.ts) around a trained model: its
+ * predictions, its text generation, and the metrics of its run.
+ */
+
 import {
-  classNotes,
+  computeRunResult,
+  describeTestSets,
+  listClassNotes,
   readSafetensors,
-  runResult,
-  testedOn,
   writeSafetensors,
 } from '../../cluster/index.ts'
 import {
@@ -30,38 +35,42 @@ import { continueText } from '../../extras/own-data/text/continue-text.ts'
 import { createArgumentError } from '../argument-error.ts'
 import type { Model } from '../tabswarm.d.ts'
 import type { Environment } from './environment.ts'
-import { warnAbout } from './settings.ts'
+import { printWarnings } from './settings.ts'
 
-const MAX_WRITTEN = 100_000
+const MAX_GENERATED_CHARACTERS = 100_000
 
-const withNotes = <Answer>(answer: Answer, notes: string[]) =>
+const attachNotes = <Answer>(answer: Answer, notes: string[]) =>
   notes.length > 0 ? { ...answer, notes } : answer
 
-/** What the model of a run says about it. @param last its last evaluation */
-export function outcomeOf(
+/** Returns the notes and metrics that the model of a finished run carries. */
+export function describeRunOutcome(
   config: RunConfig,
-  last: EvaluationEvent | undefined,
+  lastEvaluation: EvaluationEvent | undefined,
   notes: readonly string[],
   disagreement?: Model['disagreement'],
 ): Pick<Model, 'notes' | 'metrics' | 'disagreement'> {
-  const { classification, regression, tested } = runResult(last ? [last] : []) ?? {}
+  const { classification, regression, tested } =
+    computeRunResult(lastEvaluation ? [lastEvaluation] : []) ?? {}
   const { classNames } = resolveInputFormat(config)
-  const missed = classNotes(classification, config)
-  // Short trials on a published data set miss classes all the time.
-  if (userDataOf(config)) warnAbout(missed)
-  const ofPersonal =
+  const missedClassNotes = listClassNotes(classification, config)
+  // The console warns of missed classes only for user data, because short trials on a published
+  // data set miss classes all the time.
+  if (userDataOf(config)) printWarnings(missedClassNotes)
+  const personalizationNotes =
     config.personal === 'none'
       ? []
-      : [`The metrics are those of the averaged model on ${testedOn(tested, config).averaged}.`]
+      : [
+          `The metrics are those of the averaged model on ${describeTestSets(tested, config).averaged}.`,
+        ]
   const metrics = {
     ...(tested?.averaged && { examples: tested.averaged }),
     ...(regression && {
-      r2: Number(last?.averagedR2),
-      rmse: Number(last?.averagedRmse),
-      mae: Number(last?.averagedMae),
+      r2: Number(lastEvaluation?.averagedR2),
+      rmse: Number(lastEvaluation?.averagedRmse),
+      mae: Number(lastEvaluation?.averagedMae),
     }),
     ...(classification && {
-      accuracy: Number(last?.averagedAccuracy),
+      accuracy: Number(lastEvaluation?.averagedAccuracy),
       balancedAccuracy: classification.balancedAccuracy,
       recall: Object.fromEntries(
         classNames.map((name, label) => [name, classification.recall[label]]),
@@ -69,63 +78,65 @@ export function outcomeOf(
     }),
   }
   return {
-    notes: [...notes, ...ofPersonal, ...missed],
+    notes: [...notes, ...personalizationNotes, ...missedClassNotes],
     metrics,
     ...(disagreement && { disagreement }),
   }
 }
 
-export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
+export const createPublicModel = (trainedModel: TrainedModel, environment: Environment): Model => ({
   async predict(input) {
-    if (isTableModel(trained)) return predictRow(trained, input)
-    const shape = getInputShape(trained)
+    if (isTableModel(trainedModel)) return predictRow(trainedModel, input)
+    const shape = getInputShape(trainedModel)
     const pixels = checkedPicture(input, 'input')
-    const picture = imageFor(pixels, shape)
+    const image = imageFor(pixels, shape)
     const probabilities = await classify(
-      trained,
-      modalityOfModel(trained).needsBackbone
-        ? await (await backboneIn(environment))(picture, shape)
-        : picture,
+      trainedModel,
+      modalityOfModel(trainedModel).needsBackbone
+        ? await (await getBackbone(environment))(image, shape)
+        : image,
       environment.loadBackbone,
     )
-    return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
+    return attachNotes(toClassPrediction(trainedModel, probabilities), cropNotes([pixels]))
   },
   async write(beginning = '', { length = 200, ...options } = {}) {
     if (typeof beginning !== 'string') throw createArgumentError('beginning', beginning, 'a string')
-    if (!Number.isInteger(length) || length < 1 || length > MAX_WRITTEN)
-      throw createArgumentError('length', length, `1 to ${MAX_WRITTEN} characters`)
-    const written: string[] = []
-    for await (const character of continueText(trained, beginning, options))
-      if (written.push(character) >= length) break
-    return written.join('')
+    if (!Number.isInteger(length) || length < 1 || length > MAX_GENERATED_CHARACTERS)
+      throw createArgumentError('length', length, `1 to ${MAX_GENERATED_CHARACTERS} characters`)
+    const characters: string[] = []
+    for await (const character of continueText(trainedModel, beginning, options))
+      if (characters.push(character) >= length) break
+    return characters.join('')
   },
-  toFile: () => writeSafetensors(trained),
+  toFile: () => writeSafetensors(trainedModel),
 })
 
-/** Stays open, because opening it takes longer than looking at a picture. */
-let backbone: Promise<Embed> | null = null
+/** The pretrained backbone stays open, because opening it takes longer than embedding an image. */
+let backbonePromise: Promise<Embed> | null = null
 
-function backboneIn({ loadBackbone }: Environment): Promise<Embed> {
-  backbone ??= loadBackbone().then(openBackbone)
-  backbone.catch(() => (backbone = null))
-  return backbone
+function getBackbone({ loadBackbone }: Environment): Promise<Embed> {
+  backbonePromise ??= loadBackbone().then(openBackbone)
+  backbonePromise.catch(() => (backbonePromise = null))
+  return backbonePromise
 }
 
-const warnings = new WeakMap<TableModel, Set<string>>()
+/** For each model, the warnings about missing columns that the console has already shown. */
+const shownWarningsByModel = new WeakMap<TableModel, Set<string>>()
 
-async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {
-  const length = trained.given?.rowLength
-  if (length && isList(input) && input.length !== length)
+async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<Model['predict']> {
+  // `given` records the form in which the program passed its training data.
+  const rowLength = trainedModel.given?.rowLength
+  if (rowLength && isList(input) && input.length !== rowLength)
     throw createArgumentError(
       'input.length',
       input.length,
-      `${length}, as in training; NaN or null is a missing cell`,
+      `${rowLength}, as in training; NaN or null is a missing cell`,
     )
-  const row = tableOfRows([input], () => 'input', wishesFor(trained.layout))
-  const { columns } = trained.layout
-  const find = byNameIn(columns)
+  const row = tableOfRows([input], () => 'input', wishesFor(trainedModel.layout))
+  const { columns } = trainedModel.layout
+  const findModelColumn = byNameIn(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
-  if (!row.columns.some(({ name }) => find(name)))
+  if (!row.columns.some(({ name }) => findModelColumn(name)))
     throw createArgumentError(
       'input',
       input,
@@ -133,42 +144,52 @@ async function predictRow(trained: TableModel, input: unknown): ReturnType<Model
     )
   for (const column of row.columns) {
     const { name, kind } = column
-    const isUnread = 'values' in column && Number.isNaN(column.values[0])
-    const wanted = find(name)?.kind
-    if (wanted && wanted !== 'category' && kind !== 'text' && (kind !== wanted || isUnread))
+    const isUnparsable = 'values' in column && Number.isNaN(column.values[0])
+    const expectedKind = findModelColumn(name)?.kind
+    if (
+      expectedKind &&
+      expectedKind !== 'category' &&
+      kind !== 'text' &&
+      (kind !== expectedKind || isUnparsable)
+    )
       throw createArgumentError(
         `input[${JSON.stringify(name)}]`,
         (input as Record<string, unknown>)[name],
-        `a ${wanted}`,
+        `a ${expectedKind}`,
       )
   }
-  const [answer] = await answersFor(trained, row)
-  const said =
+  const [answer] = await answersFor(trainedModel, row)
+  const prediction =
     'number' in answer
       ? { value: answer.number, probabilities: {} }
-      : classOf(trained, answer.probabilities)
-  const audit = auditNewRows(row, trained.layout)
-  // A misspelled name turns the answer, and few programs read notes. A loop over many rows hears of
-  // it once.
-  const isMisspelled = row.columns.some(({ name }) => !find(name))
-  const warned = warnings.get(trained) ?? new Set()
-  warnings.set(trained, warned)
-  if (isMisspelled)
-    warnAbout(
-      missingColumns(row, trained.layout).filter((note) => !warned.has(note) && warned.add(note)),
-    )
-  return withNotes(said, [...row.notes, ...audit])
+      : toClassPrediction(trainedModel, answer.probabilities)
+  const auditNotes = auditNewRows(row, trainedModel.layout)
+  // A misspelled column name changes the prediction, and few programs read notes, so the console
+  // warns too. It does so only once, even in a loop over many rows.
+  const hasUnknownColumn = row.columns.some(({ name }) => !findModelColumn(name))
+  const shownWarnings = shownWarningsByModel.get(trainedModel) ?? new Set()
+  shownWarningsByModel.set(trainedModel, shownWarnings)
+  if (hasUnknownColumn)
+    for (const note of missingColumns(row, trainedModel.layout)) {
+      if (!shownWarnings.has(note)) printWarnings([note])
+      shownWarnings.add(note)
+    }
+  return attachNotes(prediction, [...row.notes, ...auditNotes])
 }
 
-function classOf({ classNames, given }: TrainedModel, all: Float32Array | number[]) {
-  const probabilities = Object.fromEntries(classNames.map((name, label) => [name, all[label]]))
-  const name = classNames[all.indexOf(Math.max(...all))]
-  const isBoolean = given?.labels === 'boolean' && /^(?:true|false)$/i.test(name)
-  const value = isBoolean
-    ? name.toLowerCase() === 'true'
-    : given?.labels === 'number' && !Number.isNaN(Number(name))
-      ? Number(name)
-      : name
+function toClassPrediction(
+  { classNames, given }: TrainedModel,
+  classProbabilities: Float32Array | number[],
+) {
+  const probabilities = Object.fromEntries(
+    classNames.map((name, label) => [name, classProbabilities[label]]),
+  )
+  const name = classNames[classProbabilities.indexOf(Math.max(...classProbabilities))]
+  // The label gets the type that labels had in the training data.
+  let value: string | number | boolean = name
+  if (given?.labels === 'boolean' && /^(?:true|false)$/i.test(name))
+    value = name.toLowerCase() === 'true'
+  else if (given?.labels === 'number' && !Number.isNaN(Number(name))) value = Number(name)
   // The declared type has no booleans, so that programs written for 0.1.0 still compile.
   return { value: value as string | number, probabilities }
 }

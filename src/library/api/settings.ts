@@ -1,6 +1,9 @@
-/* Reads the settings that a program writes, for the resolver. */
+/*
+ * Converts the settings that a program passes to the library into choices for the resolver: the
+ * explicitly given values, keyed by paths such as `algorithm.id`.
+ */
 
-import { type SimulatedWorkerState, workersFrom } from '../../cluster/index.ts'
+import { createWorkersFromModel, type SimulatedWorkerState } from '../../cluster/index.ts'
 import {
   CONFIG_VERSION,
   ConfigError,
@@ -21,49 +24,55 @@ import { createArgumentError } from '../argument-error.ts'
 import type { Settings } from '../tabswarm.d.ts'
 
 /**
- * Lets `plan` make a run of a program's settings. With a PyTorch model, `saved` are the workers
- * with its weights.
+ * Parses a program's settings, and passes them to `planRun`. If the model is an ONNX file, the
+ * result also has `saved`: the workers' initial states with the file's weights.
  * @throws ConfigError whose issues name the fields as the program has written them
  */
-export async function withSettings<Plan extends { config: RunConfig; notes: readonly string[] }>(
+export async function planWithSettings<
+  Plan extends { config: RunConfig; notes: readonly string[] },
+>(
   settings: Settings | undefined,
-  plan: (chosen: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
+  planRun: (choices: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan & { saved?: SimulatedWorkerState[] }> {
-  const imported = await importedBy(settings)
-  const given = writtenOut(
-    imported
-      ? ({ ...settings, normalization: undefined, ...imported.settings } as Settings)
+  const importedModel = await importOnnxModel(settings)
+  const choices = parseProgramSettings(
+    importedModel
+      ? ({ ...settings, normalization: undefined, ...importedModel.settings } as Settings)
       : settings,
   )
   try {
-    const planned = await plan(given, {
-      version: defaultsOf(settings),
-      ...(imported && { found: imported.found }),
+    const runPlan = await planRun(choices, {
+      version: readDefaultsVersion(settings),
+      ...(importedModel && { found: importedModel.found }),
     })
-    if (!imported) return planned
-    const { config, notes } = planned
+    if (!importedModel) return runPlan
+    const { config, notes } = runPlan
     return {
-      ...planned,
-      notes: [...notes, ...imported.notesFor(config)],
-      saved: workersFrom(imported.startOf(config), config),
+      ...runPlan,
+      notes: [...notes, ...importedModel.notesFor(config)],
+      saved: createWorkersFromModel(importedModel.startOf(config), config),
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    // Programs expect the mistakes of a rule under `algorithm.rule`, and those of a choice under
-    // `algorithm.id`.
+    // Issues get the names that the program has used. However, programs expect the errors of a rule
+    // under `algorithm.rule`, and those of an unknown algorithm under `algorithm.id`.
     const names = Object.keys(settings ?? {}).filter(
       (name) => name !== 'rule' && toSettingPath(name) !== `${name}.id`,
     )
-    const written = new Map(
+    const nameByPath = new Map(
       names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : toSettingPath(name), name]),
     )
     throw new ConfigError(
-      error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })),
+      error.issues.map(({ field, message }) => ({
+        field: nameByPath.get(field) ?? field,
+        message,
+      })),
     )
   }
 }
 
-async function importedBy(settings?: Settings): Promise<Imported | undefined> {
+/** Imports the setting `model` if it holds the bytes of an ONNX file. */
+async function importOnnxModel(settings?: Settings): Promise<Imported | undefined> {
   const { model, normalization, layers }: Record<string, unknown> = settings ?? {}
   if (isOnnxFile(model))
     throw createArgumentError('model', model, 'the bytes of that file, as a Uint8Array')
@@ -82,38 +91,45 @@ async function importedBy(settings?: Settings): Promise<Imported | undefined> {
   )
 }
 
-function writtenOut(settings: Settings = {}): SettingValues {
+/** Expands the shorthands `rule` and `model: [layers]`, and flattens the settings to paths. */
+function parseProgramSettings(settings: Settings = {}): SettingValues {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
     throw createArgumentError('settings', settings, 'an object')
-  const { rule, defaults: _, ...all }: Record<string, unknown> = settings
-  if (rule !== undefined && all.algorithm !== undefined)
+  const { rule, defaults: _, ...otherSettings }: Record<string, unknown> = settings
+  if (rule !== undefined && otherSettings.algorithm !== undefined)
     throw createArgumentError('rule', rule, 'either a rule or an algorithm')
-  if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
+  if (rule !== undefined) otherSettings.algorithm = { id: 'own-rule', rule }
   return parseChoices(
-    Array.isArray(all.model)
-      ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) }
-      : all,
+    Array.isArray(otherSettings.model)
+      ? { ...otherSettings, model: 'own-layers', layers: JSON.stringify(otherSettings.model) }
+      : otherSettings,
   )
 }
 
-/** The version whose defaults apply to what the settings leave out. @throws ConfigError */
-export function defaultsOf({ defaults = CONFIG_VERSION }: Settings = {}): number {
+/**
+ * Returns the version whose defaults apply to what the settings leave out.
+ * @throws ConfigError
+ */
+export function readDefaultsVersion({ defaults = CONFIG_VERSION }: Settings = {}): number {
   if (!isConfigVersion(defaults) || defaults < 1)
     throw createArgumentError('defaults', defaults, `1 to ${CONFIG_VERSION}`)
   return defaults
 }
 
-/** Resolves settings for a data set that all have. @throws ConfigError */
-export function withNotes(
-  chosen: SettingValues,
+/**
+ * Resolves the settings of a run on a built-in data set.
+ * @throws ConfigError
+ */
+export function resolveWithNotes(
+  choices: SettingValues,
   options: ResolveOptions,
 ): { config: RunConfig; notes: string[] } {
-  const { config, notes } = resolveConfig(chosen, options)
+  const { config, notes } = resolveConfig(choices, options)
   return { config, notes: listNoteTexts(notes) }
 }
 
 /** Writes notes to the console, and returns them. */
-export function warnAbout(notes: readonly string[]): readonly string[] {
+export function printWarnings(notes: readonly string[]): readonly string[] {
   for (const note of notes) console.warn(`tabswarm: ${note}`)
   return notes
 }

@@ -1,5 +1,10 @@
+/*
+ * Implements the library's `simulate`: it trains all workers of a run in one thread, on a built-in
+ * data set or on the program's own data.
+ */
+
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { modelOfRun, RunningSummary, type WorkerEvent } from '../../cluster/index.ts'
+import { RunningSummary, toModelWithProvenance, type WorkerEvent } from '../../cluster/index.ts'
 import {
   ConfigError,
   PASSAGE_BYTES,
@@ -25,35 +30,35 @@ import { tableSource } from '../../extras/own-data/pipeline/table-source.ts'
 import { fitTables } from '../../extras/own-data/tables/fit.ts'
 import { outlineOf } from '../../extras/own-data/tables/outline.ts'
 import { createArgumentError } from '../argument-error.ts'
-import { labAddress } from '../room-link.ts'
-import { runOf, unlessAborted } from '../run.ts'
+import { parseLabUrl } from '../room-link.ts'
+import { createRunHandle, raceWithAbort } from '../run.ts'
 import type { Data, Run, Settings, TextData } from '../tabswarm.d.ts'
 import type { Environment, StartedWorker } from './environment.ts'
-import { modelFrom, outcomeOf } from './model.ts'
-import { warnAbout, withNotes, withSettings } from './settings.ts'
+import { createPublicModel, describeRunOutcome } from './model.ts'
+import { planWithSettings, printWarnings, resolveWithNotes } from './settings.ts'
 
-interface Options {
+interface SimulateOptions {
   data?: Data | TextData | readonly (Data | TextData)[]
   lab?: string | URL
   signal?: AbortSignal
 }
 
-/** Trains simulated workers in a training worker that ends with the run. */
-export function simulateIn(
+/** Starts a training thread that simulates the workers, and ends with the run. */
+export function runSimulation(
   environment: Environment,
   settings?: Settings,
-  { data, lab, signal }: Options = {},
+  { data, lab, signal }: SimulateOptions = {},
 ): Run {
-  return runOf(async (tell, signal) => {
+  return createRunHandle(async (emit, signal) => {
     const {
       config,
-      shards: brought,
+      shards,
       notes,
-      given,
+      given: inputForm,
       provenance,
       saved,
-    } = await withSettings(settings, (given, options) =>
-      planned(given, data, { ...options, isSimulated: true }),
+    } = await planWithSettings(settings, (choices, options) =>
+      planSimulation(choices, data, { ...options, isSimulated: true }),
     )
     if (lab !== undefined && !environment.lab)
       throw createArgumentError(
@@ -61,17 +66,18 @@ export function simulateIn(
         lab,
         'none outside of a page; Node downloads its own data sets',
       )
-    const source = lab === undefined ? environment.lab : labAddress(lab)
-    const datasetsUrl = source ? new URL('datasets/', source).href : ''
-    warnAbout(notes)
+    const labUrl = lab === undefined ? environment.lab : parseLabUrl(lab)
+    const datasetsUrl = labUrl ? new URL('datasets/', labUrl).href : ''
+    printWarnings(notes)
     const backends = Array.from({ length: config.workers }, () => null)
-    const running = new RunningSummary({ run: '', simulated: true, config, backends })
+    const summary = new RunningSummary({ run: '', simulated: true, config, backends })
     let worker: StartedWorker | undefined
-    const averaged = new Promise<Float32Array>((resolve, reject) => {
-      let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]
-      const take = (event: WorkerEvent) => {
+    const averagedWeights = new Promise<Float32Array>((resolve, reject) => {
+      let weights: Float32Array = new Float32Array()
+      let finishedCount = 0
+      const handleWorkerEvent = (event: WorkerEvent) => {
         if (event.type === 'progress')
-          tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
+          emit({ type: 'preparing', stage: event.stage, fraction: event.fraction })
         else if (event.type === 'ready') worker?.post({ type: 'go' })
         else if (event.type === 'failed') reject(new Error(event.message))
         else if (
@@ -81,33 +87,40 @@ export function simulateIn(
         )
           weights = event.insight.averaged
         else if (event.type === 'metrics') {
-          event.events.forEach(tell)
-          for (const one of event.events) running.add(one)
-          finished += event.events.filter(({ type }) => type === 'finished').length
-          if (finished === config.workers) resolve(weights)
+          event.events.forEach(emit)
+          for (const metric of event.events) summary.add(metric)
+          finishedCount += event.events.filter(({ type }) => type === 'finished').length
+          if (finishedCount === config.workers) resolve(weights)
         }
       }
-      worker = environment.startWorker(take, (message) => reject(new Error(message)), datasetsUrl)
+      worker = environment.startWorker(
+        handleWorkerEvent,
+        (message) => reject(new Error(message)),
+        datasetsUrl,
+      )
       worker.post({ type: 'cores', most: environment.cores })
       worker.post({
         type: 'simulate',
         run: bytesToHex(randomBytes(16)),
         config,
         datasetsUrl,
-        brought,
+        brought: shards,
         saved,
       })
     })
     try {
-      const weights = await unlessAborted(averaged, signal)
-      const { privacy, disagreement, warnings = [] } = running.now('finished')
-      warnAbout(warnings)
-      const trained = { ...modelOfRun(config, weights, privacy, provenance), given }
+      const weights = await raceWithAbort(averagedWeights, signal)
+      const { privacy, disagreement, warnings = [] } = summary.build('finished')
+      printWarnings(warnings)
+      const trainedModel = {
+        ...toModelWithProvenance(config, weights, privacy, provenance),
+        given: inputForm,
+      }
       return {
-        ...modelFrom(trained, environment),
-        ...outcomeOf(
+        ...createPublicModel(trainedModel, environment),
+        ...describeRunOutcome(
           config,
-          running.events().findLast((one) => one.type === 'evaluation'),
+          summary.events().findLast((metric) => metric.type === 'evaluation'),
           [...notes, ...warnings],
           disagreement,
         ),
@@ -118,84 +131,95 @@ export function simulateIn(
   }, signal)
 }
 
-/** Returns the settings, and what each worker learns from if the data is the program's own. */
-async function planned(given: SettingValues, data: Options['data'], options: ResolveOptions) {
+/**
+ * Returns the run's configuration. With the program's own data, it also returns each worker's
+ * shard, and in `given` the form in which that data was passed.
+ */
+async function planSimulation(
+  choices: SettingValues,
+  data: SimulateOptions['data'],
+  options: ResolveOptions,
+) {
   if (data === undefined) {
-    if (userDataOf(given))
-      throw createArgumentError('dataset', given.dataset, 'a data set; your own goes into `data`')
+    if (userDataOf(choices))
+      throw createArgumentError('dataset', choices.dataset, 'a data set; your own goes into `data`')
     return {
-      ...withNotes(given, options),
+      ...resolveWithNotes(choices, options),
       shards: undefined,
       given: undefined,
       provenance: undefined,
     }
   }
-  if (given.dataset !== undefined)
-    throw createArgumentError('dataset', given.dataset, 'none beside data of your own')
-  const areOwned = Array.isArray(data)
-  const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
-  const all = [data]
+  if (choices.dataset !== undefined)
+    throw createArgumentError('dataset', choices.dataset, 'none beside data of your own')
+  const areShards = Array.isArray(data)
+  const namePart = (i: number) => (areShards ? `data[${i}]` : 'data')
+  const parts = [data]
     .flat()
-    .map((one, i) => ownData(one, fieldOf(i), usesLegacyPipeline(given, options.version)))
-  if (new Set(all.map(({ modality }) => modality)).size !== 1)
+    .map((part, i) => ownData(part, namePart(i), usesLegacyPipeline(choices, options.version)))
+  if (new Set(parts.map(({ modality }) => modality)).size !== 1)
     throw createArgumentError(
       'data',
-      `${all.length} parts`,
+      `${parts.length} parts`,
       'at least one part, and either images, rows or text in all',
     )
-  if (areOwned && (given.workers ?? all.length) !== all.length)
+  if (areShards && (choices.workers ?? parts.length) !== parts.length)
     throw createArgumentError(
       'workers',
-      given.workers,
-      `${all.length}, one for each part of the data`,
+      choices.workers,
+      `${parts.length}, one for each part of the data`,
     )
-  const source = sourceOf(all, areOwned)
-  const prepared = await prepare(
+  const source = createDataSource(parts, areShards)
+  const preparedRun = await prepare(
     source,
-    areOwned ? { ...given, workers: all.length } : given,
+    areShards ? { ...choices, workers: parts.length } : choices,
     options,
   )
-  const ofParts = all.flatMap(({ notes }, i) => notes.map((note) => `${fieldOf(i)}: ${note}`))
-  return { ...prepared, notes: [...ofParts, ...prepared.notes], given: all[0].given }
+  const partNotes = parts.flatMap(({ notes }, i) => notes.map((note) => `${namePart(i)}: ${note}`))
+  return { ...preparedRun, notes: [...partNotes, ...preparedRun.notes], given: parts[0].given }
 }
 
-/** @param areShards whether each part is a worker's */
-function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
-  const [first] = all
+/**
+ * Wraps the program's data as a source for the data pipeline.
+ * @param areShards whether each part is the shard of one worker
+ */
+function createDataSource(parts: readonly OwnData[], areShards: boolean): Source {
+  const [firstPart] = parts
   const load = (config: RunConfig) => ({
-    parts: all.flatMap((one) => examplesFor(one, config) ?? []),
+    parts: parts.flatMap((part) => examplesFor(part, config) ?? []),
     areShards,
-    ...('labels' in first &&
-      !areShards && { indices: Uint32Array.from(knownAmong(first.labels, config)) }),
+    ...('labels' in firstPart &&
+      !areShards && { indices: Uint32Array.from(knownAmong(firstPart.labels, config)) }),
   })
-  if (first.modality !== 'tabular') {
-    const labels = all.flatMap((one) => ('labels' in one ? one.labels : []))
+  if (firstPart.modality !== 'tabular') {
+    const labels = parts.flatMap((part) => ('labels' in part ? part.labels : []))
     const count =
       labels.length +
-      sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))
+      sum(parts.map((part) => ('passages' in part ? part.passages.length / PASSAGE_BYTES : 0)))
     const sample: Sampler = (shape) =>
-      sampleOf(all.flatMap((one) => ('pictures' in one ? one.pictures : []))).map((pixels) =>
+      sampleOf(parts.flatMap((part) => ('pictures' in part ? part.pictures : []))).map((pixels) =>
         imageFor(pixels, shape),
       )
     return {
-      modality: first.modality,
+      modality: firstPart.modality,
       classNames: classesAmong(labels),
       count,
-      ownerCount: areShards ? all.length : 0,
+      ownerCount: areShards ? parts.length : 0,
       notes: [],
       load,
       sample,
     }
   }
-  const tables = all.flatMap((one) => ('table' in one ? [one.table] : []))
+  const tables = parts.flatMap((part) => ('table' in part ? [part.table] : []))
   const { wanted, problem, outside, leftOut } = fitTables(
     tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
-    first.choice,
+    firstPart.choice,
   )
   // Parts that do not go together are a mistake of the program.
-  const misfit = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
+  const incompatibleTable = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
   const message =
-    (wanted ? outside[0] : problem) ?? (misfit && `“${misfit.name}” ${misfit.reason}.`)
+    (wanted ? outside[0] : problem) ??
+    (incompatibleTable && `“${incompatibleTable.name}” ${incompatibleTable.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
-  return { ...tableSource(tables, first.choice, { areOwned: areShards, controls }), load }
+  return { ...tableSource(tables, firstPart.choice, { areOwned: areShards, controls }), load }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { metricHeader, metricLines } from '../../cluster/index.ts'
+import { createMetricHeader, formatMetricLines } from '../../cluster/index.ts'
 import {
   evaluationEvent,
   finishedEvent,
@@ -9,18 +9,18 @@ import {
 import { type MetricEvent, parseRunConfig, toStoredConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import {
-  csvOf,
-  eventTable,
-  forPasting,
-  forSpreadsheets,
-  type SheetForm,
-  toCsv,
-  usualSheetForm,
-  workerTable,
+  buildEventTable,
+  buildWorkerTable,
+  formatCsv,
+  formatEventsCsv,
+  formatSpreadsheetCsv,
+  formatTableForPasting,
+  guessSpreadsheetFormat,
+  type SpreadsheetFormat,
 } from './csv.ts'
 
 const config = parseRunConfig({})
-const header = metricHeader({ run: 'r1', simulated: true, config })
+const header = createMetricHeader({ run: 'r1', simulated: true, config })
 const events: MetricEvent[] = [
   stepEvent(0, 1, {
     loss: 2.3,
@@ -43,11 +43,12 @@ const events: MetricEvent[] = [
   }),
 ]
 
-const sheet = (events: MetricEvent[], form: SheetForm) => forSpreadsheets(eventTable(events), form)
+const sheet = (events: MetricEvent[], form: SpreadsheetFormat) =>
+  formatSpreadsheetCsv(buildEventTable(events), form)
 
 describe('all events', () => {
   it('writes JSON Lines: the configuration, then every event', () => {
-    const lines = metricLines(header, events)
+    const lines = formatMetricLines(header, events)
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line))
@@ -62,7 +63,7 @@ describe('all events', () => {
   })
 
   it('writes CSV: the configuration as a comment, the names, then a row per event', () => {
-    const [comment, names, ...rows] = toCsv(header, events).trimEnd().split('\r\n')
+    const [comment, names, ...rows] = formatEventsCsv(header, events).trimEnd().split('\r\n')
     expect(JSON.parse(comment.slice(2))).toEqual(header)
     const columns = names.split(',')
     expect(rows).toHaveLength(4)
@@ -101,7 +102,9 @@ describe('all events', () => {
     const waited = { ...finishedEvent(0, 1), waitedFor: [{ rank: 3, ms: 12 }] }
     const table = sheet([...events, waited], '0.5,1.5')
     expect(table).toMatch(/^\ufefftype,rank,step,/)
-    expect(table.slice(1)).toBe(toCsv(header, [...events, waited]).replace(/^#.*\r\n/, ''))
+    expect(table.slice(1)).toBe(
+      formatEventsCsv(header, [...events, waited]).replace(/^#.*\r\n/, ''),
+    )
     expect(table).not.toContain('[object')
   })
 
@@ -122,22 +125,22 @@ describe('all events', () => {
     ['ar-EG', '0.5,1.5'],
     ['de-CH', '0.5;1.5'],
   ])('guesses from the language %s that spreadsheets expect %s', (language, form) => {
-    expect(usualSheetForm(language)).toBe(form)
+    expect(guessSpreadsheetFormat(language)).toBe(form)
   })
 
-  it('quotes text and disarms formulas', () => {
-    expect(toCsv(header, events)).toContain(`"'=Tab ""3"", gone\nfor good"`)
+  it('quotes text, and escapes text that spreadsheets would run as a formula', () => {
+    expect(formatEventsCsv(header, events)).toContain(`"'=Tab ""3"", gone\nfor good"`)
   })
 })
 
-describe('what every worker has reached', () => {
-  it('has a row for each evaluation, and a column for each worker, who may be lost', () => {
+describe('the table of the workers’ evaluations', () => {
+  it('has a row for each evaluation and a column for each worker, even if a worker leaves', () => {
     const results = [
       evaluationEvent(1, 10),
       evaluationEvent(0, 20, { averagedAccuracy: null }),
       evaluationEvent(0, 10),
     ]
-    const table = workerTable(parseRunConfig({ workers: 2 }), results)
+    const table = buildWorkerTable(parseRunConfig({ workers: 2 }), results)
     const [names, ...rows] = table.map((row) => row.slice(0, 7))
     expect(names).toEqual([
       'step',
@@ -153,15 +156,15 @@ describe('what every worker has reached', () => {
       [20, 2, null, 0.9, 0.25, 0.5, undefined],
     ])
     expect(table[0].slice(-2)).toEqual(['distanceFromStart 0', 'distanceFromStart 1'])
-    expect(csvOf([names, ...rows])).toMatch(/\r\n20,2,,0.9,0.25,0.5,\r\n$/)
-    expect(forPasting(rows, '0,5;1,5')).toMatch(/^10\t1\t0,6\t/)
+    expect(formatCsv([names, ...rows])).toMatch(/\r\n20,2,,0.9,0.25,0.5,\r\n$/)
+    expect(formatTableForPasting(rows, '0,5;1,5')).toMatch(/^10\t1\t0,6\t/)
   })
 
   it('has the spread over the clients where there are any, because their workers have one model', () => {
     const results = [0, 1].map((rank) =>
       evaluationEvent(rank, 10, { accuracy: 0.5, clientsLow: 0.1 }),
     )
-    const [names, row] = workerTable(
+    const [names, row] = buildWorkerTable(
       parseRunConfig({ workers: 2, clients: 20, algorithm: { id: 'fedavg' } }),
       results,
     )
@@ -179,8 +182,8 @@ describe('what every worker has reached', () => {
   })
 })
 
-it('has the figures that follow from sketches, in place of their values', () => {
-  const table = eventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
+it('shows the angles and distances that follow from sketches instead of their raw values', () => {
+  const table = buildEventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
   expect(table.slice(0, 2).map((row) => row.slice(-4, -1))).toEqual([
     ['gradientAngle', 'directionAngle', 'sketchedDistance'],
     [90, 0, Math.SQRT1_2],

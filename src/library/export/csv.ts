@@ -1,8 +1,11 @@
-/* Tables that people open elsewhere: all events of a run, or what every worker has reached. */
+/*
+ * Exports a run's metrics as tables and CSV: either all its events, or each worker's evaluations. A
+ * rank is a worker's index in the run.
+ */
 
 import {
-  disagreementsIn,
-  evaluationsByStep,
+  groupEvaluationsByStep,
+  listDisagreements,
   type MetricHeader,
   type WorkerEvaluation,
 } from '../../cluster/index.ts'
@@ -16,13 +19,13 @@ import {
   type RunConfig,
 } from '../../engine/index.ts'
 
-const kindColumn = (kind: PayloadKind) => `${kind}Bytes` as const
+const toBytesColumn = (kind: PayloadKind) => `${kind}Bytes` as const
 
 /**
  * These columns keep their places, because programs may find them by position. Add new ones to
- * `last`.
+ * `trailingColumns`.
  */
-const first = [
+const leadingColumns = [
   'type',
   'rank',
   'step',
@@ -39,7 +42,7 @@ const first = [
   'drift',
   'trackerError',
   'payloadBytes',
-  ...payloadKinds.map(kindColumn),
+  ...payloadKinds.map(toBytesColumn),
   'framingBytes',
   'controlBytes',
   'computeMs',
@@ -65,8 +68,10 @@ const first = [
   'distanceToMean',
   'distanceFromStart',
 ]
-/** Fields with several values, which `flatten` spreads over columns of their own or leaves out. */
-const structured = [
+/**
+ * Fields with several values, which `flattenEvent` spreads over columns of their own or leaves out.
+ */
+const structuredFields = [
   'payloadByKind',
   'steps',
   'sentBytes',
@@ -77,58 +82,66 @@ const structured = [
   'mainClasses',
   'datasetCopy',
 ]
-const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
-const last = [
-  ...[
-    'decodeMs',
-    'mixMs',
-    'personalizedAccuracy',
-    'copiesError',
-    'stateError',
-    'examples',
-    'averagedExamples',
-  ],
-  ...['gradientAngle', 'directionAngle', 'sketchedDistance', 'effectiveClasses'],
+const eventFields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
+const trailingColumns = [
+  'decodeMs',
+  'mixMs',
+  'personalizedAccuracy',
+  'copiesError',
+  'stateError',
+  'examples',
+  'averagedExamples',
+  'gradientAngle',
+  'directionAngle',
+  'sketchedDistance',
+  'effectiveClasses',
   'averagedAccuracyOnSample',
 ]
-const columns = [...new Set([...first, ...fields])]
-  .filter((name) => ![...structured, ...last].includes(name))
-  .concat(last)
+const columns = [...new Set([...leadingColumns, ...eventFields])]
+  .filter((name) => ![...structuredFields, ...trailingColumns].includes(name))
+  .concat(trailingColumns)
 
 /**
- * CSV for programs: the first line is a comment with the header, then comes the table. Programs may
- * count on this since the first release, so spreadsheets, which take the first line for the names
- * of the columns, get a file of their own.
+ * Returns the CSV for programs: a comment line with the run's header, then the table. That format
+ * is promised since the first release. Spreadsheets take the first line for the column names, so
+ * they get `formatSpreadsheetCsv` instead.
  */
-export const toCsv = (header: MetricHeader, events: MetricEvent[]): string =>
-  `# ${JSON.stringify(header)}\r\n${csvOf(eventTable(events))}`
+export const formatEventsCsv = (header: MetricHeader, events: MetricEvent[]): string =>
+  `# ${JSON.stringify(header)}\r\n${formatCsv(buildEventTable(events))}`
 
-/** The names of the columns, then a row per event. */
-export function eventTable(events: MetricEvent[]): Table {
-  const sketched = new Map(disagreementsIn(events).map((figures) => [figures.step, figures]))
+/**
+ * Returns the column names, then a row for each event. A sketch event holds random projections of a
+ * worker's vectors; its row shows the angles and distances that follow from them.
+ */
+export function buildEventTable(events: MetricEvent[]): Table {
+  const disagreementByStep = new Map(
+    listDisagreements(events).map((disagreement) => [disagreement.step, disagreement]),
+  )
   const rows = events.map(
     (event): Record<string, unknown> =>
-      event.type === 'sketch' ? { ...event, ...sketched.get(event.step) } : flatten(event),
+      event.type === 'sketch'
+        ? { ...event, ...disagreementByStep.get(event.step) }
+        : flattenEvent(event),
   )
   return [columns, ...rows.map((row) => columns.map((column) => row[column]))]
 }
 
-function flatten(event: MetricEvent): Record<string, unknown> {
+function flattenEvent(event: MetricEvent): Record<string, unknown> {
   switch (event.type) {
     case 'step':
-      return { ...event, ...flattenKinds(event.payloadByKind) }
+      return { ...event, ...flattenPayloadKinds(event.payloadByKind) }
     case 'finished': {
       const { payload, framing, control, byKind } = event.sentBytes
-      const [longest] = event.waitedFor
+      const [longestWait] = event.waitedFor
       return {
         ...event,
-        ...flattenKinds(byKind),
+        ...flattenPayloadKinds(byKind),
         step: event.steps,
         payloadBytes: payload,
         framingBytes: framing,
         controlBytes: control,
-        waitedFor: longest?.rank,
-        waitedForMs: longest?.ms,
+        waitedFor: longestWait?.rank,
+        waitedForMs: longestWait?.ms,
       }
     }
     case 'evaluation':
@@ -141,14 +154,17 @@ function flatten(event: MetricEvent): Record<string, unknown> {
   }
 }
 
-const flattenKinds = (bytes: PayloadByKind) =>
-  Object.fromEntries(payloadKinds.map((kind) => [kindColumn(kind), bytes[kind]]))
+const flattenPayloadKinds = (bytes: PayloadByKind) =>
+  Object.fromEntries(payloadKinds.map((kind) => [toBytesColumn(kind), bytes[kind]]))
 
-/** What each worker has reached at an evaluation, and what all have in common. */
-const ofWorkers = ['accuracy', 'loss', 'distanceToMean', 'distanceFromStart'] as const
-const ofAll = ['averagedAccuracy', 'averagedLoss', 'consensusDistance'] as const
-/** Workers that play clients have the same model, and clients differ. */
-const ofClients = [
+/** The results of an evaluation that differ by worker, and those that all workers share. */
+const perWorkerResults = ['accuracy', 'loss', 'distanceToMean', 'distanceFromStart'] as const
+const sharedResults = ['averagedAccuracy', 'averagedLoss', 'consensusDistance'] as const
+/**
+ * With client sampling, all workers have the same model, so the table shows the spread over the
+ * clients.
+ */
+const clientResults = [
   'accuracy',
   'loss',
   'distanceFromStart',
@@ -158,34 +174,39 @@ const ofClients = [
 ] as const
 
 /**
- * A row for each evaluation, and for each result a column for each worker, such as `accuracy 0`,
+ * Returns a row for each evaluation, with a column for each result and worker: `accuracy 0`,
  * `accuracy 1` and so on.
  * @param results of all workers, in any order
  */
-export function workerTable(
+export function buildWorkerTable(
   config: Pick<RunConfig, 'workers' | 'clients'>,
   results: Iterable<WorkerEvaluation>,
 ): Table {
-  const common = hasClients(config) ? ofClients : ofAll
-  const evaluations = evaluationsByStep(results)
+  const sharedColumns = hasClients(config) ? clientResults : sharedResults
+  const evaluations = groupEvaluationsByStep(results)
   // Workers may have joined during the run.
   const workerCount = evaluations.reduce(
-    (most, { length }) => Math.max(most, length),
+    (maxCount, { length }) => Math.max(maxCount, length),
     config.workers,
   )
   const ranks = Array.from({ length: workerCount }, (_, rank) => rank)
-  const each = hasClients(config)
+  const workerColumns = hasClients(config)
     ? []
-    : ofWorkers.flatMap((name) => ranks.map((rank) => ({ name, rank })))
+    : perWorkerResults.flatMap((name) => ranks.map((rank) => ({ name, rank })))
   return [
-    ['step', 'epoch', ...common, ...each.map(({ name, rank }) => `${name} ${rank}`)],
+    [
+      'step',
+      'epoch',
+      ...sharedColumns,
+      ...workerColumns.map(({ name, rank }) => `${name} ${rank}`),
+    ],
     ...evaluations.map((workers) => {
-      const [any] = workers.filter(Boolean)
+      const [firstResult] = workers.filter(Boolean)
       return [
-        any.step,
-        any.epoch,
-        ...common.map((name) => any[name]),
-        ...each.map(({ name, rank }) => workers[rank]?.[name]),
+        firstResult.step,
+        firstResult.epoch,
+        ...sharedColumns.map((name) => firstResult[name]),
+        ...workerColumns.map(({ name, rank }) => workers[rank]?.[name]),
       ]
     }),
   ]
@@ -194,54 +215,63 @@ export function workerTable(
 /** Rows of cells, of which the first names the columns. */
 export type Table = unknown[][]
 
-interface Signs {
+interface CsvDialect {
   decimal?: string
   separator?: string
   lineEnd?: string
 }
 
-/** How spreadsheets of different regions write two cells with 0.5 and 1.5. */
-export const sheetForms = ['0.5,1.5', '0,5;1,5', '0.5;1.5'] as const
-export type SheetForm = (typeof sheetForms)[number]
+/**
+ * The regional formats of spreadsheets, each written as two cells with 0.5 and 1.5. The second
+ * character is therefore the decimal sign, and the fourth the separator.
+ */
+export const spreadsheetFormats = ['0.5,1.5', '0,5;1,5', '0.5;1.5'] as const
+export type SpreadsheetFormat = (typeof spreadsheetFormats)[number]
 
 /**
- * The form that spreadsheets most likely expect. In Switzerland, it is a point with semicolons.
+ * Returns the format that spreadsheets most likely expect. In Switzerland, it is a decimal point
+ * with semicolons.
  * @param language default: the browser's
  */
-export function usualSheetForm(
+export function guessSpreadsheetFormat(
   language = new Intl.NumberFormat().resolvedOptions().locale,
-): SheetForm {
+): SpreadsheetFormat {
   if (/-(CH|LI)\b/.test(language)) return '0.5;1.5'
-  return decimalSignIn(language) === ',' ? '0,5;1,5' : '0.5,1.5'
+  return findDecimalSign(language) === ',' ? '0,5;1,5' : '0.5,1.5'
 }
-
-/** CSV for spreadsheets. Excel reads it as UTF-8 only if it begins with a byte-order mark. */
-export function forSpreadsheets(table: Table, form: SheetForm): string {
-  const [, decimal, , separator] = form
-  return `\ufeff${csvOf(table, { decimal, separator })}`
-}
-
-/** Text that becomes cells when it is pasted into a spreadsheet. */
-export const forPasting = (table: Table, [, decimal]: SheetForm): string =>
-  csvOf(table, { decimal, separator: '\t' })
 
 /**
- * Arabic and Persian spreadsheets read western digits too, and files from other countries have no
- * others.
+ * Returns CSV for spreadsheets. Excel reads it as UTF-8 only if it begins with a byte-order mark.
  */
-const decimalSignIn = (language: string) =>
+export function formatSpreadsheetCsv(table: Table, format: SpreadsheetFormat): string {
+  const [, decimal, , separator] = format
+  return `\ufeff${formatCsv(table, { decimal, separator })}`
+}
+
+/** Returns tab-separated text, which becomes cells when it is pasted into a spreadsheet. */
+export const formatTableForPasting = (table: Table, [, decimal]: SpreadsheetFormat): string =>
+  formatCsv(table, { decimal, separator: '\t' })
+
+/**
+ * Returns the decimal sign that a language uses with Western digits. Arabic and Persian
+ * spreadsheets read those digits too.
+ */
+const findDecimalSign = (language: string) =>
   new Intl.NumberFormat(language, { numberingSystem: 'latn' })
     .formatToParts(0.5)
     .find(({ type }) => type === 'decimal')?.value
 
-export function csvOf(
+export function formatCsv(
   table: Table,
-  { decimal = '.', separator = ',', lineEnd = '\r\n' }: Signs = {},
+  { decimal = '.', separator = ',', lineEnd = '\r\n' }: CsvDialect = {},
 ): string {
-  const number = (value: number) =>
+  const formatNumber = (value: number) =>
     decimal === ',' ? String(value).replace('.', ',') : String(value)
   return table
-    .map((row) => `${row.map((value) => cell(value, separator, number)).join(separator)}${lineEnd}`)
+    .map(
+      (row) =>
+        `${row.map((value) => formatCell(value, separator, formatNumber)).join(separator)}${lineEnd}`,
+    )
     .join('')
 }
 
@@ -249,11 +279,18 @@ export function csvOf(
  * Quotes a value as in RFC 4180. Spreadsheets would run text that begins with = + - @ as a formula,
  * and messages contain names chosen by others.
  */
-function cell(value: unknown, separator: string, number: (value: number) => string): string {
+function formatCell(
+  value: unknown,
+  separator: string,
+  formatNumber: (value: number) => string,
+): string {
   if (value === undefined || value === null || Number.isNaN(value)) return ''
-  if (typeof value === 'number') return number(value)
-  if (Array.isArray(value)) return value.map((one) => cell(one, separator, number)).join(' ')
+  if (typeof value === 'number') return formatNumber(value)
+  if (Array.isArray(value))
+    return value.map((element) => formatCell(element, separator, formatNumber)).join(' ')
   const text = String(value)
-  const safe = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text
-  return safe.includes(separator) || /["\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
+  const safeText = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text
+  return safeText.includes(separator) || /["\r\n]/.test(safeText)
+    ? `"${safeText.replaceAll('"', '""')}"`
+    : safeText
 }

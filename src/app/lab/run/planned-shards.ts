@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'react'
-import { browserDatasets } from '../../../cluster/index.ts'
+import { createBrowserDatasetOpener } from '../../../cluster/index.ts'
 import {
   applyFeatureShift,
   asSentence,
@@ -198,7 +198,7 @@ function openDataset(name: DatasetName): Promise<Dataset> {
   const opening = (
     name === 'shapes10'
       ? Promise.resolve(shapes10)
-      : browserDatasets(new URL('datasets/', location.href).href)(name)
+      : createBrowserDatasetOpener(new URL('datasets/', location.href).href)(name)
   ).then(async (dataset) => {
     const records = await dataset.trainRecords()
     return {

@@ -1,7 +1,11 @@
 /* The checkpoints of simulated runs, in IndexedDB. */
 
 import { type DBSchema, openDB } from 'idb'
-import { type CheckpointFileStore, isReplaced, openCheckpoint } from '../../../cluster/index.ts'
+import {
+  type CheckpointFileStore,
+  isCheckpointSuperseded,
+  openCheckpoint,
+} from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
 import { answered, completed, reopened } from '../../base/database.ts'
 import { storageProblem } from '../../base/storage.ts'
@@ -46,7 +50,7 @@ export const simulationCheckpoints: CheckpointFileStore = {
     if (wholeSteps.includes(step)) return
     const ownFiles = (await listFiles()).filter((file) => file.run === run)
     for (const file of ownFiles)
-      if (!file.complete || isReplaced(file.step, wholeSteps, step))
+      if (!file.complete || isCheckpointSuperseded(file.step, wholeSteps, step))
         await stored(remove(run, file.step))
     try {
       const file = { run, step, storedAtMs: Date.now(), complete: false }
@@ -69,7 +73,7 @@ export const simulationCheckpoints: CheckpointFileStore = {
     let file = new Blob()
     for (let index = 0; ; index++) {
       const piece = await (await database()).get('pieces', [run, step, index])
-      if (!piece) return (await openCheckpoint(file)).worker
+      if (!piece) return (await openCheckpoint(file)).readWorker
       // The browser can keep a Blob outside of the memory.
       file = new Blob([file, piece])
     }

@@ -7,7 +7,7 @@ import { type DBSchema, openDB } from 'idb'
 import {
   type CheckpointPart,
   type CheckpointStore,
-  isReplaced,
+  isCheckpointSuperseded,
   listWholeSteps,
   type StoreCheckpointPart,
 } from '../../../cluster/index.ts'
@@ -53,7 +53,7 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
       const parts = (await store.getAllKeys(createRange(run))).map(toPart)
       const wholeSteps = listWholeSteps(parts, workerCount)
       for (const part of parts)
-        if (isReplaced(part.step, wholeSteps, state.steps))
+        if (isCheckpointSuperseded(part.step, wholeSteps, state.steps))
           await store.delete([run, part.step, part.worker])
       return { isWhole: wholeSteps.includes(state.steps) }
     }

@@ -1,7 +1,7 @@
 import {
   type Cores,
+  createServerDataAccess,
   type DataSource,
-  filesAt,
   type StartThread,
   serveThread,
 } from '../../../cluster/index.ts'
@@ -72,6 +72,6 @@ export const createThreadStarter = createThreadFactory(
 export function serveStarter(sources: readonly DataSource[]): void {
   self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => {
     self.onmessage = null
-    serveThread(self as ThreadPort, { ...filesAt(datasetsUrl), sources })
+    serveThread(self as ThreadPort, { ...createServerDataAccess(datasetsUrl), sources })
   }
 }

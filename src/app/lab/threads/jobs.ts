@@ -2,8 +2,8 @@
 
 import {
   countCpuThreads,
-  exchangeSecondsPerStep,
-  findLimit,
+  estimateWebRtcSecondsPerStep,
+  findBottleneck,
   type LocalWorkers,
   measureContendedStepMs,
   type OpfsProgress,
@@ -12,10 +12,10 @@ import {
 } from '../../../cluster/index.ts'
 import {
   BackendSelector,
+  getWorkload,
   measureSpeedOn,
   type RunConfig,
   type RunSpeed,
-  workloadOf,
 } from '../../../engine/index.ts'
 import { browserName } from './browser-name.ts'
 import { createThreadStarter } from './cores.ts'
@@ -33,7 +33,7 @@ const SLOW_SECONDS_PER_IMAGE = 0.001
 
 export const jobs = {
   /** Finds the bottleneck of a run: computing, the network, or a slow worker. */
-  findLimit,
+  findLimit: findBottleneck,
 
   /**
    * Prepares official files of a data set. Safari before version 26 lets only threads write into
@@ -78,13 +78,13 @@ export const jobs = {
           threads,
           startThread,
         )
-        if (stepMs !== null) speed.secondsPerImage = stepMs / 1_000 / workloadOf(config).batch
+        if (stepMs !== null) speed.secondsPerImage = stepMs / 1_000 / getWorkload(config).batch
       }
       const isSimulated = workers.kind === 'simulated'
       return {
         speed,
         threads,
-        exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
+        exchangeSecondsPerStep: isSimulated ? 0 : await estimateWebRtcSecondsPerStep(config),
       }
     } finally {
       backends.close()

@@ -6,7 +6,10 @@ import {
   type Page,
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { isActive } from '../../../cluster/index.ts'
-import { trainedIn, workersFrom } from '../../../cluster/model-files/models-of-runs.ts'
+import {
+  createWorkersFromModel,
+  toTrainedModel,
+} from '../../../cluster/model-files/models-of-runs.ts'
 import { buildBaseModel, parseRunConfig, type StepEvent } from '../../../engine/index.ts'
 import { uniformFrom } from '../../../p2p/wire/messages.fixture.ts'
 import { listStepNames, StorageAudit } from './audit.fixture.ts'
@@ -24,8 +27,8 @@ const runConfig = parseRunConfig({
   steps: STEPS,
   algorithm: { id: 'd-sum', localSteps: 1 },
 })
-const [firstState] = workersFrom(
-  trainedIn(runConfig, new Float32Array(buildBaseModel(runConfig).size)),
+const [firstState] = createWorkersFromModel(
+  toTrainedModel(runConfig, new Float32Array(buildBaseModel(runConfig).size)),
   runConfig,
 )
 const smallState = { ...firstState, algorithm: { vectors: {}, values: {} } }

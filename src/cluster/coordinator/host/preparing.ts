@@ -1,7 +1,7 @@
 /* The host's rules while the workers prepare. */
 
 import { missingClass } from '../../../engine/index.ts'
-import { mergedCounts } from '../../datasets/dataset-loader.ts'
+import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
 import type { RunStatus } from '../plan.ts'
 import { findWorkerNumber } from '../workers.ts'
 import { explainMismatchAmong } from './checksums.ts'
@@ -63,5 +63,5 @@ export function mergeClassCounts(
     worker: findWorkerNumber(status, id),
     counts: report?.facts?.shards ?? [],
   }))
-  return mergedCounts(reported, status.facts?.shards)
+  return mergeShardClassCounts(reported, status.facts?.shards)
 }

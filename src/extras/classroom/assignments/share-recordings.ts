@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { base64Of } from '../../../cluster/index.ts'
+import { encodeBase64 } from '../../../cluster/index.ts'
 import type { Room } from '../../../p2p/index.ts'
 
 /** Largest recording in bytes. As base64, it fits into a message. */
@@ -21,5 +21,5 @@ export function shareRecordings(
   // The host reads a recording first, so that nonsense reaches nobody else.
   const { send, listen } = room.channel('tabswarm:recording', recording, read)
   listen((text) => void (room.isHost || read(text)))
-  return (file) => send(base64Of(file))
+  return (file) => send(encodeBase64(file))
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { identifyCopy } from '../../../cluster/index.ts'
+import { identifyDatasetCopy } from '../../../cluster/index.ts'
 import { prepareSmallCopy } from '../../../engine/data/sets/cifar-copy.fixture.ts'
 import { shapes10 } from '../../../engine/index.ts'
 import { listOrderWarnings } from './partition-file.ts'
@@ -13,7 +13,7 @@ it('an export warns of a copy without the official order, and of another than th
   expect(await listOrderWarnings(shapes10, run)).toEqual([])
 
   const copy = await prepareSmallCopy([0, 1, 2, 3, 4])
-  const summary = { datasetCopy: await identifyCopy(copy) }
+  const summary = { datasetCopy: await identifyDatasetCopy(copy) }
   await writeFile(path.join(run, 'summary.json'), JSON.stringify(summary))
   const unofficial = expect.stringMatching(/official order.*torchvision/)
   expect(await listOrderWarnings(copy, run)).toEqual([unofficial])

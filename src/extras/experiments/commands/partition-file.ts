@@ -9,7 +9,7 @@ import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
 import { MODEL_FILE, summaryIn } from '../../../cli/runs/results.ts'
 import { progressLine } from '../../../cli/system/progress.ts'
 import { readModel, readTextFile } from '../../../cli/system/read-files.ts'
-import { identifyCopy } from '../../../cluster/index.ts'
+import { identifyDatasetCopy } from '../../../cluster/index.ts'
 import {
   ConfigError,
   type Dataset,
@@ -77,7 +77,7 @@ async function ofDataset(config: RunConfig, run: string, place: Place): Promise<
 /** The indices count in the order of the copy that is here now. */
 export async function listOrderWarnings(dataset: Dataset, run: string): Promise<string[]> {
   const { name, title } = dataset.manifest
-  const { orderChecksum } = await identifyCopy(dataset)
+  const { orderChecksum } = await identifyDatasetCopy(dataset)
   const summary = await summaryIn(run).catch(logIgnored('storage', 'reading a summary'))
   const ofRun = summary?.datasetCopy?.orderChecksum ?? orderChecksum
   const warnings = [

@@ -1,6 +1,6 @@
-import { type Evaluation, type RunSummary, sentByClients } from '../../../cluster/index.ts'
+import { type Evaluation, type RunSummary, withClientBytes } from '../../../cluster/index.ts'
 import { isPersonalized, meanOf, toStoredConfig } from '../../../engine/index.ts'
-import { csvOf, markdownTable, ruleInOneLine } from '../../../library/index.ts'
+import { formatCsv, formatMarkdownTable, formatRuleInOneLine } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 import { chosenOf, type Records, type RunRecord } from './tuning.ts'
@@ -128,7 +128,7 @@ export function resultsIn(
       relativeUnicastCost,
     }),
     parametersSha256,
-    curve: clientBytes === null ? curve : sentByClients(curve, clientBytes, steps),
+    curve: clientBytes === null ? curve : withClientBytes(curve, clientBytes, steps),
   }
 }
 
@@ -158,7 +158,7 @@ export const settingsText = (settings: Settings) =>
 
 /** A value in a table or sentence. Only a rule can have several lines. */
 export const settingText = (value: string | number | boolean): string =>
-  typeof value === 'string' && value.includes('\n') ? ruleInOneLine(value) : String(value)
+  typeof value === 'string' && value.includes('\n') ? formatRuleInOneLine(value) : String(value)
 
 /** The table that is printed at the end of a sweep. */
 export function tableText(table: TableRow[]): string {
@@ -197,7 +197,7 @@ export function tableText(table: TableRow[]): string {
       sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
     ],
   )
-  return markdownTable(header, cells)
+  return formatMarkdownTable(header, cells)
 }
 
 export const settingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
@@ -270,5 +270,5 @@ export function runsCsv(records: readonly RunRecord[]): string {
 
 function csvIn(rows: Record<string, unknown>[]): string {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
-  return csvOf([names, ...rows.map((row) => names.map((name) => row[name]))], { lineEnd: '\n' })
+  return formatCsv([names, ...rows.map((row) => names.map((name) => row[name]))], { lineEnd: '\n' })
 }

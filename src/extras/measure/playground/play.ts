@@ -1,9 +1,10 @@
 /* Runs one of the lab's algorithms on the playground's bowls, over the real exchange. */
 
 import type { PlanePoint } from '../../../app/api/charts.ts'
-import { runQuadratic, type WorkerPull } from '../../../cluster/index.ts'
+import { runQuadratic, type WorkerSketches } from '../../../cluster/index.ts'
 import {
   type Algorithm,
+  createPlainVectorSpace,
   directionOf,
   exactTopK,
   findAlgorithm,
@@ -11,7 +12,6 @@ import {
   meanOf,
   mixingMatrix,
   parseRunConfig,
-  plainVectors,
   watchedStep,
 } from '../../../engine/index.ts'
 import { optimum, type QuadraticProblem, quadraticDistance } from '../quadratic/problem.ts'
@@ -31,7 +31,7 @@ export const bowlsOf = ({ minima, skew }: Scene): QuadraticProblem => ({
 export interface Played {
   title: string
   /** by step and rank, in the plane. Models are those before the step's round */
-  steps: WorkerPull[][]
+  steps: WorkerSketches[][]
   /** by rank: the start, then two points for each step, before and after its round */
   paths: PlanePoint[][]
   /**
@@ -66,7 +66,7 @@ export async function play(
     compressUpdates,
     compressor: { id: 'top-k', ratio: kept / DIMENSION },
   })
-  const steps: WorkerPull[][] = Array.from({ length: STEPS }, () => [])
+  const steps: WorkerSketches[][] = Array.from({ length: STEPS }, () => [])
   const paths = bowls.minimizer.map((): PlanePoint[] => [[bowls.start[0], bowls.start[1]]])
   const watched = (algorithm: Algorithm): Algorithm => ({
     ...algorithm,
@@ -107,7 +107,7 @@ export async function play(
       weightDecay: 0,
       initial: repeated(bowls.start),
     },
-    { vectors: plainVectors },
+    { vectors: createPlainVectorSpace },
     async () => {},
   )
   const best = optimum(bowls)

@@ -3,12 +3,12 @@
  * optimum.
  */
 
-import { meanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
+import { computeMeanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
 import {
+  createPlainVectorSpace,
   exactTopK,
   findAlgorithm,
   mixingMatrix,
-  plainVectors,
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from './experiment.ts'
@@ -62,7 +62,7 @@ export async function runCurve(
   if (!definition) throw new RangeError(`no algorithm ${algorithm}`)
   const [workers, dimension] = [problem.minimizer.length, problem.start.length]
   const target = optimum(problem)
-  const scratch = plainVectors(dimension).zeros()
+  const scratch = createPlainVectorSpace(dimension).zeros()
   const compressor = exactTopK(k ?? dimension)
   const curve: Curve = { method, k, distances: [], path: [], diverged: false }
   const record = (point: ArrayLike<number>) => {
@@ -92,9 +92,9 @@ export async function runCurve(
         weightDecay: 0,
         initial: problem.start,
       },
-      { vectors: plainVectors },
+      { vectors: createPlainVectorSpace },
       async (_, workers) => {
-        const point = await meanEvaluationPoint(workers, scratch)
+        const point = await computeMeanEvaluationPoint(workers, scratch)
         // This condition is also true for NaN.
         if (!(quadraticDistance(point, target) <= DIVERGED * curve.distances[0]))
           throw new Diverged()

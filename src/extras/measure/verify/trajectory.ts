@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { meanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
+import { computeMeanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
 import {
   type Backend,
   blockFrom,
@@ -98,7 +98,7 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
     })
     if (!checkpoint.evaluationX) return
     const scratch = backend.vectors(reference.dimension).zeros()
-    const point = await meanEvaluationPoint(workers, scratch)
+    const point = await computeMeanEvaluationPoint(workers, scratch)
     scratch.dispose()
     measures.push({
       name: `evaluated model after step ${step}`,

@@ -7,7 +7,7 @@ import { aligned } from '../../../cli/runs/result-table.ts'
 import { progressLine } from '../../../cli/system/progress.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
 import { dataHere } from '../../../cli/threads/data-place.ts'
-import { wilsonInterval } from '../../../cluster/index.ts'
+import { computeWilsonInterval } from '../../../cluster/index.ts'
 import {
   ConfigError,
   type Examples,
@@ -106,7 +106,7 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
     }
   })
   const balancedAccuracy = meanOf(classes.flatMap(({ recall }) => recall ?? []))
-  const interval = wilsonInterval(right, examples)
+  const interval = computeWilsonInterval(right, examples)
   return {
     schema: 'tabswarm/evaluation/1',
     model: file,

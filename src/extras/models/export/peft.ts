@@ -1,6 +1,6 @@
 /* A fine-tuned model as an adapter of Hugging Face's PEFT, for `Dinov2ForImageClassification`. */
 
-import { safetensorsOf, ZipWriter } from '../../../cluster/index.ts'
+import { encodeSafetensors, ZipWriter } from '../../../cluster/index.ts'
 import {
   backbone,
   buildTrainedModel,
@@ -59,7 +59,7 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
   }
   return {
     'adapter_config.json': new TextEncoder().encode(`${JSON.stringify(config, null, 2)}\n`),
-    'adapter_model.safetensors': safetensorsOf(tensors, metadata),
+    'adapter_model.safetensors': encodeSafetensors(tensors, metadata),
   }
 }
 

@@ -3,7 +3,7 @@
  * and in their original layouts.
  */
 
-import { safetensorsOf } from '../../../cluster/index.ts'
+import { encodeSafetensors } from '../../../cluster/index.ts'
 import {
   buildTrainedModel,
   classesOfHead,
@@ -78,7 +78,7 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
     return [name, ...aliases].map((name) => ({ name, shape, values }))
   })
   const { mean, std } = graph.normalization === 'dataset' ? trained : graph.normalization
-  return safetensorsOf(tensors, {
+  return encodeSafetensors(tensors, {
     format: 'pt',
     classNames: JSON.stringify(trained.classNames),
     mean: `${mean}`,

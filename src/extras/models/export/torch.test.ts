@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { trainedIn } from '../../../cluster/index.ts'
+import { toTrainedModel } from '../../../cluster/index.ts'
 import {
   buildBaseModel,
   initialParameters,
@@ -15,7 +15,7 @@ function exported(settings: object) {
   const { config } = resolveConfig(settings)
   const model = buildBaseModel(config)
   const weights = joinWeights(initialParameters(model, 1), initialState(model))
-  const files = torchFiles(trainedIn(config, weights))
+  const files = torchFiles(toTrainedModel(config, weights))
   return {
     own: listTensors(model, weights),
     module: files['model.py'] as string,

@@ -4,7 +4,7 @@
  * the state_dict.
  */
 
-import { safetensorsOf } from '../../../cluster/index.ts'
+import { encodeSafetensors } from '../../../cluster/index.ts'
 import {
   buildTrainedModel,
   isImported,
@@ -241,5 +241,5 @@ def load():
     model.load_state_dict(load_file(Path(__file__).with_name("${STATE_DICT_FILE}")))
     return model.eval()
 `
-  return { 'model.py': module, [STATE_DICT_FILE]: safetensorsOf(tensors, { format: 'pt' }) }
+  return { 'model.py': module, [STATE_DICT_FILE]: encodeSafetensors(tensors, { format: 'pt' }) }
 }

@@ -4,10 +4,10 @@
  *
  *     const imported = await importOnnx(bytes, { name: 'model.onnx' })
  *     const { config } = resolve({ dataset: 'cifar10', ...imported.settings }, { found: imported.found })
- *     const workers = workersFrom(imported.startOf(config), config)
+ *     const workers = createWorkersFromModel(imported.startOf(config), config)
  */
 
-import { hashOfWeights, importedIn } from '../../../cluster/index.ts'
+import { buildImportedModel, hashWeights } from '../../../cluster/index.ts'
 import {
   classesOfHead,
   headOfGraph,
@@ -69,11 +69,11 @@ export function importedOf({ graph, values, notes }: ReadModel): Imported {
     settings: { model: 'own-layers', layers: JSON.stringify(graph) },
     found: {
       parent: JSON.stringify({
-        from: { file: graph.file, sha256: hashOfWeights(values) },
+        from: { file: graph.file, sha256: hashWeights(values) },
       } satisfies Provenance),
     },
     values,
-    startOf: (config) => importedIn(config, values),
+    startOf: (config) => buildImportedModel(config, values),
     notesFor: (config) => [aboutImages(config), ...aboutHead(graph, config), ...notes],
   }
 }

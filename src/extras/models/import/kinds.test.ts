@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs'
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
+  createWorkersFromModel,
   readSafetensors,
   simulate,
-  trainedIn,
-  workersFrom,
+  toTrainedModel,
   writeSafetensors,
 } from '../../../cluster/index.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
@@ -48,7 +48,10 @@ async function trained(name: string, more: object = {}) {
   }
   const { config } = resolveConfig({ ...settings, ...short, ...more }, { found })
   let weights: Float32Array = new Float32Array()
-  const [backend, saved] = [await backendOf('simd'), workersFrom(startOf(config), config)]
+  const [backend, saved] = [
+    await backendOf('simd'),
+    createWorkersFromModel(startOf(config), config),
+  ]
   await simulate({
     run: name,
     config,
@@ -60,7 +63,7 @@ async function trained(name: string, more: object = {}) {
   })
   const [before, after] = [
     startOf(config),
-    readSafetensors(writeSafetensors(trainedIn(config, weights))),
+    readSafetensors(writeSafetensors(toTrainedModel(config, weights))),
   ].map((one) => tensorsIn(writeStateDict(one)))
   return {
     config,

@@ -3,7 +3,7 @@
  * a page computes it in a thread.
  */
 
-import { countOfWeights } from '../../../cluster/index.ts'
+import { countImportedWeights } from '../../../cluster/index.ts'
 import {
   type Backend,
   backbone,
@@ -80,7 +80,7 @@ async function checked(
   const sources = new Map([...file.initializers, ...made].map((tensor) => [tensor.name, tensor]))
   const valuesOf = (tensor: OriginalTensor) =>
     weightsIn(sources.get(tensor[0]) as OnnxTensor, tensor)
-  const values = new Float32Array(countOfWeights(JSON.stringify(graph)))
+  const values = new Float32Array(countImportedWeights(JSON.stringify(graph)))
   let offset = 0
   for (const tensor of tensorsOfGraph(graph)) {
     values.set(valuesOf(tensor), offset)

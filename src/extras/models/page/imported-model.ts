@@ -7,7 +7,7 @@ import { create } from 'zustand'
 import type { Launch } from '../../../app/api/lab.ts'
 import { addToLog, leaveStartPage, setField } from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
-import { importedIn, type Tab, workersFrom } from '../../../cluster/index.ts'
+import { buildImportedModel, createWorkersFromModel, type Tab } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
 import { type Imported, importedOf, normalizationOf } from '../import/index.ts'
 import type { ReadModel } from '../import/read-model.ts'
@@ -74,6 +74,10 @@ export function withWeights(launch: Launch, tab: Tab): Launch {
   const config = parseRunConfig({ ...input, parent: weights.parent })
   if (weights === own) for (const note of opened?.notesFor(config) ?? []) addToLog('info', note)
   if (launch.simulated)
-    return { ...launch, config, saved: workersFrom(importedIn(config, weights.values), config) }
+    return {
+      ...launch,
+      config,
+      saved: createWorkersFromModel(buildImportedModel(config, weights.values), config),
+    }
   return { ...launch, config, startInRoom: () => relay.start(config, weights) }
 }

@@ -6,7 +6,7 @@ import {
   freshWorld,
   type Page,
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
-import { hashOfWeights } from '../../../cluster/index.ts'
+import { hashWeights } from '../../../cluster/index.ts'
 import { type LayerGraph, parseRunConfig } from '../../../engine/index.ts'
 import { weightsRelayOf } from './weights-relay.ts'
 
@@ -23,7 +23,7 @@ const graph: LayerGraph = {
   ],
 }
 const values = Float32Array.from({ length: 308_200 }, (_, i) => i)
-const sha256 = hashOfWeights(values)
+const sha256 = hashWeights(values)
 const names = {
   layers: JSON.stringify(graph),
   parent: JSON.stringify({ from: { file: graph.file, sha256 } }),
@@ -39,7 +39,7 @@ function start(page: Page, sent: Float32Array = values) {
 }
 const startsOf = ({ orders }: Page) =>
   orders.flatMap((order) =>
-    order.type === 'restore' ? hashOfWeights(order.worker.algorithm.vectors.model) : [],
+    order.type === 'restore' ? hashWeights(order.worker.algorithm.vectors.model) : [],
   )
 
 it.each([0, 2])(

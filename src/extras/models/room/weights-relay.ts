@@ -7,14 +7,14 @@
 
 import { z } from 'zod'
 import {
-  countOfWeights,
+  buildImportedModel,
+  countImportedWeights,
   createOncePerTab,
-  hashOfWeights,
-  importedIn,
+  createWorkersFromModel,
+  hashWeights,
   type RoomExtra,
   type RunCoordinator,
   readRoomPlan,
-  workersFrom,
 } from '../../../cluster/index.ts'
 import {
   isImported,
@@ -97,7 +97,11 @@ export class WeightsRelay {
     if (this.transfer?.run !== run.run) {
       const { layers, parent } = run.config
       const known = this.held && hashIn(this.held) === hashIn(run.config) ? this.held.values : null
-      const weights = { layers, parent, values: known ?? new Float32Array(countOfWeights(layers)) }
+      const weights = {
+        layers,
+        parent,
+        values: known ?? new Float32Array(countImportedWeights(layers)),
+      }
       const receivedBytes = known?.byteLength ?? 0
       this.transfer = { run: run.run, weights, receivedBytes, source: null, askedAtMs: 0 }
       this.serve()
@@ -123,9 +127,12 @@ export class WeightsRelay {
   private giveToWorker(values: Float32Array): void {
     const { run, participates } = this.coordinator.getState()
     if (run && participates)
-      this.coordinator.restoreOwn(workersFrom(importedIn(run.config, values), run.config)[0], {
-        isMoved: true,
-      })
+      this.coordinator.restoreOwn(
+        createWorkersFromModel(buildImportedModel(run.config, values), run.config)[0],
+        {
+          isMoved: true,
+        },
+      )
   }
 
   private ask(source: PeerId | null): void {
@@ -175,7 +182,7 @@ export class WeightsRelay {
     // tab's weights.
     if (
       end > values.byteLength ||
-      (end === values.byteLength && hashOfWeights(values) !== hashIn(transfer.weights))
+      (end === values.byteLength && hashWeights(values) !== hashIn(transfer.weights))
     )
       return this.room.banPeer(from, 'it sent other weights than those of the run')
     transfer.receivedBytes = end

@@ -1,5 +1,5 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
-import { trainedIn } from '../../../cluster/index.ts'
+import { toTrainedModel } from '../../../cluster/index.ts'
 import { canaryOf, type RunConfig } from '../../../engine/index.ts'
 import { exposedBits, exposureOf } from '../text/exposure.ts'
 import { predictCommand } from './predict.ts'
@@ -31,7 +31,7 @@ export const ownDataCommands: CommandExtra = {
 function aboutCanary(config: RunConfig, averaged: Float32Array): string[] {
   const canary = canaryOf(config.secret)
   if (!canary) return []
-  const exposure = exposureOf(trainedIn(config, averaged), canary)
+  const exposure = exposureOf(toTrainedModel(config, averaged), canary)
   const { rank, codes } = exposure
   return [
     `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${canary.code} (exposure ${exposedBits(exposure).toFixed(1)} bits)`,

@@ -1,10 +1,10 @@
 import { expose } from 'comlink'
 import { expect, it } from 'vitest'
 import {
+  createWorkersFromModel,
   readSafetensors,
   simulate,
-  trainedIn,
-  workersFrom,
+  toTrainedModel,
   writeSafetensors,
 } from '../../../cluster/index.ts'
 import {
@@ -121,12 +121,15 @@ it('keeps in the file that a model needs the network', () => {
   const own = { dataset: 'own', classNames: ['a', 'b'], model: 'logistic' }
   const trained = readSafetensors(
     writeSafetensors(
-      trainedIn(parseRunConfig({ ...own, startFrom: 'photos' }), new Float32Array(2 * width + 2)),
+      toTrainedModel(
+        parseRunConfig({ ...own, startFrom: 'photos' }),
+        new Float32Array(2 * width + 2),
+      ),
     ),
   )
   expect(trained).toMatchObject({ kind: 'rows', rowsFrom: 'dinov2-small' })
   expect(() => writeOnnx(trained)).toThrow('the model needs the pretrained backbone')
-  expect(() => workersFrom(trained, parseRunConfig(own))).toThrow(
+  expect(() => createWorkersFromModel(trained, parseRunConfig(own))).toThrow(
     'startFrom: got scratch, but the trained model has learned behind the pretrained backbone',
   )
 })

@@ -1,4 +1,4 @@
-import { base64Of } from '../../../cluster/index.ts'
+import { encodeBase64 } from '../../../cluster/index.ts'
 import { speeches, type TrainedModel } from '../../../engine/index.ts'
 
 /** What classifier.html finds in its place for a model. */
@@ -33,8 +33,8 @@ export function writePage(
   const model: Omit<PageModel, 'weights'> & { weights: string } = {
     ...trained,
     learnedFrom,
-    weights: base64Of(bytes),
-    network: network && base64Of(network),
+    weights: encodeBase64(bytes),
+    network: network && encodeBase64(network),
   }
   // The name of a class may contain anything, but must not end the script.
   const json = JSON.stringify(model).replaceAll('<', '\\u003c')

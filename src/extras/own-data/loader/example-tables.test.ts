@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { simulate, trainedIn } from '../../../cluster/index.ts'
+import { simulate, toTrainedModel } from '../../../cluster/index.ts'
 import {
   buildTableRecipe,
   chooseBackend,
@@ -55,7 +55,11 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
         if (insight.type === 'models') weights = insight.own
       },
     })
-    const found = await aloneAndTogether(trainedIn(config, weights) as TableModel, config, parts)
+    const found = await aloneAndTogether(
+      toTrainedModel(config, weights) as TableModel,
+      config,
+      parts,
+    )
     for (const [i, { alone, together }] of found.owners.entries())
       gains[i].push(together - (alone ?? 1))
   }

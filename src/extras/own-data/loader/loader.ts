@@ -4,12 +4,12 @@
  */
 
 import {
-  checksumOf,
+  computeJsonChecksum,
+  createDatasetLoader,
   type DataAccess,
   type DataLoader,
   type DataRequest,
   type DataRun,
-  datasetLoader,
   type RunData,
   withFeatureSkew,
 } from '../../../cluster/index.ts'
@@ -40,7 +40,7 @@ export function openOwnData(run: DataRun, place: DataAccess): RunData {
         ...ownData(request, brought?.[request.worker] ?? undefined),
         loadWeights: place.loadBackbone,
       })
-    : datasetLoader(place)
+    : createDatasetLoader(place)
   if (!modalityOf(config).needsBackbone) return { load }
   const total = brought ? sum(brought.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
   const { embed, close } = openEmbedder(run, place, total)
@@ -75,7 +75,7 @@ function ownData(request: DataRequest, examples: Examples | undefined): WorkerDa
     testIsOwn: true,
     ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
     counts,
-    checksum: checksumOf(layout ?? config.classNames),
+    checksum: computeJsonChecksum(layout ?? config.classNames),
     identity,
     shown: userDataOf(config)?.isShown ? undefined : null,
   })

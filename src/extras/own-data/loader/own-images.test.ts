@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest'
-import { simulate, trainedIn } from '../../../cluster/index.ts'
-import { withEvents } from '../../../cluster/results/events.fixture.ts'
+import { simulate, toTrainedModel } from '../../../cluster/index.ts'
+import { simulateWithEvents } from '../../../cluster/results/events.fixture.ts'
 import {
   type Backend,
   chooseBackend,
@@ -56,7 +56,7 @@ async function train(brought: (Examples | null)[]) {
     dataAccess: { sources: [ownDataSource] },
     onInsight: (insight: Insight) => void insights.push(insight),
   }
-  return { ...(await withEvents(simulate, options)), insights }
+  return { ...(await simulateWithEvents(simulate, options)), insights }
 }
 
 it('workers learn together from images that they bring, and are measured by sums over their own test images', async () => {
@@ -72,7 +72,7 @@ it('workers learn together from images that they bring, and are measured by sums
 
   const right = async (weights: Float32Array, rank: number) => {
     const { test } = splitExamples(brought[rank], config, rank)
-    const said = await classify(trainedIn(config, weights), test.images)
+    const said = await classify(toTrainedModel(config, weights), test.images)
     const hits = test.labels.filter(
       (label, i) => said[3 * i + label] === Math.max(...said.subarray(3 * i, 3 * i + 3)),
     )

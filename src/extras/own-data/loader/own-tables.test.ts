@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest'
 import {
+  createWorkersFromModel,
   readSafetensors,
   simulate,
-  trainedIn,
-  workersFrom,
+  toTrainedModel,
   writeSafetensors,
 } from '../../../cluster/index.ts'
-import { withEvents } from '../../../cluster/results/events.fixture.ts'
+import { simulateWithEvents } from '../../../cluster/results/events.fixture.ts'
 import {
   buildTableRecipe,
   chooseBackend,
@@ -40,7 +40,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
   const { layout } = agreeHere(towns, choice)
   const config = parseRunConfig({ ...buildTableRecipe(layout, towns.length), ...changes })
   const insights: Insight[] = []
-  const { events } = await withEvents(simulate, {
+  const { events } = await simulateWithEvents(simulate, {
     run: 'own-tables',
     config,
     backend: await openBackend(await chooseBackend('simd')),
@@ -51,7 +51,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
   const { averaged } = insights.filter((insight) => insight.type === 'models').at(-1) ?? {
     averaged: new Float32Array(),
   }
-  const trained = readSafetensors(writeSafetensors(trainedIn(config, averaged))) as TableModel
+  const trained = readSafetensors(writeSafetensors(toTrainedModel(config, averaged))) as TableModel
   const accuracy = events.filter((event) => event.type === 'evaluation').at(-1)?.averagedAccuracy
   return { config, layout, trained, accuracy, insights }
 }
@@ -109,7 +109,7 @@ it('learns a number as least squares do, and reports the explained variance in p
   const other = parseRunConfig(
     buildTableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3),
   )
-  expect(() => workersFrom(trained, other)).toThrow(
+  expect(() => createWorkersFromModel(trained, other)).toThrow(
     'predicts rent from area, district, floor, and this run predicts rent from area, district;',
   )
 })

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest'
 import { simulate } from '../../../cluster/index.ts'
-import { withEvents } from '../../../cluster/results/events.fixture.ts'
+import { simulateWithEvents } from '../../../cluster/results/events.fixture.ts'
 import {
   type Backend,
   chooseBackend,
@@ -49,7 +49,7 @@ async function train(brought: (Examples | null)[]) {
     brought,
     onInsight: (insight: Insight) => void insights.push(insight),
   }
-  return { ...(await withEvents(simulate, options)), insights }
+  return { ...(await simulateWithEvents(simulate, options)), insights }
 }
 
 it('workers with much and little text learn what all of them say, and are tested on texts that none of them has learned from', {

@@ -3,7 +3,7 @@
 
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { classNotes, simulate, trainedIn } from '../../../cluster/index.ts'
+import { listClassNotes, simulate, toTrainedModel } from '../../../cluster/index.ts'
 import {
   BatchStream,
   chooseBackend,
@@ -57,7 +57,7 @@ async function train(tables: Table[], given: RunConfigInput = {}) {
       if (insight.type === 'models') weights = insight.averaged
     },
   })
-  return { config, notes, summary, trained: trainedIn(config, weights) as TableModel }
+  return { config, notes, summary, trained: toTrainedModel(config, weights) as TableModel }
 }
 
 const owners = (target: Parameters<typeof tableOf>[1], sizes = [150, 120, 90]) =>
@@ -97,7 +97,7 @@ it('says that a rare class is never found', async () => {
   )
   expect(summary.accuracy?.averaged).toBeGreaterThan(0.88)
   expect(summary.classification).toMatchObject({ balancedAccuracy: 0.5, recall: [1, 0] })
-  expect(classNotes(summary.classification, config)).toEqual([
+  expect(listClassNotes(summary.classification, config)).toEqual([
     expect.stringMatching(/never finds fraud \(0 of \d\)/),
   ])
 })

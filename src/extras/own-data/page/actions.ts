@@ -1,7 +1,7 @@
 import { useMemo } from 'react'
 import type { LabActions } from '../../../app/api/lab.ts'
 import { addToLog, logAndRethrow, logErrors, useActions } from '../../../app/api/lab.ts'
-import { parentOf, workersFrom } from '../../../cluster/index.ts'
+import { createWorkersFromModel, formatParentSetting } from '../../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../../engine/index.ts'
 import { chooseColumns } from '../room/index.ts'
 import { nameClass, removeClass } from '../room/taught-classes.ts'
@@ -39,11 +39,11 @@ const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom: (trained: TrainedModel, input: RunConfigInput) =>
     logAndRethrow(() => {
-      const config = parseRunConfig({ ...input, parent: parentOf(trained) })
+      const config = parseRunConfig({ ...input, parent: formatParentSetting(trained) })
       addToLog(
         'info',
         'If the model has learned from some of these examples before, its test results are too good: they are split anew.',
       )
-      return tab.coordinator.start(config, workersFrom(trained, config))
+      return tab.coordinator.start(config, createWorkersFromModel(trained, config))
     }),
 })

@@ -6,7 +6,7 @@ import {
   freshWorld,
   type Page,
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
-import { trainedIn, writeSafetensors } from '../../../cluster/index.ts'
+import { toTrainedModel, writeSafetensors } from '../../../cluster/index.ts'
 import { buildModel, shapes10, type TrainedModel } from '../../../engine/index.ts'
 import { shareRecordings } from '../../classroom/assignments/share-recordings.ts'
 import { ownDataInRoom } from './index.ts'
@@ -15,7 +15,7 @@ import { ModelRelay } from './model-relay.ts'
 const world = freshWorld(ownDataInRoom)
 const { size, stateSize } = buildModel('cnn-tiny', { ...shapes10.manifest, classes: 2 })
 const taught = (value: number) =>
-  trainedIn(
+  toTrainedModel(
     { dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], pictureSize: 32 },
     new Float32Array(size + stateSize).fill(value),
   )

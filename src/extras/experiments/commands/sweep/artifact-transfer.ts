@@ -6,7 +6,7 @@ import { gunzip, gzip } from 'node:zlib'
 import { concatBytes } from '@noble/hashes/utils.js'
 import { renameWithRetries } from '../../../../../setup/files.mjs'
 import { CHECKPOINT_FILE, MODEL_FILE } from '../../../../cli/runs/results.ts'
-import { hashOfWeights } from '../../../../cluster/index.ts'
+import { hashWeights } from '../../../../cluster/index.ts'
 import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
 import type { Database, Query } from './database.ts'
 
@@ -87,7 +87,7 @@ export class ArtifactTransfer {
   /** Leaves the weights of an imported model for all machines, under their hash. */
   async sendWeights(values: Float32Array): Promise<void> {
     const [key, bytes] = [
-      hashOfWeights(values).slice(0, 32),
+      hashWeights(values).slice(0, 32),
       new Uint8Array(values.buffer, values.byteOffset, values.byteLength),
     ]
     for (let at = 0; at < bytes.length; at += PART_BYTES)
@@ -104,7 +104,7 @@ export class ArtifactTransfer {
       [sha256.slice(0, 32), WEIGHTS],
     )
     const values = new Float32Array(concatBytes(...parts.map(({ data }) => data)).buffer)
-    return hashOfWeights(values) === sha256 ? values : null
+    return hashWeights(values) === sha256 ? values : null
   }
 
   private async send(key: string, folder: string, bytes: number, names: string[]): Promise<void> {

@@ -1,6 +1,6 @@
 import { inNode } from '../../../../cli/system/tunings.ts'
-import { computingSeconds } from '../../../../cluster/index.ts'
-import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../../../engine/index.ts'
+import { estimateComputeSeconds } from '../../../../cluster/index.ts'
+import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { settingsText } from '../../sweep/table.ts'
 import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
@@ -18,10 +18,10 @@ export async function estimateSeconds(
 ): Promise<number> {
   let seconds = 0
   for (const { config } of expectedRuns(plan)) {
-    const key = speedKeyOf(config)
+    const key = getSpeedKey(config)
     const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
     speeds.set(key, speed)
-    seconds += computingSeconds(config, speed)
+    seconds += estimateComputeSeconds(config, speed)
   }
   return seconds / threads
 }

@@ -1,4 +1,4 @@
-import { imagesLearned } from '../../../../cluster/index.ts'
+import { countTrainedExamples } from '../../../../cluster/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { expectedRuns, type Records } from '../../sweep/tuning.ts'
 import type { JobState, Machine } from './queue.ts'
@@ -20,7 +20,7 @@ export class Outlook {
     for (const { key, config } of runs) {
       const state = states.get(key)
       if (state && state.steps > 0) {
-        const images = (imagesLearned(config) * state.steps) / config.steps
+        const images = (countTrainedExamples(config) * state.steps) / config.steps
         this.seen.set(key, {
           model: config.model,
           coreSeconds: state.seconds * state.threads,
@@ -29,7 +29,7 @@ export class Outlook {
       }
     }
     for (const { key, config } of runs) {
-      const images = imagesLearned(config)
+      const images = countTrainedExamples(config)
       const ready = records.has(key)
         ? images
         : (images * (states.get(key)?.steps ?? 0)) / config.steps

@@ -6,14 +6,14 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { imagesLearned } from '../../../../cluster/index.ts'
+import { countTrainedExamples } from '../../../../cluster/index.ts'
 import {
   CONFIG_VERSION,
   parseRunConfig,
   type RunConfigInput,
   resolveStored,
 } from '../../../../engine/index.ts'
-import { sweepOf } from '../../../../library/index.ts'
+import { formatRepeatSweep } from '../../../../library/index.ts'
 import { keyOf, keysIn, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 import { readSweepSummary } from '../../sweep/sweep-summary.ts'
@@ -383,7 +383,7 @@ describe('the table', () => {
 
 it('expects less work where some workers rest, which they do not in gossip', () => {
   const imagesWith = (id: 'fedavg' | 'd-psgd') =>
-    imagesLearned(
+    countTrainedExamples(
       parseRunConfig({
         algorithm: { id },
         workers: 8,
@@ -404,7 +404,7 @@ it('expects the work of those clients who take part', () => {
     trainImages: 50_000,
     algorithm: { id: 'fedavg' },
   }
-  expect(imagesLearned(parseRunConfig(many))).toBe(30 * 50 * 2 * 50)
+  expect(countTrainedExamples(parseRunConfig(many))).toBe(30 * 50 * 2 * 50)
 })
 
 it.each([
@@ -425,7 +425,7 @@ it.each([
   { algorithm: { id: 'fedavg' }, clients: 20, clientsPerRound: 4, rounds: 3 },
 ] as const)('a sweep that was copied from a run has that run, and two more seeds: %j', (input) => {
   const config = parseRunConfig(input as RunConfigInput)
-  const plan = planOfSweep(readSweep('copied.yaml', sweepOf({ config })))
+  const plan = planOfSweep(readSweep('copied.yaml', formatRepeatSweep({ config })))
   expect(countRuns(plan)).toBe(3)
   expect(keysIn(plan)).toContain(keyOf(config))
 })

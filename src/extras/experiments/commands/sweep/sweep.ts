@@ -9,7 +9,7 @@ import {
   writeWhole,
 } from '../../../../cli/runs/results.ts'
 import { labStart, projectFolder } from '../../../../cli/system/paths.ts'
-import { averagedCurve } from '../../../../cluster/index.ts'
+import { buildAveragedCurve } from '../../../../cluster/index.ts'
 import { logIgnored, sum } from '../../../../engine/index.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
@@ -247,7 +247,7 @@ async function readFinished(
 
 async function readCurve(folder: string): Promise<CurvePoint[]> {
   const evaluations = await evaluationsIn(path.join(folder, 'metrics.jsonl'))
-  const curve = averagedCurve(evaluations, (seconds) => Math.max(...seconds), MAX_POINTS)
+  const curve = buildAveragedCurve(evaluations, (seconds) => Math.max(...seconds), MAX_POINTS)
   return curve.map((point) => {
     const workers = evaluations.filter(({ step }) => step === point.step)
     const localAccuracy = sum(workers.map(({ accuracy }) => accuracy)) / workers.length

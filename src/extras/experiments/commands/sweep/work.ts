@@ -10,11 +10,11 @@ import { ResultsError, recordRun, summaryIn } from '../../../../cli/runs/results
 import { machineMemory } from '../../../../cli/system/memory.ts'
 import { startThread } from '../../../../cli/threads/start-thread.ts'
 import {
-  importedIn,
-  MemoryRefusal,
+  buildImportedModel,
+  createWorkersFromModel,
+  NotEnoughMemoryError,
   placeSimulation,
-  withLast,
-  workersFrom,
+  yieldWithHookBeforeLast,
 } from '../../../../cluster/index.ts'
 import {
   BackendSelector,
@@ -188,7 +188,7 @@ async function importedWorkers(
       ? imported.values
       : await artifacts?.fetchWeights(from.sha256)
   if (!values) throw new LabError('model', `the queue does not have the weights of ${from.file}`)
-  return workersFrom(importedIn(config, values), config)
+  return createWorkersFromModel(buildImportedModel(config, values), config)
 }
 
 async function carryOut(
@@ -239,9 +239,11 @@ async function carryOut(
       startThread,
       prepareDataset: prepare,
     },
-  ).catch((error: unknown) => (error instanceof MemoryRefusal ? error : Promise.reject(error)))
+  ).catch((error: unknown) =>
+    error instanceof NotEnoughMemoryError ? error : Promise.reject(error),
+  )
   // Smaller runs of the sweep may well fit.
-  if (placement instanceof MemoryRefusal)
+  if (placement instanceof NotEnoughMemoryError)
     return void (await queue.end(key, progress, {
       status: 'failed',
       message: placement.message,
@@ -273,7 +275,7 @@ async function carryOut(
           ...recorder,
           run: saved?.run ?? randomUUID(),
           brought: user && (await shards()),
-          saved: saved?.worker ?? (await importedWorkers(config, { imported, artifacts })),
+          saved: saved?.readWorker ?? (await importedWorkers(config, { imported, artifacts })),
           onEvent(event) {
             follow(progress, event)
             recorder.onEvent(event)
@@ -283,7 +285,7 @@ async function carryOut(
             const onLast = () => {
               bytes = statSync(path.join(folder, 'metrics.jsonl')).size
             }
-            await recorder.onSave(withLast(workers, config.workers, onLast))
+            await recorder.onSave(yieldWithHookBeforeLast(workers, config.workers, onLast))
             if (!artifacts || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS))
               return
             await artifacts.sendSaved(key, folder, bytes)

@@ -16,7 +16,7 @@ import { encode } from 'bmp-ts'
 import { zipSync } from 'fflate'
 import sharp from 'sharp'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
-import type { OpenedRun } from '../../../../cluster/index.ts'
+import type { OpenedCheckpoint } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
 import { preparedBy } from '../user-data.fixture.ts'
 import type { runOfFolder } from './run-of-folder.ts'
@@ -115,7 +115,7 @@ describe('folders 1, 2 and 10', () => {
       const home = arranged({})
       for (const [name, content] of Object.entries(files))
         writeFileSync(path.join(home, name), String(content))
-      return { run: { folder: home, saved: { config } as OpenedRun } }
+      return { run: { folder: home, saved: { config } as OpenedCheckpoint } }
     }
     const resume = { dataset, resume: 'a run' }
     // Earlier releases took folder 10 for the second class, and a model that has learned this must
@@ -251,7 +251,7 @@ it('a table of owners says which worker has which images', async () => {
     ),
   )
   const earlier = {
-    run: { folder: null, saved: { config: { ...joined.config, workers: 2 } } as OpenedRun },
+    run: { folder: null, saved: { config: { ...joined.config, workers: 2 } } as OpenedCheckpoint },
   }
   const resumed = await read({ dataset, owners, resume: 'a run' }, earlier)
   expect(resumed.pictures).toHaveLength(2)

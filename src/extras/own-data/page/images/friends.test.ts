@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { type Line, pictureOf } from '../../../../app/base/pen.ts'
 import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
-import { simulate, trainedIn } from '../../../../cluster/index.ts'
+import { simulate, toTrainedModel } from '../../../../cluster/index.ts'
 import {
   chooseBackend,
   openBackend,
@@ -67,7 +67,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
     brought: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {
-      if (insight.type === 'models') models.push(trainedIn(config, insight.averaged))
+      if (insight.type === 'models') models.push(toTrainedModel(config, insight.averaged))
     },
   })
   const { together } = await answersOf(

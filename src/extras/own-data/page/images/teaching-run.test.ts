@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
-import { trainedIn } from '../../../../cluster/index.ts'
+import { toTrainedModel } from '../../../../cluster/index.ts'
 import { buildBaseModel, parseRunConfig } from '../../../../engine/index.ts'
 import {
   fineTuningRun,
@@ -77,7 +77,7 @@ it('the next run follows the way of learning, and a model from a file keeps its 
   })
   const config = parseRunConfig({ ...common, model: 'cnn', pictureSize: 64 })
   const { size, stateSize } = buildBaseModel(config)
-  const opened = trainedIn(config, new Float32Array(size + stateSize))
+  const opened = toTrainedModel(config, new Float32Array(size + stateSize))
   expect(nextRunIn(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({
     model: 'cnn',
     pictureSize: 64,

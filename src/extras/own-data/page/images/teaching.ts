@@ -11,7 +11,7 @@ import {
   useLab,
 } from '../../../../app/api/lab.ts'
 import { inThread } from '../../../../app/api/threads.ts'
-import { imagesLearned, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
+import { countTrainedExamples, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
 import {
   logIgnored,
   messageOf,
@@ -143,7 +143,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
       inThread((jobs) => jobs.measurePace(large, { kind: 'simulated' }, 1)).then(
         ({ speed }) =>
           coordinator.updateAbout({
-            largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage,
+            largePicturesSeconds: countTrainedExamples(large) * speed.secondsPerImage,
           }),
         // A device that cannot train on its CPU says nothing about its speed.
         logIgnored('backend', 'measuring the CPU’s speed'),

@@ -4,7 +4,7 @@ import type { ShownRun } from '../../../../app/api/base.ts'
 import { pageTexts } from '../../../../app/api/base.ts'
 import { useInsight } from '../../../../app/api/lab.ts'
 import { Card, HelpMark } from '../../../../app/api/widgets.ts'
-import { trainedIn } from '../../../../cluster/index.ts'
+import { toTrainedModel } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
 import { writingTexts as words } from './texts.ts'
@@ -34,14 +34,14 @@ function useWriters(run: ShownRun | null): Writer[] {
     writers.push({
       value: EVERYONE,
       label: words.everyone,
-      model: () => trainedIn(run.config, first.averaged),
+      model: () => toTrainedModel(run.config, first.averaged),
     })
     if (run.workers.length > 1)
       for (const [rank, { own }] of [...models].sort(([a], [b]) => a - b))
         writers.push({
           value: String(rank),
           label: words.ownOf(run.workers[rank]?.name ?? pageTexts.worker(rank)),
-          model: () => trainedIn(run.config, own),
+          model: () => toTrainedModel(run.config, own),
         })
   }
   if (opened) writers.push({ value: OPENED, label: opened.name, model: () => opened.trained })

@@ -2,7 +2,7 @@ import { beforeEach, expect, it, vi } from 'vitest'
 import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.ts'
 import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
-import { type Tab, trainedIn } from '../../../../cluster/index.ts'
+import { type Tab, toTrainedModel } from '../../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import { removeTexts, setTyped } from './own-texts.ts'
@@ -93,12 +93,12 @@ it('after a run of the room, workers share their model, and tabs without texts w
   addInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
   useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
   expect(share).toHaveBeenCalledWith({
-    ...trainedIn(config, weights),
+    ...toTrainedModel(config, weights),
     provenance: expect.objectContaining({ dataset: 'own-texts' }),
   })
 
   useLab.setState({ run: runWith(['b', 'c'], 'finished', { id: 'r2', config }) })
-  takeWriter(trainedIn(config, weights))
+  takeWriter(toTrainedModel(config, weights))
   expect(useInsight.getState()).toMatchObject({
     run: 'r2',
     models: new Map([[0, { averaged: weights }]]),

@@ -1,6 +1,7 @@
 /*
- * Finds out what a run spends most of its time on, such as computing, the network or one slow
- * worker, and which single setting would help most against that.
+ * Finds a run's bottleneck: computing, the network, or one straggler. It then tries changes of
+ * single settings in dry runs on simulated clocks (dry-run.ts), to advise the one that would help
+ * most.
  */
 
 import {
@@ -23,8 +24,8 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { wantsCompression } from './duration.ts'
-import { parametersOf, type Rehearsal, secondsPerStep } from './rehearsal.ts'
+import { countSharedParameters, type DryRun, predictStepSeconds } from './dry-run.ts'
+import { wouldBenefitFromCompression } from './duration.ts'
 
 /** How a worker spends a gradient step, on average. */
 export interface WorkerPace {
@@ -52,10 +53,10 @@ export interface RunPace {
 }
 
 /** What a run spends most of its time on, and what would help most. */
-export interface Limit {
-  /** `slowest`: the others wait for one worker that computes longer */
+export interface Bottleneck {
+  /** The cause. With `slowest`, the others wait for one worker that computes longer. */
   by: 'computing' | 'links' | 'slowest'
-  /** Part of the time, from 0 to 1. */
+  /** The fraction of the time that it takes. */
   share: number
   /** Rank of the worker that causes the limit; null if it is not a single one. */
   rank: number | null
@@ -63,7 +64,7 @@ export interface Limit {
   /** Null if no single setting saves a fifth of the time, and for runs with very many workers. */
   advice: Advice | null
   /**
-   * Tabs of one browser send so much that WebRTC slows their computing down, and they could
+   * Set if tabs of one browser send so much that WebRTC slows their computing down, and they could
    * compress it.
    */
   isBusyWithWebRtc?: true
@@ -81,33 +82,33 @@ interface Advice {
   stepSeconds: number
 }
 
-/** A change must save at least this part of the time. */
-const WORTHWHILE = 0.2
+/** A change must save at least this fraction of the time. */
+const MIN_SAVING = 0.2
 /**
- * A later change must take less than this part of the best one's time. Changes that affect training
- * least come first, and so win if the gain is similar.
+ * To replace the best change so far, another must take less than this fraction of its time. Changes
+ * that affect training least come first, and so win if the gain is similar.
  */
-const CLEARLY = 0.9
+const CLEAR_GAIN_RATIO = 0.9
 /** With more workers, it would take seconds to try other settings. */
-const MAX_WORKERS = 40
+const MAX_WORKERS_FOR_ADVICE = 40
 /** Relative error allowed when the speed of the links is estimated. */
-const CLOSE = 0.03
-const MAX_TRIES = 8
+const SPEED_TOLERANCE = 0.03
+const MAX_SEARCH_STEPS = 8
 /**
- * One way, between homes. A browser's own delays on one machine are about as long
- * (scripts/bench/wire.mts).
+ * The assumed one-way latency, as between two homes. A browser's own delays on one machine are
+ * about as long (scripts/bench/wire.mts).
  */
 const LATENCY_MS = 10
 /** How much faster messages between workers within one browser are (scripts/bench/wire.mts). */
 const DIRECT_SPEEDUP = 10
 
 /** Finds the bottleneck of a run. Null if no worker has done a step yet. */
-export async function findLimit(run: RunPace): Promise<Limit | null> {
+export async function findBottleneck(run: RunPace): Promise<Bottleneck | null> {
   const { config } = run
   // Messages within a browser take almost no time. A worker that waits there is waiting for the
   // CPU.
-  const isSharing = run.oneBrowser && config.links === 'direct'
-  const workers = isSharing
+  const waitsOnlyForCpu = run.oneBrowser && config.links === 'direct'
+  const workers = waitsOnlyForCpu
     ? run.workers.map((worker) => ({
         ...worker,
         busyMs: worker.busyMs + worker.exchangeMs,
@@ -116,48 +117,48 @@ export async function findLimit(run: RunPace): Promise<Limit | null> {
     : run.workers
   if (workers.length === 0) return null
   const stepMs = sum(workers.map(({ busyMs, exchangeMs }) => busyMs + exchangeMs)) / workers.length
-  const [slowest, second = slowest] = workers.toSorted((a, b) => b.busyMs - a.busyMs)
-  const times = [
-    { by: 'computing', ms: second.busyMs, rank: null },
-    { by: 'slowest', ms: slowest.busyMs - second.busyMs, rank: slowest.rank },
-    { by: 'links', ms: stepMs - slowest.busyMs, rank: lastOfAll(workers) },
+  const [slowest, secondSlowest = slowest] = workers.toSorted((a, b) => b.busyMs - a.busyMs)
+  const causes = [
+    { by: 'computing', ms: secondSlowest.busyMs, rank: null },
+    { by: 'slowest', ms: slowest.busyMs - secondSlowest.busyMs, rank: slowest.rank },
+    { by: 'links', ms: stepMs - slowest.busyMs, rank: findAlwaysLateWorker(workers) },
   ] as const
-  const { by, ms, rank } = times.reduce((a, b) => (b.ms > a.ms ? b : a))
-  const limit = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
+  const { by, ms, rank } = causes.reduce((a, b) => (b.ms > a.ms ? b : a))
+  const bottleneck = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
   const canGain =
     workers.length > 1 &&
-    workers.length <= MAX_WORKERS &&
-    second.busyMs <= (1 - WORTHWHILE) * stepMs
+    workers.length <= MAX_WORKERS_FOR_ADVICE &&
+    secondSlowest.busyMs <= (1 - MIN_SAVING) * stepMs
   return {
-    ...limit,
-    advice: canGain ? await findAdvice(run, limit) : null,
+    ...bottleneck,
+    advice: canGain ? await findAdvice(run, bottleneck) : null,
     ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }),
   }
 }
 
 const isBusyWithWebRtc = ({ config, oneBrowser }: RunPace): boolean =>
-  Boolean(oneBrowser && config.workers >= oneBrowser.cores) && wantsCompression(config)
+  Boolean(oneBrowser && config.workers >= oneBrowser.cores) && wouldBenefitFromCompression(config)
 
-/** Describes the limit in one or two sentences for everybody. */
-export function limitText(
-  { by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Limit,
-  nameOf: (rank: number) => string,
+/** Describes the bottleneck in one or two sentences for users. */
+export function describeBottleneck(
+  { by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Bottleneck,
+  getWorkerName: (rank: number) => string,
 ): string {
   const percent = `${Math.round(100 * share)} %`
-  const worker = rank === null ? '' : nameOf(rank)
-  const due = {
+  const worker = rank === null ? '' : getWorkerName(rank)
+  const diagnosis = {
     computing: `Computing takes ${percent} of the time.`,
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
   }[by]
   const remedy =
     'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
-  if (!advice) return isBusyWithWebRtc ? `${due} ${remedy}` : due
-  return `${due} ${advice.change ?? `Without ${worker}`}, each ${getProgressUnit(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
+  if (!advice) return isBusyWithWebRtc ? `${diagnosis} ${remedy}` : diagnosis
+  return `${diagnosis} ${advice.change ?? `Without ${worker}`}, each ${getProgressUnit(advice.config)} would take about ${formatStepTime(advice.stepSeconds)} instead of ${formatStepTime(stepSeconds)}.`
 }
 
 /** Formats with two digits: 21 ms, 0.21 s, 2.1 s, 210 s. */
-const secondsText = (seconds: number) =>
+const formatStepTime = (seconds: number) =>
   seconds < 0.1
     ? `${Number((1_000 * seconds).toPrecision(2))} ms`
     : `${Number(seconds.toPrecision(2))} s`
@@ -166,70 +167,74 @@ const secondsText = (seconds: number) =>
  * Returns the one worker that nearly always keeps all its partners waiting; null if there is none
  * or more than one.
  */
-function lastOfAll(workers: readonly WorkerPace[]): number | null {
-  const shares = new Map<number, number[]>()
+function findAlwaysLateWorker(workers: readonly WorkerPace[]): number | null {
+  const waitSharesByRank = new Map<number, number[]>()
   for (const { waitedFor } of workers) {
     const waitedMs = sum(waitedFor.map(({ ms }) => ms))
     for (const { rank, ms } of waitedFor)
-      shares.set(rank, [...(shares.get(rank) ?? []), ms / waitedMs])
+      waitSharesByRank.set(rank, [...(waitSharesByRank.get(rank) ?? []), ms / waitedMs])
   }
-  const last = [...shares].filter(
-    ([, ofHearers]) => ofHearers.length > 1 && Math.min(...ofHearers) > 0.8,
-  )
-  return last.length === 1 ? last[0][0] : null
+  const lateRanks = [...waitSharesByRank]
+    .filter(([, waitShares]) => waitShares.length > 1 && Math.min(...waitShares) > 0.8)
+    .map(([rank]) => rank)
+  return lateRanks.length === 1 ? lateRanks[0] : null
 }
 
-interface Change extends Pick<Advice, 'change'> {
+/** A candidate for the advice: its description, and the settings that it overrides. */
+interface SettingChange extends Pick<Advice, 'change'> {
   input: Partial<RunConfigInput>
   linkSpeedup?: number
 }
 
 async function findAdvice(
   run: RunPace,
-  { by, rank, stepSeconds }: Omit<Limit, 'advice'>,
+  { by, rank, stepSeconds }: Omit<Bottleneck, 'advice'>,
 ): Promise<Advice | null> {
   const { config, workers } = run
-  const now: Rehearsal = {
+  const baseline: DryRun = {
     config,
     gradientSeconds: workers.map(({ busyMs }) => busyMs / 1000),
     linksFrom: () => run.links ?? { latencyMs: LATENCY_MS },
   }
   const slowUplink = by === 'links' ? workers.findIndex((worker) => worker.rank === rank) : -1
-  const bitsPerSecond = run.links ? null : await rateBehind(now, stepSeconds, slowUplink)
-  const linksFrom =
+  const bitsPerSecond = run.links
+    ? null
+    : await estimateUplinkSpeed(baseline, stepSeconds, slowUplink)
+  const createLinkLookup =
     (speedup = 1) =>
     (from: number): LinkModel => {
       if (bitsPerSecond === null || (slowUplink >= 0 && from !== slowUplink))
-        return now.linksFrom(from)
+        return baseline.linksFrom(from)
       return { latencyMs: LATENCY_MS, bitsPerSecond: speedup * bitsPerSecond }
     }
-  // The rehearsal leaves out evaluations and the like. Their time is assumed to stay the same.
-  const rest = stepSeconds - (await secondsPerStep({ ...now, linksFrom: linksFrom() }))
+  // The dry run leaves out evaluations and the like. Their time is assumed to stay the same.
+  const overheadSeconds =
+    stepSeconds - (await predictStepSeconds({ ...baseline, linksFrom: createLinkLookup() }))
 
-  const best = async (changes: readonly Change[]): Promise<Advice | null> => {
+  const findBestChange = async (changes: readonly SettingChange[]): Promise<Advice | null> => {
     let bestSoFar: Advice | null = null
     for (const { change, input, linkSpeedup } of changes) {
-      const changed = configWith(config, input)
-      if (!changed) continue
-      const gradientSeconds = now.gradientSeconds.filter(
+      const changedConfig = tryChangeConfig(config, input)
+      if (!changedConfig) continue
+      const gradientSeconds = baseline.gradientSeconds.filter(
         (_, i) => change !== null || workers[i].rank !== rank,
       )
-      const predicted =
-        rest +
-        (await secondsPerStep({
-          config: changed,
+      const predictedSeconds =
+        overheadSeconds +
+        (await predictStepSeconds({
+          config: changedConfig,
           gradientSeconds,
-          linksFrom: linksFrom(linkSpeedup),
+          linksFrom: createLinkLookup(linkSpeedup),
         }))
       const seconds = Math.max(
-        predicted,
+        predictedSeconds,
         run.oneBrowser ? sum(gradientSeconds) / run.oneBrowser.cores : 0,
       )
       if (
-        seconds <= (1 - WORTHWHILE) * stepSeconds &&
-        seconds < CLEARLY * (bestSoFar?.stepSeconds ?? Number.POSITIVE_INFINITY)
+        seconds <= (1 - MIN_SAVING) * stepSeconds &&
+        seconds < CLEAR_GAIN_RATIO * (bestSoFar?.stepSeconds ?? Number.POSITIVE_INFINITY)
       )
-        bestSoFar = { change, config: changed, stepSeconds: seconds }
+        bestSoFar = { change, config: changedConfig, stepSeconds: seconds }
     }
     return bestSoFar
   }
@@ -237,52 +242,57 @@ async function findAdvice(
     by === 'slowest' && workers.length > 2
       ? [{ change: null, input: { workers: workers.length - 1 } }]
       : []
-  let advice = await best([...changesOf(run), ...withoutSlowest])
-  for (const model of smallerModels(config)) advice ??= await best([model])
+  let advice = await findBestChange([...listTrafficChanges(run), ...withoutSlowest])
+  for (const model of listSmallerModels(config)) advice ??= await findBestChange([model])
   return advice
 }
 
 /**
- * Estimates the speed of all uplinks, or of the one slow uplink, from the time that a step takes.
- * Null if steps do not wait for the uplinks.
+ * Estimates the bits per second of all uplinks, or of the one slow uplink, by searching for the
+ * speed at which a dry run takes the measured time per step. Returns null if steps do not wait for
+ * the uplinks.
+ * @param slowUplink the index of the worker with the slow uplink; -1 if all are alike
  */
-async function rateBehind(
-  now: Rehearsal,
+async function estimateUplinkSpeed(
+  baseline: DryRun,
   stepSeconds: number,
   slowUplink: number,
 ): Promise<number | null> {
-  const takes = (secondsPerBit: number) =>
-    secondsPerStep({
-      ...now,
+  const predictSeconds = (secondsPerBit: number) =>
+    predictStepSeconds({
+      ...baseline,
       linksFrom: (from) => ({
-        ...now.linksFrom(from),
+        ...baseline.linksFrom(from),
         ...((slowUplink < 0 || from === slowUplink) && { bitsPerSecond: 1 / secondsPerBit }),
       }),
     })
-  let low = { secondsPerBit: 0, seconds: await secondsPerStep(now) }
+  let low = { secondsPerBit: 0, seconds: await predictStepSeconds(baseline) }
   let high: typeof low | null = null
-  if (low.seconds > (1 - CLOSE) * stepSeconds) return null
-  // Once messages take longer than the computing meanwhile, the time of a step grows in proportion
-  // to theirs.
-  let secondsPerBit = (stepSeconds - low.seconds) / (32 * parametersOf(now.config))
-  for (let tries = 0; tries < MAX_TRIES; tries++) {
-    const tried = { secondsPerBit, seconds: await takes(secondsPerBit) }
-    if (Math.abs(tried.seconds - stepSeconds) < CLOSE * stepSeconds) break
-    if (tried.seconds < stepSeconds) low = tried
-    else high = tried
-    const share = high && (stepSeconds - low.seconds) / (high.seconds - low.seconds)
-    secondsPerBit = high
-      ? low.secondsPerBit + Number(share) * (high.secondsPerBit - low.secondsPerBit)
-      : 4 * secondsPerBit
+  if (low.seconds > (1 - SPEED_TOLERANCE) * stepSeconds) return null
+  // Once messages take longer than the computing meanwhile, the time of a step grows linearly with
+  // theirs. The first guess assumes one float32 model per step.
+  let secondsPerBit = (stepSeconds - low.seconds) / (32 * countSharedParameters(baseline.config))
+  for (let tries = 0; tries < MAX_SEARCH_STEPS; tries++) {
+    const probe = { secondsPerBit, seconds: await predictSeconds(secondsPerBit) }
+    if (Math.abs(probe.seconds - stepSeconds) < SPEED_TOLERANCE * stepSeconds) break
+    if (probe.seconds < stepSeconds) low = probe
+    else high = probe
+    if (high) {
+      // Regula falsi: interpolates between the bounds.
+      const share = (stepSeconds - low.seconds) / (high.seconds - low.seconds)
+      secondsPerBit = low.secondsPerBit + share * (high.secondsPerBit - low.secondsPerBit)
+    } else secondsPerBit *= 4
   }
   return 1 / secondsPerBit
 }
 
-/** Changes that make messages fewer or shorter. Those that affect training least come first. */
-function changesOf({ config, oneBrowser }: RunPace): Change[] {
+/**
+ * Lists changes that make messages fewer or shorter. Those that affect training least come first.
+ */
+function listTrafficChanges({ config, oneBrowser }: RunPace): SettingChange[] {
   const { algorithm, links } = config
   const { partners, compressors = 0 } = findAlgorithm(algorithm) ?? {}
-  const changes: Change[] = []
+  const changes: SettingChange[] = []
   if (oneBrowser && links === 'webrtc')
     changes.push({
       change: 'With direct links between the tabs',
@@ -304,7 +314,7 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
       },
     )
   const { beta = 0, localSteps = 1 } = algorithm
-  // More local steps would make the model worse.
+  // With more than one local step, OLDSGD would make the model worse.
   if (['d-sum', 'd-psgd', 'd-psgd-m'].includes(algorithm.id) && localSteps === 1) {
     changes.push({
       change: 'With OLDSGD, which sends while it computes',
@@ -327,13 +337,12 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
 }
 
 /**
- * The last resort, from the largest model to the smallest, because they learn something else. The
- * prediction ignores that they also compute less.
+ * Lists the smaller models, the largest first. They are the last resort, because they change what
+ * is learned. The prediction ignores that they also compute less.
  */
-function smallerModels(config: RunConfig): Change[] {
-  // A hidden layer without convolutions is of no use for images, and only people know their own
-  // layers.
+function listSmallerModels(config: RunConfig): SettingChange[] {
   if (hasGroups(config)) return []
+  // An MLP is of no use for images, and `own-layers` needs layers from the user.
   return modelNames
     .filter(
       (model) =>
@@ -345,20 +354,21 @@ function smallerModels(config: RunConfig): Change[] {
     .map((model) => ({
       change: `With the smaller model ${model}`,
       input: { model },
-      size: parametersOf({ ...config, model }),
+      size: countSharedParameters({ ...config, model }),
     }))
-    .filter(({ size }) => size < parametersOf(config))
+    .filter(({ size }) => size < countSharedParameters(config))
     .sort((a, b) => b.size - a.size)
 }
 
 /**
  * Returns the configuration with other settings; null if they are not possible or change nothing.
  */
-function configWith(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
+function tryChangeConfig(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
   try {
-    const changed = parseRunConfig({ ...config, ...input })
-    if (!isChanging(changed.topology)) mixingMatrix(topologyOf(changed), changed.workers)
-    return isSameConfig(changed, config) ? null : changed
+    const changedConfig = parseRunConfig({ ...config, ...input })
+    if (!isChanging(changedConfig.topology))
+      mixingMatrix(topologyOf(changedConfig), changedConfig.workers)
+    return isSameConfig(changedConfig, config) ? null : changedConfig
   } catch (error) {
     if (error instanceof ConfigError || error instanceof LabError) return null
     throw error

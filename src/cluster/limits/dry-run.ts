@@ -1,12 +1,17 @@
+/*
+ * Predicts the time of a training step with a dry run: the real algorithm and exchange on a small
+ * quadratic problem, with simulated clocks for computing and for the network.
+ */
+
 import {
   buildBaseModel,
   compressorsOf,
   countLocalSteps,
+  createPlainVectorSpace,
   findParticipation,
   getAlgorithmWithCompression,
   hasSecureAggregation,
   isChanging,
-  plainVectors,
   type RunConfig,
   randomStream,
   sharedPart,
@@ -17,7 +22,7 @@ import type { LinkModel } from '../../p2p/index.ts'
 import { runQuadratic } from '../reference/quadratic-run.ts'
 import { createMixingSchedule } from '../worker/partners.ts'
 
-export interface Rehearsal {
+export interface DryRun {
   config: RunConfig
   /** Time that each worker takes for a gradient, by rank. */
   gradientSeconds: readonly number[]
@@ -25,46 +30,52 @@ export interface Rehearsal {
   linksFrom(rank: number): LinkModel
 }
 
-/** Number of parameters that workers share. */
-export const parametersOf = (config: RunConfig): number =>
+/** Returns the number of parameters that workers exchange, without frozen and personal ones. */
+export const countSharedParameters = (config: RunConfig): number =>
   sharedPart(withGroups(buildBaseModel(config), config)).size
 
-/** No messages are under way when the first round begins, so it does not count. */
+/**
+ * The rounds of a dry run. The first does not count, because no messages are in flight when it
+ * begins.
+ */
 const ROUNDS = 4
-const ELEMENTS = { fewest: 500, most: 8_000 }
+const MIN_DIMENSION = 500
+const MAX_DIMENSION = 8_000
 /**
  * Approximate number of elements in all vectors that are sent or computed with. It is kept small
  * because the device is busy with training.
  */
-const WORK = 4e6
+const ELEMENT_BUDGET = 4e6
 
 /**
- * Predicts how many seconds a gradient step of the run takes. It runs a few rounds of the algorithm
- * over the real exchange and codec, on simulated clocks. The vectors are shorter than the model,
- * and the links slower in proportion.
+ * Predicts how many seconds a gradient step of the run takes. The dry run's vectors are shorter
+ * than the model, and its links are slower in proportion.
  */
-export async function secondsPerStep({
+export async function predictStepSeconds({
   config,
   gradientSeconds,
   linksFrom,
-}: Rehearsal): Promise<number> {
+}: DryRun): Promise<number> {
   const workers = gradientSeconds.length
-  const parameters = parametersOf(config)
-  const period = Math.max(stepsPerRound(config), Number(config.algorithm.resetInterval ?? 1))
-  const steps = ROUNDS * period
+  const parameters = countSharedParameters(config)
+  const stepsPerPeriod = Math.max(
+    stepsPerRound(config),
+    Number(config.algorithm.resetInterval ?? 1),
+  )
+  const steps = ROUNDS * stepsPerPeriod
   const dimension = Math.min(
     parameters,
-    ELEMENTS.most,
-    Math.max(ELEMENTS.fewest, Math.floor(WORK / (workers * Math.max(workers, steps)))),
+    MAX_DIMENSION,
+    Math.max(MIN_DIMENSION, Math.floor(ELEMENT_BUDGET / (workers * Math.max(workers, steps)))),
   )
-  const slower = (bitsPerSecond?: number) =>
+  const scaleSpeed = (bitsPerSecond?: number) =>
     bitsPerSecond && (bitsPerSecond * dimension) / parameters
-  const place = { size: dimension, seed: config.seed, worker: 0 }
+  const compressorContext = { size: dimension, seed: config.seed, worker: 0 }
   const random = randomStream(config.seed, 'rehearsal')
   const matrixAt = createMixingSchedule(config)
   const isGraphChanging = isChanging(config.topology) || config.participation < 1
   const { id: _, ...hyperparameters } = config.algorithm
-  const times: number[] = []
+  const secondsAfterStep: number[] = []
   await runQuadratic(
     {
       workers,
@@ -78,7 +89,7 @@ export async function secondsPerStep({
       },
       definition: getAlgorithmWithCompression(config),
       hyperparameters,
-      ...compressorsOf(config, place),
+      ...compressorsOf(config, compressorContext),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) =>
         matrixAt(workers, round),
       ),
@@ -93,8 +104,8 @@ export async function secondsPerStep({
           const link = linksFrom(rank)
           return {
             ...link,
-            bitsPerSecond: slower(link.bitsPerSecond),
-            downBitsPerSecond: slower(link.downBitsPerSecond),
+            bitsPerSecond: scaleSpeed(link.bitsPerSecond),
+            downBitsPerSecond: scaleSpeed(link.downBitsPerSecond),
           }
         },
       },
@@ -104,10 +115,12 @@ export async function secondsPerStep({
       weightDecay: 0,
       initial: new Array<number>(dimension).fill(0),
     },
-    { vectors: plainVectors },
-    async (_, all) => {
-      times.push(Math.max(...all.map(({ clock }) => clock.seconds)))
+    { vectors: createPlainVectorSpace },
+    async (_, quadraticWorkers) => {
+      secondsAfterStep.push(Math.max(...quadraticWorkers.map(({ clock }) => clock.seconds)))
     },
   )
-  return (times[steps - 1] - times[period - 1]) / (steps - period)
+  return (
+    (secondsAfterStep[steps - 1] - secondsAfterStep[stepsPerPeriod - 1]) / (steps - stepsPerPeriod)
+  )
 }

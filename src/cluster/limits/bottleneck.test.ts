@@ -11,10 +11,19 @@ import {
 } from '../../engine/index.ts'
 import { stepEvent } from '../results/events.fixture.ts'
 import { simulate } from '../simulation/simulation.ts'
-import { estimateLastEvaluation, exchangeSecondsPerStep, wireCost } from './duration.ts'
-import { findLimit, type Limit, limitText, type WorkerPace } from './limits.ts'
+import {
+  type Bottleneck,
+  describeBottleneck,
+  findBottleneck,
+  type WorkerPace,
+} from './bottleneck.ts'
+import { predictStepSeconds } from './dry-run.ts'
+import {
+  describeTrafficCost,
+  estimateLastEvaluation,
+  estimateWebRtcSecondsPerStep,
+} from './duration.ts'
 import { PaceMeter } from './pace-meter.ts'
-import { secondsPerStep } from './rehearsal.ts'
 
 const nameOf = (rank: number) => ['Ada', 'Bo', 'Cleo', 'Dan'][rank]
 const pace = (
@@ -29,15 +38,15 @@ const pace = (
   waitedFor,
 })
 const four = (more: RunConfigInput = {}) => parseRunConfig({ workers: 4, ...more })
-const textOf = (limit: Limit | null) => limit && limitText(limit, nameOf)
+const textOf = (limit: Bottleneck | null) => limit && describeBottleneck(limit, nameOf)
 
-describe('what limits a run', () => {
-  it('is nothing before the first step', async () => {
-    expect(await findLimit({ config: four(), workers: [] })).toBeNull()
+describe('the bottleneck of a run', () => {
+  it('is unknown before the first step', async () => {
+    expect(await findBottleneck({ config: four(), workers: [] })).toBeNull()
   })
 
   it('is computing where nobody waits, and then nothing else helps', async () => {
-    const limit = await findLimit({
+    const limit = await findBottleneck({
       config: four(),
       workers: [0, 1, 2, 3].map((rank) => pace(rank, 95, 5)),
     })
@@ -48,7 +57,7 @@ describe('what limits a run', () => {
   it('is computing where the tabs of one browser take turns on the CPU', async () => {
     const workers = [0, 1, 2, 3].map((rank) => pace(rank, 50, 150))
     const between = (links: 'webrtc' | 'direct') =>
-      findLimit({ config: four({ links }), workers, oneBrowser: { cores: 2 } })
+      findBottleneck({ config: four({ links }), workers, oneBrowser: { cores: 2 } })
     expect(await between('direct')).toMatchObject({ by: 'computing', advice: null })
     const { advice } = (await between('webrtc')) ?? expect.fail()
     expect(advice).toMatchObject({
@@ -60,7 +69,7 @@ describe('what limits a run', () => {
 
   it('is the worker that computes longer than the others, and without it they are as fast as the next one', async () => {
     const workers = [pace(0, 100, 310), pace(1, 110, 300), pace(2, 400, 10), pace(3, 100, 310)]
-    const limit = await findLimit({
+    const limit = await findBottleneck({
       config: four({ algorithm: { id: 'd-psgd' }, float16: true }),
       workers,
     })
@@ -75,27 +84,27 @@ describe('what limits a run', () => {
     )
   })
 
-  it('is the slow connection of one worker, for which all that hear it wait', async () => {
+  it('is the slow connection of one worker, for which all its receivers wait', async () => {
     const [toBo, toDan, toAda, toCleo] = [1, 3, 0, 2].map((rank) => ({ rank, ms: 1_000 }))
     const waits = [[toBo, toDan], [toAda], [toBo, toDan], [toAda]]
     const workers = waits.map((waitedFor, rank) => pace(rank, 10, 490, waitedFor))
-    const limit = await findLimit({ config: four(), workers })
+    const limit = await findBottleneck({ config: four(), workers })
     expect(limit).toMatchObject({ by: 'links', rank: 0 })
     expect(textOf(limit)).toMatch(
       /^Sending takes 98 % of the time, mostly because the connection of Ada is slow. With /,
     )
     // If all wait for each other in turn, no single worker is the cause.
     const inTurn = [toBo, toCleo, toDan, toAda].map((waited, rank) => pace(rank, 10, 490, [waited]))
-    expect(await findLimit({ config: four(), workers: inTurn })).toMatchObject({
+    expect(await findBottleneck({ config: four(), workers: inTurn })).toMatchObject({
       by: 'links',
       rank: null,
     })
   })
 
-  it('is told without advice where very many workers would take seconds to rehearse', async () => {
+  it('comes without advice where a dry run of very many workers would take seconds', async () => {
     const config = four({ workers: 128, algorithm: { id: 'pr-sgd-m' } })
     const workers = Array.from({ length: 128 }, (_, rank) => pace(rank, 100, 400))
-    expect(await findLimit({ config, workers })).toMatchObject({
+    expect(await findBottleneck({ config, workers })).toMatchObject({
       by: 'links',
       share: 0.8,
       advice: null,
@@ -144,9 +153,9 @@ describe('the advice', () => {
     const workers = Array.from({ length: config.workers }, (_, rank) =>
       pace(rank, 1000 * before.computing, 1000 * (before.step - before.computing)),
     )
-    const limit = await findLimit({ config, workers })
+    const limit = await findBottleneck({ config, workers })
     expect(limit).toMatchObject({ by: 'links', advice: { change } })
-    const { advice } = limit as Limit
+    const { advice } = limit as Bottleneck
     const after = await train(advice?.config ?? expect.fail())
     expect((advice?.stepSeconds ?? Number.NaN) / after.step).toBeGreaterThan(0.75)
     expect((advice?.stepSeconds ?? Number.NaN) / after.step).toBeLessThan(1.25)
@@ -160,30 +169,34 @@ describe('the advice', () => {
       float16: true,
       model: 'resnet20-gn',
     })
-    expect((await findLimit({ config, workers }))?.advice).toMatchObject({
+    expect((await findBottleneck({ config, workers }))?.advice).toMatchObject({
       change: 'With the smaller model fast-narrow-bn',
       config: { model: 'fast-narrow-bn' },
     })
     const smallest = parseRunConfig({ workers: 2, algorithm: { id: 'd-psgd' }, float16: true })
-    expect((await findLimit({ config: smallest, workers }))?.advice).toBeNull()
+    expect((await findBottleneck({ config: smallest, workers }))?.advice).toBeNull()
   })
 })
 
-it('a rehearsal draws other workers in each round if only some take part', async () => {
+it('a dry run samples other workers in each round if only some take part', async () => {
   // In the first round, workers 0 and 2 of the ring take part. They are no neighbors, so nothing is
   // sent.
   const config = four({ participation: 0.5, algorithm: { id: 'd-psgd' }, seed: 9 })
   const gradientSeconds = [0.01, 0.01, 0.01, 0.01]
   expect(
-    await secondsPerStep({ config, gradientSeconds, linksFrom: () => ({ bitsPerSecond: 1e6 }) }),
+    await predictStepSeconds({
+      config,
+      gradientSeconds,
+      linksFrom: () => ({ bitsPerSecond: 1e6 }),
+    }),
   ).toBeGreaterThan(0.05)
 })
 
-it('a rehearsal waits only for the workers that take part', async () => {
+it('a dry run waits only for the workers that take part', async () => {
   const gradientSeconds = [0.01, 0.01, 0.01, 0.01]
   const linksFrom = () => ({ downBitsPerSecond: 1e6 })
   const timeOf = (participation: number) =>
-    secondsPerStep({
+    predictStepSeconds({
       config: four({ participation, algorithm: { id: 'fedavg' } }),
       gradientSeconds,
       linksFrom,
@@ -192,14 +205,14 @@ it('a rehearsal waits only for the workers that take part', async () => {
   expect(await timeOf(0.25)).toBeLessThan((await timeOf(1)) / 2)
 })
 
-it('the meter leaves out first steps, and knows for whom each has waited', () => {
+it('the pace meter leaves out first steps, and records for whom each worker has waited', () => {
   const meter = new PaceMeter()
   const times = { encodeMs: 2, sendMs: 3, waitMs: 5 }
   meter.add(stepEvent(0, 1, { computeMs: 900, ...times }))
-  expect(meter.workers()).toEqual([])
+  expect(meter.listWorkerPaces()).toEqual([])
   meter.add(stepEvent(0, 2, { computeMs: 10, ...times, waitedFor: 1, waitedForMs: 7 }))
   meter.add(stepEvent(0, 3, { computeMs: 20, ...times, waitedFor: 1, waitedForMs: 9 }))
-  expect(meter.workers()).toEqual([
+  expect(meter.listWorkerPaces()).toEqual([
     { rank: 0, busyMs: 17, exchangeMs: 8, waitedFor: [{ rank: 1, ms: 9 }] },
   ])
 })
@@ -207,18 +220,18 @@ it('the meter leaves out first steps, and knows for whom each has waited', () =>
 it('says that tabs of one browser could compress what WebRTC is busy with', async () => {
   const workers = [0, 1, 2, 3].map((rank) => pace(rank, 90, 10))
   const textOf = async (compressUpdates: boolean) => {
-    const limit = await findLimit({
+    const limit = await findBottleneck({
       config: parseRunConfig({ model: 'resnet20-bn', compressUpdates }),
       workers,
       oneBrowser: { cores: 2 },
     })
-    return limitText(limit as Limit, nameOf)
+    return describeBottleneck(limit as Bottleneck, nameOf)
   }
   expect(await textOf(false)).toContain('2 bits per value')
   expect(await textOf(true)).toBe('Computing takes 90 % of the time.')
 })
 
-it('says before a run what the wire will cost, unless that is little or cannot be compressed', async () => {
+it('warns before a run about the time for its traffic, unless that is short or cannot be compressed', async () => {
   const costOf = async (settings: object) => {
     const config = parseRunConfig({
       model: 'resnet20-bn',
@@ -226,7 +239,7 @@ it('says before a run what the wire will cost, unless that is little or cannot b
       steps: 1_000,
       ...settings,
     })
-    return wireCost(config, await exchangeSecondsPerStep(config))
+    return describeTrafficCost(config, await estimateWebRtcSecondsPerStep(config))
   }
   // Four workers send two vectors of 1.1 MB to two neighbors each.
   expect(await costOf({})).toMatch(/about 1[78] GB.* 2[12] minutes/)

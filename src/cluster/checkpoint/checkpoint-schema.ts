@@ -1,0 +1,97 @@
+/*
+ * Validates the content of a checkpoint file (checkpoint.ts), which may come from anybody. The keys
+ * are stored, and are explained at the types `Checkpoint` and `WorkerState`.
+ */
+
+import { z } from 'zod'
+import { type MetricEvent, readMetricEvent } from '../../engine/index.ts'
+
+const countSchema = z.int().min(0)
+const amountSchema = z.number().min(0)
+const amountsSchema = z.record(z.string(), amountSchema)
+const floatsSchema = z.instanceof(Float32Array)
+const randomStateSchema = z.array(z.int())
+const byteCountFields = { payload: countSchema, framing: countSchema, control: countSchema }
+const payloadByKindSchema = z.object({
+  model: countSchema,
+  momentum: countSchema,
+  tracker: countSchema,
+  gradient: countSchema,
+  residual: countSchema,
+  state: countSchema,
+})
+
+const memorySchema = z.object({
+  vectors: z.record(z.string(), floatsSchema),
+  values: z.record(z.string(), z.unknown()),
+})
+
+/** A loose object keeps fields that later versions may add to a state. */
+export const workerStateSchema = z.looseObject({
+  steps: countSchema,
+  algorithm: memorySchema,
+  personal: z
+    .object({ memory: memorySchema.optional(), state: floatsSchema.nullable() })
+    .optional(),
+  modelState: floatsSchema.nullable(),
+  evaluated: z.object({ own: floatsSchema, mean: floatsSchema, size: countSchema }).nullable(),
+  start: floatsSchema.optional(),
+  batches: z
+    .object({
+      order: z.instanceof(Uint32Array),
+      next: countSchema,
+      epoch: countSchema.optional(),
+      shuffling: randomStateSchema,
+      augmenting: randomStateSchema.nullable(),
+    })
+    .nullable(),
+  totals: z.looseObject({
+    seconds: amountSchema,
+    otherMs: amountSchema,
+    sent: z.object({ ...byteCountFields, byKind: payloadByKindSchema }),
+    serverScalars: z.object({ up: amountSchema, down: amountSchema }),
+    waitedForMs: amountsSchema,
+  }),
+  examples: z.object({ count: countSchema, fingerprint: z.string() }).optional(),
+  datasetCopy: z.object({ source: z.string(), orderChecksum: countSchema }).optional(),
+  heard: z
+    .object({ ofNeighbors: amountsSchema, ofAll: amountsSchema, refusals: amountsSchema })
+    .optional(),
+  clock: z
+    .object({
+      computingSeconds: amountSchema,
+      communicatingSeconds: amountSchema,
+      uplinkFreeSeconds: amountSchema,
+      lastInSeconds: amountSchema,
+      links: z.array(
+        z.object({ to: z.string(), lastArrivalSeconds: amountSchema, losses: randomStateSchema }),
+      ),
+    })
+    .optional(),
+})
+
+/** The content of run.json. */
+export const checkpointSchema = z.object({
+  run: z.string().min(1).max(200),
+  simulated: z.boolean(),
+  config: z.unknown(),
+  links: z
+    .object({
+      latencyMs: amountSchema.optional(),
+      bitsPerSecond: amountSchema.optional(),
+      downBitsPerSecond: amountSchema.optional(),
+      lossRate: amountSchema.optional(),
+    })
+    .optional(),
+  events: z.array(
+    z
+      .unknown()
+      .transform(readMetricEvent)
+      .pipe(z.custom<MetricEvent>((event) => event !== null)),
+  ),
+  metricsBytes: countSchema.nullable(),
+  /** States of the workers, with placeholders for arrays. */
+  workers: z
+    .array(z.looseObject({ steps: countSchema }))
+    .refine((workers) => workers.every(({ steps }) => steps === workers[0].steps)),
+})
