@@ -10,14 +10,14 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
-import { trialBatch } from '../../src/engine/backends/trial-data.ts'
+import { createTrialBatch } from '../../src/engine/backends/trial-data.ts'
 import {
   buildBaseModel,
   chooseBackend,
-  labLoop,
+  createTrainingLoop,
   openBackend,
   resolveConfig,
-  stepMsOf,
+  timeLoops,
 } from '../../src/engine/index.ts'
 import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
 import { importOnnx } from '../../src/extras/models/import/index.ts'
@@ -70,9 +70,9 @@ async function ask(...task: (string | number)[]): Promise<string> {
 
 async function imagesPerSecond(settings: Parameters<typeof resolveConfig>[0]): Promise<number> {
   const model = buildBaseModel(resolveConfig(settings).config)
-  const loop = await labLoop(backend, model, trialBatch(model, BATCH), 1)
-  await stepMsOf([loop], 0)
-  const stepMs = await stepMsOf([loop], 1_000 * flags.seconds)
+  const loop = await createTrainingLoop(backend, model, createTrialBatch(model, BATCH), 1)
+  await timeLoops([loop], 0)
+  const stepMs = await timeLoops([loop], 1_000 * flags.seconds)
   loop.dispose()
   return (1_000 * BATCH) / stepMs
 }

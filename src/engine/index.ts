@@ -17,25 +17,25 @@ export type {
 } from './algorithms/types.ts'
 export { directionOf, watchedStep } from './algorithms/watch.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
-export { hasHalves, setWebGpuInstaller } from './backends/gpu.ts'
+export { hasFloat16Shaders, setWebGpuInstaller } from './backends/gpu.ts'
 export {
-  loadEstimate,
-  loadNeeds,
+  loadGpuEstimator,
+  loadPlanBytes,
   openBackend,
   openCpu,
-  openGpuBeside,
   openHelper,
+  openSeparateGpu,
   profileStep,
 } from './backends/index.ts'
-export { plainVectors } from './backends/plain/vector.ts'
+export { createPlainVectorSpace } from './backends/plain/vector.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
 export {
   type Backend,
   type BackendChoice,
   type BackendName,
   backendNames,
-  type CompiledName,
-  compiledNames,
+  type CompiledBackendName,
+  compiledBackendNames,
   type ModelRunner,
   type SelfTest,
   type ThreadPort,
@@ -272,10 +272,10 @@ export { BETWEEN } from './rules/steps.ts'
 export { MAX_CHARACTERS } from './rules/syntax.ts'
 export type { Equation } from './rules/typeset.ts'
 export {
+  getSpeedKey,
   measureRunSpeed,
   measureSpeedOn,
   type RunSpeed,
-  speedKeyOf,
 } from './selection/run-speed.ts'
 export {
   BackendSelector,
@@ -283,14 +283,14 @@ export {
   type SelectorOptions,
 } from './selection/selector.ts'
 export {
-  type LabLoop,
-  labLoop,
+  type BackendLoop,
+  createTrainingLoop,
   loopSettings,
-  stepMsOf,
   type TrainingLoop,
+  timeLoops,
 } from './selection/training-loop.ts'
-export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
-export { sustainedStepMs, workloadOf } from './selection/workload.ts'
+export { TUNING_TURN_TIMEOUT_MS, type TuningStore } from './selection/tuning-store.ts'
+export { getWorkload, measureSustainedStepMs } from './selection/workload.ts'
 export {
   chooseBatchSizesBySpeed,
   getWorkerBatchSize,
@@ -484,12 +484,12 @@ export {
 } from './trainer/privacy-budget.ts'
 export { computeLearningRate } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
-export { whyNoSketches } from './trainer/sketcher.ts'
+export { findReasonAgainstSketches } from './trainer/sketcher.ts'
 export {
-  type AsGiven,
   buildTrainedModel,
   getInputShape,
   joinWeights,
+  type LibraryInputFormat,
   listTensors,
   readStartingSnapshot,
   type Tensor,

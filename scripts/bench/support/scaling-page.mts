@@ -4,19 +4,19 @@
 import { Matrix, SingularValueDecomposition } from 'ml-matrix'
 import {
   buildModel,
+  createPlainVectorSpace,
   exactTopK,
   gapPerRound,
   graphOf,
   type ModelName,
   mixingMatrix,
-  plainVectors,
   randomStream,
   shapes10,
   type TopologyName,
   topologyNames,
 } from '../../../src/engine/index.ts'
 import { periodOf } from '../../../src/engine/topology/graphs.ts'
-import { csvOf, markdownTable } from '../../../src/library/index.ts'
+import { formatCsv, formatMarkdownTable } from '../../../src/library/index.ts'
 import { type LinkModel, MAX_TABS } from '../../../src/p2p/index.ts'
 import type { FrameArray } from '../../../src/p2p/wire/frame.ts'
 import { type RoundCost, type RoundWay, roundCost } from './round-cost.ts'
@@ -161,7 +161,7 @@ export async function scalingTexts({
   }
   const costLines = (what: string, text: (cost: RoundCost) => string) =>
     linesOf(costs, text).map(([name, ...texts]) => [what, name.replaceAll('`', ''), ...texts])
-  const csv = csvOf(
+  const csv = formatCsv(
     [
       ['per round', 'exchange', ...SIZES.map((workers) => `${workers} workers`)],
       ...costLines('bytes of the worker that sends most', ({ sentBytes }) => megabytes(sentBytes)),
@@ -171,7 +171,7 @@ export async function scalingTexts({
     ],
     { lineEnd: '\n' },
   )
-  const agreement = markdownTable(
+  const agreement = formatMarkdownTable(
     ['workers', ...SIZES.slice(0, agreeing[0].length).map(count)],
     linesOf(agreeing, ({ rounds, seconds }) =>
       rounds === null ? '' : `${count(rounds)}: ${duration(seconds)}`,
@@ -219,7 +219,7 @@ function measuredText({ peers, model, cores, ...round }: PeersMeasured): string 
  * they can be encoded.
  */
 async function largest(size: number): Promise<FrameArray[]> {
-  const vector = plainVectors(size).zeros()
+  const vector = createPlainVectorSpace(size).zeros()
   const random = randomStream(1, 'scaling')
   vector.write(Float32Array.from({ length: size }, () => random.uniform() - 0.5))
   return [
@@ -270,7 +270,7 @@ function sameBytesText(): string {
   const times = sizes.map((workers) => `${periodOf('base-2', workers)} times (${workers} workers)`)
   return `**Of these graphs, only \`base-2\` gives any number of workers the exact mean.** This much of the differences is left after each worker has sent its model ${new Intl.ListFormat('en-US', { type: 'disjunction' }).format(times)}. With \`base-2\` it sends a little less, because it sometimes has no partner.
 
-${markdownTable(['workers', ...sizes.map(count)], rows)}`
+${formatMarkdownTable(['workers', ...sizes.map(count)], rows)}`
 }
 
 /**

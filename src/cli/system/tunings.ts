@@ -3,7 +3,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { logIgnored, TURN_PATIENCE_MS, type TuningStore } from '../../engine/index.ts'
+import { logIgnored, TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
 const fileOf = (key: string) =>
@@ -27,7 +27,7 @@ async function takeTurn(): Promise<() => void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
       const taken = await stat(turn).catch(() => null)
-      if (taken && Math.abs(Date.now() - taken.mtimeMs) > TURN_PATIENCE_MS)
+      if (taken && Math.abs(Date.now() - taken.mtimeMs) > TUNING_TURN_TIMEOUT_MS)
         await rm(turn, { force: true })
     }
 }

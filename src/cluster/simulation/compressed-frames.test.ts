@@ -6,9 +6,9 @@ import { decode } from '../../engine/base/message.ts'
 import {
   compressorSchema,
   createCompressor,
+  createPlainVectorSpace,
   type FewerBits,
   type Message,
-  plainVectors,
   randomStream,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
@@ -50,7 +50,7 @@ function compressed(
   ratio = 0.3,
   tensors?: number[],
 ): Promise<Message> {
-  const vector = plainVectors(values.length).zeros()
+  const vector = createPlainVectorSpace(values.length).zeros()
   vector.write(values)
   const config = compressorSchema.parse({ id, ...(id !== 'identity' && { ratio }) })
   return createCompressor(

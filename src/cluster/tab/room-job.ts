@@ -5,13 +5,13 @@
 
 import {
   type Backend,
+  getWorkload,
   type Insight,
   logIgnored,
   type MetricEvent,
+  measureSustainedStepMs,
   messageOf,
-  sustainedStepMs,
   type WorkerState,
-  workloadOf,
 } from '../../engine/index.ts'
 import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
 import { openBackendFor } from '../threads/open-backend.ts'
@@ -201,7 +201,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     const ownCore = await this.resources.platform.takeCores(1)
     try {
       return await this.resources.withBatchHelpers(backend, datasetsUrl, () =>
-        sustainedStepMs(backend, workloadOf(config)),
+        measureSustainedStepMs(backend, getWorkload(config)),
       )
     } finally {
       ownCore.release()

@@ -83,7 +83,7 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       // meanwhile.
       const isAutomaticGpu = config.backend === 'auto' && preferred.choice.name === 'wgsl'
       if (!isAutomaticGpu || !(error instanceof LabError) || error.kind !== 'backend') throw error
-      const cpu = await this.resources.backends.onCpu(
+      const cpu = await this.resources.backends.fallBackToCpu(
         config,
         `the GPU is of no use: ${error.message}`,
       )

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { plainVectors } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { decode, type Message } from '../base/message.ts'
 import { exactTopK } from '../compression/top-k.ts'
@@ -22,7 +22,7 @@ function swapping() {
 it.each([false, true])(
   'models that agree stay together after a change of roster (graph that changes: %s)',
   async (isGraphChanging) => {
-    const space = plainVectors(2)
+    const space = createPlainVectorSpace(2)
     const swap = swapping()
     const mean = (a: Float32Array, b: Float32Array) => a.map((value, k) => (value + b[k]) / 2)
     const contextOf = (rank: number): SettlingContext => ({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { plainVectors } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
@@ -7,7 +7,7 @@ import { gtDsum } from './gt-dsum.ts'
 import type { SettlingContext } from './types.ts'
 
 it('tells the mean gradient of the steps that there were, also in a round that a change of roster has cut short', async () => {
-  const space = plainVectors(1)
+  const space = createPlainVectorSpace(1)
   const memory = new Memory(space)
   const compressor = createCompressor(parseRunConfig({}).compressor, {
     seed: 1,

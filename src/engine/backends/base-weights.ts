@@ -1,42 +1,53 @@
-/* A device has one copy of a model's frozen base, however many plans and workers use it. */
+/*
+ * The *base* of a model is its frozen pretrained weights, such as those under LoRA. A device has
+ * one copy of them, however many plans and workers use it.
+ */
 
 import { unpackBackbone } from '../models/backbone-file.ts'
 import { drawInto } from '../models/initialize.ts'
 import type { Base } from '../models/types.ts'
 
-export function valuesOfBase(
-  { parameters, size, packed, own }: Base,
+/**
+ * Writes the base's weights as floats. Without packed weights they are drawn at random, which is
+ * enough for timing and self-tests.
+ */
+export function unpackBaseWeights(
+  { parameters, size, packed, own: extraValues }: Base,
   into: Float32Array = new Float32Array(size),
 ): Float32Array {
-  const end = size - (own?.length ?? 0)
-  const pretrained = parameters.filter(({ offset }) => offset < end)
+  const pretrainedSize = size - (extraValues?.length ?? 0)
+  const pretrained = parameters.filter(({ offset }) => offset < pretrainedSize)
   if (packed) unpackBackbone(packed, pretrained, into)
   else drawInto(into, pretrained, 0)
-  if (own) into.set(own, end)
+  if (extraValues) into.set(extraValues, pretrainedSize)
   return into
 }
 
-export interface Held<Copy> {
+export interface SharedCopy<Copy> {
   copy: Copy
   release(): void
 }
 
-const devices = new WeakMap<object, Map<Base, Held<unknown> & { users: number }>>()
+const copiesByDevice = new WeakMap<object, Map<Base, SharedCopy<unknown> & { users: number }>>()
 
 /**
  * Returns the device's copy. `upload` makes it for the first user, and it is freed after the last.
  */
-export function holdBase<Copy>(device: object, base: Base, upload: () => Held<Copy>): Held<Copy> {
-  const bases = devices.get(device) ?? new Map()
-  const held = bases.get(base) ?? { ...upload(), users: 0 }
-  devices.set(device, bases.set(base, held))
-  held.users++
+export function acquireBaseWeights<Copy>(
+  device: object,
+  base: Base,
+  upload: () => SharedCopy<Copy>,
+): SharedCopy<Copy> {
+  const bases = copiesByDevice.get(device) ?? new Map()
+  const sharedCopy = bases.get(base) ?? { ...upload(), users: 0 }
+  copiesByDevice.set(device, bases.set(base, sharedCopy))
+  sharedCopy.users++
   return {
-    copy: held.copy,
+    copy: sharedCopy.copy,
     release() {
-      if (--held.users > 0) return
+      if (--sharedCopy.users > 0) return
       bases.delete(base)
-      held.release()
+      sharedCopy.release()
     },
   }
 }

@@ -2,7 +2,7 @@
 
 import { LabError } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
-import { findGpu, HALVES, requestAdapter } from './gpu.ts'
+import { FLOAT16_FEATURE, findGpu, requestAdapter } from './gpu.ts'
 import type { BackendChoice, BackendName, backendNames, WgslName } from './types.ts'
 
 export const isWgsl = (name: string): name is WgslName => name === 'wgsl' || name === 'wgsl-f16'
@@ -12,48 +12,55 @@ export const isOnGpu = (name: string): boolean =>
   isWgsl(name) || name === 'webgpu' || name === 'webgl'
 
 /**
- * Chooses the backend for a wish, with a sentence that gives the reason. `auto` takes the compiled
- * engine: on WebGPU if there is a hardware adapter, and otherwise on SIMD WebAssembly, because a
- * software adapter uses the same CPU and is slower. Node uses wgsl only when asked for it.
+ * Chooses the backend that was requested, with a sentence that gives the reason. `auto` takes the
+ * compiled engine: on WebGPU if there is a hardware adapter, and otherwise on SIMD WebAssembly,
+ * because a software adapter uses the same CPU and is slower. Node uses wgsl only when asked for
+ * it.
  * @param autoSeesGpu whether `auto` looks for a WebGPU adapter
- * @throws LabError `backend` if the wish cannot be fulfilled here
+ * @throws LabError `backend` if the requested backend does not work here
  */
 export async function chooseBackend(
-  wish: (typeof backendNames)[number],
+  requested: (typeof backendNames)[number],
   autoSeesGpu = inBrowser(),
 ): Promise<BackendChoice> {
-  const { adapter, hardware, missing, halves } = await findAdapter(wish, autoSeesGpu)
-  const choice = (name: BackendName, reason: string): BackendChoice => ({
+  const { adapter, hardware, missingReason, hasFloat16 } = await findAdapter(requested, autoSeesGpu)
+  const createChoice = (name: BackendName, reason: string): BackendChoice => ({
     name,
     reason,
     adapter,
     hardware,
     selfTest: null,
   })
-  if (wish === 'auto') {
-    if (hardware) return choice('wgsl', `the compiled engine on WebGPU: ${adapter}`)
-    const because = adapter ? `the only WebGPU adapter is software: ${adapter}` : missing
+  if (requested === 'auto') {
+    if (hardware) return createChoice('wgsl', `the compiled engine on WebGPU: ${adapter}`)
+    const whyNoGpu = adapter ? `the only WebGPU adapter is software: ${adapter}` : missingReason
     return hasSimd()
-      ? choice('simd', `the compiled engine on the CPU (SIMD WebAssembly), because ${because}`)
-      : choice('wasm', `WebAssembly, because ${because}, and there is no SIMD here`)
+      ? createChoice(
+          'simd',
+          `the compiled engine on the CPU (SIMD WebAssembly), because ${whyNoGpu}`,
+        )
+      : createChoice('wasm', `WebAssembly, because ${whyNoGpu}, and there is no SIMD here`)
   }
-  const onGpu = wish === 'webgpu' || isWgsl(wish)
-  const refuse = (why: string) =>
+  const needsWebGpu = requested === 'webgpu' || isWgsl(requested)
+  const createRefusal = (reason: string) =>
     new LabError(
       'backend',
-      `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}int16, wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
+      `backend: got ${requested}, ${reason}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}int16, wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
     )
-  if (onGpu && !adapter) throw refuse(`but ${missing}`)
-  if (wish === 'wgsl-f16' && !halves)
-    throw refuse(`but there are no 16-bit floats in the shaders of ${adapter}`)
-  if (wish === 'webgpu' && !inBrowser())
-    throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
-  if (wish === 'webgl' && !inBrowser()) throw refuse('which needs a browser')
-  if ((wish === 'simd' || wish === 'int16') && !hasSimd())
-    throw refuse('but there is no SIMD in the WebAssembly of this browser')
-  if (wish === 'fma' && !hasFusedMultiplyAdd())
-    throw refuse('but this browser or its CPU has no fused multiply-add')
-  return choice(wish, onGpu ? `${wish} on ${adapter}, as asked` : `${wish}, as asked`)
+  if (needsWebGpu && !adapter) throw createRefusal(`but ${missingReason}`)
+  if (requested === 'wgsl-f16' && !hasFloat16)
+    throw createRefusal(`but there are no 16-bit floats in the shaders of ${adapter}`)
+  if (requested === 'webgpu' && !inBrowser())
+    throw createRefusal('which is tfjs on WebGPU and needs a browser (wgsl does not)')
+  if (requested === 'webgl' && !inBrowser()) throw createRefusal('which needs a browser')
+  if ((requested === 'simd' || requested === 'int16') && !hasSimd())
+    throw createRefusal('but there is no SIMD in the WebAssembly of this browser')
+  if (requested === 'fma' && !hasFusedMultiplyAdd())
+    throw createRefusal('but this browser or its CPU has no fused multiply-add')
+  return createChoice(
+    requested,
+    needsWebGpu ? `${requested} on ${adapter}, as asked` : `${requested}, as asked`,
+  )
 }
 
 /**
@@ -73,26 +80,31 @@ interface FoundAdapter {
   adapter: string | null
   hardware: boolean
   /** why there is none */
-  missing: string
+  missingReason: string
   /** whether shaders can use 16-bit floats */
-  halves: boolean
+  hasFloat16: boolean
 }
 
-async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAdapter> {
-  const none = (missing: string) => ({ adapter: null, hardware: false, missing, halves: false })
-  if (!inBrowser() && !isWgsl(wish) && !(wish === 'auto' && autoSeesGpu))
-    return none('WebGPU is used in Node only when wgsl is asked for')
+async function findAdapter(requested: string, autoSeesGpu: boolean): Promise<FoundAdapter> {
+  const noAdapter = (missingReason: string) => ({
+    adapter: null,
+    hardware: false,
+    missingReason,
+    hasFloat16: false,
+  })
+  if (!inBrowser() && !isWgsl(requested) && !(requested === 'auto' && autoSeesGpu))
+    return noAdapter('WebGPU is used in Node only when wgsl is asked for')
   const gpu = await findGpu()
-  if (!gpu && !inBrowser()) return none('the package webgpu cannot be loaded here')
+  if (!gpu && !inBrowser()) return noAdapter('the package webgpu cannot be loaded here')
   if (!gpu)
-    return none(
+    return noAdapter(
       isSecureContext
         ? 'this browser offers no WebGPU'
         : 'WebGPU needs a secure address (https or localhost)',
     )
   const adapter = await requestAdapter()
   if (!adapter)
-    return none(
+    return noAdapter(
       inBrowser()
         ? 'this browser found no WebGPU adapter'
         : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
@@ -105,8 +117,8 @@ async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAda
   return {
     adapter: isFallbackAdapter ? `${name} (software)` : name,
     hardware: !isFallbackAdapter,
-    missing: '',
-    halves: adapter.features.has(HALVES),
+    missingReason: '',
+    hasFloat16: adapter.features.has(FLOAT16_FEATURE),
   }
 }
 
@@ -115,7 +127,7 @@ async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAda
  * depending on the CPU.
  */
 // biome-ignore format: one line for each section
-const probe = Uint8Array.of(
+const fmaProbeModule = Uint8Array.of(
   0, 97, 115, 109, 1, 0, 0, 0,
   1, 8, 1, 96, 3, 125, 125, 125, 1, 125,
   3, 2, 1, 0,
@@ -130,13 +142,13 @@ const probe = Uint8Array.of(
  * a CPU with fused multiply-add, and gives bitwise equal results on all of them.
  */
 export function hasFusedMultiplyAdd(): boolean {
-  if (!WebAssembly.validate(probe)) {
+  if (!WebAssembly.validate(fmaProbeModule)) {
     // Node 20 has relaxed SIMD behind a flag. In browsers there is no `process`.
     const v8 = typeof process === 'undefined' ? undefined : process.getBuiltinModule?.('node:v8')
     v8?.setFlagsFromString('--experimental-wasm-relaxed-simd')
-    if (!WebAssembly.validate(probe)) return false
+    if (!WebAssembly.validate(fmaProbeModule)) return false
   }
-  const { f } = new WebAssembly.Instance(new WebAssembly.Module(probe)).exports as {
+  const { f } = new WebAssembly.Instance(new WebAssembly.Module(fmaProbeModule)).exports as {
     f(a: number, b: number, c: number): number
   }
   // The last bit of the square is 2^-24. An additional rounding would lose it.

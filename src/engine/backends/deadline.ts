@@ -1,7 +1,7 @@
 import { LabError } from '../base/errors.ts'
 
 /** Enough for a software driver that compiles on a busy CPU. */
-const DEFAULT_PATIENCE_MS = 600_000
+const DEFAULT_TIMEOUT_MS = 600_000
 /**
  * Time is counted in ticks, so that a laptop's sleep or a busy thread does not use it up at once.
  */
@@ -12,28 +12,28 @@ const TICKS = 20
  * as long as one of them ends now and then.
  */
 export class Deadline {
-  private ended = 0
+  private endedCount = 0
 
-  constructor(private readonly patienceMs = DEFAULT_PATIENCE_MS) {}
+  constructor(private readonly timeoutMs = DEFAULT_TIMEOUT_MS) {}
 
-  /** @throws LabError `backend` if neither this request nor another has ended for `patienceMs` */
-  watch<T>(what: string, request: Promise<T>): Promise<T> {
+  /** @throws LabError `backend` if neither this request nor another has ended for `timeoutMs` */
+  watch<T>(activity: string, request: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      let [seen, quietTicks] = [this.ended, 0]
+      let [lastEndedCount, quietTicks] = [this.endedCount, 0]
       const timer = setInterval(() => {
-        quietTicks = seen === this.ended ? quietTicks + 1 : 0
-        seen = this.ended
+        quietTicks = lastEndedCount === this.endedCount ? quietTicks + 1 : 0
+        lastEndedCount = this.endedCount
         if (quietTicks < TICKS) return
         clearInterval(timer)
         reject(
           new LabError(
             'backend',
-            `backend: ${what} has made no progress for ${this.patienceMs / 1000} s`,
+            `backend: ${activity} has made no progress for ${this.timeoutMs / 1000} s`,
           ),
         )
-      }, this.patienceMs / TICKS)
+      }, this.timeoutMs / TICKS)
       void request.then(resolve, reject).then(() => {
-        this.ended++
+        this.endedCount++
         clearInterval(timer)
       })
     })

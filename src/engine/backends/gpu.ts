@@ -1,17 +1,21 @@
+/*
+ * Finds WebGPU, its adapter and a device, in a browser or in Node.
+ */
+
 import { logIgnored } from '../base/debug-log.ts'
 import { LabError, messageOf } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
 import { Deadline } from './deadline.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */
-export const HALVES = 'shader-f16'
+export const FLOAT16_FEATURE = 'shader-f16'
 /** the WebGPU feature for operations among the threads that run in lockstep */
-export const SUBGROUPS = 'subgroups'
+export const SUBGROUPS_FEATURE = 'subgroups'
 
 /** A driver that does not even name its adapter within this time counts as none. */
-const ADAPTER_PATIENCE_MS = 60_000
+const ADAPTER_TIMEOUT_MS = 60_000
 
-let fromPackage: Promise<GPU | null> | null = null
+let gpuFromPackage: Promise<GPU | null> | null = null
 let installPackage = async () => {}
 
 /**
@@ -29,8 +33,8 @@ export async function findGpu(): Promise<GPU | null> {
   if (inBrowser()) return navigator.gpu ?? null
   // The package is loaded only once, even if several callers ask at the same time: with two
   // instances, it frees one that is still in use.
-  fromPackage ??= loadPackage()
-  return fromPackage
+  gpuFromPackage ??= loadPackage()
+  return gpuFromPackage
 }
 
 /**
@@ -40,27 +44,27 @@ export async function findGpu(): Promise<GPU | null> {
  */
 export async function requestAdapter(): Promise<GPUAdapter | null> {
   const gpu = await findGpu()
-  const wish = { powerPreference: 'high-performance' } as const
-  const ask = async () =>
-    (await gpu?.requestAdapter(wish)) ??
-    (await gpu?.requestAdapter({ ...wish, featureLevel: 'compatibility' })) ??
+  const adapterOptions = { powerPreference: 'high-performance' } as const
+  const requestAnyAdapter = async () =>
+    (await gpu?.requestAdapter(adapterOptions)) ??
+    (await gpu?.requestAdapter({ ...adapterOptions, featureLevel: 'compatibility' })) ??
     null
-  return new Deadline(ADAPTER_PATIENCE_MS)
-    .watch('looking for an adapter', ask())
+  return new Deadline(ADAPTER_TIMEOUT_MS)
+    .watch('looking for an adapter', requestAnyAdapter())
     .catch(logIgnored('backend', 'looking for a GPU adapter', null))
 }
 
 /** Whether shaders can use 16-bit floats here. */
-export const hasHalves = async (): Promise<boolean> =>
-  (await requestAdapter())?.features.has(HALVES) ?? false
+export const hasFloat16Shaders = async (): Promise<boolean> =>
+  (await requestAdapter())?.features.has(FLOAT16_FEATURE) ?? false
 
 /**
  * Opens a device whose buffers and workgroups may be as large as the adapter allows, with subgroups
  * if it has them.
- * @param halves whether shaders need 16-bit floats
+ * @param needsFloat16 whether shaders need 16-bit floats
  * @throws LabError `backend` if there is no adapter, or it gives no device
  */
-export async function openDevice(halves = false): Promise<GPUDevice> {
+export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
   const adapter = await requestAdapter()
   if (!adapter)
     throw new LabError(
@@ -79,8 +83,8 @@ export async function openDevice(halves = false): Promise<GPUDevice> {
     maxComputeInvocationsPerWorkgroup,
     maxComputeWorkgroupSizeX,
   }
-  const requiredFeatures: GPUFeatureName[] = halves ? [HALVES] : []
-  if (adapter.features.has(SUBGROUPS)) requiredFeatures.push(SUBGROUPS)
+  const requiredFeatures: GPUFeatureName[] = needsFloat16 ? [FLOAT16_FEATURE] : []
+  if (adapter.features.has(SUBGROUPS_FEATURE)) requiredFeatures.push(SUBGROUPS_FEATURE)
   try {
     return await adapter.requestDevice({ requiredFeatures, requiredLimits })
   } catch (cause) {
@@ -107,5 +111,5 @@ async function loadPackage(): Promise<GPU | null> {
   }
 }
 
-/** If a device is lost again within this time, another one is not asked to do the same. */
-export const RELAPSE_MS = 60_000
+/** A device that is lost again within this time counts as unable to do its work. */
+export const REPEATED_LOSS_MS = 60_000

@@ -1,17 +1,21 @@
+/*
+ * Opens the backends. Each one's code is loaded only when it is first needed.
+ */
+
 import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
 import { isWgsl } from './choose.ts'
 import type { StepProfile } from './step-profile.ts'
 import type { Backend, BackendChoice, BackendName } from './types.ts'
-import type { Kernels } from './wgsl/tiles.ts'
+import type { KernelVariants } from './wgsl/tiles.ts'
 
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
 export async function openBackend(choice: BackendChoice): Promise<Backend> {
-  if (isWgsl(choice.name)) return (await import('./wgsl/backend.ts')).openWgsl(choice)
+  if (isWgsl(choice.name)) return (await import('./wgsl/backend.ts')).openWgslBackend(choice)
   if (['simd', 'fma', 'int16'].includes(choice.name))
-    return (await import('./simd/backend.ts')).openSimd(choice)
-  const { openTfjs } = await import('./tfjs/backend.ts')
-  return openTfjs(choice)
+    return (await import('./simd/backend.ts')).openSimdBackend(choice)
+  const { openTfjsBackend } = await import('./tfjs/backend.ts')
+  return openTfjsBackend(choice)
 }
 
 /**
@@ -19,7 +23,7 @@ export async function openBackend(choice: BackendChoice): Promise<Backend> {
  * leaves the other backends out.
  */
 export const openCpu = async (reason: string) =>
-  (await import('./simd/backend.ts')).openSimd({
+  (await import('./simd/backend.ts')).openSimdBackend({
     name: 'simd',
     reason,
     adapter: null,
@@ -28,8 +32,8 @@ export const openCpu = async (reason: string) =>
   })
 
 /** Opens a WebGPU device for other work than a run's training. @throws LabError `backend` */
-export const openGpuBeside = async (choice: BackendChoice) =>
-  (await import('./wgsl/backend.ts')).openBeside(choice)
+export const openSeparateGpu = async (choice: BackendChoice) =>
+  (await import('./wgsl/backend.ts')).openSeparateDevice(choice)
 
 /**
  * Measures how long the parts of a training step take on wgsl or simd, whose code is loaded only
@@ -41,7 +45,7 @@ export async function profileStep(
   model: Model,
   batch: Batch,
   seconds: number,
-  kernels?: Kernels,
+  kernels?: KernelVariants,
 ): Promise<StepProfile> {
   if (isWgsl(choice.name))
     return (await import('./wgsl/profile.ts')).profileStep(choice, model, batch, seconds, kernels)
@@ -49,13 +53,13 @@ export async function profileStep(
 }
 
 /** Loads the code that estimates the time of a training step on hardware that is not here. */
-export const loadEstimate = () => import('./wgsl/estimate.ts')
+export const loadGpuEstimator = () => import('./wgsl/estimate.ts')
 
 /** Loads the code that says how much memory the kernels of the CPU need. */
-export const loadNeeds = () => import('./simd/needs.ts')
+export const loadPlanBytes = () => import('./simd/plan-bytes.ts')
 
 /**
  * What another thread must expose, so that its port can be passed to a backend's `shareBatches`.
  */
 export const openHelper = async (backend: BackendName) =>
-  (await import('./simd/helpers.ts')).helperFunctions(backend)
+  (await import('./simd/helpers.ts')).createHelperFunctions(backend)

@@ -1,6 +1,11 @@
+/*
+ * Divides a batch into *parts* of consecutive examples. The CPU computes one part at a time, and
+ * helper threads take whole parts.
+ */
+
 import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
-import { countOf } from './plans.ts'
+import { countExamples } from './plans.ts'
 
 /** Consecutive images of a batch. */
 export interface BatchPart {
@@ -14,94 +19,94 @@ export interface BatchPart {
  * their gradients are added in order, so the sum is bitwise equal with any number of threads.
  * Smaller parts are less efficient, and larger ones do not fit into a core's cache.
  */
-const LEARNED_TOGETHER = 8
+const GRADIENT_PART_SIZE = 8
 /**
  * Some models have a dense layer so large that reading its weights and writing their gradient takes
  * longer than computing with them. That happens once for each part, so their parts are larger. (The
  * same number is in simd/assembly/conv.ts.)
  */
-const MANY_WEIGHTS = 2 ** 20
-const LEARNED_WITH_MANY = 32
+const LARGE_LAYER_WEIGHTS = 2 ** 20
+const LARGE_LAYER_PART_SIZE = 32
 /**
  * Every part has a gradient as long as the model, which another thread must send back. So very
  * large batches have larger parts, not more of them.
  */
 const MAX_PARTS = 16
 /**
- * Large batches have several parts, which cores can compute at the same time. With parts of 50
- * images, a model tests much worse than it trains.
+ * BatchNorm's statistics are computed over at most this many images, so that cores can share a
+ * large batch. With parts of 50 images, a model tests much worse than it trains.
  */
-const MAX_NORMALIZED = 128
+const MAX_BATCH_NORM_PART_SIZE = 128
 /**
  * Number of images that are evaluated at once. A plan always computes this many, so with a larger
  * number, small test sets would waste time.
  */
-export const EVALUATED_TOGETHER = 16
+export const EVALUATION_PART_SIZE = 16
 
 /** Fewer images have no reliable statistics. */
-const MIN_NORMALIZED = 16
+const MIN_BATCH_NORM_PART_SIZE = 16
 
 /**
  * Returns the number of images of a batch over which batch normalization computes its statistics in
  * training. All parts have the same size.
  */
-export function normalizedTogether({ normalizes }: Model, count: number): number {
-  const size = normalizes === 'parts' ? divisorUpTo(count, MAX_NORMALIZED) : count
-  return size < MIN_NORMALIZED ? count : size
+export function getBatchNormPartSize({ normalizes }: Model, count: number): number {
+  const size = normalizes === 'parts' ? findLargestDivisor(count, MAX_BATCH_NORM_PART_SIZE) : count
+  return size < MIN_BATCH_NORM_PART_SIZE ? count : size
 }
 
 /**
  * Divides a batch into parts of nearly the same size. Batch normalization decides the size itself,
  * unless its statistics are frozen.
  */
-export function learnedParts(model: Model, count: number, isFrozen = false): BatchPart[] {
-  const together = model.parameters.some(({ size }) => size > MANY_WEIGHTS)
-    ? LEARNED_WITH_MANY
-    : LEARNED_TOGETHER
-  const parts =
+export function splitForGradient(model: Model, count: number, isFrozen = false): BatchPart[] {
+  const partSize = model.parameters.some(({ size }) => size > LARGE_LAYER_WEIGHTS)
+    ? LARGE_LAYER_PART_SIZE
+    : GRADIENT_PART_SIZE
+  const partCount =
     model.normalizes && !isFrozen
-      ? count / normalizedTogether(model, count)
-      : Math.min(MAX_PARTS, Math.ceil(count / together))
-  const firstOf = (part: number) => Math.floor((count * part) / parts)
-  return Array.from({ length: parts }, (_, i) => ({
-    first: firstOf(i),
-    count: firstOf(i + 1) - firstOf(i),
+      ? count / getBatchNormPartSize(model, count)
+      : Math.min(MAX_PARTS, Math.ceil(count / partSize))
+  const findFirstExample = (part: number) => Math.floor((count * part) / partCount)
+  return Array.from({ length: partCount }, (_, i) => ({
+    first: findFirstExample(i),
+    count: findFirstExample(i + 1) - findFirstExample(i),
   }))
 }
 
-export function evaluatedParts(count: number, together = EVALUATED_TOGETHER): BatchPart[] {
-  return Array.from({ length: Math.ceil(count / together) }, (_, i) => {
-    const first = i * together
-    return { first, count: Math.min(together, count - first) }
+export function splitForEvaluation(count: number, partSize = EVALUATION_PART_SIZE): BatchPart[] {
+  return Array.from({ length: Math.ceil(count / partSize) }, (_, i) => {
+    const first = i * partSize
+    return { first, count: Math.min(partSize, count - first) }
   })
 }
 
 /** Returns a part of a batch as views, not copies. */
-export function partOf(model: Model, batch: Batch, { first, count }: BatchPart): Batch {
+export function sliceBatch(model: Model, batch: Batch, { first, count }: BatchPart): Batch {
   const { images, labels, targets, seeds, mode } = batch
-  const all = countOf(model, batch)
-  const of = <T extends Float32Array | Uint32Array | Uint8Array | Int8Array>(values: T) => {
-    const each = values.length / all
-    return values.subarray(first * each, (first + count) * each) as T
+  const exampleCount = countExamples(model, batch)
+  const slice = <T extends Float32Array | Uint32Array | Uint8Array | Int8Array>(values: T) => {
+    const valuesPerExample = values.length / exampleCount
+    return values.subarray(first * valuesPerExample, (first + count) * valuesPerExample) as T
   }
   return {
-    labels: of(labels),
-    ...(targets && { targets: of(targets) }),
+    labels: slice(labels),
+    ...(targets && { targets: slice(targets) }),
     ...(mode && { mode }),
-    ...(seeds && { seeds: of(seeds) }),
+    ...(seeds && { seeds: slice(seeds) }),
     images:
       images instanceof Float32Array
-        ? of(images)
-        : { ...images, bytes: of(images.bytes), crops: of(images.crops) },
+        ? slice(images)
+        : { ...images, bytes: slice(images.bytes), crops: slice(images.crops) },
   }
 }
 
 /**
- * Returns the largest divisor of `count` that is at most `most` and a multiple of `multiple`, or
+ * Returns the largest divisor of `count` that is at most `limit` and a multiple of `multiple`, or
  * `multiple` if there is none.
  */
-export function divisorUpTo(count: number, most: number, multiple = 1): number {
-  for (let divisor = most - (most % multiple); divisor > multiple; divisor -= multiple)
+export function findLargestDivisor(count: number, limit: number, multiple = 1): number {
+  for (let divisor = limit - (limit % multiple); divisor > multiple; divisor -= multiple)
     if (count % divisor === 0) return divisor
   return multiple
 }

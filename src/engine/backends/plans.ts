@@ -1,7 +1,11 @@
+/*
+ * Caches compiled plans (plan/compile.ts), and moves data in and out of them.
+ */
+
 import { logIgnored } from '../base/debug-log.ts'
 import type { Batch } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
-import { compilePlan, type NetworkPlan, RESULTS } from '../plan/compile.ts'
+import { compilePlan, type NetworkPlan, RESULTS_PER_PREDICTION } from '../plan/compile.ts'
 import type { Purpose } from '../plan/writer.ts'
 import type { EvaluationResult } from './types.ts'
 
@@ -12,20 +16,22 @@ interface DevicePlan {
   destroy(): void
 }
 
-interface PlansOfModel<C> {
+interface PlansOfModel<Compiled> {
   users: number
-  plans: Map<string, Promise<C>>
+  plans: Map<string, Promise<Compiled>>
 }
 
 /**
  * The compiled plans of the models in use. All workers in a process share them, because their steps
  * run one after the other on the device.
  */
-export class Plans<C extends DevicePlan> {
-  private readonly models = new Map<Model, PlansOfModel<C>>()
+export class PlanCache<Compiled extends DevicePlan> {
+  private readonly models = new Map<Model, PlansOfModel<Compiled>>()
 
   /** @param compile gets the number of networks that are to be computed at once */
-  constructor(private readonly compile: (plan: NetworkPlan, networks: number) => C | Promise<C>) {}
+  constructor(
+    private readonly compile: (plan: NetworkPlan, networks: number) => Compiled | Promise<Compiled>,
+  ) {}
 
   /**
    * Returns a plan, which is compiled only once for each model, purpose and batch size.
@@ -36,8 +42,8 @@ export class Plans<C extends DevicePlan> {
     batch: number,
     purpose: Purpose,
     { mode, networks = 1 }: { mode?: Mode; networks?: number } = {},
-  ): Promise<C> {
-    const { plans } = this.of(model)
+  ): Promise<Compiled> {
+    const { plans } = this.getModelPlans(model)
     const key = `${batch} ${purpose} ${mode} ${networks}`
     const compiled =
       plans.get(key) ??
@@ -47,16 +53,16 @@ export class Plans<C extends DevicePlan> {
   }
 
   /** Adds a user of a model's plans. */
-  use(model: Model): void {
-    this.of(model).users++
+  addUser(model: Model): void {
+    this.getModelPlans(model).users++
   }
 
   /** Removes a user of a model's plans. After the last one, their memory is freed. */
-  leave(model: Model): void {
-    const own = this.of(model)
-    if (--own.users > 0) return
+  removeUser(model: Model): void {
+    const modelPlans = this.getModelPlans(model)
+    if (--modelPlans.users > 0) return
     this.models.delete(model)
-    for (const plan of own.plans.values())
+    for (const plan of modelPlans.plans.values())
       plan.then(({ destroy }) => destroy(), logIgnored('backend', 'compiling a plan'))
   }
 
@@ -68,34 +74,37 @@ export class Plans<C extends DevicePlan> {
     return plans.reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
-  private of(model: Model): PlansOfModel<C> {
-    const own = this.models.get(model) ?? { users: 0, plans: new Map() }
-    this.models.set(model, own)
-    return own
+  private getModelPlans(model: Model): PlansOfModel<Compiled> {
+    const modelPlans = this.models.get(model) ?? { users: 0, plans: new Map() }
+    this.models.set(model, modelPlans)
+    return modelPlans
   }
 }
 
 /** Returns the number of images in a batch, which for text has a label for each byte. */
-export const countOf = ({ positions }: Model, { labels }: Batch): number =>
+export const countExamples = ({ positions }: Model, { labels }: Batch): number =>
   labels.length / positions
 
 /** Returns the seeds of a batch if a plan needs them, and otherwise null. */
-export function seedsFor({ model, operations }: NetworkPlan, { seeds }: Batch): Uint32Array | null {
+export function getDropoutSeeds(
+  { model, operations }: NetworkPlan,
+  { seeds }: Batch,
+): Uint32Array | null {
   if (!operations.some(({ op }) => op === 'dropout')) return null
   if (!seeds) throw new Error(`${model.name} has dropout, so a batch to train it needs \`seeds\``)
   return seeds
 }
 
 /** Reads the `results` region of a plan. */
-export function resultsOf(values: Float32Array): EvaluationResult {
-  const count = values.length / RESULTS
+export function parseResults(values: Float32Array): EvaluationResult {
+  const count = values.length / RESULTS_PER_PREDICTION
   const predictions = new Uint8Array(count)
   const probabilities = new Float32Array(count)
   let lossSum = 0
   for (let i = 0; i < count; i++) {
-    lossSum += values[RESULTS * i]
-    predictions[i] = values[RESULTS * i + 1]
-    probabilities[i] = values[RESULTS * i + 2]
+    lossSum += values[RESULTS_PER_PREDICTION * i]
+    predictions[i] = values[RESULTS_PER_PREDICTION * i + 1]
+    probabilities[i] = values[RESULTS_PER_PREDICTION * i + 2]
   }
   return { lossSum, predictions, probabilities }
 }

@@ -1,4 +1,8 @@
-import { type Operation, regionsOf } from '../plan/operations.ts'
+/*
+ * The result of profiling a training step, which both compiled backends give.
+ */
+
+import { listRegions, type Operation } from '../plan/operations.ts'
 
 /** The time of all executions of a kernel with one size. */
 export interface KernelTime {
@@ -31,7 +35,7 @@ export interface StepProfile {
 export const isConvolution = (operation: Operation) => 'weight' in operation
 
 /** Describes the size of an operation in words. */
-export function sizeOf(operation: Operation): string {
+export function describeSize(operation: Operation): string {
   if (isConvolution(operation)) {
     const {
       batch,
@@ -49,11 +53,12 @@ export function sizeOf(operation: Operation): string {
     return `${kernel}x${across?.kernel ?? kernel}${stride > 1 ? ` / ${stride}` : ''}, ${outHeight}x${outWidth}, ${mapping}`
   }
   if ('filter' in operation) return `${operation.filter.size} weights`
-  return `${Math.max(...regionsOf(operation).map(({ size }) => size))} values`
+  return `${Math.max(...listRegions(operation).map(({ size }) => size))} values`
 }
 
-export function groupBy<T>(values: T[], keyOf: (value: T) => unknown): T[][] {
+export function groupBy<T>(values: T[], getKey: (value: T) => unknown): T[][] {
   const groups = new Map<unknown, T[]>()
-  for (const value of values) groups.set(keyOf(value), [...(groups.get(keyOf(value)) ?? []), value])
+  for (const value of values)
+    groups.set(getKey(value), [...(groups.get(getKey(value)) ?? []), value])
   return [...groups.values()]
 }

@@ -19,47 +19,52 @@ const SPREAD = 0.4
  */
 const BIAS_SHIFT = 2
 
-/** Random examples as they are stored. @param different after this many, they repeat */
-export function trialBatch(
+/**
+ * Returns random examples in their stored form.
+ * @param distinctCount after this many, they repeat
+ */
+export function createTrialBatch(
   { imageShape, classes, positions, extras }: Model,
   count: number,
   seed = 0,
-  different = count,
+  distinctCount = count,
 ): Batch {
   const random = randomStream(seed, 'self-test')
-  const repeated = <T extends Uint8Array | Int8Array | Uint32Array | Float32Array>(
+  const fillRepeating = <T extends Uint8Array | Int8Array | Uint32Array | Float32Array>(
     values: T,
     draw: (index: number) => number,
   ): T => {
-    const period = (values.length / count) * different
+    const period = (values.length / count) * distinctCount
     for (let k = 0; k < values.length; k++) values[k] = k < period ? draw(k) : values[k - period]
     return values
   }
   const isText = positions > 1
-  // Rows of a table would be shifted out of sight.
-  const crop = (k: number) =>
-    imageShape[0] === 1 ? 0 : k % 3 === 2 ? random.integer(4) : random.integer(9) - 4
+  // Each image has two offsets and its flags. Rows of a table would be shifted out of sight.
+  const drawCrop = (k: number) => {
+    if (imageShape[0] === 1) return 0
+    return k % 3 === 2 ? random.integer(4) : random.integer(9) - 4
+  }
   const colors = {
     mean: new Array(imageShape[2]).fill(0.5),
     std: new Array(imageShape[2]).fill(0.29),
   }
   return {
     images: {
-      bytes: repeated(new Uint8Array(count * countImageBytes(imageShape)), () =>
+      bytes: fillRepeating(new Uint8Array(count * countImageBytes(imageShape)), () =>
         random.integer(256),
       ),
-      crops: repeated(new Int8Array(count * 3), crop),
+      crops: fillRepeating(new Int8Array(count * 3), drawCrop),
       table: buildNormalizationTable(isText ? textFormat : colors),
     },
-    labels: repeated(new Uint8Array(count * positions), (k) => (seed + k) % classes),
-    seeds: repeated(new Uint32Array(count), (k) => seed + k),
+    labels: fillRepeating(new Uint8Array(count * positions), (k) => (seed + k) % classes),
+    seeds: fillRepeating(new Uint32Array(count), (k) => seed + k),
     ...(extras.regression && {
-      targets: repeated(new Float32Array(count), () => 4 * random.uniform() - 2),
+      targets: fillRepeating(new Float32Array(count), () => 4 * random.uniform() - 2),
     }),
   }
 }
 
-export function trialParameters(model: Model, seed: number): Float32Array {
+export function createTrialParameters(model: Model, seed: number): Float32Array {
   const random = randomStream(seed, 'self-test', 1)
   const values = initialParameters(model, seed)
   for (const { init, offset, size, shape } of model.parameters) {
@@ -75,32 +80,33 @@ export function trialParameters(model: Model, seed: number): Float32Array {
   return values
 }
 
-export function trialState(model: Model, seed: number): Float32Array {
+export function createTrialState(model: Model, seed: number): Float32Array {
   const random = randomStream(seed, 'self-test', 2)
   return initialState(model).map((value) => value + SPREAD * (random.uniform() - 0.5))
 }
 
 /**
- * Returns the state with the mean and the biased variance of the batch of `count` examples that has
- * moved BatchNorm's running statistics.
+ * Works out the mean and the biased variance of a batch of `count` examples from how it has moved
+ * BatchNorm's running statistics. They are returned in the layout of the state.
  */
-export function batchStatistics(
+export function recoverBatchStatistics(
   { nodes }: Model,
-  before: Float32Array,
-  after: Float32Array,
+  stateBefore: Float32Array,
+  stateAfter: Float32Array,
   count: number,
 ): Float32Array {
-  const statistics = after.slice()
+  const statistics = stateAfter.slice()
   for (const { layer, shape } of nodes) {
     if (layer.op !== 'batch-norm' || layer.follow === 0) continue
     const { mean, variance, follow } = layer
-    const values = shape.reduce((product, size) => product * size, count) / mean.size
-    const ofBatch = (k: number) => before[k] + (after[k] - before[k]) / follow
+    const valuesPerChannel = shape.reduce((product, size) => product * size, count) / mean.size
+    const recoverBatchValue = (k: number) =>
+      stateBefore[k] + (stateAfter[k] - stateBefore[k]) / follow
     for (let channel = 0; channel < mean.size; channel++) {
-      statistics[mean.offset + channel] = ofBatch(mean.offset + channel)
+      statistics[mean.offset + channel] = recoverBatchValue(mean.offset + channel)
       statistics[variance.offset + channel] = Math.max(
         0,
-        ofBatch(variance.offset + channel) * (1 - 1 / values),
+        recoverBatchValue(variance.offset + channel) * (1 - 1 / valuesPerChannel),
       )
     }
   }

@@ -8,11 +8,11 @@ import type { Batch, FrozenMode } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
 
 /** the backends of the lab's own engine, which runs compiled plans */
-export const compiledNames = ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'] as const
-export type CompiledName = (typeof compiledNames)[number]
-/** those that compute on a WebGPU adapter */
-export type WgslName = Extract<CompiledName, `wgsl${string}`>
-export type BackendName = CompiledName | 'wasm' | 'webgpu' | 'webgl' | 'cpu'
+export const compiledBackendNames = ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'] as const
+export type CompiledBackendName = (typeof compiledBackendNames)[number]
+/** The compiled backends that compute on a WebGPU adapter. */
+export type WgslName = Extract<CompiledBackendName, `wgsl${string}`>
+export type BackendName = CompiledBackendName | 'wasm' | 'webgpu' | 'webgl' | 'cpu'
 
 /** Which backend is used, and why. This is always on screen and in the results. */
 export interface BackendChoice {
@@ -122,7 +122,7 @@ export interface SelfTest {
   kernels?: string
 }
 
-/** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
+/** One end of a channel to another thread: a MessagePort, a Worker, or the global scope of one. */
 export interface ThreadPort extends Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {
   postMessage(message: unknown, transfer?: Transferable[]): void
 }
@@ -131,11 +131,10 @@ export interface Backend {
   readonly choice: BackendChoice
   vectors(size: number): VectorSpace
   /**
-   * @param together number of workers that train this model in step. A GPU computes the gradients
-   * of as many as it can at once, so `gradient` can
-   *   wait for theirs
+   * @param workerCount the number of workers that train this model in step. A GPU computes as many
+   * of their gradients at once as it can, so `gradient` may wait for theirs.
    */
-  runner(model: Model, together?: number): ModelRunner
+  runner(model: Model, workerCount?: number): ModelRunner
   /**
    * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to
    * threads that expose `openHelper`’s functions; with an empty list, this thread computes

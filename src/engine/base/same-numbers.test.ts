@@ -3,7 +3,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { expect, it } from 'vitest'
-import { plainVectors } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { compressorSchema, compressors, createCompressor } from '../compression/index.ts'
 import { BatchStream } from '../data/batches.ts'
 import { drawPartition } from '../data/partition.ts'
@@ -47,7 +47,7 @@ async function batches() {
 
 async function messages() {
   const random = randomStream(1, 'test')
-  const v = plainVectors(2_000).zeros()
+  const v = createPlainVectorSpace(2_000).zeros()
   v.write(Float32Array.from(upTo(2_000), () => random.uniform() - 0.5))
   const place = { size: 2_000, seed: 5, worker: 2 }
   const made = compressors.map(({ id }) => createCompressor(compressorSchema.parse({ id }), place))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { openParts } from '../backends/simd/backend.ts'
+import { openHeapAndPlans } from '../backends/simd/backend.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import { compilePlan } from '../plan/compile.ts'
 import { DEFAULT_LORA } from './dinov2.ts'
@@ -32,7 +32,7 @@ it('LoRA trains few parameters, and its base fits into a binding of WebGPU', () 
 })
 
 it('all plans of a device have one copy of the base', async () => {
-  const { plans } = await openParts('simd')
+  const { plans } = await openHeapAndPlans('simd')
   const model = frozen(buildModel('cnn', shapes10.manifest), 'body')
   const [a, b] = [await plans.get(model, 2, 'gradient'), await plans.get(model, 4, 'evaluation')]
   expect(a.layout.base).toBeGreaterThan(0)

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
-import { plainVectors } from '../backends/plain/vector.ts'
-import { openSimd } from '../backends/simd/backend.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
+import { openSimdBackend } from '../backends/simd/backend.ts'
 import { Memory, type Remembered } from '../base/memory.ts'
 import { type Matrix, orthogonalize } from '../base/orthogonal.ts'
 import { randomStream } from '../base/random.ts'
@@ -20,7 +20,7 @@ function createWorker(
   saved?: Remembered,
   matrices?: Matrix[],
 ) {
-  const memory = new Memory(plainVectors(start.length), saved)
+  const memory = new Memory(createPlainVectorSpace(start.length), saved)
   const initial = memory.scratch()
   initial.write(Float32Array.from(start))
   const model = memory.vector('model', initial)
@@ -132,7 +132,7 @@ describe('Muon', () => {
     [288, 37],
   ])('is bitwise equal with the products of WebAssembly, for %i x %i', async (rows, columns) => {
     const { products } = (
-      await openSimd({
+      await openSimdBackend({
         name: 'simd',
         reason: 'a test',
         adapter: null,

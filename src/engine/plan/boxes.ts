@@ -4,8 +4,8 @@
  */
 
 /**
- * An axis of a box: its number of values, and how many floats they are apart where they come from
- * and where they go.
+ * An axis of a box: its number of values, and its strides in the source (`from`) and in the target
+ * (`to`).
  */
 export interface BoxAxis {
   count: number
@@ -13,57 +13,57 @@ export interface BoxAxis {
   to: number
 }
 
-/** `from` and `to` are the places of the first value. */
+/** `from` and `to` are the offsets of the first value in the source and in the target. */
 export interface Box {
   from: number
   to: number
   axes: BoxAxis[]
 }
 
-const stridesOf = (shape: number[]) =>
+const computeStrides = (shape: number[]) =>
   shape.map((_, axis) => shape.slice(axis + 1).reduce((a, b) => a * b, 1))
 
 /** Returns the box of y[i] = x[from + i step], for the i at which that is inside x. */
-export function cropped(
+export function createCropBox(
   xShape: number[],
   yShape: number[],
   from: number[],
   step = from.map(() => 1),
 ): Box {
-  const [inX, inY] = [xShape, yShape].map(stridesOf)
+  const [xStrides, yStrides] = [xShape, yShape].map(computeStrides)
   const box: Box = { from: 0, to: 0, axes: [] }
   for (const [k, size] of xShape.entries()) {
     const first = Math.max(0, Math.ceil(-from[k] / step[k]))
     const end = Math.min(yShape[k], Math.ceil((size - from[k]) / step[k]))
-    box.from += (from[k] + first * step[k]) * inX[k]
-    box.to += first * inY[k]
-    box.axes.push({ count: Math.max(0, end - first), from: step[k] * inX[k], to: inY[k] })
+    box.from += (from[k] + first * step[k]) * xStrides[k]
+    box.to += first * yStrides[k]
+    box.axes.push({ count: Math.max(0, end - first), from: step[k] * xStrides[k], to: yStrides[k] })
   }
   return box
 }
 
 /** Returns the box in which axis k of y is axis order[k] of x. */
-export function transposed(xShape: number[], yShape: number[], order: number[]): Box {
-  const [inX, inY] = [xShape, yShape].map(stridesOf)
+export function createTransposeBox(xShape: number[], yShape: number[], order: number[]): Box {
+  const [xStrides, yStrides] = [xShape, yShape].map(computeStrides)
   return {
     from: 0,
     to: 0,
-    axes: order.map((axis, k) => ({ count: yShape[k], from: inX[axis], to: inY[k] })),
+    axes: order.map((axis, k) => ({ count: yShape[k], from: xStrides[axis], to: yStrides[k] })),
   }
 }
 
-export const reversed = ({ from, to, axes }: Box): Box => ({
+export const reverseBox = ({ from, to, axes }: Box): Box => ({
   from: to,
   to: from,
   axes: axes.map(({ count, from, to }) => ({ count, from: to, to: from })),
 })
 
-export const volumeOf = ({ axes }: Box): number =>
+export const countBoxValues = ({ axes }: Box): number =>
   axes.reduce((volume, { count }) => volume * count, 1)
 
 /** Returns as few axes as describe a box, at least one, in the order in which they are written. */
-export function mergedAxes(box: Box): BoxAxis[] {
-  const volume = volumeOf(box)
+export function mergeBoxAxes(box: Box): BoxAxis[] {
+  const volume = countBoxValues(box)
   if (volume <= 1) return [{ count: volume, from: 1, to: 1 }]
   const merged: BoxAxis[] = []
   for (const axis of box.axes.filter(({ count }) => count > 1).sort((a, b) => a.to - b.to)) {

@@ -5,7 +5,7 @@ import { ModelBuilder } from '../models/builder.ts'
 import { buildModel, modelNames } from '../models/index.ts'
 import type { Layer, Model, Parameter } from '../models/types.ts'
 import { compilePlan, type NetworkPlan } from './compile.ts'
-import { type Operation, type Region, regionsOf } from './operations.ts'
+import { listRegions, type Operation, type Region } from './operations.ts'
 
 /**
  * Computes a model in which every value and every parameter is a single number, which is enough to
@@ -58,7 +58,7 @@ function interpret(
 ): { loss: number; gradient: number[] } {
   const slots: number[] = []
   const gradient: number[] = parameters.map(() => 0)
-  const slot = ({ id }: Region) => memory.slotOf.get(id) as number
+  const slot = ({ id }: Region) => memory.slotByRegion.get(id) as number
   const get = (region: Region | null) => (region ? slots[slot(region)] : 0)
   const set = (region: Region, value: number) => {
     slots[slot(region)] = value
@@ -221,7 +221,7 @@ describe('a plan', () => {
         const { operations, logits, results } = compilePlan(model, 5, purpose)
         const known = new Set<Region>()
         for (const operation of operations)
-          for (const region of regionsOf(operation)) {
+          for (const region of listRegions(operation)) {
             expect(
               known.has(region) || filled(operation).includes(region),
               `${region.name} in ${operation.op}`,

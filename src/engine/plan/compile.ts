@@ -1,14 +1,19 @@
+/*
+ * Compiles a model into a *plan*: the list of operations of one step, over preallocated memory.
+ * Backends only have to run each operation.
+ */
+
 import type { Mode, Model } from '../models/types.ts'
-import { withEarlyFirstToken } from './first-token.ts'
-import { folded, fuse } from './fuse.ts'
-import { layOut, type PlanMemory } from './memory.ts'
+import { hoistFirstToken } from './first-token.ts'
+import { foldBatchNorms, fuseLayers } from './fuse.ts'
+import { assignMemorySlots, type PlanMemory } from './memory.ts'
 import type { Operation, Region } from './operations.ts'
-import { pairUp } from './pairs.ts'
+import { pairFusableOperations } from './pairs.ts'
 import { type WrittenLayer, writeLayer } from './rules.ts'
 import { PlanWriter, type Purpose } from './writer.ts'
 
-/** number of results for each prediction */
-export const RESULTS = 3
+/** Each prediction has a loss, a class and that class's probability. */
+export const RESULTS_PER_PREDICTION = 3
 
 /**
  * The computation for one batch, as a list of operations over planned memory. It is independent of
@@ -41,38 +46,41 @@ export function compilePlan(
   purpose: Purpose,
   mode: Mode = purpose.endsWith('gradient') ? 'training' : 'evaluation',
 ): NetworkPlan {
-  const p = new PlanWriter(batch, purpose, mode)
-  const graph = withEarlyFirstToken(model)
-  const values: Region[] = []
-  const written: WrittenLayer[] = []
-  for (const { node, inputs, residual, relu, fold, output } of mode === 'folded'
-    ? folded(fuse(graph))
-    : fuse(graph)) {
-    const layer = writeLayer(p, {
+  const writer = new PlanWriter(batch, purpose, mode)
+  const graph = hoistFirstToken(model)
+  const regionByNode: Region[] = []
+  const writtenLayers: WrittenLayer[] = []
+  const steps = mode === 'folded' ? foldBatchNorms(fuseLayers(graph)) : fuseLayers(graph)
+  for (const { node, inputs, residual, relu, fold, output } of steps) {
+    const layer = writeLayer(writer, {
       layer: node.layer,
       name: graph.nodes[output].name,
-      inputs: inputs.map((input) => values[input]),
+      inputs: inputs.map((input) => regionByNode[input]),
       inputShape: inputs.length > 0 ? graph.nodes[inputs[0]].shape : [],
       shape: node.shape,
-      residual: residual === null ? null : values[residual],
+      residual: residual === null ? null : regionByNode[residual],
       relu,
       fold,
     })
-    values[output] = layer.output
-    written.push(layer)
+    regionByNode[output] = layer.output
+    writtenLayers.push(layer)
   }
 
-  const images = values[0]
-  const logits = values[graph.nodes.length - 1]
+  const images = regionByNode[0]
+  const logits = regionByNode[graph.nodes.length - 1]
   const hasLoss = purpose !== 'logits' && purpose !== 'calibration'
-  const results = hasLoss ? p.perImage('results', model.positions * RESULTS) : null
+  const results = hasLoss
+    ? writer.createBatchRegion('results', model.positions * RESULTS_PER_PREDICTION)
+    : null
   if (results) {
-    const dLogits = purpose.endsWith('gradient') ? p.region('d logits', logits.size) : null
+    const dLogits = purpose.endsWith('gradient')
+      ? writer.createRegion('d logits', logits.size)
+      : null
     const smoothing = model.extras.labelSmoothing ?? 0
     if (model.extras.regression)
-      p.emit({ op: 'squared-error', rows: batch, logits, results, dLogits })
+      writer.emit({ op: 'squared-error', rows: batch, logits, results, dLogits })
     else
-      p.emit({
+      writer.emit({
         op: 'cross-entropy',
         rows: batch * model.positions,
         classes: model.classes,
@@ -81,20 +89,20 @@ export function compilePlan(
         results,
         dLogits,
       })
-    if (dLogits) p.contribute(logits, () => dLogits)
-    for (const { output, backward } of written.reverse()) {
-      const gradient = p.gradientOf(output)
+    if (dLogits) writer.contribute(logits, () => dLogits)
+    for (const { output, backward } of writtenLayers.reverse()) {
+      const gradient = writer.getGradient(output)
       if (gradient) backward(gradient)
     }
   }
-  const operations = pairUp(p.operations).flat()
-  const imageGradient = p.gradientOf(images)
-  const kept = [logits, results, imageGradient].filter((region) => region !== null)
+  const operations = pairFusableOperations(writer.operations).flat()
+  const imageGradient = writer.getGradient(images)
+  const outputRegions = [logits, results, imageGradient].filter((region) => region !== null)
   return {
     model,
     batch,
     operations,
-    memory: layOut(operations, kept),
+    memory: assignMemorySlots(operations, outputRegions),
     images,
     logits,
     results,

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { shapes10 } from '../data/shapes10.ts'
 import { buildModel } from '../models/index.ts'
-import { withEarlyFirstToken } from './first-token.ts'
+import { hoistFirstToken } from './first-token.ts'
 
 it('computes what follows the last attention of a ViT for one token', () => {
   const shapes = Object.fromEntries(
-    withEarlyFirstToken(buildModel('vit', shapes10.manifest)).nodes.map(({ name, shape }) => [
+    hoistFirstToken(buildModel('vit', shapes10.manifest)).nodes.map(({ name, shape }) => [
       name,
       shape,
     ]),
@@ -22,5 +22,5 @@ it('computes what follows the last attention of a ViT for one token', () => {
 
 it('leaves a model alone that reads all of its tokens', () => {
   const model = buildModel('gpt-tiny', shapes10.manifest)
-  expect(withEarlyFirstToken(model)).toBe(model)
+  expect(hoistFirstToken(model)).toBe(model)
 })

@@ -1,7 +1,7 @@
 import type { Layer, Model, Node } from '../models/types.ts'
 
 /** Layers that compute each token from that token alone. */
-const tokenwise: Layer['op'][] = [
+const tokenwiseLayers: Layer['op'][] = [
   'dense',
   'layer-norm',
   'gelu',
@@ -16,36 +16,40 @@ const tokenwise: Layer['op'][] = [
  * transformer that ends with its class token then computes most of its last block for that token
  * alone.
  */
-export function withEarlyFirstToken(model: Model): Model {
-  const end = model.nodes.findIndex(({ layer }) => layer.op === 'first-token')
-  if (end < 0) return model
+export function hoistFirstToken(model: Model): Model {
+  const firstTokenIndex = model.nodes.findIndex(({ layer }) => layer.op === 'first-token')
+  if (firstTokenIndex < 0) return model
   /** nodes of which only the first token is read */
-  const narrow = new Set([end])
-  for (let i = end - 1; i >= 0; i--)
+  const firstTokenNodes = new Set([firstTokenIndex])
+  for (let i = firstTokenIndex - 1; i >= 0; i--)
     if (
-      tokenwise.includes(model.nodes[i].layer.op) &&
-      model.nodes.every(({ inputs }, user) => narrow.has(user) || !inputs.includes(i))
+      tokenwiseLayers.includes(model.nodes[i].layer.op) &&
+      model.nodes.every(({ inputs }, user) => firstTokenNodes.has(user) || !inputs.includes(i))
     )
-      narrow.add(i)
+      firstTokenNodes.add(i)
 
   const nodes: Node[] = []
-  const moved: number[] = []
-  const add = (node: Node) => nodes.push(node) - 1
-  function firstTokenOf(input: number): number {
-    if (narrow.has(input)) return moved[input]
+  const newIndices: number[] = []
+  const addNode = (node: Node) => nodes.push(node) - 1
+  function takeFirstToken(input: number): number {
+    if (firstTokenNodes.has(input)) return newIndices[input]
     const { name, shape } = model.nodes[input]
-    return add({
+    return addNode({
       name: `${name}.first`,
       layer: { op: 'first-token' },
-      inputs: [moved[input]],
+      inputs: [newIndices[input]],
       shape: shape.slice(1),
     })
   }
   for (const [i, node] of model.nodes.entries()) {
-    if (i === end) moved[i] = firstTokenOf(node.inputs[0])
-    else if (narrow.has(i))
-      moved[i] = add({ ...node, inputs: node.inputs.map(firstTokenOf), shape: node.shape.slice(1) })
-    else moved[i] = add({ ...node, inputs: node.inputs.map((input) => moved[input]) })
+    if (i === firstTokenIndex) newIndices[i] = takeFirstToken(node.inputs[0])
+    else if (firstTokenNodes.has(i))
+      newIndices[i] = addNode({
+        ...node,
+        inputs: node.inputs.map(takeFirstToken),
+        shape: node.shape.slice(1),
+      })
+    else newIndices[i] = addNode({ ...node, inputs: node.inputs.map((input) => newIndices[input]) })
   }
   return { ...model, nodes }
 }

@@ -3,7 +3,7 @@ import { shapes10 } from '../data/shapes10.ts'
 import { ModelBuilder } from '../models/builder.ts'
 import { buildModel, modelNames } from '../models/index.ts'
 import type { Layer, Model } from '../models/types.ts'
-import { fuse } from './fuse.ts'
+import { fuseLayers } from './fuse.ts'
 
 const count = ({ nodes }: Model, ...ops: Layer['op'][]) =>
   nodes.filter(({ layer }) => ops.includes(layer.op)).length
@@ -13,7 +13,7 @@ describe('merging', () => {
     '%s: every ReLU goes into its normalization if it has one, and every sum into the normalization or dense layer in front of it',
     (name) => {
       const model = buildModel(name, shapes10.manifest)
-      const steps = fuse(model)
+      const steps = fuseLayers(model)
       const merged = steps.filter(({ relu }) => relu)
       const alone = steps.filter(({ node }) => node.layer.op === 'relu')
       // A dense layer takes a sum, but no ReLU.
@@ -40,7 +40,7 @@ describe('merging', () => {
     const other = g.maxPool('other', g.input, 1)
     const relu = g.relu('relu', g.add('sum', other, norm))
     const model = g.build('residual')
-    expect(fuse(model)).toEqual([
+    expect(fuseLayers(model)).toEqual([
       { node: model.nodes[0], inputs: [], residual: null, relu: false, output: g.input },
       { node: model.nodes[other], inputs: [g.input], residual: null, relu: false, output: other },
       { node: model.nodes[norm], inputs: [g.input], residual: other, relu: true, output: relu },
@@ -54,8 +54,8 @@ describe('merging', () => {
     const sum = g.add('sum', g.groupNorm('norm2', relu, 1), norm)
     g.add('end', g.relu('relu2', sum), sum)
     const model = g.build('shared')
-    expect(fuse(model).map(({ node, relu, residual }) => [node.name, relu, residual])).toEqual(
-      model.nodes.map(({ name }) => [name, false, null]),
-    )
+    expect(
+      fuseLayers(model).map(({ node, relu, residual }) => [node.name, relu, residual]),
+    ).toEqual(model.nodes.map(({ name }) => [name, false, null]))
   })
 })

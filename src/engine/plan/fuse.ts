@@ -1,3 +1,8 @@
+/*
+ * Operator fusion on a model's graph: merges a normalization with the residual addition and the
+ * ReLU after it, and folds frozen BatchNorm into its convolution.
+ */
+
 import { parametersIn } from '../models/groups.ts'
 import type { Layer, Model, Node } from '../models/types.ts'
 import type { Fold } from './operations.ts'
@@ -6,7 +11,7 @@ import type { Fold } from './operations.ts'
  * Layers that can add a residual and apply a ReLU while they write their result. Dense layers can
  * only add a residual.
  */
-const absorbing: Layer['op'][] = ['group-norm', 'batch-norm']
+const fusingLayers: Layer['op'][] = ['group-norm', 'batch-norm']
 
 /**
  * A step of the graph: one node, or a normalization merged with the addition and ReLU that follow
@@ -29,21 +34,22 @@ export interface FusedStep {
  * Returns the model's nodes in forward order. Each normalization and dense layer is merged with the
  * nodes that follow it, if nothing else uses its value.
  */
-export function fuse(model: Model): FusedStep[] {
-  const users = model.nodes.map(() => 0)
-  for (const { inputs } of model.nodes) for (const input of inputs) users[input]++
-  const absorbs = (at: number) => users[at] === 1 && absorbing.includes(model.nodes[at].layer.op)
+export function fuseLayers(model: Model): FusedStep[] {
+  const userCounts = model.nodes.map(() => 0)
+  for (const { inputs } of model.nodes) for (const input of inputs) userCounts[input]++
+  const canFuseFollowers = (nodeIndex: number) =>
+    userCounts[nodeIndex] === 1 && fusingLayers.includes(model.nodes[nodeIndex].layer.op)
 
-  const merged = new Set<number>()
+  const mergedAway = new Set<number>()
   const steps = new Map<number, FusedStep>()
   model.nodes.forEach((node, output) => {
     const step = { node, inputs: node.inputs, residual: null, relu: false, output }
-    if (node.layer.op === 'add' && !node.inputs.some(absorbs)) {
+    if (node.layer.op === 'add' && !node.inputs.some(canFuseFollowers)) {
       const dense = node.inputs.find(
-        (input) => users[input] === 1 && model.nodes[input].layer.op === 'dense',
+        (input) => userCounts[input] === 1 && model.nodes[input].layer.op === 'dense',
       )
       if (dense === undefined) return steps.set(output, step)
-      merged.add(dense)
+      mergedAway.add(dense)
       const residual = node.inputs[node.inputs[0] === dense ? 1 : 0]
       return steps.set(output, {
         ...step,
@@ -52,17 +58,15 @@ export function fuse(model: Model): FusedStep[] {
         residual,
       })
     }
-    const sum = node.layer.op === 'relu' ? node.inputs[0] : null
-    if (sum === null) return steps.set(output, step)
-    const { layer, inputs } = model.nodes[sum]
-    const norm = absorbs(sum)
-      ? sum
-      : layer.op === 'add' && users[sum] === 1
-        ? inputs.find(absorbs)
-        : undefined
+    const reluInput = node.layer.op === 'relu' ? node.inputs[0] : null
+    if (reluInput === null) return steps.set(output, step)
+    const { layer, inputs } = model.nodes[reluInput]
+    const isResidualSum = layer.op === 'add' && userCounts[reluInput] === 1
+    const normInSum = isResidualSum ? inputs.find(canFuseFollowers) : undefined
+    const norm = canFuseFollowers(reluInput) ? reluInput : normInSum
     if (norm === undefined) return steps.set(output, step)
-    const residual = norm === sum ? null : inputs[inputs[0] === norm ? 1 : 0]
-    merged.add(norm).add(sum)
+    const residual = norm === reluInput ? null : inputs[inputs[0] === norm ? 1 : 0]
+    mergedAway.add(norm).add(reluInput)
     return steps.set(output, {
       node: model.nodes[norm],
       inputs: model.nodes[norm].inputs,
@@ -71,28 +75,29 @@ export function fuse(model: Model): FusedStep[] {
       output,
     })
   })
-  return [...steps].filter(([output]) => !merged.has(output)).map(([, step]) => step)
+  return [...steps].filter(([output]) => !mergedAway.has(output)).map(([, step]) => step)
 }
 
 /**
  * Merges each BatchNorm into the convolution before it, if that is trained and nothing else uses
  * its value.
  */
-export function folded(steps: FusedStep[]): FusedStep[] {
-  const used = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
-  const merged = new Set<FusedStep>()
-  const all = steps.map((step): FusedStep => {
+export function foldBatchNorms(steps: FusedStep[]): FusedStep[] {
+  const usedValues = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
+  const mergedAway = new Set<FusedStep>()
+  const foldedSteps = steps.map((step): FusedStep => {
     const [norm, [input]] = [step.node.layer, step.inputs]
-    if (norm.op !== 'batch-norm' || used.indexOf(input) !== used.lastIndexOf(input)) return step
-    const before = steps.find(({ output }) => output === input)
-    const conv = before?.node.layer
+    if (norm.op !== 'batch-norm' || usedValues.indexOf(input) !== usedValues.lastIndexOf(input))
+      return step
+    const convStep = steps.find(({ output }) => output === input)
+    const conv = convStep?.node.layer
     if (
-      !before ||
+      !convStep ||
       conv?.op !== 'conv' ||
       [conv, norm].flatMap(parametersIn).some(({ isBase, isTied }) => isBase || isTied)
     )
       return step
-    merged.add(before)
+    mergedAway.add(convStep)
     const { scale, bias, mean, variance, epsilon } = norm
     const layer = {
       ...conv,
@@ -100,7 +105,7 @@ export function folded(steps: FusedStep[]): FusedStep[] {
       bias: { ...bias, isFolded: true },
     }
     const fold = { filter: conv.weight, shift: conv.bias, scale, bias, mean, variance, epsilon }
-    return { ...step, node: { ...before.node, layer }, inputs: before.inputs, fold }
+    return { ...step, node: { ...convStep.node, layer }, inputs: convStep.inputs, fold }
   })
-  return all.filter((step) => !merged.has(step))
+  return foldedSteps.filter((step) => !mergedAway.has(step))
 }

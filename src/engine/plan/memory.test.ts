@@ -3,25 +3,25 @@ import { describe, expect, it } from 'vitest'
 import { shapes10 } from '../data/shapes10.ts'
 import { buildModel, modelNames } from '../models/index.ts'
 import { compilePlan } from './compile.ts'
-import { layOut, type PlanMemory } from './memory.ts'
-import { type Operation, type Region, regionsOf } from './operations.ts'
+import { assignMemorySlots, type PlanMemory } from './memory.ts'
+import { listRegions, type Operation, type Region } from './operations.ts'
 
 /** Finds regions that share a slot while both are needed, or that are larger than their slot. */
 function conflicts(
   operations: Operation[],
   kept: Region[],
-  { slots, slotOf }: PlanMemory,
+  { slots, slotByRegion }: PlanMemory,
 ): string[] {
   /** the latest region in each slot, with the last operation that uses it */
   const tenants = new Map<number, { region: Region; until: number }>()
   const lastUse = (region: Region) =>
     kept.includes(region)
       ? operations.length
-      : operations.findLastIndex((operation) => regionsOf(operation).includes(region))
+      : operations.findLastIndex((operation) => listRegions(operation).includes(region))
   const problems: string[] = []
   operations.forEach((operation, at) => {
-    for (const region of regionsOf(operation)) {
-      const slot = slotOf.get(region.id) as number
+    for (const region of listRegions(operation)) {
+      const slot = slotByRegion.get(region.id) as number
       const tenant = tenants.get(slot)
       if (tenant?.region === region) continue
       if (tenant && tenant.until >= at) problems.push(`${tenant.region.name} and ${region.name}`)
@@ -67,7 +67,7 @@ describe('memory of a plan', () => {
           return operation
         })
         const kept = [regions[last % regions.length]]
-        expect(conflicts(operations, kept, layOut(operations, kept))).toEqual([])
+        expect(conflicts(operations, kept, assignMemorySlots(operations, kept))).toEqual([])
       }),
     )
   })
@@ -78,7 +78,7 @@ describe('memory of a plan', () => {
       (_, id): Region => ({ type: 'region', id, name: '', size: 8 - (id % 2) }),
     )
     const operations = chain.slice(1).map((y, i): Operation => ({ op: 'relu', x: chain[i], y }))
-    expect(layOut(operations, [chain[9]]).slots).toEqual([8, 7])
+    expect(assignMemorySlots(operations, [chain[9]]).slots).toEqual([8, 7])
   })
 
   it('trains ResNet20 with batches of 16 in less than 64 MiB', () => {

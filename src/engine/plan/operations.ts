@@ -61,23 +61,23 @@ export interface ConvShape extends WindowShape {
 }
 
 /** Whether a convolution has a square window and no groups, as the fastest kernels require. */
-export const isPlain = ({ across, groups = 1 }: ConvShape): boolean => !across && groups === 1
+export const isPlainConv = ({ across, groups = 1 }: ConvShape): boolean => !across && groups === 1
 
 /** Whether each output channel is computed from the same channel of the input alone. */
 export const isDepthwise = ({ channels, outChannels, groups = 1 }: ConvShape): boolean =>
   groups > 1 && groups === channels && groups === outChannels
 
 /** Returns the number of pixels in a window. */
-export const tapsOf = ({ kernel, across }: WindowShape): number =>
+export const countTaps = ({ kernel, across }: WindowShape): number =>
   kernel * (across?.kernel ?? kernel)
 
 /**
  * Counts the multiplications and additions of a convolution or of either of its gradients,
  * including those with padding.
  */
-export function convFlops(shape: ConvShape): number {
+export function countConvFlops(shape: ConvShape): number {
   const { batch, channels, outHeight, outWidth, outChannels, groups = 1 } = shape
-  return (2 * batch * outHeight * outWidth * outChannels * tapsOf(shape) * channels) / groups
+  return (2 * batch * outHeight * outWidth * outChannels * countTaps(shape) * channels) / groups
 }
 
 /** The shape of a normalization over positions: [batch, positions, channels]. */
@@ -173,8 +173,10 @@ export type Operation =
   | ({ op: 'fold' } & Fold)
   /** replaces the gradient of filter' by that of the filter, and writes that of the scale */
   | ({ op: 'fold-gradient' } & Fold)
-  /** copies the gradient of a parameter aside, or adds that copy to it */
-  | { op: 'tied-gradient'; parameter: Parameter; aside: Region; adds: boolean }
+  /**
+   * saves a copy of the gradient of a parameter that several layers share, or adds that copy to it
+   */
+  | { op: 'tied-gradient'; parameter: Parameter; savedGradient: Region; adds: boolean }
   /** normalizes each of the rows [rows, columns]; statistics [rows, 2] */
   | ({ op: 'layer-norm' } & LayerNorm)
   | ({ op: 'layer-norm-gradient'; dy: Region; addend: Region | null; dx: Region } & LayerNorm)
@@ -204,10 +206,10 @@ export type Operation =
       db: Region | Parameter
     }
   /**
-   * copies a box of x into y; the rest of y becomes zero if it `clears`, and is otherwise left to
+   * copies a box of x into y; the rest of y becomes zero with `clearsRest`, and is otherwise left to
    * other copies
    */
-  | { op: 'copy'; box: Box; clears: boolean; x: Region; y: Region }
+  | { op: 'copy'; box: Box; clearsRest: boolean; x: Region; y: Region }
   /**
    * y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns
    * move right by `shift`; all multiples of 4
@@ -408,14 +410,14 @@ export type OperationOf<K extends Operation['op']> = Extract<Operation, { op: K 
  * The vector from which an operation reads its tensors. Those of a layer are always in the same
  * one.
  */
-export function sourceOf(operation: Operation): 'parameters' | 'base' | 'folded' {
+export function getParameterSource(operation: Operation): 'parameters' | 'base' | 'folded' {
   const tensors = parametersIn(operation)
   if (tensors.some(({ isBase }) => isBase)) return 'base'
   return tensors.some(({ isFolded }) => isFolded) ? 'folded' : 'parameters'
 }
 
 /** Returns all regions that an operation reads or writes. */
-export function regionsOf(operation: Operation): Region[] {
+export function listRegions(operation: Operation): Region[] {
   return Object.values(operation).filter(isRegion)
 }
 

@@ -4,12 +4,12 @@ import { ModelBuilder } from '../models/builder.ts'
 import { buildModel } from '../models/index.ts'
 import type { Model } from '../models/types.ts'
 import { compilePlan } from './compile.ts'
-import { pairUp } from './pairs.ts'
+import { pairFusableOperations } from './pairs.ts'
 
 /** Counts each kind of pair in a training step. */
 function pairsOf(model: Model): Record<string, number> {
   const counts: Record<string, number> = {}
-  for (const [first, second] of pairUp(compilePlan(model, 2, 'gradient').operations))
+  for (const [first, second] of pairFusableOperations(compilePlan(model, 2, 'gradient').operations))
     if (second) counts[`${first.op}, ${second.op}`] = (counts[`${first.op}, ${second.op}`] ?? 0) + 1
   return counts
 }

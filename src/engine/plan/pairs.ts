@@ -1,4 +1,4 @@
-import { type Operation, type Region, regionsOf } from './operations.ts'
+import { listRegions, type Operation, type Region } from './operations.ts'
 
 /**
  * Returns the operations, some of them in pairs: a convolution or matrix product with the
@@ -7,33 +7,35 @@ import { type Operation, type Region, regionsOf } from './operations.ts'
  * of a pair moves to just before the second. This changes no results, because each region is
  * complete before it is read.
  */
-export function pairUp(operations: Operation[]): Operation[][] {
+export function pairFusableOperations(operations: Operation[]): Operation[][] {
   const users = new Map<Region, Operation[]>()
   for (const operation of operations)
-    for (const region of new Set(regionsOf(operation)))
+    for (const region of new Set(listRegions(operation)))
       users.set(region, [...(users.get(region) ?? []), operation])
 
-  const firstOf = new Map<Operation, Operation>()
+  const firstBySecond = new Map<Operation, Operation>()
   for (const second of operations) {
-    const taken = takenBy(second)
-    const [first, next, ...others] = (taken && users.get(taken)) ?? []
+    const passedRegion = findFusableInput(second)
+    const [first, next, ...others] = (passedRegion && users.get(passedRegion)) ?? []
     if (next !== second || (first.op === 'conv' && first.relu)) continue
     // Backward operations need the result of a convolution, so it is written in any case. A
     // gradient must not be used by any other operation.
     const isPair =
       first.op === 'conv'
-        ? first.y === taken
-        : first.op === 'conv-input-gradient' && first.dx === taken && others.length === 0
-    if (isPair) firstOf.set(second, first)
+        ? first.y === passedRegion
+        : first.op === 'conv-input-gradient' && first.dx === passedRegion && others.length === 0
+    if (isPair) firstBySecond.set(second, first)
   }
-  const firsts = new Set(firstOf.values())
+  const pairedFirsts = new Set(firstBySecond.values())
   return operations
-    .filter((operation) => !firsts.has(operation))
-    .map((operation) => [firstOf.get(operation), operation].filter((one) => one !== undefined))
+    .filter((operation) => !pairedFirsts.has(operation))
+    .map((operation) =>
+      [firstBySecond.get(operation), operation].filter((member) => member !== undefined),
+    )
 }
 
 /** Returns the region that an operation would take over from the first one of its pair. */
-function takenBy(operation: Operation): Region | null {
+function findFusableInput(operation: Operation): Region | null {
   switch (operation.op) {
     case 'group-norm':
       // A pair would read its residual before it has written it.

@@ -5,7 +5,7 @@
 
 import { isTrained, parametersIn } from '../models/groups.ts'
 import type { Layer, SlidingWindow } from '../models/types.ts'
-import { type Box, cropped, reversed, transposed } from './boxes.ts'
+import { type Box, createCropBox, createTransposeBox, reverseBox } from './boxes.ts'
 import type {
   ConvShape,
   Fold,
@@ -47,62 +47,79 @@ export interface WrittenLayer {
 }
 
 /** Writes the forward operations of a layer. */
-export type Rule<L extends Layer> = (p: PlanWriter, placed: PlacedLayer<L>) => WrittenLayer
+export type Rule<L extends Layer> = (
+  writer: PlanWriter,
+  placedLayer: PlacedLayer<L>,
+) => WrittenLayer
 
 type LayerOf<K extends Layer['op']> = Extract<Layer, { op: K }>
 
 /** The rule for each type of layer. */
-const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
-  input(p, { shape: image }) {
+const layerRules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
+  input(writer, { shape: image }) {
     const [height, width, channels] = image
-    const x = p.perImage('images', product(image))
-    if (p.purpose !== 'image-gradient') p.constant(x)
-    p.emit({ op: 'images', shape: { batch: p.batch, height, width, channels }, x })
+    const x = writer.createBatchRegion('images', multiplySizes(image))
+    if (writer.purpose !== 'image-gradient') writer.markConstant(x)
+    writer.emit({ op: 'images', shape: { batch: writer.batch, height, width, channels }, x })
     return { output: x, backward() {} }
   },
 
-  conv: (p, placed) =>
-    convolve(p, placed, {
-      ...windowOf(p, placed),
-      outChannels: placed.shape[2],
-      groups: placed.layer.groups,
+  conv: (writer, placedLayer) =>
+    writeConvolution(writer, placedLayer, {
+      ...getWindowShape(writer, placedLayer),
+      outChannels: placedLayer.shape[2],
+      groups: placedLayer.layer.groups,
     }),
 
-  dense(p, placed) {
-    const [channels, outChannels] = placed.layer.weight.shape
-    return convolve(p, placed, rowsShape(placed.inputs[0].size / channels, channels, outChannels))
+  dense(writer, placedLayer) {
+    const [channels, outChannels] = placedLayer.layer.weight.shape
+    return writeConvolution(
+      writer,
+      placedLayer,
+      shapeAsConvolution(placedLayer.inputs[0].size / channels, channels, outChannels),
+    )
   },
 
   whiten(
-    p,
+    writer,
     { layer: { filters }, name, inputs: [x], inputShape: [height, width, channels], shape },
   ) {
     // Only images are whitened, by filters that are not trained. So there is no gradient to
     // compute.
-    const y = p.constant(p.perImage(name, product(shape)))
-    p.emit({ op: 'whiten', shape: { batch: p.batch, height, width, channels }, filters, x, y })
+    const y = writer.markConstant(writer.createBatchRegion(name, multiplySizes(shape)))
+    writer.emit({
+      op: 'whiten',
+      shape: { batch: writer.batch, height, width, channels },
+      filters,
+      x,
+      y,
+    })
     return { output: y, backward() {} }
   },
 
-  'group-norm': groupNorm,
-  'evo-norm': groupNorm,
+  'group-norm': writeGroupNorm,
+  'evo-norm': writeGroupNorm,
 
-  'batch-norm'(p, placed) {
-    const { layer, name } = placed
-    const norm = normOf(p, placed, p.region(`${name} statistics`, 2 * layer.scale.size))
-    const from = p.mode === 'training' && layer.follow > 0 ? 'batch' : 'running'
+  'batch-norm'(writer, placedLayer) {
+    const { layer, name } = placedLayer
+    const norm = describeNorm(
+      writer,
+      placedLayer,
+      writer.createRegion(`${name} statistics`, 2 * layer.scale.size),
+    )
+    const from = writer.mode === 'training' && layer.follow > 0 ? 'batch' : 'running'
     const batchNorm = {
       op: 'batch-norm',
       mean: layer.mean,
       variance: layer.variance,
       ...norm,
     } as const
-    if (p.purpose === 'calibration') p.emit({ ...batchNorm, from: 'batch', update: 0 })
-    const update = p.purpose === 'gradient' && from === 'batch' ? layer.follow : 0
-    p.emit({ ...batchNorm, from, update })
+    if (writer.purpose === 'calibration') writer.emit({ ...batchNorm, from: 'batch', update: 0 })
+    const update = writer.purpose === 'gradient' && from === 'batch' ? layer.follow : 0
+    writer.emit({ ...batchNorm, from, update })
     return {
       output: norm.y,
-      backward: normBackward(p, norm, (gradient) => ({
+      backward: createNormBackward(writer, norm, (gradient) => ({
         op: 'batch-norm-gradient',
         from,
         ...gradient,
@@ -110,10 +127,10 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  'layer-norm'(p, { layer: { epsilon, scale, bias }, name, inputs: [x] }) {
+  'layer-norm'(writer, { layer: { epsilon, scale, bias }, name, inputs: [x] }) {
     const columns = scale.size
     const rows = x.size / columns
-    const y = p.region(name, x.size)
+    const y = writer.createRegion(name, x.size)
     const norm = {
       rows,
       columns,
@@ -122,181 +139,207 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
       bias,
       x,
       y,
-      statistics: p.region(`${name} statistics`, 2 * rows),
+      statistics: writer.createRegion(`${name} statistics`, 2 * rows),
     }
-    p.emit({ op: 'layer-norm', ...norm })
+    writer.emit({ op: 'layer-norm', ...norm })
     return {
       output: y,
       backward(dy) {
         // Scale and bias need their gradients even if the input needs none.
-        const dx = p.region(`d ${x.name}`, x.size)
-        p.emit({ op: 'layer-norm-gradient', ...norm, dy, addend: p.gradientOf(x), dx })
-        p.contribute(x, () => dx)
+        const dx = writer.createRegion(`d ${x.name}`, x.size)
+        writer.emit({ op: 'layer-norm-gradient', ...norm, dy, addend: writer.getGradient(x), dx })
+        writer.contribute(x, () => dx)
       },
     }
   },
 
-  gelu(p, { name, inputs: [x] }) {
-    const y = p.region(name, x.size)
-    p.emit({ op: 'gelu', x, y })
+  gelu(writer, { name, inputs: [x] }) {
+    const y = writer.createRegion(name, x.size)
+    writer.emit({ op: 'gelu', x, y })
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'gelu-gradient', x, dy, dx }))
+        writer.contributeOperation(x, (dx) => ({ op: 'gelu-gradient', x, dy, dx }))
       },
     }
   },
 
   patches(
-    p,
+    writer,
     { layer: { size, shift }, name, inputs: [x], inputShape: [height, width, channels], shape },
   ) {
     // Only images are cut into patches, and they need no gradient.
-    const y = p.constant(p.perImage(name, product(shape)))
-    p.emit({ op: 'patches', shape: { batch: p.batch, height, width, channels, size }, shift, x, y })
+    const y = writer.markConstant(writer.createBatchRegion(name, multiplySizes(shape)))
+    writer.emit({
+      op: 'patches',
+      shape: { batch: writer.batch, height, width, channels, size },
+      shift,
+      x,
+      y,
+    })
     return { output: y, backward() {} }
   },
 
-  embedding(p, { layer: { token, position }, name, inputs: [x], shape: [rows, columns] }) {
-    const shape = { batch: p.batch, rows, columns }
-    const y = p.perImage(name, rows * columns)
-    p.emit({ op: 'embedding', shape, token, position, x, y })
+  embedding(writer, { layer: { token, position }, name, inputs: [x], shape: [rows, columns] }) {
+    const shape = { batch: writer.batch, rows, columns }
+    const y = writer.createBatchRegion(name, rows * columns)
+    writer.emit({ op: 'embedding', shape, token, position, x, y })
     return {
       output: y,
-      // Tokens are no quantities, so they have no gradient.
-      backward: (dy) => p.emit({ op: 'embedding-gradient', shape, token, position, x, dy }),
+      // Token ids have no gradient.
+      backward: (dy) => writer.emit({ op: 'embedding-gradient', shape, token, position, x, dy }),
     }
   },
 
   tokens(
-    p,
+    writer,
     { layer: { classToken, position }, name, inputs: [x], inputShape: [rows, columns], shape: out },
   ) {
-    const shape = { batch: p.batch, rows, columns }
-    const y = p.perImage(name, product(out))
-    p.emit({ op: 'tokens', shape, classToken, position, x, y })
+    const shape = { batch: writer.batch, rows, columns }
+    const y = writer.createBatchRegion(name, multiplySizes(out))
+    writer.emit({ op: 'tokens', shape, classToken, position, x, y })
     return {
       output: y,
       backward(dy) {
-        const dx = p.needsGradient(x) ? p.region(`d ${x.name}`, x.size) : null
-        p.emit({ op: 'tokens-gradient', shape, classToken, position, dy, dx })
-        if (dx) p.contribute(x, (addend) => p.sum(dx, addend))
+        const dx = writer.needsGradient(x) ? writer.createRegion(`d ${x.name}`, x.size) : null
+        writer.emit({ op: 'tokens-gradient', shape, classToken, position, dy, dx })
+        if (dx) writer.contribute(x, (addend) => writer.addToSum(dx, addend))
       },
     }
   },
 
-  'first-token': (p, placed) =>
-    copy(p, placed, [cropped(placed.inputShape, [1, ...placed.shape], [0, 0])]),
-  crop: (p, placed) =>
-    copy(p, placed, [
-      cropped(placed.inputShape, placed.shape, placed.layer.from, placed.layer.step),
+  'first-token': (writer, placedLayer) =>
+    writeCopy(writer, placedLayer, [
+      createCropBox(placedLayer.inputShape, [1, ...placedLayer.shape], [0, 0]),
     ]),
-  transpose: (p, placed) =>
-    copy(p, placed, [transposed(placed.inputShape, placed.shape, placed.layer.order)]),
+  crop: (writer, placedLayer) =>
+    writeCopy(writer, placedLayer, [
+      createCropBox(
+        placedLayer.inputShape,
+        placedLayer.shape,
+        placedLayer.layer.from,
+        placedLayer.layer.step,
+      ),
+    ]),
+  transpose: (writer, placedLayer) =>
+    writeCopy(writer, placedLayer, [
+      createTransposeBox(placedLayer.inputShape, placedLayer.shape, placedLayer.layer.order),
+    ]),
 
-  concat(p, placed) {
-    const rows = product(placed.shape.slice(0, -1))
+  concat(writer, placedLayer) {
+    const rows = multiplySizes(placedLayer.shape.slice(0, -1))
     let first = 0
-    const boxes = placed.inputs.map(({ size }) => {
-      const width = size / p.batch / rows
+    const boxes = placedLayer.inputs.map(({ size }) => {
+      const width = size / writer.batch / rows
       first += width
-      return cropped([rows, width], [rows, product(placed.shape) / rows], [0, width - first])
+      return createCropBox(
+        [rows, width],
+        [rows, multiplySizes(placedLayer.shape) / rows],
+        [0, width - first],
+      )
     })
-    return copy(p, placed, boxes)
+    return writeCopy(writer, placedLayer, boxes)
   },
 
-  attention(p, { layer: { heads, temperature, mask }, name, inputs: [x], shape: [tokens, width] }) {
-    const y = p.perImage(name, tokens * width)
-    const logSums = p.perImage(`${name} log sums`, heads * tokens)
+  attention(
+    writer,
+    { layer: { heads, temperature, mask }, name, inputs: [x], shape: [tokens, width] },
+  ) {
+    const y = writer.createBatchRegion(name, tokens * width)
+    const logSums = writer.createBatchRegion(`${name} log sums`, heads * tokens)
     const attention = {
-      shape: { batch: p.batch, tokens, width, heads },
+      shape: { batch: writer.batch, tokens, width, heads },
       temperature,
       mask,
       x,
       y,
       logSums,
     }
-    p.emit({ op: 'attention', ...attention })
+    writer.emit({ op: 'attention', ...attention })
     return {
       output: y,
       backward(dy) {
         // A temperature needs its gradient even if the input needs none.
-        const dx = p.region(`d ${x.name}`, x.size)
-        p.emit({ op: 'attention-gradient', ...attention, dy, dx })
-        p.contribute(x, (addend) => p.sum(dx, addend))
+        const dx = writer.createRegion(`d ${x.name}`, x.size)
+        writer.emit({ op: 'attention-gradient', ...attention, dy, dx })
+        writer.contribute(x, (addend) => writer.addToSum(dx, addend))
       },
     }
   },
 
-  relu(p, { name, inputs: [x] }) {
-    const y = p.region(name, x.size)
-    p.emit({ op: 'relu', x, y })
+  relu(writer, { name, inputs: [x] }) {
+    const y = writer.createRegion(name, x.size)
+    writer.emit({ op: 'relu', x, y })
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'relu-gradient', y, dy, dx }))
+        writer.contributeOperation(x, (dx) => ({ op: 'relu-gradient', y, dy, dx }))
       },
     }
   },
 
-  activation(p, { layer, name, inputs: [x] }) {
-    const y = p.region(name, x.size)
-    p.emit({ ...layer, x, y })
+  activation(writer, { layer, name, inputs: [x] }) {
+    const y = writer.createRegion(name, x.size)
+    writer.emit({ ...layer, x, y })
     return {
       output: y,
       backward: (dy) =>
-        p.contributeBy(x, (dx) => ({ ...layer, op: 'activation-gradient', x, dy, dx })),
+        writer.contributeOperation(x, (dx) => ({ ...layer, op: 'activation-gradient', x, dy, dx })),
     }
   },
 
-  dropout(p, { layer, name, inputs: [x] }) {
-    if (p.mode === 'evaluation' || p.purpose === 'evaluation') return { output: x, backward() {} }
-    const y = p.region(name, x.size)
-    p.emit({ ...layer, batch: p.batch, x, y })
+  dropout(writer, { layer, name, inputs: [x] }) {
+    if (writer.mode === 'evaluation' || writer.purpose === 'evaluation')
+      return { output: x, backward() {} }
+    const y = writer.createRegion(name, x.size)
+    writer.emit({ ...layer, batch: writer.batch, x, y })
     return {
       output: y,
-      backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, batch: p.batch, x: dy, y: dx })),
+      backward: (dy) =>
+        writer.contributeOperation(x, (dx) => ({ ...layer, batch: writer.batch, x: dy, y: dx })),
     }
   },
 
-  broadcast(p, { layer: { kind, parameter }, name, inputs: [a, other] }) {
-    const [b, batch] = parameter ? [parameter, 1] : [other, p.batch]
+  broadcast(writer, { layer: { kind, parameter }, name, inputs: [a, other] }) {
+    const [b, batch] = parameter ? [parameter, 1] : [other, writer.batch]
     const shape = { batch, positions: a.size / b.size, channels: b.size / batch }
-    const y = p.region(name, a.size)
-    p.emit({ op: 'broadcast', kind, shape, a, b, y })
+    const y = writer.createRegion(name, a.size)
+    writer.emit({ op: 'broadcast', kind, shape, a, b, y })
     return {
       output: y,
       backward(dy) {
         const sum = { op: 'broadcast-gradient', shape, dy, a: kind === 'add' ? null : a } as const
-        if (parameter) p.emit({ ...sum, db: parameter })
-        else p.contributeBy(other, (db) => ({ ...sum, db }))
-        if (kind === 'add') p.contribute(a, (addend) => p.sum(dy, addend))
-        else p.contributeBy(a, (da) => ({ op: 'broadcast', kind, shape, a: dy, b, y: da }))
+        if (parameter) writer.emit({ ...sum, db: parameter })
+        else writer.contributeOperation(other, (db) => ({ ...sum, db }))
+        if (kind === 'add') writer.contribute(a, (addend) => writer.addToSum(dy, addend))
+        else
+          writer.contributeOperation(a, (da) => ({ op: 'broadcast', kind, shape, a: dy, b, y: da }))
       },
     }
   },
 
-  add(p, { name, inputs: [a, b] }) {
-    const y = p.region(name, a.size)
-    p.emit({ op: 'add', a, b, y })
+  add(writer, { name, inputs: [a, b] }) {
+    const y = writer.createRegion(name, a.size)
+    writer.emit({ op: 'add', a, b, y })
     return {
       output: y,
       backward(dy) {
-        for (const input of [a, b]) p.contribute(input, (addend) => p.sum(dy, addend))
+        for (const input of [a, b])
+          writer.contribute(input, (addend) => writer.addToSum(dy, addend))
       },
     }
   },
 
-  'add-columns'(p, { layer: { first, factor }, name, inputs: [a, b], shape }) {
-    const wide = shape[shape.length - 1]
-    const rows = a.size / wide
-    const narrow = b.size / rows
-    const y = p.region(name, a.size)
-    p.emit({
+  'add-columns'(writer, { layer: { first, factor }, name, inputs: [a, b], shape }) {
+    const outputColumns = shape[shape.length - 1]
+    const rows = a.size / outputColumns
+    const addedColumns = b.size / rows
+    const y = writer.createRegion(name, a.size)
+    writer.emit({
       op: 'columns',
       rows,
-      from: narrow,
-      to: wide,
+      from: addedColumns,
+      to: outputColumns,
       shift: first,
       factor,
       x: b,
@@ -306,12 +349,12 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return {
       output: y,
       backward(dy) {
-        p.contribute(a, (addend) => p.sum(dy, addend))
-        p.contributeBy(b, (db) => ({
+        writer.contribute(a, (addend) => writer.addToSum(dy, addend))
+        writer.contributeOperation(b, (db) => ({
           op: 'columns',
           rows,
-          from: wide,
-          to: narrow,
+          from: outputColumns,
+          to: addedColumns,
           shift: -first,
           factor,
           x: dy,
@@ -322,18 +365,18 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  resize(p, { layer, name, inputs: [x], inputShape: [height, width, channels], shape }) {
-    const y = p.constant(p.perImage(name, product(shape)))
-    p.emit({ ...layer, shape: { batch: p.batch, height, width, channels }, x, y })
+  resize(writer, { layer, name, inputs: [x], inputShape: [height, width, channels], shape }) {
+    const y = writer.markConstant(writer.createBatchRegion(name, multiplySizes(shape)))
+    writer.emit({ ...layer, shape: { batch: writer.batch, height, width, channels }, x, y })
     return { output: y, backward() {} }
   },
 
-  pool(p, placed) {
-    const { kind, countsPadding } = placed.layer
-    const [x] = placed.inputs
-    const y = p.perImage(placed.name, product(placed.shape))
-    const shape = windowOf(p, placed)
-    p.emit(
+  pool(writer, placedLayer) {
+    const { kind, countsPadding } = placedLayer.layer
+    const [x] = placedLayer.inputs
+    const y = writer.createBatchRegion(placedLayer.name, multiplySizes(placedLayer.shape))
+    const shape = getWindowShape(writer, placedLayer)
+    writer.emit(
       kind === 'max'
         ? { op: 'max-pool', shape, x, y }
         : { op: 'average-pool', shape, countsPadding, x, y },
@@ -341,7 +384,7 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) =>
+        writer.contributeOperation(x, (dx) =>
           kind === 'max'
             ? { op: 'max-pool-gradient', shape, x, y, dy, dx }
             : { op: 'average-pool-gradient', shape, countsPadding, dy, dx },
@@ -350,19 +393,19 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  'mean-pool'(p, { name, inputs: [x], inputShape, shape: [channels] }) {
-    const shape = { batch: p.batch, positions: product(inputShape) / channels, channels }
-    const y = p.perImage(name, channels)
-    p.emit({ op: 'mean-pool', shape, x, y })
+  'mean-pool'(writer, { name, inputs: [x], inputShape, shape: [channels] }) {
+    const shape = { batch: writer.batch, positions: multiplySizes(inputShape) / channels, channels }
+    const y = writer.createBatchRegion(name, channels)
+    writer.emit({ op: 'mean-pool', shape, x, y })
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'mean-pool-gradient', shape, dy, dx }))
+        writer.contributeOperation(x, (dx) => ({ op: 'mean-pool-gradient', shape, dy, dx }))
       },
     }
   },
 
-  reshape(_p, { inputs: [x] }) {
+  reshape(_writer, { inputs: [x] }) {
     // The data is row-major already. So this is the same region with another shape, and it has the
     // same gradient.
     return { output: x, backward() {} }
@@ -373,21 +416,22 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
  * Writes the forward operations of any layer. What depends on no trained tensor is a constant, at
  * which the backward pass stops.
  */
-export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
-  const { layer, inputs, residual } = placed
-  const written = (rules[layer.op] as Rule<Layer>)(p, placed)
-  const learns =
-    parametersIn({ ...layer, ...placed.fold }).some(isTrained) ||
-    [...inputs, residual].some((input) => input && p.needsGradient(input))
-  if (!learns && layer.op !== 'input') p.constant(written.output)
-  const tied = parametersIn(layer).filter(({ isTied }) => isTied)
+export function writeLayer(writer: PlanWriter, placedLayer: PlacedLayer): WrittenLayer {
+  const { layer, inputs, residual } = placedLayer
+  const writtenLayer = (layerRules[layer.op] as Rule<Layer>)(writer, placedLayer)
+  const needsGradient =
+    parametersIn({ ...layer, ...placedLayer.fold }).some(isTrained) ||
+    [...inputs, residual].some((input) => input && writer.needsGradient(input))
+  if (!needsGradient && layer.op !== 'input') writer.markConstant(writtenLayer.output)
+  const tiedParameters = parametersIn(layer).filter(({ isTied }) => isTied)
   return {
-    ...written,
-    backward: (dOutput) => p.accumulating(tied, () => written.backward(dOutput)),
+    ...writtenLayer,
+    backward: (dOutput) =>
+      writer.accumulateTied(tiedParameters, () => writtenLayer.backward(dOutput)),
   }
 }
 
-function windowOf(
+function getWindowShape(
   { batch }: PlanWriter,
   { layer, inputShape, shape }: PlacedLayer<Layer & SlidingWindow>,
 ): WindowShape {
@@ -412,26 +456,26 @@ function windowOf(
   }
 }
 
-function convolve(
-  p: PlanWriter,
-  placed: PlacedLayer<LayerOf<'conv' | 'dense'>>,
+function writeConvolution(
+  writer: PlanWriter,
+  placedLayer: PlacedLayer<LayerOf<'conv' | 'dense'>>,
   shape: ConvShape,
 ): WrittenLayer {
-  const { layer, name, inputs, residual, relu, fold } = placed
+  const { layer, name, inputs, residual, relu, fold } = placedLayer
   const [{ weight, bias }, [x]] = [layer, inputs]
-  const y = p.perImage(name, product(placed.shape))
-  if (fold) p.emit({ op: 'fold', ...fold })
-  p.emit({ op: 'conv', shape, x, weight, bias, addend: residual, ...(relu && { relu }), y })
+  const y = writer.createBatchRegion(name, multiplySizes(placedLayer.shape))
+  if (fold) writer.emit({ op: 'fold', ...fold })
+  writer.emit({ op: 'conv', shape, x, weight, bias, addend: residual, ...(relu && { relu }), y })
   return {
     output: y,
     backward(dOutput) {
-      const dy = relu ? p.beforeRelu(y, dOutput) : dOutput
-      if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
-      if (fold) p.emit({ op: 'fold-gradient', ...fold })
-      if (residual) p.contribute(residual, (addend) => p.sum(dy, addend))
-      p.contribute(x, (addend) => {
-        const dx = p.region(`d ${x.name}`, x.size)
-        p.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
+      const dy = relu ? writer.backThroughRelu(y, dOutput) : dOutput
+      if (!weight.isBase) writer.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
+      if (fold) writer.emit({ op: 'fold-gradient', ...fold })
+      if (residual) writer.contribute(residual, (addend) => writer.addToSum(dy, addend))
+      writer.contribute(x, (addend) => {
+        const dx = writer.createRegion(`d ${x.name}`, x.size)
+        writer.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
         return dx
       })
     },
@@ -441,35 +485,50 @@ function convolve(
 /**
  * @param boxes for each input, what one example gives to the output. Several of them must fill it.
  */
-function copy(p: PlanWriter, { name, inputs, shape }: PlacedLayer, boxes: Box[]): WrittenLayer {
-  const y = p.perImage(name, product(shape))
+function writeCopy(
+  writer: PlanWriter,
+  { name, inputs, shape }: PlacedLayer,
+  boxes: Box[],
+): WrittenLayer {
+  const y = writer.createBatchRegion(name, multiplySizes(shape))
   const copies = inputs.map((x, i) => {
-    const examples = { count: p.batch, from: x.size / p.batch, to: y.size / p.batch }
+    const examples = { count: writer.batch, from: x.size / writer.batch, to: y.size / writer.batch }
     return { x, box: { ...boxes[i], axes: [examples, ...boxes[i].axes] } }
   })
-  for (const { x, box } of copies) p.emit({ op: 'copy', box, clears: inputs.length === 1, x, y })
+  for (const { x, box } of copies)
+    writer.emit({ op: 'copy', box, clearsRest: inputs.length === 1, x, y })
   return {
     output: y,
     backward(dy) {
       for (const { x, box } of copies)
-        p.contributeBy(x, (dx) => ({ op: 'copy', box: reversed(box), clears: true, x: dy, y: dx }))
+        writer.contributeOperation(x, (dx) => ({
+          op: 'copy',
+          box: reverseBox(box),
+          clearsRest: true,
+          x: dy,
+          y: dx,
+        }))
     },
   }
 }
 
-function groupNorm(
-  p: PlanWriter,
-  placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>,
+function writeGroupNorm(
+  writer: PlanWriter,
+  placedLayer: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>,
 ): WrittenLayer {
-  const { op, groups } = placed.layer
+  const { op, groups } = placedLayer.layer
   const norm = {
-    ...normOf(p, placed, p.perImage(`${placed.name} statistics`, 2 * groups)),
+    ...describeNorm(
+      writer,
+      placedLayer,
+      writer.createBatchRegion(`${placedLayer.name} statistics`, 2 * groups),
+    ),
     evo: op === 'evo-norm',
   }
-  p.emit({ op: 'group-norm', groups, ...norm })
+  writer.emit({ op: 'group-norm', groups, ...norm })
   return {
     output: norm.y,
-    backward: normBackward(p, norm, (gradient) => ({
+    backward: createNormBackward(writer, norm, (gradient) => ({
       op: 'group-norm-gradient',
       groups,
       ...gradient,
@@ -478,34 +537,44 @@ function groupNorm(
 }
 
 /** Returns the part that group and batch normalization have in common. */
-function normOf(
-  p: PlanWriter,
-  placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>,
+function describeNorm(
+  writer: PlanWriter,
+  placedLayer: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>,
   statistics: Region,
 ): Norm {
-  const { layer, name, inputs, inputShape, residual, relu } = placed
+  const { layer, name, inputs, inputShape, residual, relu } = placedLayer
   const { epsilon, scale, bias } = layer
   const [x] = inputs
   const shape = {
-    batch: p.batch,
-    positions: product(inputShape) / scale.size,
+    batch: writer.batch,
+    positions: multiplySizes(inputShape) / scale.size,
     channels: scale.size,
   }
-  return { shape, epsilon, scale, bias, relu, x, residual, y: p.region(name, x.size), statistics }
+  return {
+    shape,
+    epsilon,
+    scale,
+    bias,
+    relu,
+    x,
+    residual,
+    y: writer.createRegion(name, x.size),
+    statistics,
+  }
 }
 
-function normBackward(
-  p: PlanWriter,
+function createNormBackward(
+  writer: PlanWriter,
   norm: Norm,
   operation: (gradient: Norm & NormGradient) => Operation,
 ): WrittenLayer['backward'] {
   return (dy) => {
     const { x, y, relu, residual } = norm
-    const dz = relu ? p.region(`d ${y.name} before relu`, x.size) : dy
-    const dx = p.region(`d ${x.name}`, x.size)
-    p.emit(operation({ ...norm, dy, dz, dx }))
-    p.contribute(x, (addend) => p.sum(dx, addend))
-    if (residual) p.contribute(residual, (addend) => p.sum(dz, addend))
+    const dz = relu ? writer.createRegion(`d ${y.name} before relu`, x.size) : dy
+    const dx = writer.createRegion(`d ${x.name}`, x.size)
+    writer.emit(operation({ ...norm, dy, dz, dx }))
+    writer.contribute(x, (addend) => writer.addToSum(dx, addend))
+    if (residual) writer.contribute(residual, (addend) => writer.addToSum(dz, addend))
   }
 }
 
@@ -513,7 +582,7 @@ function normBackward(
  * Returns the shape of a matrix product as a 1x1 convolution. Its rows form an image whose width
  * suits the kernels.
  */
-function rowsShape(rows: number, channels: number, outChannels: number): ConvShape {
+function shapeAsConvolution(rows: number, channels: number, outChannels: number): ConvShape {
   const width = [16, 8, 4, 2, 1].find((width) => rows % width === 0) as number
   const height = rows / width
   return {
@@ -530,4 +599,4 @@ function rowsShape(rows: number, channels: number, outChannels: number): ConvSha
   }
 }
 
-const product = (shape: number[]) => shape.reduce((a, b) => a * b, 1)
+const multiplySizes = (shape: number[]) => shape.reduce((a, b) => a * b, 1)

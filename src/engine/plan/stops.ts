@@ -1,7 +1,7 @@
 /* Divides a forward pass before each BatchNorm, so that a calibration can stop there. */
 
 import type { NetworkPlan } from './compile.ts'
-import { type OperationOf, type Region, regionsOf } from './operations.ts'
+import { listRegions, type OperationOf, type Region } from './operations.ts'
 
 export interface Stop {
   /** the index of the BatchNorm among the plan's operations */
@@ -18,8 +18,8 @@ export function findStop({ operations }: NetworkPlan, meanOffset: number): Stop 
     (operation) => operation.op === 'batch-norm' && operation.mean.offset === meanOffset,
   )
   if (index < 0) throw new Error(`the plan has no BatchNorm with its mean at ${meanOffset}`)
-  const computed = new Set(operations.slice(0, index).flatMap(regionsOf))
-  const needed = new Set(operations.slice(index).flatMap(regionsOf))
+  const computed = new Set(operations.slice(0, index).flatMap(listRegions))
+  const needed = new Set(operations.slice(index).flatMap(listRegions))
   return {
     index,
     input: (operations[index] as OperationOf<'batch-norm'>).x,

@@ -1,5 +1,11 @@
+/*
+ * The builder with which rules.ts writes a plan. It does reverse-mode automatic differentiation:
+ * each use of a value *contributes* to that value's gradient, and the writer keeps the running
+ * sums.
+ */
+
 import type { Mode, Parameter } from '../models/types.ts'
-import { type Operation, type Region, regionsOf } from './operations.ts'
+import { listRegions, type Operation, type Region } from './operations.ts'
 
 /**
  * What a plan computes: loss and gradient, the same with the gradient of the images, loss and
@@ -17,7 +23,7 @@ export type Contribution = (addend: Region | null) => Region
 /** Writes a plan: creates regions, appends operations, and adds up the gradients of values. */
 export class PlanWriter {
   readonly operations: Operation[] = []
-  private regions = 0
+  private regionCount = 0
   private readonly gradients = new Map<Region, Region>()
   /**
    * values whose gradient is not needed: images, and what is computed from them without trained
@@ -25,7 +31,7 @@ export class PlanWriter {
    */
   private readonly constants = new Set<Region>()
   /** tied parameters whose gradient a later layer has written */
-  private readonly begun = new Set<Parameter>()
+  private readonly writtenTiedParameters = new Set<Parameter>()
 
   constructor(
     readonly batch: number,
@@ -34,12 +40,12 @@ export class PlanWriter {
   ) {}
 
   /** @param size number of floats for each image */
-  perImage(name: string, size: number): Region {
-    return this.region(name, this.batch * size)
+  createBatchRegion(name: string, size: number): Region {
+    return this.createRegion(name, this.batch * size)
   }
 
-  region(name: string, size: number): Region {
-    return { type: 'region', id: this.regions++, name, size }
+  createRegion(name: string, size: number): Region {
+    return { type: 'region', id: this.regionCount++, name, size }
   }
 
   emit(operation: Operation): void {
@@ -47,7 +53,7 @@ export class PlanWriter {
   }
 
   /** Marks a value as one that needs no gradient. */
-  constant(value: Region): Region {
+  markConstant(value: Region): Region {
     this.constants.add(value)
     return value
   }
@@ -60,20 +66,20 @@ export class PlanWriter {
    * Returns the gradient of a value. It is complete when all operations that use the value have
    * contributed.
    */
-  gradientOf(value: Region): Region | null {
+  getGradient(value: Region): Region | null {
     return this.gradients.get(value) ?? null
   }
 
   contribute(value: Region, contribution: Contribution): void {
-    if (this.needsGradient(value)) this.gradients.set(value, contribution(this.gradientOf(value)))
+    if (this.needsGradient(value)) this.gradients.set(value, contribution(this.getGradient(value)))
   }
 
   /** Contributes a gradient from an operation that cannot add to the previous sum itself. */
-  contributeBy(value: Region, operation: (gradient: Region) => Operation): void {
+  contributeOperation(value: Region, operation: (gradient: Region) => Operation): void {
     this.contribute(value, (addend) => {
-      const gradient = this.region(`d ${value.name}`, value.size)
+      const gradient = this.createRegion(`d ${value.name}`, value.size)
       this.emit(operation(gradient))
-      return this.sum(gradient, addend)
+      return this.addToSum(gradient, addend)
     })
   }
 
@@ -81,42 +87,42 @@ export class PlanWriter {
    * Operations overwrite the gradients of their parameters. So what other layers have given to tied
    * ones is put aside, and added afterwards.
    */
-  accumulating(tied: Parameter[], write: () => void): void {
-    const aside = tied
-      .filter((parameter) => this.begun.has(parameter))
+  accumulateTied(tied: Parameter[], writeGradients: () => void): void {
+    const saveOperations = tied
+      .filter((parameter) => this.writtenTiedParameters.has(parameter))
       .map((parameter) => ({
         op: 'tied-gradient' as const,
         parameter,
-        aside: this.region(`d ${parameter.name}`, parameter.size),
+        savedGradient: this.createRegion(`d ${parameter.name}`, parameter.size),
       }))
-    for (const operation of aside) this.emit({ ...operation, adds: false })
-    write()
-    for (const operation of aside) this.emit({ ...operation, adds: true })
-    for (const parameter of tied) this.begun.add(parameter)
+    for (const operation of saveOperations) this.emit({ ...operation, adds: false })
+    writeGradients()
+    for (const operation of saveOperations) this.emit({ ...operation, adds: true })
+    for (const parameter of tied) this.writtenTiedParameters.add(parameter)
   }
 
   /**
    * Returns the gradient before the ReLU that has written y. A convolution that computes dy for y
    * alone masks it on the way, which saves a pass.
    */
-  beforeRelu(y: Region, dy: Region): Region {
+  backThroughRelu(y: Region, dy: Region): Region {
     const [writer, ...readers] = this.operations.filter((operation) =>
-      regionsOf(operation).includes(dy),
+      listRegions(operation).includes(dy),
     )
     const isShared = [...this.gradients].some(([value, gradient]) => gradient === dy && value !== y)
     if (writer.op === 'conv-input-gradient' && readers.length === 0 && !isShared) {
       writer.mask = y
       return dy
     }
-    const dx = this.region(`d ${y.name} before relu`, y.size)
+    const dx = this.createRegion(`d ${y.name} before relu`, y.size)
     this.emit({ op: 'relu-gradient', y, dy, dx })
     return dx
   }
 
   /** Adds a gradient to the previous sum, if there is one. */
-  sum(gradient: Region, addend: Region | null): Region {
+  addToSum(gradient: Region, addend: Region | null): Region {
     if (!addend) return gradient
-    const y = this.region(`${gradient.name} + ${addend.name}`, gradient.size)
+    const y = this.createRegion(`${gradient.name} + ${addend.name}`, gradient.size)
     this.emit({ op: 'add', a: gradient, b: addend, y })
     return y
   }

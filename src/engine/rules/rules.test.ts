@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
 import {
-  ruleApart as apart,
-  ruleInOneLine as inOneLine,
-  numbersInRule as numbersIn,
-  withNumber,
+  describeRuleDifferences as apart,
+  formatRuleInOneLine as inOneLine,
+  listRuleNumbers as numbersIn,
+  setRuleNumber,
 } from '../../library/index.ts'
 import { ruleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
-import { plainVectors } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { ruleOf } from './read.ts'
@@ -295,7 +295,7 @@ it.each([
 ])(
   'when others join or leave, “%s” makes these equal: %j, and all but the model begin again',
   async (text, expected) => {
-    const space = plainVectors(2)
+    const space = createPlainVectorSpace(2)
     const memory = new Memory(space)
     const model = memory.vector('model')
     model.write(Float32Array.of(1, 2))
@@ -334,7 +334,7 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
   const found = ruleOf('model = 0.5 model + g, constructor = model, x = x - constructor')
   const { program } = 'rule' in found ? found.rule : expect.fail()
   const compressor = { compress: () => expect.fail() }
-  const space = plainVectors(1)
+  const space = createPlainVectorSpace(1)
   const gradient = space.zeros()
   gradient.write(Float32Array.of(1))
   const context = {
@@ -496,9 +496,9 @@ it('changes a number where it stands', () => {
     { name: 'K', typed: '4' },
     { name: 'beta', typed: '0.9' },
   ])
-  expect(withNumber(text, 'beta', '0.5')).toBe(text.replace('0.9', '0.5'))
+  expect(setRuleNumber(text, 'beta', '0.5')).toBe(text.replace('0.9', '0.5'))
   expect(numbersIn('β = 0.9, \\mu = 1\nx = β x').map(({ name }) => name)).toEqual(['β', '\\mu'])
-  expect(withNumber('β = 0.9', 'β', '0.5')).toBe('β = 0.5')
+  expect(setRuleNumber('β = 0.9', 'β', '0.5')).toBe('β = 0.5')
   expect(numbersIn('a = 0,9, b = 1 002,\nc = −1e-3').map(({ typed }) => typed)).toEqual([
     '0,9',
     '1 002,',
@@ -508,7 +508,7 @@ it('changes a number where it stands', () => {
 
 it('keeps a number that is being typed with a comma', () => {
   let text = 'beta = , K = 4'
-  for (const key of '0,95') text = withNumber(text, 'beta', numbersIn(text)[0].typed + key)
+  for (const key of '0,95') text = setRuleNumber(text, 'beta', numbersIn(text)[0].typed + key)
   expect(text).toBe('beta = 0,95, K = 4')
 })
 

@@ -2,28 +2,28 @@ import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Deadline } from '../backends/deadline.ts'
 import {
-  families,
-  type Kernels,
-  kernelsText,
-  largeKernels,
-  smallKernels,
+  describeVariants,
+  type KernelVariants,
+  kernelFamilies,
+  largeVariants,
+  smallVariants,
 } from '../backends/wgsl/tiles.ts'
 import { sleep } from '../base/yield.ts'
-import { autotune, isFasterWithNudging, type Trials } from './autotune.ts'
-import { steadyProgress } from './steady-progress.ts'
-import { validTuning } from './tuning-store.ts'
+import { autotune, isFasterWithNudging, type KernelTrials } from './autotune.ts'
+import { createCreepingProgress } from './steady-progress.ts'
+import { parseFreshTuning } from './tuning-store.ts'
 
-const tuned = (trials: Partial<Trials>) =>
+const tuned = (trials: Partial<KernelTrials>) =>
   autotune({
-    passes: async () => true,
-    stepMs: async () => 10,
-    areSame: (a, b) => kernelsText(a) === kernelsText(b),
-    isEnough: () => false,
+    passesSelfTest: async () => true,
+    measureStepMs: async () => 10,
+    haveSameShaders: (a, b) => describeVariants(a) === describeVariants(b),
+    shouldStop: () => false,
     ...trials,
   })
 /** For each family, whether it has its second variant. */
-const seconds = (kernels: Kernels) =>
-  families.map((family) => kernels !== 'plain' && kernels[family] !== largeKernels[family])
+const seconds = (kernels: KernelVariants) =>
+  kernelFamilies.map((family) => kernels !== 'plain' && kernels[family] !== largeVariants[family])
 
 it.each([
   { plainMs: 4.4, nudgedMs: 1.5, isExpected: true },
@@ -33,7 +33,7 @@ it.each([
 ])(
   'decides on nudging as $isExpected if a step takes $plainMs ms without it and $nudgedMs ms with it',
   async ({ plainMs, nudgedMs, isExpected }) => {
-    const winner = { kernels: largeKernels, stepMs: plainMs }
+    const winner = { kernels: largeVariants, stepMs: plainMs }
     const timeStep = async (isNudging: boolean) => (isNudging ? nudgedMs : plainMs)
     expect(await isFasterWithNudging(winner, timeStep)).toBe(isExpected)
   },
@@ -47,15 +47,16 @@ describe('autotuning with injected timings', () => {
     })
     return fc.assert(
       fc.asyncProperty(
-        fc.array(variant, { minLength: families.length, maxLength: families.length }),
+        fc.array(variant, { minLength: kernelFamilies.length, maxLength: kernelFamilies.length }),
         async (others) => {
-          const used = (kernels: Kernels) => others.filter((_, k) => seconds(kernels)[k])
-          const passes = async (kernels: Kernels) => !used(kernels).some(({ isWrong }) => isWrong)
-          const stepMs = async (kernels: Kernels) => {
+          const used = (kernels: KernelVariants) => others.filter((_, k) => seconds(kernels)[k])
+          const passes = async (kernels: KernelVariants) =>
+            !used(kernels).some(({ isWrong }) => isWrong)
+          const stepMs = async (kernels: KernelVariants) => {
             expect(await passes(kernels)).toBe(true)
             return used(kernels).reduce((ms, { factor }) => ms * factor, 10)
           }
-          const winner = await tuned({ passes, stepMs })
+          const winner = await tuned({ passesSelfTest: passes, measureStepMs: stepMs })
           expect(winner && seconds(winner.kernels)).toEqual(
             others.map(({ factor, isWrong }) => factor <= 0.9 && !isWrong),
           )
@@ -66,25 +67,25 @@ describe('autotuning with injected timings', () => {
 
   it('is not misled by a clock that rises after the first measurement', async () => {
     let measured = 0
-    const stepMs = async (kernels: Kernels) =>
-      (measured++ === 0 ? 3 : 1) * (kernels === largeKernels ? 10 : 12)
-    expect(await tuned({ stepMs })).toEqual({ kernels: largeKernels, stepMs: 10 })
+    const stepMs = async (kernels: KernelVariants) =>
+      (measured++ === 0 ? 3 : 1) * (kernels === largeVariants ? 10 : 12)
+    expect(await tuned({ measureStepMs: stepMs })).toEqual({ kernels: largeVariants, stepMs: 10 })
   })
 
-  it.each<Kernels | null>([smallKernels, 'plain', null])(
+  it.each<KernelVariants | null>([smallVariants, 'plain', null])(
     'finds the only kernels that pass: %j',
     async (right) => {
-      expect((await tuned({ passes: async (kernels) => kernels === right }))?.kernels ?? null).toBe(
-        right,
-      )
+      expect(
+        (await tuned({ passesSelfTest: async (kernels) => kernels === right }))?.kernels ?? null,
+      ).toBe(right)
     },
   )
 
-  it.each([{ isEnough: () => true }, { areSame: () => true }])(
+  it.each([{ shouldStop: () => true }, { haveSameShaders: () => true }])(
     'compiles nothing in vain: %o',
     async (trials) => {
       const passes = vi.fn(async () => true)
-      await tuned({ ...trials, passes })
+      await tuned({ ...trials, passesSelfTest: passes })
       expect(passes).toHaveBeenCalledOnce()
     },
   )
@@ -92,9 +93,9 @@ describe('autotuning with injected timings', () => {
 
 it('keeps a result for 30 days, and one with a problem for a day', () => {
   const aged = (days: number, more = {}) =>
-    validTuning({
+    parseFreshTuning({
       version: 1,
-      kernels: smallKernels,
+      kernels: smallVariants,
       gpuMs: 1,
       cpuMs: 9,
       problem: null,
@@ -106,7 +107,7 @@ it('keeps a result for 30 days, and one with a problem for a day', () => {
     aged(31),
     aged(1.1, { problem: 'wrong' }),
     aged(0, { version: 2 }),
-    aged(0, { kernels: { ...smallKernels, attention: 'huge' } }),
+    aged(0, { kernels: { ...smallVariants, attention: 'huge' } }),
   ]).toEqual(Array(4).fill(null))
 })
 
@@ -116,7 +117,7 @@ describe('with a slow driver, the selection', () => {
   it('shows progress that never falls, so that the room keeps the tab', () => {
     vi.useFakeTimers()
     const fractions: number[] = []
-    const { tell, end } = steadyProgress((_, fraction) => fractions.push(fraction))
+    const { tell, end } = createCreepingProgress((_, fraction) => fractions.push(fraction))
     tell('autotuning', 0)
     vi.advanceTimersByTime(120_000)
     tell('autotuning', 0.2)

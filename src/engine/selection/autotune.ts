@@ -5,11 +5,11 @@
  */
 
 import {
-  families,
-  type Kernels,
-  largeKernels,
-  smallKernels,
-  variants,
+  type KernelVariants,
+  kernelFamilies,
+  largeVariants,
+  smallVariants,
+  variantsByFamily,
 } from '../backends/wgsl/tiles.ts'
 
 /** A variant must be this much faster to win, so that noise does not decide. */
@@ -18,38 +18,40 @@ const MARGIN = 1.03
  * Unless it is this much slower, both are timed again, because a GPU's clock rises under load and
  * favors the later one.
  */
-const DOUBT = 1.5
+const CLEAR_LOSS_FACTOR = 1.5
 
 /** What autotuning needs from a device. */
-export interface Trials {
+export interface KernelTrials {
   /** Compiles the kernels and runs their self-test. */
-  passes(kernels: Kernels): Promise<boolean>
+  passesSelfTest(kernels: KernelVariants): Promise<boolean>
   /** The time of a step with kernels that have passed; Infinity if they fail now. */
-  stepMs(kernels: Kernels): Promise<number>
+  measureStepMs(kernels: KernelVariants): Promise<number>
   /** Whether two choices give the same shaders. */
-  areSame(a: Kernels, b: Kernels): boolean
+  haveSameShaders(a: KernelVariants, b: KernelVariants): boolean
   /** Whether to try no more variants. */
-  isEnough(bestMs: number): boolean
+  shouldStop(bestMs: number): boolean
   onProgress?(fraction: number): void
 }
 
 export interface Winner {
-  kernels: Kernels
+  kernels: KernelVariants
   stepMs: number
 }
 
 /** Resolves with null if no kernels pass the self-test. */
-export async function autotune(trials: Trials): Promise<Winner | null> {
+export async function autotune(trials: KernelTrials): Promise<Winner | null> {
   let best: Winner | null = null
-  for (const kernels of [largeKernels, smallKernels, 'plain'] as const)
-    best ??= await tried(kernels, trials)
-  for (const [done, family] of families.entries()) {
-    trials.onProgress?.((done + 1) / (families.length + 1))
-    for (const variant of Object.keys(variants[family])) {
-      if (!best || best.kernels === 'plain' || trials.isEnough(best.stepMs)) return best
-      const kernels: Kernels = { ...best.kernels, [family]: variant }
-      const challenger = trials.areSame(kernels, best.kernels) ? null : await tried(kernels, trials)
-      if (challenger) best = await faster(best, challenger, trials)
+  for (const kernels of [largeVariants, smallVariants, 'plain'] as const)
+    best ??= await runTrial(kernels, trials)
+  for (const [familyIndex, family] of kernelFamilies.entries()) {
+    trials.onProgress?.((familyIndex + 1) / (kernelFamilies.length + 1))
+    for (const variant of Object.keys(variantsByFamily[family])) {
+      if (!best || best.kernels === 'plain' || trials.shouldStop(best.stepMs)) return best
+      const kernels: KernelVariants = { ...best.kernels, [family]: variant }
+      const challenger = trials.haveSameShaders(kernels, best.kernels)
+        ? null
+        : await runTrial(kernels, trials)
+      if (challenger) best = await pickFaster(best, challenger, trials)
     }
   }
   return best
@@ -76,19 +78,19 @@ export async function isFasterWithNudging(
   return MARGIN * nudgedMs < plainMs
 }
 
-async function tried(kernels: Kernels, trials: Trials): Promise<Winner | null> {
-  const stepMs = (await trials.passes(kernels))
-    ? await trials.stepMs(kernels)
+async function runTrial(kernels: KernelVariants, trials: KernelTrials): Promise<Winner | null> {
+  const stepMs = (await trials.passesSelfTest(kernels))
+    ? await trials.measureStepMs(kernels)
     : Number.POSITIVE_INFINITY
   return Number.isFinite(stepMs) ? { kernels, stepMs } : null
 }
 
-async function faster(best: Winner, challenger: Winner, trials: Trials): Promise<Winner> {
-  if (challenger.stepMs > DOUBT * best.stepMs) return best
-  const again = async ({ kernels, stepMs }: Winner) => ({
+async function pickFaster(best: Winner, challenger: Winner, trials: KernelTrials): Promise<Winner> {
+  if (challenger.stepMs > CLEAR_LOSS_FACTOR * best.stepMs) return best
+  const timeAgain = async ({ kernels, stepMs }: Winner) => ({
     kernels,
-    stepMs: Math.min(stepMs, await trials.stepMs(kernels)),
+    stepMs: Math.min(stepMs, await trials.measureStepMs(kernels)),
   })
-  const [first, second] = [await again(best), await again(challenger)]
+  const [first, second] = [await timeAgain(best), await timeAgain(challenger)]
   return MARGIN * second.stepMs < first.stepMs ? second : first
 }

@@ -17,7 +17,7 @@ import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
 import { loopSettings } from './training-loop.ts'
-import { cpuStepMs, gpuStepMs, workloadOf } from './workload.ts'
+import { getWorkload, measureCpuStepMs, measureGpuStepMs } from './workload.ts'
 
 export interface RunSpeed {
   /** forward and backward pass, on one core or on the GPU */
@@ -30,7 +30,7 @@ export interface RunSpeed {
 const MEASURE_MS = 200
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
-export function speedKeyOf(config: RunConfig): string {
+export function getSpeedKey(config: RunConfig): string {
   const { model, layers, whitening, batchSize, backend } = config
   return JSON.stringify([
     model,
@@ -51,31 +51,35 @@ export function speedKeyOf(config: RunConfig): string {
  */
 export async function measureRunSpeed(
   config: RunConfig,
-  selecting?: SelectorOptions,
+  selectorOptions?: SelectorOptions,
 ): Promise<RunSpeed> {
-  const backends = new BackendSelector(selecting)
+  const backends = new BackendSelector(selectorOptions)
   try {
-    return await measureSpeedOn(await backends.open(config.backend, workloadOf(config)), config)
+    return await measureSpeedOn(await backends.open(config.backend, getWorkload(config)), config)
   } finally {
     backends.close()
   }
 }
 
 export async function measureSpeedOn(backend: Backend, config: RunConfig): Promise<RunSpeed> {
-  const workload = { ...workloadOf(config), batch: config.batchSize }
-  const onGpu = isOnGpu(backend.choice.name)
-  const timeStep = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
+  const workload = { ...getWorkload(config), batch: config.batchSize }
+  const usesGpu = isOnGpu(backend.choice.name)
+  const timeStep = () => (usesGpu ? measureGpuStepMs : measureCpuStepMs)(backend, workload)
   // WebAssembly is still being optimized during the first measurement.
   const stepMs = Math.min(await timeStep(), await timeStep())
   return {
     secondsPerImage: stepMs / 1_000 / workload.batch,
-    secondsPerUpdate: await updateSeconds(config, backend, workload.model),
-    isOnGpu: onGpu,
+    secondsPerUpdate: await measureUpdateSeconds(config, backend, workload.model),
+    isOnGpu: usesGpu,
   }
 }
 
 /** Only Muon's steps take time worth counting: they orthogonalize every matrix. */
-async function updateSeconds(config: RunConfig, backend: Backend, model: Model): Promise<number> {
+async function measureUpdateSeconds(
+  config: RunConfig,
+  backend: Backend,
+  model: Model,
+): Promise<number> {
   const optimizer = optimizerOf(config)
   if (!('matrixBeta' in optimizer)) return 0
   const memory = new Memory(backend.vectors(model.size))
@@ -86,7 +90,7 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
     matrices: innerMatrices(model),
     inFloat32: getRunBehavior(config).orthogonalizesInFloat32,
   })
-  return fastestSeconds(async () => {
+  return measureFastestSeconds(async () => {
     gradient.write(commonParameters(model, loopSettings.seed))
     await takeStep(x, gradient, config)
     await x.gpu?.readPart(0, 1)
@@ -97,17 +101,17 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
  * The shortest of a few repetitions, since other programs can only slow one down. The first one
  * also compiles.
  */
-async function fastestSeconds(work: () => Promise<unknown>): Promise<number> {
+async function measureFastestSeconds(work: () => Promise<unknown>): Promise<number> {
   await work()
-  let [fastestMs, times] = [Number.POSITIVE_INFINITY, 0]
+  let [fastestMs, repetitions] = [Number.POSITIVE_INFINITY, 0]
   for (
     const start = performance.now();
-    times < 2 || performance.now() - start < MEASURE_MS;
-    times++
+    repetitions < 2 || performance.now() - start < MEASURE_MS;
+    repetitions++
   ) {
-    const before = performance.now()
+    const startedMs = performance.now()
     await work()
-    fastestMs = Math.min(fastestMs, performance.now() - before)
+    fastestMs = Math.min(fastestMs, performance.now() - startedMs)
   }
   return fastestMs / 1_000
 }

@@ -3,34 +3,38 @@
  * plain ones, and with `auto` at last the CPU. A backend from here has passed the self-test for the
  * run, and goes down the same chain when it is reopened after a failure.
  *
- *     const backend = await new BackendSelector().open('auto', workloadOf(config))
+ *     const backend = await new BackendSelector().open('auto', getWorkload(config))
  *     backend.choice.reason  // what was chosen, and what was ruled out
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { chooseBackend, hasSimd, isWgsl } from '../backends/choose.ts'
-import { RELAPSE_MS } from '../backends/gpu.ts'
+import { REPEATED_LOSS_MS } from '../backends/gpu.ts'
 import { openBackend } from '../backends/index.ts'
 import type { Backend, BackendChoice } from '../backends/types.ts'
-import { defaultKernels, type Kernels, kernelsText } from '../backends/wgsl/tiles.ts'
+import {
+  describeVariants,
+  getDefaultVariants,
+  type KernelVariants,
+} from '../backends/wgsl/tiles.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { LabError } from '../base/errors.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { autotune, isFasterWithNudging } from './autotune.ts'
-import { GpuTrials, KeptGpu, problemIn } from './gpu-trials.ts'
-import { steadyProgress } from './steady-progress.ts'
-import { type Tuning, type TuningStore, validTuning } from './tuning-store.ts'
-import { cpuStepMs, type Workload } from './workload.ts'
+import { describeGpuProblem, GpuCache, GpuTrials } from './gpu-trials.ts'
+import { createCreepingProgress } from './steady-progress.ts'
+import { parseFreshTuning, type Tuning, type TuningStore } from './tuning-store.ts'
+import { measureCpuStepMs, type Workload } from './workload.ts'
 
 /** `auto` gives up on a compiler that finishes no shader for this long. */
-const AUTO_PATIENCE_MS = 20_000
+const AUTO_COMPILE_TIMEOUT_MS = 20_000
 /** If a step and the whole run take the CPU no longer than this, compiling for a GPU cannot pay. */
 const [QUICK_STEP_MS, QUICK_RUN_MS] = [10, 30_000]
 /** No variant makes up for a GPU that is this many times slower than the CPU. */
-const HOPELESS = 3
+const HOPELESS_SLOWDOWN = 3
 /** Once kernels work, no further variant is begun after this time. */
-const TUNING_MS = 15_000
+const MAX_TUNING_MS = 15_000
 
 export interface SelectorOptions {
   /** the browser and its version, which has its own shader compiler */
@@ -43,7 +47,7 @@ export interface SelectorOptions {
   /** Without one, results last as long as the selector. */
   tunings?: TuningStore
   /** how long `auto` waits for a compiler that makes no progress */
-  patienceMs?: number
+  compileTimeoutMs?: number
 }
 
 export interface SelectOptions {
@@ -55,13 +59,13 @@ export interface SelectOptions {
    */
   measureContendedMs?(cpu: BackendChoice): Promise<number | null>
   /** number of such workloads that may share these cores or the GPU; default 1 */
-  sharers?: number
+  workloadCount?: number
   signal?: AbortSignal
   onProgress?(stage: 'self-test' | 'autotuning', fraction: number): void
 }
 
 /** `kernels` is present on WebGPU. */
-export type SelectedBackend = Backend & { kernels?: Kernels }
+export type SelectedBackend = Backend & { kernels?: KernelVariants }
 
 type Preference = Pick<Workload, 'preferInt16'>
 
@@ -72,19 +76,19 @@ interface Request extends SelectOptions {
 
 /** Serves one run at a time. */
 export class BackendSelector {
-  private readonly gpu = new KeptGpu()
-  private other: Backend | null = null
-  private readonly known = new Map<string, Tuning>()
+  private readonly gpu = new GpuCache()
+  private nonGpuBackend: Backend | null = null
+  private readonly tuningsByKey = new Map<string, Tuning>()
 
   constructor(private readonly options: SelectorOptions = {}) {}
 
   /** The choice before anything is tried. */
   async choose(
-    wish: RunConfig['backend'],
+    requested: RunConfig['backend'],
     { preferInt16 }: Preference = {},
   ): Promise<BackendChoice> {
-    const choice = await (this.options.chooseBackend ?? chooseBackend)(wish)
-    return wish === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd
+    const choice = await (this.options.chooseBackend ?? chooseBackend)(requested)
+    return requested === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd
       ? { ...choice, name: 'int16' }
       : choice
   }
@@ -94,39 +98,39 @@ export class BackendSelector {
    * reason
    */
   async open(
-    wish: RunConfig['backend'],
+    requested: RunConfig['backend'],
     workload: Workload,
     options: SelectOptions = {},
   ): Promise<SelectedBackend> {
-    const choice = await this.choose(wish, workload)
-    if (!isWgsl(choice.name)) return this.kept(choice)
-    const isAuto = wish === 'auto'
+    const choice = await this.choose(requested, workload)
+    if (!isWgsl(choice.name)) return this.openCached(choice)
+    const isAuto = requested === 'auto'
     const openGpu = async () => {
       options.signal?.throwIfAborted()
       return this.gpu.open(
         choice,
-        isAuto ? (this.options.patienceMs ?? AUTO_PATIENCE_MS) : undefined,
+        isAuto ? (this.options.compileTimeoutMs ?? AUTO_COMPILE_TIMEOUT_MS) : undefined,
       )
     }
-    const progress = options.onProgress && steadyProgress(options.onProgress)
+    const progress = options.onProgress && createCreepingProgress(options.onProgress)
     const request = {
       ...options,
       onProgress: progress?.tell,
       isAuto,
       trials: new GpuTrials(openGpu, choice, workload),
     }
-    return this.fastest(request)
-      .catch((error) => this.withoutGpu(request, error))
+    return this.selectFastest(request)
+      .catch((error) => this.handleGpuFailure(request, error))
       .finally(progress?.end)
   }
 
   /** Frees the GPU, and returns the CPU's backend with the reason for it. */
-  async onCpu(preference: Preference, because: string): Promise<Backend> {
+  async fallBackToCpu(preference: Preference, reason: string): Promise<Backend> {
     this.close()
-    const cpu = await this.cpu(preference)
+    const cpu = await this.openCpuBackend(preference)
     return {
       ...cpu,
-      choice: { ...cpu.choice, reason: `the compiled engine on the CPU, because ${because}` },
+      choice: { ...cpu.choice, reason: `the compiled engine on the CPU, because ${reason}` },
     }
   }
 
@@ -134,11 +138,11 @@ export class BackendSelector {
     this.gpu.close()
   }
 
-  private async fastest(request: Request): Promise<SelectedBackend> {
-    const { isAuto, trials, cores = 1, sharers = 1 } = request
+  private async selectFastest(request: Request): Promise<SelectedBackend> {
+    const { isAuto, trials, cores = 1, workloadCount = 1 } = request
     const { choice, workload } = trials
-    if (!isAuto && defaultKernels(choice) === 'plain')
-      return this.firstThatPasses(request, ['plain'])
+    if (!isAuto && getDefaultVariants(choice) === 'plain')
+      return this.openFirstThatPasses(request, ['plain'])
     const { model, batch, workers } = workload
     const key = JSON.stringify([
       this.options.name,
@@ -155,25 +159,31 @@ export class BackendSelector {
       // The same weights can be exported for images of any size.
       ...(model.extras.layers ? [bytesToHex(sha256(utf8ToBytes(model.extras.layers)))] : []),
     ])
-    let tuning = await this.remembered(key)
-    const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))
-    const onCoresMs = cpuMs / Math.max(1, cores / sharers)
-    if (isAuto && onCoresMs <= QUICK_STEP_MS && onCoresMs * workload.gradients <= QUICK_RUN_MS)
-      return this.onCpu(
+    let tuning = await this.findTuning(key)
+    const cpuMs =
+      tuning?.cpuMs ?? (await measureCpuStepMs(await this.openCpuBackend(workload), workload))
+    const parallelCpuMs = cpuMs / Math.max(1, cores / workloadCount)
+    if (
+      isAuto &&
+      parallelCpuMs <= QUICK_STEP_MS &&
+      parallelCpuMs * workload.gradients <= QUICK_RUN_MS
+    )
+      return this.fallBackToCpu(
         workload,
-        `a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`,
+        `a step takes only ${parallelCpuMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`,
       )
-    tuning ??= await this.tuned(request, key, cpuMs)
+    tuning ??= await this.autotuneOnce(request, key, cpuMs)
     if (tuning.problem) trials.problems.unshift(tuning.problem)
     const slowdown = isAuto ? await this.compareWithCpu(request, key, tuning) : 0
     if (slowdown > 1)
-      return this.onCpu(
+      return this.fallBackToCpu(
         workload,
-        `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`,
+        `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${describeRuledOut(trials)}`,
       )
-    const backend = await this.firstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
+    const backend = await this.openFirstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
     // The winner no longer passes, so the next run tunes again.
-    if (backend.kernels !== tuning.kernels) await this.remember(key, { ...tuning, measuredAtMs: 0 })
+    if (backend.kernels !== tuning.kernels)
+      await this.storeTuning(key, { ...tuning, measuredAtMs: 0 })
     return backend
   }
 
@@ -184,20 +194,20 @@ export class BackendSelector {
     tuning: Tuning,
   ): Promise<number> {
     const { gpuMs, cpuMs } = tuning
-    const withWholeCores = (gpuMs * cores) / cpuMs
-    const isClear = withWholeCores <= 1 || gpuMs >= cpuMs
-    if (isClear || !measureContendedMs) return withWholeCores
+    const slowdownWithWholeCores = (gpuMs * cores) / cpuMs
+    const isClear = slowdownWithWholeCores <= 1 || gpuMs >= cpuMs
+    if (isClear || !measureContendedMs) return slowdownWithWholeCores
 
     const endTurn = await this.options.tunings?.takeTurn?.().catch(() => null)
     try {
       // Another tab may have measured it meanwhile, and all must come to the same verdict.
-      const stored = validTuning(await this.options.tunings?.get(key).catch(() => null))
+      const stored = parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
       const contendedMs = { ...tuning.contendedMs, ...stored?.contendedMs }
       if (!contendedMs[cores]) {
-        const { choice } = await this.cpu(workload)
+        const { choice } = await this.openCpuBackend(workload)
         const stepMs = await measureContendedMs(choice)
         contendedMs[cores] = stepMs === null ? cpuMs : workload.workers * stepMs
-        await this.remember(key, { ...tuning, contendedMs })
+        await this.storeTuning(key, { ...tuning, contendedMs })
       }
       return (gpuMs * cores) / contendedMs[cores]
     } finally {
@@ -205,7 +215,7 @@ export class BackendSelector {
     }
   }
 
-  private async tuned(
+  private async autotuneOnce(
     { isAuto, trials, cores = 1, onProgress }: Request,
     key: string,
     cpuMs: number,
@@ -215,18 +225,20 @@ export class BackendSelector {
     onProgress?.('autotuning', 0)
     const endTurn = await tunings?.takeTurn?.().catch(() => null)
     try {
-      const ofAnother = await this.remembered(key)
-      if (ofAnother) return ofAnother
+      const tuningOfAnotherTab = await this.findTuning(key)
+      if (tuningOfAnotherTab) return tuningOfAnotherTab
       const gpu = await trials.open()
-      let sinceMs: number | null = null
+      let firstResultMs: number | null = null
       const winner = await autotune({
-        passes: (kernels) => trials.passes(kernels),
-        stepMs: (kernels) => trials.stepMs(kernels),
-        areSame: (a, b) => gpu.codeOf(model, batch, a) === gpu.codeOf(model, batch, b),
-        isEnough(bestMs) {
-          sinceMs ??= performance.now()
+        passesSelfTest: (kernels) => trials.passesSelfTest(kernels),
+        measureStepMs: (kernels) => trials.measureStepMs(kernels),
+        haveSameShaders: (a, b) =>
+          gpu.generateStepCode(model, batch, a) === gpu.generateStepCode(model, batch, b),
+        shouldStop(bestMs) {
+          firstResultMs ??= performance.now()
           return (
-            performance.now() - sinceMs > TUNING_MS || (isAuto && bestMs * cores > HOPELESS * cpuMs)
+            performance.now() - firstResultMs > MAX_TUNING_MS ||
+            (isAuto && bestMs * cores > HOPELESS_SLOWDOWN * cpuMs)
           )
         },
         onProgress: (fraction) => onProgress?.('autotuning', fraction),
@@ -245,22 +257,22 @@ export class BackendSelector {
         problem,
         measuredAtMs: Date.now(),
       }
-      await this.remember(key, tuning)
+      await this.storeTuning(key, tuning)
       return tuning
     } finally {
       endTurn?.()
     }
   }
 
-  private async remember(key: string, tuning: Tuning): Promise<void> {
-    this.known.set(key, tuning)
+  private async storeTuning(key: string, tuning: Tuning): Promise<void> {
+    this.tuningsByKey.set(key, tuning)
     await this.options.tunings?.put(key, tuning).catch(logIgnored('backend', 'storing a tuning'))
   }
 
-  private async remembered(key: string): Promise<Tuning | null> {
+  private async findTuning(key: string): Promise<Tuning | null> {
     return (
-      validTuning(this.known.get(key)) ??
-      validTuning(await this.options.tunings?.get(key).catch(() => null))
+      parseFreshTuning(this.tuningsByKey.get(key)) ??
+      parseFreshTuning(await this.options.tunings?.get(key).catch(() => null))
     )
   }
 
@@ -268,69 +280,76 @@ export class BackendSelector {
    * Remembered kernels are tested too, because the driver may have changed.
    * @param lostMs when the run last lost a device
    */
-  private async firstThatPasses(
+  private async openFirstThatPasses(
     request: Request,
-    candidates: Kernels[],
+    candidates: KernelVariants[],
     { tuning, lostMs }: { tuning?: Tuning; lostMs?: number } = {},
   ): Promise<SelectedBackend> {
     const { trials, isAuto } = request
     const [kernels, ...rest] = new Set(candidates)
     if (!kernels) throw new Error(trials.problems.at(-1))
     request.onProgress?.('self-test', 0)
-    if (!(await trials.passes(kernels))) return this.firstThatPasses(request, rest, { lostMs })
+    if (!(await trials.passesSelfTest(kernels)))
+      return this.openFirstThatPasses(request, rest, { lostMs })
     const { commands } = await trials.open()
     commands.isNudging = tuning?.isNudging ?? false
-    const backend = await trials.backend(kernels, {
-      kernels: kernelsText(kernels),
+    const backend = await trials.createBackend(kernels, {
+      kernels: describeVariants(kernels),
       ...(tuning && { speedup: tuning.cpuMs / tuning.gpuMs }),
     })
     const replace = () => {
       const nowMs = performance.now()
       // A single loss is no fault of the kernels: laptops lose their device when they sleep.
-      const areSuspect =
-        commands.areKernelsToBlame || (lostMs !== undefined && nowMs - lostMs < RELAPSE_MS)
-      if (areSuspect) trials.problems.push(problemIn(commands.failure))
+      const areKernelsSuspect =
+        commands.areKernelsToBlame || (lostMs !== undefined && nowMs - lostMs < REPEATED_LOSS_MS)
+      if (areKernelsSuspect) trials.problems.push(describeGpuProblem(commands.failure))
       this.gpu.close()
-      return this.firstThatPasses(
+      return this.openFirstThatPasses(
         { ...request, onProgress: undefined },
-        areSuspect ? rest : candidates,
+        areKernelsSuspect ? rest : candidates,
         { lostMs: nowMs },
       )
     }
-    let next: Promise<Backend> | null = null
+    let reopened: Promise<Backend> | null = null
     return {
       ...backend,
       kernels,
       choice: {
         ...backend.choice,
-        reason: `${backend.choice.reason}, with ${kernels === 'plain' ? kernels : 'autotuned'} kernels${ruledOut(trials)}`,
+        reason: `${backend.choice.reason}, with ${kernels === 'plain' ? kernels : 'autotuned'} kernels${describeRuledOut(trials)}`,
       },
       fallsBack: isAuto,
       reopen: () => {
-        next ??= replace().catch((error) => this.withoutGpu(request, error))
-        return next
+        reopened ??= replace().catch((error) => this.handleGpuFailure(request, error))
+        return reopened
       },
     }
   }
 
-  private withoutGpu({ isAuto, signal, trials }: Request, cause: unknown): Promise<Backend> {
+  private handleGpuFailure({ isAuto, signal, trials }: Request, cause: unknown): Promise<Backend> {
     signal?.throwIfAborted()
-    if (isAuto) return this.onCpu(trials.workload, `the GPU is of no use: ${problemIn(cause)}`)
+    if (isAuto)
+      return this.fallBackToCpu(
+        trials.workload,
+        `the GPU is of no use: ${describeGpuProblem(cause)}`,
+      )
     this.close()
-    throw new LabError('backend', `backend: ${problemIn(cause)}. Choose auto or simd`, { cause })
+    throw new LabError('backend', `backend: ${describeGpuProblem(cause)}. Choose auto or simd`, {
+      cause,
+    })
   }
 
-  private async cpu({ preferInt16 }: Preference): Promise<Backend> {
+  private async openCpuBackend({ preferInt16 }: Preference): Promise<Backend> {
     const compiled = preferInt16 ? 'int16' : 'simd'
-    return this.kept(await this.choose(hasSimd() ? compiled : 'wasm'))
+    return this.openCached(await this.choose(hasSimd() ? compiled : 'wasm'))
   }
 
-  private async kept(choice: BackendChoice): Promise<Backend> {
-    if (this.other?.choice.name !== choice.name || !this.other.usable())
-      this.other = await openBackend(choice)
-    return { ...this.other, choice }
+  private async openCached(choice: BackendChoice): Promise<Backend> {
+    if (this.nonGpuBackend?.choice.name !== choice.name || !this.nonGpuBackend.usable())
+      this.nonGpuBackend = await openBackend(choice)
+    return { ...this.nonGpuBackend, choice }
   }
 }
 
-const ruledOut = ({ problems: [first] }: GpuTrials) =>
+const describeRuledOut = ({ problems: [first] }: GpuTrials) =>
   first ? ` (other kernels were ruled out: ${first})` : ''

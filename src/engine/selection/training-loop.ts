@@ -1,3 +1,7 @@
+/*
+ * A minimal training loop on one batch, for timing a backend.
+ */
+
 import type { Backend, SelfTest } from '../backends/types.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { yieldToMessages } from '../base/yield.ts'
@@ -17,7 +21,7 @@ export interface TrainingLoop {
   step(): Promise<number>
 }
 
-export interface LabLoop extends TrainingLoop {
+export interface BackendLoop extends TrainingLoop {
   /** null for engines that need no test */
   selfTest: SelfTest | null
   /** Takes steps as a run does, which gives a GPU the next ones before it waits for a loss. */
@@ -27,36 +31,36 @@ export interface LabLoop extends TrainingLoop {
 
 /**
  * Trains on one of the lab's backends, in the same way as a run does.
- * @param together as in `Backend`
+ * @param workerCount the number of loops whose gradients a GPU computes at once
  * @throws LabError `backend` if its self-test fails
  */
-export async function labLoop(
+export async function createTrainingLoop(
   backend: Backend,
   model: Model,
   batch: Batch,
-  together = 1,
-): Promise<LabLoop> {
-  const runner = backend.runner(model, together)
+  workerCount = 1,
+): Promise<BackendLoop> {
+  const runner = backend.runner(model, workerCount)
   const selfTest = await runner
     .prepare(batch.labels.length / model.positions, { evaluated: 0, frozenMode: batch.mode })
     .catch((error) => {
       runner.dispose()
       throw error
     })
-  const [x, m, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
+  const [x, momentum, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
   x.write(commonParameters(model, loopSettings.seed))
-  const begin = async () => {
+  const submitStep = async () => {
     await runner.gradient(x, batch, gradient)
-    m.scale(loopSettings.momentum).add(1, gradient)
-    x.add(-loopSettings.learningRate, m)
+    momentum.scale(loopSettings.momentum).add(1, gradient)
+    x.add(-loopSettings.learningRate, momentum)
   }
   return {
     selfTest,
-    step: () => begin().then(() => runner.loss()),
+    step: () => submitStep().then(() => runner.loss()),
     async steps(count) {
       const losses: Promise<number>[] = []
       for (let step = 0; step < count; step++) {
-        await begin()
+        await submitStep()
         losses.push(runner.loss())
         // If the device is lost, only the first of them is awaited.
         losses[step].catch(logIgnored('backend', 'reading a loss'))
@@ -66,22 +70,25 @@ export async function labLoop(
       await Promise.all(losses)
     },
     dispose() {
-      for (const vector of [x, m, gradient]) vector.dispose()
+      for (const vector of [x, momentum, gradient]) vector.dispose()
       runner.dispose()
     },
   }
 }
 
 /**
- * Returns the time in which all loops take a step, from a stretch of about `forMs`, and of one step
+ * Returns the time in which all loops take a step, from a stretch of about `durationMs`, and of one step
  * at least.
  */
-export async function stepMsOf(loops: readonly LabLoop[], forMs: number): Promise<number> {
+export async function timeLoops(
+  loops: readonly BackendLoop[],
+  durationMs: number,
+): Promise<number> {
   for (let count = 1; ; ) {
     const start = performance.now()
     await Promise.all(loops.map((loop) => loop.steps(count)))
     const ms = performance.now() - start
-    if (ms >= 0.7 * forMs) return ms / count
-    count = Math.ceil(count * Math.min(100, forMs / ms))
+    if (ms >= 0.7 * durationMs) return ms / count
+    count = Math.ceil(count * Math.min(100, durationMs / ms))
   }
 }

@@ -4,27 +4,29 @@
  */
 
 import { z } from 'zod'
-import { families, type Kernels, variants } from '../backends/wgsl/tiles.ts'
+import { type KernelVariants, kernelFamilies, variantsByFamily } from '../backends/wgsl/tiles.ts'
 
 const DAY_MS = 86_400_000
 /** Drivers are updated without a page noticing. */
-const KEPT_MS = 30 * DAY_MS
+const MAX_AGE_MS = 30 * DAY_MS
 /** A failure may have had a passing cause, such as another program that filled the GPU's memory. */
-const KEPT_WITH_PROBLEM_MS = DAY_MS
+const MAX_AGE_WITH_PROBLEM_MS = DAY_MS
 
 /**
  * A tab that the browser has frozen, or a process that was killed, would keep its turn for good.
  */
-export const TURN_PATIENCE_MS = 60_000
+export const TUNING_TURN_TIMEOUT_MS = 60_000
 
-const chosenVariants = z.object(
-  Object.fromEntries(families.map((family) => [family, z.enum(Object.keys(variants[family]))])),
+const variantsSchema = z.object(
+  Object.fromEntries(
+    kernelFamilies.map((family) => [family, z.enum(Object.keys(variantsByFamily[family]))]),
+  ),
 )
 
-const tuning = z.object({
+const tuningSchema = z.object({
   /** Raise it when the variants change. */
   version: z.literal(1),
-  kernels: z.literal('plain').or(chosenVariants) as z.ZodType<Kernels>,
+  kernels: z.literal('plain').or(variantsSchema) as z.ZodType<KernelVariants>,
   /** a step of all workers on the GPU, and on one core */
   gpuMs: z.number().positive(),
   cpuMs: z.number().positive(),
@@ -39,7 +41,7 @@ const tuning = z.object({
   problem: z.string().max(1_000).nullable(),
   measuredAtMs: z.number(),
 })
-export type Tuning = z.output<typeof tuning>
+export type Tuning = z.output<typeof tuningSchema>
 
 export interface TuningStore {
   get(key: string): Promise<unknown>
@@ -51,10 +53,10 @@ export interface TuningStore {
   takeTurn?(): Promise<() => void>
 }
 
-export function validTuning(stored: unknown): Tuning | null {
-  const { data } = tuning.safeParse(stored)
+export function parseFreshTuning(stored: unknown): Tuning | null {
+  const { data } = tuningSchema.safeParse(stored)
   return data &&
-    Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? KEPT_WITH_PROBLEM_MS : KEPT_MS)
+    Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? MAX_AGE_WITH_PROBLEM_MS : MAX_AGE_MS)
     ? data
     : null
 }

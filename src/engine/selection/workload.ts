@@ -1,6 +1,6 @@
 /* What a device has to compute in a run, and how long a step of it takes. */
 
-import { trialBatch } from '../backends/trial-data.ts'
+import { createTrialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
 import { withGroups } from '../models/groups.ts'
@@ -10,7 +10,7 @@ import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
 import { findFrozenMode } from '../settings/versions/versions.ts'
-import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
+import { type BackendLoop, createTrainingLoop, timeLoops } from './training-loop.ts'
 
 export interface Workload {
   model: Model
@@ -28,7 +28,7 @@ export interface Workload {
   preferInt16?: boolean
 }
 
-export function workloadOf(config: RunConfig, workers = 1): Workload {
+export function getWorkload(config: RunConfig, workers = 1): Workload {
   const model = withGroups(buildBaseModel(config), config)
   // DP-SGD needs the gradient of each example.
   const batch = dpSgdOf(config) ? 1 : config.batchSize
@@ -53,12 +53,16 @@ const MEASURE_MS = 120
 const SUSTAINED = { ms: 2_000, batch: 64 }
 
 /** The time of a step of all workers on a GPU. */
-export const gpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
-  averageOverRun(workload, (mode) => fastestStepMs(backend, workload, { mode, samples: 1 }))
+export const measureGpuStepMs = (backend: Backend, workload: Workload): Promise<number> =>
+  averageOverRun(workload, (mode) => measureFastestStepMs(backend, workload, { mode, samples: 1 }))
 
 /** The time of one worker's step on a GPU if each result is awaited, as a round does. */
 export async function timeAwaitedStep(backend: Backend, workload: Workload): Promise<number> {
-  const loop = await labLoop(backend, workload.model, trialBatch(workload.model, workload.batch))
+  const loop = await createTrainingLoop(
+    backend,
+    workload.model,
+    createTrialBatch(workload.model, workload.batch),
+  )
   try {
     // The first step also clears new memory.
     await loop.step()
@@ -75,24 +79,27 @@ export async function timeAwaitedStep(backend: Backend, workload: Workload): Pro
  * The time of a step of all workers on one core. WebAssembly is optimized while it runs, so this
  * takes several samples.
  */
-export async function cpuStepMs(backend: Backend, workload: Workload): Promise<number> {
+export async function measureCpuStepMs(backend: Backend, workload: Workload): Promise<number> {
   const batch = Math.min(workload.batch, MAX_CPU_BATCH)
-  const smaller = { ...workload, batch, workers: 1 }
+  const smallWorkload = { ...workload, batch, workers: 1 }
   const stepMs = await averageOverRun(workload, (mode) =>
-    fastestStepMs(backend, smaller, { mode, samples: 3 }),
+    measureFastestStepMs(backend, smallWorkload, { mode, samples: 3 }),
   )
   return (stepMs / batch) * workload.batch * workload.workers
 }
 
 /** The mean time of one worker's step over some seconds, in which other threads may compute too. */
-export function sustainedStepMs(backend: Backend, workload: Workload): Promise<number> {
+export function measureSustainedStepMs(backend: Backend, workload: Workload): Promise<number> {
   const { model, batch } = workload
   const examples = Math.min(batch, SUSTAINED.batch)
   return averageOverRun(workload, async (mode, share) => {
-    const loop = await labLoop(backend, model, { ...trialBatch(model, examples), mode })
+    const loop = await createTrainingLoop(backend, model, {
+      ...createTrialBatch(model, examples),
+      mode,
+    })
     try {
-      await stepMsOf([loop], 0)
-      return ((await stepMsOf([loop], share * SUSTAINED.ms)) / examples) * batch
+      await timeLoops([loop], 0)
+      return ((await timeLoops([loop], share * SUSTAINED.ms)) / examples) * batch
     } finally {
       loop.dispose()
     }
@@ -112,19 +119,20 @@ async function averageOverRun(
 }
 
 /** Other programs can only slow a sample down, so the fastest counts. */
-async function fastestStepMs(
+async function measureFastestStepMs(
   backend: Backend,
   { model, batch, workers }: Workload,
   { mode, samples }: { mode?: FrozenMode; samples: number },
 ): Promise<number> {
-  const examples = { ...trialBatch(model, batch), mode }
-  const loops: LabLoop[] = []
+  const examples = { ...createTrialBatch(model, batch), mode }
+  const loops: BackendLoop[] = []
   try {
-    while (loops.length < workers) loops.push(await labLoop(backend, model, examples, workers))
+    while (loops.length < workers)
+      loops.push(await createTrainingLoop(backend, model, examples, workers))
     // The first step also clears new memory.
-    await stepMsOf(loops, 0)
+    await timeLoops(loops, 0)
     const times: number[] = []
-    while (times.length < samples) times.push(await stepMsOf(loops, MEASURE_MS / samples))
+    while (times.length < samples) times.push(await timeLoops(loops, MEASURE_MS / samples))
     return Math.min(...times)
   } finally {
     for (const loop of loops) loop.dispose()

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { algorithms, stepsPerRound } from '../algorithms/index.ts'
 import type { AlgorithmDefinition, StepContext } from '../algorithms/types.ts'
-import { plainVectors } from '../backends/plain/vector.ts'
+import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
 import type { RunConfigInput } from './fields/index.ts'
@@ -79,7 +79,7 @@ describe('partners', () => {
   it.each(
     algorithms.map((definition) => [definition.id, definition as AlgorithmDefinition] as const),
   )('%s declares the partners that its steps exchange with', async (_id, definition) => {
-    const space = plainVectors(4)
+    const space = createPlainVectorSpace(4)
     const memory = new Memory(space)
     const compressor = createCompressor(parseRunConfig({}).compressor, {
       seed: 1,

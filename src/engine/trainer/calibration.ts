@@ -5,14 +5,14 @@
  * share only two means for each channel. The result is that of one batch with the images of all.
  */
 
-import { evaluatedParts, partOf } from '../backends/parts.ts'
+import { sliceBatch, splitForEvaluation } from '../backends/parts.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Examples } from '../data/shard.ts'
 import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
-import { fuse } from '../plan/fuse.ts'
+import { fuseLayers } from '../plan/fuse.ts'
 
 export interface CalibrationParts {
   backend: Pick<Backend, 'runner'>
@@ -44,7 +44,7 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
     const measureLayer = runner.measureMoments
       ? prepareOnGpu(runner.measureMoments, at, batches)
       : prepareOnCpu(parts.backend, runner, at, batches)
-    for (const { node, inputs } of fuse(model)) {
+    for (const { node, inputs } of fuseLayers(model)) {
       const { layer } = node
       if (layer.op !== 'batch-norm' || layer.follow === 0) continue
       runner.state?.write(values)
@@ -108,9 +108,12 @@ function prepareOnCpu(
 
 function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[] {
   const { images, labels } = examples
-  const all = { images: { bytes: images, crops: new Int8Array(3 * labels.length), table }, labels }
-  return evaluatedParts(labels.length, IMAGES_AT_ONCE).map((part) =>
-    partOf(runner.model, all, part),
+  const wholeBatch = {
+    images: { bytes: images, crops: new Int8Array(3 * labels.length), table },
+    labels,
+  }
+  return splitForEvaluation(labels.length, IMAGES_AT_ONCE).map((part) =>
+    sliceBatch(runner.model, wholeBatch, part),
   )
 }
 
@@ -172,15 +175,15 @@ class ChannelMoments {
   }
 }
 
-const prefixes = new WeakMap<Model, Model[]>()
+const truncatedModels = new WeakMap<Model, Model[]>()
 
 /**
  * The model that ends with this node. It is always the same object, so that workers in one process
  * share what is compiled for it.
  */
 function truncateModel(model: Model, node: number): Model {
-  const known = prefixes.get(model) ?? []
-  prefixes.set(model, known)
-  known[node] ??= { ...model, nodes: model.nodes.slice(0, node + 1) }
-  return known[node]
+  const modelsByLastNode = truncatedModels.get(model) ?? []
+  truncatedModels.set(model, modelsByLastNode)
+  modelsByLastNode[node] ??= { ...model, nodes: model.nodes.slice(0, node + 1) }
+  return modelsByLastNode[node]
 }

@@ -22,7 +22,7 @@ import { Evaluator } from './evaluation.ts'
 import type { SketchEvent } from './events.ts'
 import { keepsOwnState } from './model-state.ts'
 import { PersonalTensors } from './personal-tensors.ts'
-import { Sketcher, whyNoSketches } from './sketcher.ts'
+import { findReasonAgainstSketches, Sketcher } from './sketcher.ts'
 import type { WorkerData } from './worker-data.ts'
 import type { DeviceObjects, Snapshot, WorkerState } from './worker-state.ts'
 
@@ -153,12 +153,12 @@ export class DeviceLoader {
           : undefined,
       start: distanceOrigin,
       personal,
-      weightsOf,
+      toFileWeights: weightsOf,
       evaluated: from.evaluated,
     })
     const { backend } = this
     const sketcher =
-      algorithm.model.sketchInto && !whyNoSketches(config)
+      algorithm.model.sketchInto && !findReasonAgainstSketches(config)
         ? new Sketcher(this.options, algorithm, backend, memory)
         : undefined
     return {

@@ -1,5 +1,5 @@
-import { partOf } from '../backends/parts.ts'
-import { countOf } from '../backends/plans.ts'
+import { sliceBatch } from '../backends/parts.ts'
+import { countExamples } from '../backends/plans.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import { normal, type RandomSource } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
@@ -32,11 +32,11 @@ export async function computeNoisyGradient(
     random: Pick<RandomSource, 'uniform'>
   },
 ): Promise<void> {
-  const count = countOf(runner.model, batch)
+  const count = countExamples(runner.model, batch)
   const sum = new Float32Array(into.size)
   const sumOnGpu = into.gpu?.zerosLike()
   for (let first = 0; first < count; first++) {
-    await runner.gradient(at, partOf(runner.model, batch, { first, count: 1 }), into)
+    await runner.gradient(at, sliceBatch(runner.model, batch, { first, count: 1 }), into)
     if (isNoiseOnly) break
     if (sumOnGpu) {
       into.gpu?.addClippedTo(sumOnGpu, clip)

@@ -14,8 +14,9 @@ let lastMean: WeakRef<Float32Array> | null = null
  * same mean, bit by bit.
  */
 function deduplicateMean(mean: Float32Array): Float32Array {
-  const kept = lastMean?.deref()
-  if (kept?.length === mean.length && kept.every((value, i) => value === mean[i])) return kept
+  const sharedMean = lastMean?.deref()
+  if (sharedMean?.length === mean.length && sharedMean.every((value, i) => value === mean[i]))
+    return sharedMean
   lastMean = new WeakRef(mean)
   return mean
 }
@@ -25,11 +26,11 @@ function deduplicateMean(mean: Float32Array): Float32Array {
  * from one evaluation to the next. Keeps two models in memory.
  */
 export class Drift {
-  constructor(private before: EvaluatedModels | null = null) {}
+  constructor(private previous: EvaluatedModels | null = null) {}
 
   /** The models of the last evaluation, which must not be changed; null before the first. */
   get last(): EvaluatedModels | null {
-    return this.before
+    return this.previous
   }
 
   /**
@@ -37,16 +38,16 @@ export class Drift {
    * not be changed. Returns null if there is nothing to compare: at first, after the number of
    * workers has changed, and if one of the updates is zero.
    */
-  next(own: Float32Array, mean: Float32Array, size: number): number | null {
-    const { before } = this
-    this.before = { own, mean: deduplicateMean(mean), size }
-    if (before?.size !== size) return null
+  measure(own: Float32Array, mean: Float32Array, size: number): number | null {
+    const { previous } = this
+    this.previous = { own, mean: deduplicateMean(mean), size }
+    if (previous?.size !== size) return null
     let product = 0
     let ownSquared = 0
     let meanSquared = 0
     for (let i = 0; i < own.length; i++) {
-      const update = own[i] - before.own[i]
-      const meanUpdate = mean[i] - before.mean[i]
+      const update = own[i] - previous.own[i]
+      const meanUpdate = mean[i] - previous.mean[i]
       product += update * meanUpdate
       ownSquared += update * update
       meanSquared += meanUpdate * meanUpdate

@@ -10,8 +10,8 @@ import { lengthOf, relativeTo, squaredDistance, squaredNorm } from '../base/sums
 import type { Vector } from '../base/vector.ts'
 import type { Examples } from '../data/shard.ts'
 import type { RoundArray } from './communicator.ts'
+import { asEvaluationArray } from './evaluation-average.ts'
 import type { ScoringParts } from './scoring.ts'
-import { asEvaluationArray } from './sparing-average.ts'
 
 /**
  * What an evaluation compares: this worker's vectors on the host, and copies of them that are

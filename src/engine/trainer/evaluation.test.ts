@@ -337,25 +337,25 @@ describe.each<BackendName>(['simd', 'wasm'])('what is evaluated together, on %s'
 
 describe('drift', () => {
   const zero = new Float32Array(2)
-  const from = (drift: Drift) => drift.next(zero, zero, 2)
+  const from = (drift: Drift) => drift.measure(zero, zero, 2)
 
   it('is the cosine between a worker’s update and the mean update', () => {
     const [same, aside, against] = [new Drift(), new Drift(), new Drift()]
     expect([same, aside, against].map(from)).toEqual([null, null, null])
     const mean = Float32Array.of(3, 0)
-    expect(same.next(Float32Array.of(5, 0), mean, 2)).toBe(1)
-    expect(aside.next(Float32Array.of(3, 4), mean, 2)).toBeCloseTo(0.6)
-    expect(against.next(Float32Array.of(-1, 0), mean, 2)).toBe(-1)
+    expect(same.measure(Float32Array.of(5, 0), mean, 2)).toBe(1)
+    expect(aside.measure(Float32Array.of(3, 4), mean, 2)).toBeCloseTo(0.6)
+    expect(against.measure(Float32Array.of(-1, 0), mean, 2)).toBe(-1)
     // Updates are measured from the previous evaluation, not from the start.
-    expect(aside.next(Float32Array.of(3, 5), Float32Array.of(3, 1), 2)).toBe(1)
+    expect(aside.measure(Float32Array.of(3, 5), Float32Array.of(3, 1), 2)).toBe(1)
   })
 
   it('is not known without an update, and when a worker has gone', () => {
     const drift = new Drift()
     from(drift)
-    expect(drift.next(Float32Array.of(1, 0), zero, 2)).toBeNull()
-    expect(drift.next(Float32Array.of(2, 0), Float32Array.of(1, 0), 1)).toBeNull()
-    expect(drift.next(Float32Array.of(3, 0), Float32Array.of(2, 0), 1)).toBe(1)
+    expect(drift.measure(Float32Array.of(1, 0), zero, 2)).toBeNull()
+    expect(drift.measure(Float32Array.of(2, 0), Float32Array.of(1, 0), 1)).toBeNull()
+    expect(drift.measure(Float32Array.of(3, 0), Float32Array.of(2, 0), 1)).toBe(1)
   })
 })
 

@@ -11,6 +11,7 @@ import { type Examples, selectExamples } from '../data/shard.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors.ts'
+import { asEvaluationArray, averageWhatDiffers } from './evaluation-average.ts'
 import type { EvaluationEvent } from './events.ts'
 import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions } from './insight.ts'
@@ -30,7 +31,6 @@ import {
   scoreModel,
   selectPredictions,
 } from './scoring.ts'
-import { asEvaluationArray, averageWhatDiffers } from './sparing-average.ts'
 import { joinWeights } from './trained-model.ts'
 import type { Snapshot } from './worker-state.ts'
 
@@ -79,7 +79,7 @@ export interface EvaluatorParts extends JointTestParts {
    * Returns weights as in `TrainedModel`. By default, they are the parameters followed by the
    * state.
    */
-  weightsOf?(whole: Snapshot): Float32Array
+  toFileWeights?(whole: Snapshot): Float32Array
 }
 
 interface EvaluationOptions {
@@ -124,13 +124,13 @@ export class Evaluator {
     const { test, strip, local, maxLocalExamples = localModelTests } = this.parts
     const firstPositions = test.labels.subarray(0, averagedModelTests).keys()
     const positions = [...new Set([...strip, ...firstPositions])].slice(0, averagedModelTests)
-    const fewer = {
+    const limitedParts = {
       test: selectExamples(test, positions),
       local: local?.test ? { ...local, test: selectExamples(local.test, positions) } : local,
       strip: [...strip.keys()],
       maxLocalExamples: Math.min(localModelTests, maxLocalExamples),
     }
-    return new Evaluator({ ...this.parts, ...fewer }, this.drift)
+    return new Evaluator({ ...this.parts, ...limitedParts }, this.drift)
   }
 
   /** The models at the last evaluation of the averaged model. */
@@ -164,7 +164,7 @@ export class Evaluator {
     if (!isAveraged) {
       const { scores, predictions } = await testLocalModel()
       return {
-        scores: { ...scores, ...notAveraged, distanceFromStart },
+        scores: { ...scores, ...nullAveragedScores, distanceFromStart },
         predictions: this.classifies
           ? { ...predictions, averagedConfusion: null, averagedStrip: null }
           : null,
@@ -176,7 +176,7 @@ export class Evaluator {
 
     // The average over a single worker is its local model, so one test serves for both.
     const soleResult = communicator.size === 1 ? await testLocalModel() : null
-    const knownScore = mean.point || soleResult?.tuned ? undefined : soleResult?.onAll
+    const knownScore = mean.point || soleResult?.tuned ? undefined : soleResult?.fullTestScore
     const averagedResult = await testAveraged(this.parts, vectors, communicator, knownScore)
     if (this.classifies)
       options.onAveragedAccuracy?.(computeMetrics(this.parts, averagedResult.score).accuracy)
@@ -202,7 +202,8 @@ export class Evaluator {
   /** Tests this worker's local model, or what fine-tuning makes of it. */
   private async testLocalModel(model: Vector, communicator: Communicator, fineTune?: FineTuning) {
     const examples = this.selectLocalTest(communicator)
-    if (fineTune) return fineTune((runner, at) => this.testModel(at, runner, examples))
+    if (fineTune)
+      return fineTune((runner, parameters) => this.testModel(parameters, runner, examples))
     return { ...(await this.testModel(model, this.parts.runner, examples)), tuned: null }
   }
 
@@ -241,29 +242,31 @@ export class Evaluator {
     const isWhole = examples === test
     const score = await scoreModel(parts, model, 0, examples.labels.length, examples)
     const skewedCount = Math.min(maxLocalExamples, test.labels.length)
-    const skewed = local?.test ? await scoreModel(parts, model, 0, skewedCount, local.test) : score
-    const ofSplit =
+    const skewedScore = local?.test
+      ? await scoreModel(parts, model, 0, skewedCount, local.test)
+      : score
+    const splitScore =
       local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
     let personalizedAccuracy: number | null = null
     if (local && this.classifies) {
-      personalizedAccuracy = ofSplit
-        ? computeMetrics(parts, ofSplit).accuracy
+      personalizedAccuracy = splitScore
+        ? computeMetrics(parts, splitScore).accuracy
         : reweightAccuracy(
-            computeMetrics(parts, skewed).classAccuracy,
-            countSupport(skewed.confusion, classes),
+            computeMetrics(parts, skewedScore).classAccuracy,
+            countSupport(skewedScore.confusion, classes),
             local.counts,
           )
     }
     // The images of the strip may not be among these.
-    const ofStrip = isWhole
+    const stripScore = isWhole
       ? selectPredictions(score, strip)
       : await scoreModel(parts, model, 0, strip.length, selectExamples(test, strip))
     return {
-      onAll: isWhole ? score : undefined,
+      fullTestScore: isWhole ? score : undefined,
       scores: { ...computeMetrics(parts, score), personalizedAccuracy },
       predictions: {
         confusion: score.confusion,
-        strip: { classes: ofStrip.classes, probabilities: ofStrip.probabilities },
+        strip: { classes: stripScore.classes, probabilities: stripScore.probabilities },
       },
     }
   }
@@ -271,16 +274,16 @@ export class Evaluator {
   /** Gives the averaged model new statistics, and this worker too unless it keeps its own. */
   private async calibrate(
     { own, mean }: EvaluatedVectors,
-    calibrate: (at: Vector) => Promise<void>,
+    calibrate: (parameters: Vector) => Promise<void>,
   ): Promise<void> {
     const { space, state } = this.parts.runner
     // A calibration waits for all workers, so it cannot take turns with them for this vector.
-    const at = space.zeros()
+    const parameters = space.zeros()
     try {
-      at.write((mean.point ?? mean.model).values)
-      await calibrate(at)
+      parameters.write((mean.point ?? mean.model).values)
+      await calibrate(parameters)
     } finally {
-      at.dispose()
+      parameters.dispose()
     }
     const common = (await state?.read()) ?? null
     mean.state = common && asEvaluationArray(common)
@@ -311,7 +314,7 @@ export class Evaluator {
         averagedRmse: metrics.rmse,
         averagedMae: metrics.mae,
         ...agreement,
-        drift: this.drift.next(own.model, mean.model.values, communicator.size),
+        drift: this.drift.measure(own.model, mean.model.values, communicator.size),
       },
       predictions: this.classifies
         ? {
@@ -323,10 +326,10 @@ export class Evaluator {
       averaged: {
         parameters,
         models: {
-          own: this.weightsOf(
+          own: this.toFileWeights(
             localResult?.tuned ?? (await this.addPersonalTensors(own.model, own.state)),
           ),
-          averaged: this.weightsOf(
+          averaged: this.toFileWeights(
             await this.addPersonalTensors(parameters, mean.state?.values ?? null),
           ),
         },
@@ -341,12 +344,12 @@ export class Evaluator {
     return this.parts.personal?.completeModel({ parameters, state }) ?? { parameters, state }
   }
 
-  private weightsOf(whole: Snapshot): Float32Array {
-    return this.parts.weightsOf?.(whole) ?? joinWeights(whole.parameters, whole.state)
+  private toFileWeights(whole: Snapshot): Float32Array {
+    return this.parts.toFileWeights?.(whole) ?? joinWeights(whole.parameters, whole.state)
   }
 }
 
-const notAveraged = {
+const nullAveragedScores = {
   averagedAccuracy: null,
   averagedLoss: null,
   averagedClassAccuracy: null,

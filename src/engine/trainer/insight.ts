@@ -87,19 +87,21 @@ export interface JointPredictions {
  */
 export function sampleBalanced(labels: Uint8Array, count: number, seed: number): number[] {
   const random = randomStream(seed, 'strip')
-  const ofClass = new Map<number, number[]>()
+  const positionsByClass = new Map<number, number[]>()
   for (const position of shuffle([...labels.keys()], random)) {
-    const own = ofClass.get(labels[position])
-    if (own) own.push(position)
-    else ofClass.set(labels[position], [position])
+    const classPositions = positionsByClass.get(labels[position])
+    if (classPositions) classPositions.push(position)
+    else positionsByClass.set(labels[position], [position])
   }
-  const turns = Math.max(0, ...[...ofClass.values()].map(({ length }) => length))
+  const maxPerClass = Math.max(0, ...[...positionsByClass.values()].map(({ length }) => length))
   // Classes come in the order in which they first appear among the shuffled images, so chance
   // decides which ones get one more.
-  const inTurns = Array.from({ length: turns }, (_, turn) =>
-    [...ofClass.values()].flatMap((own) => own.slice(turn, turn + 1)),
+  const roundRobin = Array.from({ length: maxPerClass }, (_, turn) =>
+    [...positionsByClass.values()].flatMap((classPositions) =>
+      classPositions.slice(turn, turn + 1),
+    ),
   )
-  return sortByClass(inTurns.flat().slice(0, count), labels)
+  return sortByClass(roundRobin.flat().slice(0, count), labels)
 }
 
 /**

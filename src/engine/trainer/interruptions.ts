@@ -7,7 +7,7 @@ import type { TrainerParts } from './trainer-parts.ts'
  * Returns the result of the work, or `interrupted`. A lost device has then been replaced, and in
  * both cases the worker is in a new roster, in which it must settle. Other errors are thrown.
  */
-export async function attempt<Result>(
+export async function runInterruptibly<Result>(
   parts: TrainerParts,
   work: () => Promise<Result>,
 ): Promise<Result | 'interrupted'> {

@@ -13,8 +13,8 @@ import {
   measureConsensus,
   type VectorParts,
 } from './evaluated-vectors.ts'
+import { asEvaluationArray } from './evaluation-average.ts'
 import { type Score, type ScoringParts, scoreModel, selectPredictions } from './scoring.ts'
-import { asEvaluationArray } from './sparing-average.ts'
 
 export interface JointTestParts extends ScoringParts, VectorParts {
   /** positions of the test images whose predictions are reported one by one */
@@ -33,13 +33,13 @@ export interface JointTestParts extends ScoringParts, VectorParts {
 /**
  * Tests the averaged model with the averaged statistics. Afterwards the worker has its own
  * statistics back.
- * @param known its score on all test images, if that is known already
+ * @param knownScore its score on all test images, if that is known already
  */
 export async function testAveraged(
   parts: JointTestParts,
   vectors: EvaluatedVectors,
   communicator: Communicator,
-  known?: Score,
+  knownScore?: Score,
 ) {
   const { test, testIsOwn, runner } = parts
   const { own, mean } = vectors
@@ -49,7 +49,7 @@ export async function testAveraged(
     ? [0, count]
     : findTestRange(count, rank, parts.firstTestsAll ? 1 : size)
   const part =
-    known ??
+    knownScore ??
     (await borrowVector(parts, async (averaged) => {
       averaged.write((mean.point ?? mean.model).values)
       if (mean.state) runner.state?.write(mean.state.values)
@@ -59,7 +59,7 @@ export async function testAveraged(
     }))
   // Each image of the strip is in the part of one worker only. The others add zeros for it, so the
   // sum is that worker's prediction.
-  const ofStrip = selectPredictions(
+  const stripPredictions = selectPredictions(
     part,
     parts.strip.map((position) => position - first),
   )
@@ -70,25 +70,25 @@ export async function testAveraged(
     ...disagreement,
     errors: part.errors,
     confusion: part.confusion,
-    classes: testIsOwn ? [] : ofStrip.classes,
-    probabilities: testIsOwn ? [] : ofStrip.probabilities,
+    classes: testIsOwn ? [] : stripPredictions.classes,
+    probabilities: testIsOwn ? [] : stripPredictions.probabilities,
   })
-  const summed = (mean: number) => mean * size
-  const counted = recoverIntegerSum(size)
+  const toSum = (mean: number) => mean * size
+  const toCount = recoverIntegerSum(size)
   return {
     /** The predicted classes of this worker's part of the examples. */
     ownPredictions: part.classes,
     score: {
-      confusion: Uint32Array.from(means.confusion, counted),
-      lossSum: summed(means.lossSum[0]),
-      errors: Array.from(means.errors, summed),
-      tested: counted(means.tested[0]),
+      confusion: Uint32Array.from(means.confusion, toCount),
+      lossSum: toSum(means.lossSum[0]),
+      errors: Array.from(means.errors, toSum),
+      tested: toCount(means.tested[0]),
     },
     strip: testIsOwn
-      ? ofStrip
+      ? stripPredictions
       : {
-          classes: Uint8Array.from(means.classes, counted),
-          probabilities: means.probabilities.map(summed),
+          classes: Uint8Array.from(means.classes, toCount),
+          probabilities: means.probabilities.map(toSum),
         },
     agreement: {
       ...measureConsensus(vectors, means),
@@ -110,16 +110,21 @@ export async function testClients(
   const { labels, owners } = clients
   const [first, end] = findTestRange(labels.length, communicator.rank, communicator.size)
   const { classes } = await scoreModel(parts, model, first, end, clients)
-  const right = new Float32Array(owners[owners.length - 1] + 1)
-  for (let i = first; i < end; i++) if (classes[i - first] === labels[i]) right[owners[i]]++
-  await communicator.average([asEvaluationArray(right)])
-  const own = new Uint32Array(right.length)
-  for (const owner of owners) own[owner]++
-  const accuracies = right
-    .map((mean, client) => recoverIntegerSum(communicator.size)(mean) / own[client])
+  const correctByClient = new Float32Array(owners[owners.length - 1] + 1)
+  for (let i = first; i < end; i++)
+    if (classes[i - first] === labels[i]) correctByClient[owners[i]]++
+  await communicator.average([asEvaluationArray(correctByClient)])
+  const examplesByClient = new Uint32Array(correctByClient.length)
+  for (const owner of owners) examplesByClient[owner]++
+  const accuracies = correctByClient
+    .map((mean, client) => recoverIntegerSum(communicator.size)(mean) / examplesByClient[client])
     .sort()
-  const below = (share: number) => accuracies[Math.floor(share * (accuracies.length - 1))]
-  return { clientsLow: below(0.1), clientsMedian: below(0.5), clientsHigh: below(0.9) }
+  const findQuantile = (share: number) => accuracies[Math.floor(share * (accuracies.length - 1))]
+  return {
+    clientsLow: findQuantile(0.1),
+    clientsMedian: findQuantile(0.5),
+    clientsHigh: findQuantile(0.9),
+  }
 }
 
 /**
@@ -142,13 +147,13 @@ async function averageLists<Name extends string>(
   lists: Record<Name, ArrayLike<number>>,
 ) {
   const entries = Object.entries<ArrayLike<number>>(lists)
-  const all = Float32Array.from(entries.flatMap(([, list]) => Array.from(list)))
-  await communicator.average([asEvaluationArray(all)])
+  const joinedValues = Float32Array.from(entries.flatMap(([, list]) => Array.from(list)))
+  await communicator.average([asEvaluationArray(joinedValues)])
   const means = {} as Record<Name, Float32Array>
-  let at = 0
+  let offset = 0
   for (const [name, { length }] of entries) {
-    means[name as Name] = all.subarray(at, at + length)
-    at += length
+    means[name as Name] = joinedValues.subarray(offset, offset + length)
+    offset += length
   }
   return means
 }

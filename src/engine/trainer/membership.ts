@@ -11,7 +11,7 @@
 
 import { findPartnerKind } from '../algorithms/index.ts'
 import type { Communicator, RoundArray } from './communicator.ts'
-import { attempt } from './interruptions.ts'
+import { runInterruptibly } from './interruptions.ts'
 import type { JoinKind } from './trainer-options.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
@@ -34,7 +34,7 @@ type Averaging = (arrays: RoundArray[]) => Promise<void>
 export async function settleInRoster(parts: TrainerParts): Promise<void> {
   await restartForSecureAggregation(parts)
   while (!parts.progress.isStopped) {
-    const outcome = await attempt(parts, () => settleOnce(parts))
+    const outcome = await runInterruptibly(parts, () => settleOnce(parts))
     if (outcome !== 'interrupted') return
   }
 }

@@ -48,9 +48,9 @@ export function computeRegressionMetrics(
   count: number,
   deviation = 1,
 ) {
-  const spread = squares - (total * total) / count
+  const totalSquares = squares - (total * total) / count
   return {
-    r2: spread > MIN_SPREAD * squares ? 1 - squaredErrors / spread : 0,
+    r2: totalSquares > MIN_SPREAD * squares ? 1 - squaredErrors / totalSquares : 0,
     rmse: deviation * Math.sqrt(squaredErrors / count),
     mae: (deviation * absoluteErrors) / count,
   }
@@ -64,8 +64,8 @@ export function computeRegressionMetrics(
 export function computeExplainedVariance(confusion: readonly Uint32Array[]): number {
   const counts = confusion.map((row) => sum(row))
   const mean = sum(counts.map((count, step) => count * step)) / sum(counts)
-  const squares = (weights: ArrayLike<number>, from: number) =>
-    sum(Array.from(weights, (count, step) => count * (step - from) * (step - from)))
-  const spread = squares(counts, mean)
-  return spread === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / spread)
+  const squares = (weights: ArrayLike<number>, center: number) =>
+    sum(Array.from(weights, (count, step) => count * (step - center) * (step - center)))
+  const totalSquares = squares(counts, mean)
+  return totalSquares === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / totalSquares)
 }

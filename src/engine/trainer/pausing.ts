@@ -2,7 +2,7 @@
 
 import { stepsPerRound } from '../algorithms/index.ts'
 import { yieldToMessages } from '../base/yield.ts'
-import { attempt } from './interruptions.ts'
+import { runInterruptibly } from './interruptions.ts'
 import { saveForReturn } from './saving.ts'
 import { flushStepReports } from './step-reports.ts'
 import type { TrainerParts } from './trainer-parts.ts'
@@ -35,7 +35,7 @@ export class PauseGate {
 
     const startedMs = performance.now()
     while (this.mustPause()) {
-      const outcome = await attempt(this.parts, () => this.reportLastSteps())
+      const outcome = await runInterruptibly(this.parts, () => this.reportLastSteps())
       // The pause may have been lifted while a GPU was being waited for.
       if (outcome !== 'interrupted' && this.mustPause()) await this.sleep()
     }

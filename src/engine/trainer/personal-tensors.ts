@@ -12,7 +12,7 @@ import { sharedPart, sizeOfGroup } from '../models/groups.ts'
 import { localStep, tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
-import { SNAPSHOT_MS } from './recoverable-device.ts'
+import { SNAPSHOT_INTERVAL_MS } from './recoverable-device.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /** As plain data. */
@@ -161,7 +161,7 @@ export class PersonalTensors {
     if (!this.personal) return
     const { x, g, takeStep } = this.personal
     await takeStep(x, g.setPart(0, this.gradient, into.size, g.size), { learningRate })
-    if (!x.gpu || performance.now() - this.savedAtMs < SNAPSHOT_MS) return
+    if (!x.gpu || performance.now() - this.savedAtMs < SNAPSHOT_INTERVAL_MS) return
     this.savedAtMs = performance.now()
     void this.saveOrRecall()
   }

@@ -1,4 +1,4 @@
-import { RELAPSE_MS } from '../backends/gpu.ts'
+import { REPEATED_LOSS_MS } from '../backends/gpu.ts'
 import { LabError } from '../base/errors.ts'
 import type { Vector } from '../base/vector.ts'
 import type { DeviceObjects, Recovery, Snapshot } from './worker-state.ts'
@@ -7,7 +7,7 @@ import type { DeviceObjects, Recovery, Snapshot } from './worker-state.ts'
  * Time between copies of the model to the host when no round brings it there. Steps since the last
  * copy are lost with a device.
  */
-export const SNAPSHOT_MS = 1_000
+export const SNAPSHOT_INTERVAL_MS = 1_000
 
 /**
  * The part of a worker that lives on a device. If the device is lost, the worker continues on
@@ -37,9 +37,9 @@ export class RecoverableDevice {
     return this.recovery !== null && !this.device.usable()
   }
 
-  /** Returns true once whenever SNAPSHOT_MS have passed without a copy of the model. */
+  /** Returns true once whenever SNAPSHOT_INTERVAL_MS have passed without a copy of the model. */
   isSnapshotDue(): boolean {
-    if (!this.recovery || performance.now() - this.snapshotMs < SNAPSHOT_MS) return false
+    if (!this.recovery || performance.now() - this.snapshotMs < SNAPSHOT_INTERVAL_MS) return false
     this.snapshotMs = performance.now()
     return true
   }
@@ -68,7 +68,7 @@ export class RecoverableDevice {
     const reason = cause instanceof Error ? cause.message : String(cause)
     const now = performance.now()
     if (!this.recovery) throw cause
-    if (now - this.lostMs < RELAPSE_MS && !this.recovery.fallsBack)
+    if (now - this.lostMs < REPEATED_LOSS_MS && !this.recovery.fallsBack)
       throw new LabError(
         'backend',
         `${reason}. Device lost twice within a minute: start again with another backend, such as simd, which uses the CPU`,

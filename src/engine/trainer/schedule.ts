@@ -1,7 +1,7 @@
 import cos from '@stdlib/math-base-special-cos'
 import type { RunConfig } from '../settings/fields/index.ts'
 
-const HIGHEST_AT = 0.23
+const TRIANGLE_PEAK_AT = 0.23
 
 /**
  * Returns the learning rate of a gradient step (0-based). Schedules change per epoch, as in the
@@ -28,10 +28,10 @@ export function computeLearningRate(
  * Rises from 0.2 to 1 over the first 23 % of a run, and falls to 0.07, as in K. Jordan, arXiv
  * 2404.00498.
  */
-const triangle = (progress: number): number =>
-  progress < HIGHEST_AT
-    ? 0.2 + (0.8 * progress) / HIGHEST_AT
-    : 1 - (0.93 * (progress - HIGHEST_AT)) / (1 - HIGHEST_AT)
+const computeTriangleFactor = (progress: number): number =>
+  progress < TRIANGLE_PEAK_AT
+    ? 0.2 + (0.8 * progress) / TRIANGLE_PEAK_AT
+    : 1 - (0.93 * (progress - TRIANGLE_PEAK_AT)) / (1 - TRIANGLE_PEAK_AT)
 
 function computeScheduleFactor(schedule: RunConfig['schedule'], progress: number): number {
   switch (schedule) {
@@ -43,7 +43,7 @@ function computeScheduleFactor(schedule: RunConfig['schedule'], progress: number
       if (progress < 0.5) return 1
       return progress < 0.75 ? 0.1 : 0.01
     case 'triangle':
-      return triangle(progress)
+      return computeTriangleFactor(progress)
     case 'linear':
       return 1 - progress
     default:

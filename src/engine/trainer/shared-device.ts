@@ -43,15 +43,15 @@ export class SharedDevice {
     rounds: DryRounds,
     exchanged: Exchanged,
     weight?: number,
-    of?: readonly number[],
+    ranks?: readonly number[],
   ): Promise<void> {
     return this.runRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
       await rounds.dryAverage(
         listShapes(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }),
-        of,
+        ranks,
       )
       if (posts.means) return posts.means.forEach((mean, k) => void vectors[k].set(mean))
-      const parts = (of ?? [...Array(rounds.size).keys()]).map((rank) => getPost(posts, rank))
+      const parts = (ranks ?? [...Array(rounds.size).keys()]).map((rank) => getPost(posts, rank))
       const total = parts.reduce((sum, part) => sum + part.weight, 0)
       writeWeightedSums(
         vectors,
@@ -89,8 +89,8 @@ export class SharedDevice {
   }
 
   private copyVector(vector: Vector): Vector {
-    const at = this.freeVectors.findLastIndex(({ size }) => size === vector.size)
-    const copy = at < 0 ? vector.gpu?.zerosLike() : this.freeVectors.splice(at, 1)[0]
+    const freeIndex = this.freeVectors.findLastIndex(({ size }) => size === vector.size)
+    const copy = freeIndex < 0 ? vector.gpu?.zerosLike() : this.freeVectors.splice(freeIndex, 1)[0]
     if (!copy) throw new TypeError('expected a vector on a GPU')
     return copy.set(vector)
   }

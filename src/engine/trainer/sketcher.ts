@@ -18,10 +18,10 @@ import { findRoundEnd } from '../settings/rounds.ts'
 import type { SketchEvent } from './events.ts'
 
 /** Gradient and direction are means over this many steps, since one mini-batch is mostly noise. */
-const WINDOW = 10
+const WINDOW_STEPS = 10
 const REPORTS = { ofAllWorkers: 600, min: 20, max: 150, valuesForEach: 200_000 }
 
-export function whyNoSketches(run: RunConfig): string | null {
+export function findReasonAgainstSketches(run: RunConfig): string | null {
   if (run.privacy.id !== 'none')
     return 'Protected runs send no sketches, since these would reveal what the protection hides.'
   if (userDataOf(run))
@@ -35,16 +35,16 @@ export function whyNoSketches(run: RunConfig): string | null {
  * further apart.
  */
 export function listSketchedSteps(run: RunConfig, parameters: number): number[] {
-  const affordable = Math.min(
+  const affordableCount = Math.min(
     REPORTS.max,
     REPORTS.ofAllWorkers / run.workers,
     (parameters * run.steps) / REPORTS.valuesForEach,
   )
-  const count = Math.max(REPORTS.min, Math.floor(affordable))
-  const later = Array.from({ length: count }, (_, k) =>
+  const count = Math.max(REPORTS.min, Math.floor(affordableCount))
+  const laterSteps = Array.from({ length: count }, (_, k) =>
     findRoundEnd(run, (run.steps * (k + 1) * (k + 1)) / (count * count)),
   )
-  return [...new Set([1, 2, ...later].map((step) => Math.min(step, run.steps)))].sort(
+  return [...new Set([1, 2, ...laterSteps].map((step) => Math.min(step, run.steps)))].sort(
     (a, b) => a - b,
   )
 }
@@ -83,13 +83,13 @@ export class Sketcher {
    * Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no
    * read-back for them.
    */
-  async step(plain: StepContext): Promise<void> {
+  async step(plainContext: StepContext): Promise<void> {
     const context = {
-      ...plain,
-      gradient: (at: Vector) => plain.gradient(at).finally(() => void this.flush()),
+      ...plainContext,
+      gradient: (at: Vector) => plainContext.gradient(at).finally(() => void this.flush()),
     }
     const step = context.step + 1
-    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW))
+    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW_STEPS))
       return this.algorithm.step(context)
     const [buffer] = this.buffers.reverse()
     await watchedStep(this.algorithm, context, (mark, vector) =>
@@ -123,19 +123,20 @@ export class Sketcher {
       values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE),
     ])
     const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
-    const each = 2 * SKETCH_SIZE
-    const kept = this.recent.value.slice(0, (WINDOW - 1) * each)
-    const recent = new Float32Array(each + kept.length)
+    const floatsPerStep = 2 * SKETCH_SIZE
+    const olderSketches = this.recent.value.slice(0, (WINDOW_STEPS - 1) * floatsPerStep)
+    const recent = new Float32Array(floatsPerStep + olderSketches.length)
     for (const [k, part] of [
       sketches.gradient,
       directionOf(sketches, learningRate),
-      kept,
+      olderSketches,
     ].entries())
       recent.set(part, k * SKETCH_SIZE)
     this.recent.value = recent
     if (!this.reportSteps.includes(step)) return
-    const mean = new Float32Array(each)
-    for (let k = 0; k < recent.length; k++) mean[k % each] += (recent[k] * each) / recent.length
+    const mean = new Float32Array(floatsPerStep)
+    for (let k = 0; k < recent.length; k++)
+      mean[k % floatsPerStep] += (recent[k] * floatsPerStep) / recent.length
     const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(
       encodeSketch,
     )

@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { batchOf } from '../../extras/measure/device/device-speed.ts'
-import { openSimd } from '../backends/simd/backend.ts'
+import { openSimdBackend } from '../backends/simd/backend.ts'
 import { sum } from '../base/sums.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import type { StoredImages } from '../data/stored-images.ts'
@@ -19,7 +19,7 @@ const views = [
 it.each([3, 70, 300])(
   'decides by the weighted mean of six views of each of %i images',
   async (count) => {
-    const backend = await openSimd({
+    const backend = await openSimdBackend({
       name: 'simd',
       reason: 'a test',
       adapter: null,

@@ -18,10 +18,10 @@ interface View {
  * Several views of a small batch are computed at once, because each call sends the whole model to
  * the threads that help.
  */
-const MAX_VIEWED = 256
+const MAX_IMAGES_PER_CALL = 256
 
-const straight: View = { crop: [0, 0, 0], weight: 2 }
-const shifted: View[] = [
+const centerView: View = { crop: [0, 0, 0], weight: 2 }
+const shiftedViews: View[] = [
   { crop: [-1, -1, 2], weight: 1 },
   { crop: [1, 1, 2], weight: 1 },
 ]
@@ -31,7 +31,7 @@ const mirrorView = ({ crop: [down, right, flags], weight }: View): View => ({
 })
 
 function listViews(count: ViewCount, canFlip: boolean): View[] {
-  const views = count === 6 ? [straight, ...shifted] : [straight]
+  const views = count === 6 ? [centerView, ...shiftedViews] : [centerView]
   return count > 1 && canFlip ? [...views, ...views.map(mirrorView)] : views
 }
 
@@ -47,27 +47,31 @@ export async function evaluateViews(
 ): Promise<EvaluationResult> {
   const { classes } = runner.model
   const views = listViews(count, canFlip)
-  const weights = views.reduce((sum, { weight }) => sum + weight, 0)
-  const all = new Float32Array(labels.length * classes)
-  const together = Math.max(1, Math.floor(MAX_VIEWED / labels.length))
-  for (let first = 0; first < views.length; first += together) {
-    const some = views.slice(first, first + together)
+  const totalWeight = views.reduce((sum, { weight }) => sum + weight, 0)
+  const meanLogits = new Float32Array(labels.length * classes)
+  const viewsPerCall = Math.max(1, Math.floor(MAX_IMAGES_PER_CALL / labels.length))
+  for (let first = 0; first < views.length; first += viewsPerCall) {
+    const viewsOfCall = views.slice(first, first + viewsPerCall)
     // A test image can be cropped itself, so the view comes on top.
     const crops = Int8Array.from(
-      some.flatMap(({ crop }) =>
+      viewsOfCall.flatMap(({ crop }) =>
         Array.from(images.crops, (value, i) =>
           i % 3 === 2 ? value ^ crop[2] : value + crop[i % 3],
         ),
       ),
     )
-    const repeated = (bytes: Uint8Array) => concatBytes(...some.map(() => bytes))
+    const repeatForViews = (bytes: Uint8Array) => concatBytes(...viewsOfCall.map(() => bytes))
     const logits = await runner.logits(
       at,
-      { images: { ...images, bytes: repeated(images.bytes), crops }, labels: repeated(labels) },
+      {
+        images: { ...images, bytes: repeatForViews(images.bytes), crops },
+        labels: repeatForViews(labels),
+      },
       'evaluation',
     )
-    for (const [v, { weight }] of some.entries())
-      for (let i = 0; i < all.length; i++) all[i] += (weight * logits[v * all.length + i]) / weights
+    for (const [v, { weight }] of viewsOfCall.entries())
+      for (let i = 0; i < meanLogits.length; i++)
+        meanLogits[i] += (weight * logits[v * meanLogits.length + i]) / totalWeight
   }
   const result = {
     predictions: new Uint8Array(labels.length),
@@ -75,7 +79,7 @@ export async function evaluateViews(
     lossSum: 0,
   }
   for (const [i, label] of labels.entries()) {
-    const logits = all.subarray(i * classes, (i + 1) * classes)
+    const logits = meanLogits.subarray(i * classes, (i + 1) * classes)
     const largest = Math.max(...logits)
     const sum = logits.reduce((total, value) => total + exp(value - largest), 0)
     result.predictions[i] = logits.indexOf(largest)

@@ -1,3 +1,7 @@
+/*
+ * A trained model as files store it, and how a new run begins from one.
+ */
+
 import { LabError, shortened } from '../base/errors.ts'
 import { backbone } from '../data/backbone.ts'
 import { type ImageShape, ownImageSizes } from '../data/dataset.ts'
@@ -18,7 +22,7 @@ import type { Snapshot } from './worker-state.ts'
  * How a program has passed its data to the library, so that `predict` takes and answers in the same
  * way.
  */
-export interface AsGiven {
+export interface LibraryInputFormat {
   /** absent: strings */
   labels?: 'boolean' | 'number'
   /** of rows that were arrays */
@@ -32,7 +36,7 @@ export interface TrainedModel extends RunInputFormat, Partial<Lora> {
   whitening?: boolean
   /** those of `own-layers`, as JSON */
   layers?: string
-  given?: AsGiven
+  given?: LibraryInputFormat
   /** absent in files of release 0.2.0 */
   provenance?: Provenance
   /** the parameters, followed by the running statistics if the model has any */
@@ -74,14 +78,16 @@ export interface Tensor {
 
 /** Returns the named parts of a model's weights. */
 export function listTensors(model: Model, weights: Float32Array): Tensor[] {
-  const tensor = ({ name, size }: Parameter | StateSlot, offset: number, shape: number[]) => ({
+  const sliceTensor = ({ name, size }: Parameter | StateSlot, offset: number, shape: number[]) => ({
     name,
     shape,
     values: weights.subarray(offset, offset + size),
   })
   return [
-    ...model.parameters.map((parameter) => tensor(parameter, parameter.offset, parameter.shape)),
-    ...model.state.map((slot) => tensor(slot, model.size + slot.offset, [slot.size])),
+    ...model.parameters.map((parameter) =>
+      sliceTensor(parameter, parameter.offset, parameter.shape),
+    ),
+    ...model.state.map((slot) => sliceTensor(slot, model.size + slot.offset, [slot.size])),
   ]
 }
 
@@ -140,20 +146,20 @@ export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): 
       'model',
       `the trained model takes images of ${trained.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${suggestImageSize(trained, config)}`,
     )
-  const before = buildTrainedModel(trained)
+  const trainedGraph = buildTrainedModel(trained)
   const model = buildTrainedModel({ ...trained, classNames })
-  const state = model.stateSize > 0 ? trained.weights.slice(before.size) : null
+  const state = model.stateSize > 0 ? trained.weights.slice(trainedGraph.size) : null
   if (
     isTextModel(trained.model) ||
     JSON.stringify(trained.classNames) === JSON.stringify(classNames)
   )
     return { parameters: trained.weights.slice(0, model.size), state }
   const parameters = initialParameters(model, config.seed)
-  const last = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
-  const known = new Map(
-    listTensors(before, trained.weights).map(({ name, values }) => [name, values]),
+  const lastLayerPrefix = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
+  const trainedTensors = new Map(
+    listTensors(trainedGraph, trained.weights).map(({ name, values }) => [name, values]),
   )
   for (const { name, offset } of model.parameters)
-    if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
+    if (!name.startsWith(lastLayerPrefix)) parameters.set(trainedTensors.get(name) ?? [], offset)
   return { parameters, state }
 }

@@ -9,7 +9,7 @@
 import { findNextEvaluation, hasQuickEvaluations } from '../settings/rounds.ts'
 import { RosterChanged } from './communicator.ts'
 import { evaluateWorker } from './evaluate-worker.ts'
-import { attempt } from './interruptions.ts'
+import { runInterruptibly } from './interruptions.ts'
 import { settleInRoster } from './membership.ts'
 import { PauseGate } from './pausing.ts'
 import { saveWorker } from './saving.ts'
@@ -41,7 +41,7 @@ export class Trainer {
       // After workers have come or gone, all *settle*: they agree on the step and repair their
       // state.
       const outcome = communicator.settled
-        ? await attempt(this.parts, () => this.trainAndEvaluate())
+        ? await runInterruptibly(this.parts, () => this.trainAndEvaluate())
         : 'interrupted'
       if (outcome === 'interrupted') await settleInRoster(this.parts)
     }
@@ -99,7 +99,7 @@ export class Trainer {
   private async finish(): Promise<boolean> {
     const { progress, reporter } = this.parts
     while (!progress.isStopped) {
-      const evaluation = await attempt(this.parts, () => evaluateWorker(this.parts))
+      const evaluation = await runInterruptibly(this.parts, () => evaluateWorker(this.parts))
       if (evaluation !== 'interrupted' && evaluation.averaged) {
         reporter.reportFinished(progress.step, evaluation.averaged.parameters)
         return true

@@ -1,5 +1,5 @@
 import { openDB } from 'idb'
-import { TURN_PATIENCE_MS, type TuningStore } from '../../../engine/index.ts'
+import { TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../../engine/index.ts'
 import { answered, reopened } from '../../base/database.ts'
 import { usableLocks } from '../../base/locks.ts'
 
@@ -26,7 +26,7 @@ export const browserTunings: TuningStore = {
       locks
         .request(
           'tabswarm autotuning',
-          { signal: AbortSignal.timeout(TURN_PATIENCE_MS) },
+          { signal: AbortSignal.timeout(TUNING_TURN_TIMEOUT_MS) },
           () => new Promise<void>(resolve),
         )
         .catch(reject)

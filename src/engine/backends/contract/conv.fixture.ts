@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import { type ConvShape, tapsOf } from '../../plan/operations.ts'
+import { type ConvShape, countTaps } from '../../plan/operations.ts'
 import { isWgsl } from '../choose.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
@@ -30,7 +30,7 @@ export function convContract(target: Target): void {
     const [inputs, outputs] = [channels / groups, outChannels / groups]
     const [xs, ws] = [
       noise(random, batch * height * width * channels),
-      noise(random, tapsOf(shape) * inputs * outChannels),
+      noise(random, countTaps(shape) * inputs * outChannels),
     ]
     const [bs, residual, dys, before] = [
       noise(random, outChannels),

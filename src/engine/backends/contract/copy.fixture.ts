@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Box, cropped, reversed, transposed } from '../../plan/boxes.ts'
+import { type Box, createCropBox, createTransposeBox, reverseBox } from '../../plan/boxes.ts'
 import type { Target } from './target.fixture.ts'
 import { Trial } from './trial.fixture.ts'
 
@@ -32,8 +32,8 @@ export function copyContract(target: Target): void {
       trial.output(xs.length),
     ]
     const outcome = await trial.run([
-      { op: 'copy', box, clears: true, x, y },
-      { op: 'copy', box: reversed(box), clears: true, x: dy, y: dx },
+      { op: 'copy', box, clearsRest: true, x, y },
+      { op: 'copy', box: reverseBox(box), clearsRest: true, x: dy, y: dx },
     ])
     const places = Array.from(dys, (_, place) => placeOf(source(indexOf(place, yShape)), xShape))
     expect([...outcome.of(y)]).toEqual(places.map((place) => xs[place] ?? 0))
@@ -50,7 +50,7 @@ export function copyContract(target: Target): void {
       { of: [2, 3], from: [0, 5], step: [1, 1], shape: [2, 2] },
       { of: [1, 3], from: [0, 2], step: [1, 1], shape: [1, 4] },
     ])('$shape out of $of, from $from in steps of $step', ({ of, from, step, shape }) =>
-      check(cropped(of, shape, from, step), of, shape, (index) =>
+      check(createCropBox(of, shape, from, step), of, shape, (index) =>
         index.map((i, k) => from[k] + i * step[k]),
       ),
     )
@@ -60,7 +60,7 @@ export function copyContract(target: Target): void {
       { of: [2, 3, 2, 4, 5], order: [0, 4, 3, 2, 1] },
     ])('$of in the order $order', ({ of, order }) => {
       const shape = order.map((axis) => of[axis])
-      return check(transposed(of, shape, order), of, shape, (index) =>
+      return check(createTransposeBox(of, shape, order), of, shape, (index) =>
         of.map((_, axis) => index[order.indexOf(axis)]),
       )
     })
@@ -74,8 +74,8 @@ export function copyContract(target: Target): void {
       const y = trial.output(rows * all)
       const outcome = await trial.run(
         widths.map((width, i) => {
-          const box = cropped([rows, width], [rows, all], [0, -i * widths[0]])
-          return { op: 'copy', box, clears: false, x: trial.input(counting(rows * width)), y }
+          const box = createCropBox([rows, width], [rows, all], [0, -i * widths[0]])
+          return { op: 'copy', box, clearsRest: false, x: trial.input(counting(rows * width)), y }
         }),
       )
       const rowOf = (row: number) =>

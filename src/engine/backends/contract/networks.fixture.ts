@@ -13,7 +13,7 @@ import { encodingMlp } from '../../models/rows.ts'
 import type { AttentionMask, Init, Model, ModelExtras, Parameter } from '../../models/types.ts'
 import { chooseBackend } from '../choose.ts'
 import { openBackend } from '../index.ts'
-import { partOf } from '../parts.ts'
+import { sliceBatch } from '../parts.ts'
 import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'
@@ -292,7 +292,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         seeds: Uint32Array.from({ length: 11 }, () => random.bits()),
       }
       const learned = async (first: number, count: number) => {
-        await runner.gradient(x, partOf(model, batch, { first, count }), g)
+        await runner.gradient(x, sliceBatch(model, batch, { first, count }), g)
         return { gradient: await g.read(), loss: await runner.loss() }
       }
       const alone = []

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import type { ConvShape, Norm, Operation, Region } from '../../plan/operations.ts'
-import { pairUp } from '../../plan/pairs.ts'
+import { pairFusableOperations } from '../../plan/pairs.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
@@ -20,7 +20,7 @@ export function pairsContract(target: Target): void {
    * Returns what the operations give one by one. @param operations two pairs, forward and backward
    */
   async function check(trial: Trial, operations: Operation[], results: Region[]) {
-    expect(pairUp(operations).map(({ length }) => length)).toEqual([2, 2])
+    expect(pairFusableOperations(operations).map(({ length }) => length)).toEqual([2, 2])
     // If another operation reads the value between the two, they are not paired.
     const apart = operations.flatMap((operation): Operation[] => {
       const between =

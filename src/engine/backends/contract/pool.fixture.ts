@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { sum } from '../../base/sums.ts'
-import { tapsOf, type WindowShape } from '../../plan/operations.ts'
+import { countTaps, type WindowShape } from '../../plan/operations.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
@@ -90,7 +90,7 @@ export function poolContract(target: Target): void {
         const means = (of: Values) =>
           windows.map(
             (places) =>
-              sum(places.map((at) => of[at])) / (countsPadding ? tapsOf(shape) : places.length),
+              sum(places.map((at) => of[at])) / (countsPadding ? countTaps(shape) : places.length),
           )
         expectClose(outcome.of(mean), means(xs), 'mean')
         expectClose(outcome.of(dMean), slopes(means, xs, dys), 'gradient of the mean')

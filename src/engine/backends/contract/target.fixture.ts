@@ -2,7 +2,7 @@ import type { NetworkPlan } from '../../plan/compile.ts'
 import type { Region } from '../../plan/operations.ts'
 import { chooseBackend } from '../choose.ts'
 import { openBackend } from '../index.ts'
-import type { Backend, BackendName, CompiledName } from '../types.ts'
+import type { Backend, BackendName, CompiledBackendName } from '../types.ts'
 
 /** The memory of a plan, before or after it runs. */
 export interface Contents {
@@ -29,7 +29,7 @@ export function backendOf(name: BackendName): Promise<Backend> {
  * A device that runs compiled plans. All devices of the engine must pass the tests in this folder.
  */
 export interface Target {
-  name: CompiledName
+  name: CompiledBackendName
   /**
    * Runs a plan twice with the same contents, so that the memory that kernels share is dirty the
    * second time.

@@ -105,7 +105,7 @@ export class Trial {
       operations,
       memory: {
         slots: regions.map((region) => region.size + GUARD),
-        slotOf: new Map(regions.map(({ id }) => [id, id])),
+        slotByRegion: new Map(regions.map(({ id }) => [id, id])),
       },
       images: regions[0],
       logits: regions[0],

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import type { Message } from '../../base/message.ts'
 import { randomStream } from '../../base/random.ts'
 import type { Vector, VectorSpace } from '../../base/vector.ts'
-import { plainVectors } from '../plain/vector.ts'
+import { createPlainVectorSpace } from '../plain/vector.ts'
 import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'
@@ -142,7 +142,7 @@ export function vectorContract({ name: target }: Target): void {
   })
 
   async function expectAsPlain(size: number, operations: VectorOperation[]): Promise<void> {
-    const expected = await apply(plainVectors(size), operations)
+    const expected = await apply(createPlainVectorSpace(size), operations)
     const found = await apply(backend.vectors(size), operations)
     // A device may multiply and add with a single rounding.
     for (const [i, values] of found.entries())
@@ -165,7 +165,7 @@ export function vectorContract({ name: target }: Target): void {
     it('divide by root mean squares as plain vectors do, and on the CPU to the bit', () =>
       fc.assert(
         fc.asyncProperty(adaptiveSteps, async ({ size, gradients, epsilon }) => {
-          const expected = await adapt(plainVectors(size), gradients, epsilon)
+          const expected = await adapt(createPlainVectorSpace(size), gradients, epsilon)
           const found = await adapt(backend.vectors(size), gradients, epsilon)
           if (target === 'wgsl') expectClose(found, expected, 'v', { terms: 1 })
           else expect(found).toEqual(expected)
@@ -179,7 +179,7 @@ export function vectorContract({ name: target }: Target): void {
         const random = randomStream(size)
         const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
         const [found, expected] = await Promise.all(
-          [backend, { vectors: plainVectors }].map(async (of) => {
+          [backend, { vectors: createPlainVectorSpace }].map(async (of) => {
             const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
             skip(!v.sketchInto, 'this backend has no sketches')
             v.write(values)
@@ -207,20 +207,22 @@ export function vectorContract({ name: target }: Target): void {
       return fc.assert(
         fc.asyncProperty(cases, async ({ values, threshold, most, start, stride }) => {
           const [found, expected] = await Promise.all(
-            [backend.vectors(values.length), plainVectors(values.length)].map(async (space) => {
-              const v = space.zeros()
-              v.write(Float32Array.from(values))
-              const results = {
-                sample: await v.sample(
-                  start % values.length,
-                  stride,
-                  Math.ceil(values.length / stride),
-                ),
-                reaching: await v.reaching(threshold, most),
-              }
-              v.dispose()
-              return results
-            }),
+            [backend.vectors(values.length), createPlainVectorSpace(values.length)].map(
+              async (space) => {
+                const v = space.zeros()
+                v.write(Float32Array.from(values))
+                const results = {
+                  sample: await v.sample(
+                    start % values.length,
+                    stride,
+                    Math.ceil(values.length / stride),
+                  ),
+                  reaching: await v.reaching(threshold, most),
+                }
+                v.dispose()
+                return results
+              },
+            ),
           )
           expect(found).toEqual(expected)
         }),

@@ -5,8 +5,8 @@ import type { Vector, VectorSpace } from '../../base/vector.ts'
 import { chooseBackend } from '../choose.ts'
 import { adapt, adaptiveSteps } from '../contract/vector.fixture.ts'
 import { openBackend } from '../index.ts'
-import { tfjsVectors } from '../tfjs/vector.ts'
-import { plainVectors } from './vector.ts'
+import { createTfjsVectorSpace } from '../tfjs/vector.ts'
+import { createPlainVectorSpace } from './vector.ts'
 
 const SIZE = 7
 let tfjs: VectorSpace
@@ -72,7 +72,7 @@ describe('plain vectors', () => {
         fc.array(operation, { maxLength: 12 }),
         async (first, second, operations) => {
           const results = await Promise.all(
-            [tfjs, plainVectors(SIZE)].map(async (space) => {
+            [tfjs, createPlainVectorSpace(SIZE)].map(async (space) => {
               const [v, w] = [space.zeros(), space.zeros()]
               v.write(first)
               w.write(second)
@@ -93,22 +93,22 @@ describe('plain vectors', () => {
   it('divide by root mean squares as tfjs vectors do, to the bit', () =>
     fc.assert(
       fc.asyncProperty(adaptiveSteps, async ({ size, gradients, epsilon }) => {
-        expect(await adapt(plainVectors(size), gradients, epsilon)).toEqual(
-          await adapt(tfjsVectors(size), gradients, epsilon),
+        expect(await adapt(createPlainVectorSpace(size), gradients, epsilon)).toEqual(
+          await adapt(createTfjsVectorSpace(size), gradients, epsilon),
         )
       }),
       { numRuns: 60 },
     ))
 
   it('give copies, keep none of the arrays they are given, and refuse other sizes', async () => {
-    const v = plainVectors(2).zeros()
+    const v = createPlainVectorSpace(2).zeros()
     const given = Float32Array.of(1, 2)
     v.write(given)
     given[0] = 9
     const read = await v.read()
     read[1] = 9
     expect([...(await v.read())]).toEqual([1, 2])
-    expect(() => v.add(1, plainVectors(3).zeros())).toThrow('2 and 3')
+    expect(() => v.add(1, createPlainVectorSpace(3).zeros())).toThrow('2 and 3')
     expect(() => v.write(new Float32Array(3))).toThrow('2')
     expect(() => v.addMessage(1, { kind: 'dense', size: 3, values: new Float32Array(3) })).toThrow(
       RangeError,

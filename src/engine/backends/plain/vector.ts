@@ -1,4 +1,7 @@
-/* Vectors in ordinary arrays, and what other backends do with values that they have on the host. */
+/*
+ * A `Vector` in an ordinary array (base/vector.ts describes each method), and the functions that
+ * other backends use on values that they have read back.
+ */
 
 import { eachValue, type Message } from '../../base/message.ts'
 import { sketchOf } from '../../base/sketch.ts'
@@ -27,14 +30,14 @@ class PlainVector implements Vector {
   }
 
   add(a: number, w: Vector): this {
-    const other = this.other(w)
+    const other = this.requireSameSize(w)
     const factor = Math.fround(a)
     for (let i = 0; i < this.size; i++) this.values[i] += Math.fround(factor * other[i])
     return this
   }
 
   addSquare(a: number, w: Vector): this {
-    const other = this.other(w)
+    const other = this.requireSameSize(w)
     const factor = Math.fround(a)
     for (let i = 0; i < this.size; i++)
       this.values[i] += Math.fround(factor * Math.fround(other[i] * other[i]))
@@ -42,10 +45,12 @@ class PlainVector implements Vector {
   }
 
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
-    const [above, below] = [this.other(u), this.other(w)]
-    const [factor, least] = [Math.fround(a), Math.fround(epsilon)]
+    const [numerators, squares] = [this.requireSameSize(u), this.requireSameSize(w)]
+    const [factor, roundedEpsilon] = [Math.fround(a), Math.fround(epsilon)]
     for (let i = 0; i < this.size; i++) {
-      const ratio = Math.fround(above[i] / Math.fround(Math.fround(Math.sqrt(below[i])) + least))
+      const ratio = Math.fround(
+        numerators[i] / Math.fround(Math.fround(Math.sqrt(squares[i])) + roundedEpsilon),
+      )
       this.values[i] += Math.fround(factor * ratio)
     }
     return this
@@ -71,7 +76,7 @@ class PlainVector implements Vector {
   }
 
   set(w: Vector): this {
-    this.values.set(this.other(w))
+    this.values.set(this.requireSameSize(w))
     return this
   }
 
@@ -86,7 +91,7 @@ class PlainVector implements Vector {
   }
 
   async sample(start: number, stride: number, count: number): Promise<Float32Array> {
-    return sampleOf(await this.read(), start, stride, count)
+    return takeStridedSample(await this.read(), start, stride, count)
   }
 
   sketchInto(out: Vector, start: number, seed: number): void {
@@ -94,8 +99,8 @@ class PlainVector implements Vector {
     values.set(sketchOf(this.values, seed), start)
   }
 
-  async reaching(threshold: number, most: number): Promise<Entries | null> {
-    return reachingOf(await this.read(), threshold, most)
+  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+    return findEntriesReaching(await this.read(), threshold, maxCount)
   }
 
   async read(): Promise<Float32Array> {
@@ -112,19 +117,19 @@ class PlainVector implements Vector {
     // The garbage collector frees the array.
   }
 
-  private other(w: Vector): Float32Array {
+  private requireSameSize(w: Vector): Float32Array {
     if (w.size !== this.size)
       throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as PlainVector).values
   }
 }
 
-export function plainVectors(size: number): VectorSpace {
+export function createPlainVectorSpace(size: number): VectorSpace {
   return { size, zeros: () => new PlainVector(size) }
 }
 
-/** Does `Vector.sample` for values on the host. */
-export function sampleOf(
+/** Returns `count` values, `stride` apart, wrapping around at the end. */
+export function takeStridedSample(
   values: Float32Array,
   start: number,
   stride: number,
@@ -135,16 +140,26 @@ export function sampleOf(
   return sample
 }
 
-/** Does `Vector.reaching` for values on the host. */
-export function reachingOf(values: Float32Array, threshold: number, most: number): Entries | null {
-  const indices = new Uint32Array(most)
+/**
+ * Returns the entries other than zero whose magnitude is at least the threshold, or null if there
+ * are more than `maxCount`.
+ */
+export function findEntriesReaching(
+  values: Float32Array,
+  threshold: number,
+  maxCount: number,
+): Entries | null {
+  const indices = new Uint32Array(maxCount)
   let count = 0
   for (let i = 0; i < values.length; i++) {
     const magnitude = Math.abs(values[i])
     if (!(magnitude >= threshold) || magnitude === 0) continue
-    if (count === most) return null
+    if (count === maxCount) return null
     indices[count++] = i
   }
-  const kept = indices.slice(0, count)
-  return { indices: kept, values: Float32Array.from(kept, (index) => values[index]) }
+  const foundIndices = indices.slice(0, count)
+  return {
+    indices: foundIndices,
+    values: Float32Array.from(foundIndices, (index) => values[index]),
+  }
 }

@@ -1,56 +1,70 @@
+/*
+ * Computes an activation function on the CPU. Its formula (models/activations.ts) is traced into a
+ * list of elementwise kernel calls, which then runs over the input block by block. Each operand of
+ * a call is a slot, which stands for the address of one block.
+ */
+
 import { type Activation, activate, arithmeticOf } from '../../models/activations.ts'
 import type { Kernels } from './heap.ts'
 
 /**
- * number of values that go through a whole formula at once, so that its intermediate results stay
- * in the cache
+ * The number of values that go through a whole formula at once, so that its intermediate results
+ * stay in the cache.
  */
-const BLOCK = 1_024
+const BLOCK_SIZE = 1_024
 /** The first operands are the blocks of x, dy and the result. All others are blocks in scratch. */
 const [X, DY, RESULT] = [{ slot: 0 }, { slot: 1 }, { slot: 2 }]
 
 type Operand = typeof X
 
 /**
- * Compiles a row of the table of activations into calls of kernels: y = f(x), or y = dy f'(x)
- * unless `dy` is 0. All three are addresses.
+ * Returns the operation that computes y = f(x), or y = dy f'(x) unless `dy` is 0. All three are
+ * addresses.
  */
-export function activationOf(
+export function bindActivation(
   activation: Activation,
-  k: Kernels,
+  kernels: Kernels,
   [x, dy, y]: number[],
   size: number,
 ) {
-  let slots = RESULT.slot + 1
-  const constants = new Map<number, Operand>()
+  let slotCount = RESULT.slot + 1
+  const constantSlots = new Map<number, Operand>()
   const calls: { kernel: Kernels['add']; a: Operand; b: Operand; to: Operand }[] = []
-  function operandOf(value: Operand | number): Operand {
+  function toOperand(value: Operand | number): Operand {
     if (typeof value !== 'number') return value
-    if (!constants.has(value)) constants.set(value, { slot: slots++ })
-    return constants.get(value) as Operand
+    if (!constantSlots.has(value)) constantSlots.set(value, { slot: slotCount++ })
+    return constantSlots.get(value) as Operand
   }
-  function call(kernel: Kernels['add'], a: Operand | number, b: Operand | number): Operand {
-    const to = { slot: slots++ }
-    calls.push({ kernel, a: operandOf(a), b: operandOf(b), to })
+  function traceCall(kernel: Kernels['add'], a: Operand | number, b: Operand | number): Operand {
+    const to = { slot: slotCount++ }
+    calls.push({ kernel, a: toOperand(a), b: toOperand(b), to })
     return to
   }
   const arithmetic = arithmeticOf<Operand>(
-    (operation, a, b) => call(k[operation], a, b),
-    (a) => call((from, _, to, count) => k.exponentiate(from, to, 1, 0, count), a, a),
+    (operation, a, b) => traceCall(kernels[operation], a, b),
+    (a) => traceCall((from, _, to, count) => kernels.exponentiate(from, to, 1, 0, count), a, a),
   )
   activate(arithmetic, activation, X, dy ? DY : undefined).slot = RESULT.slot
   return {
-    scratch: slots * BLOCK,
+    scratch: slotCount * BLOCK_SIZE,
     run({ scratch }: { scratch: number }) {
-      const places = Array.from({ length: slots }, (_, slot) => scratch + 4 * BLOCK * slot)
-      for (const [value, { slot }] of constants)
-        k.fillWith(places[slot], value, Math.min(BLOCK, size))
-      for (let first = 0; first < size; first += BLOCK) {
-        places[X.slot] = x + 4 * first
-        places[DY.slot] = dy + 4 * first
-        places[RESULT.slot] = y + 4 * first
+      const slotAddresses = Array.from(
+        { length: slotCount },
+        (_, slot) => scratch + 4 * BLOCK_SIZE * slot,
+      )
+      for (const [value, { slot }] of constantSlots)
+        kernels.fillWith(slotAddresses[slot], value, Math.min(BLOCK_SIZE, size))
+      for (let first = 0; first < size; first += BLOCK_SIZE) {
+        slotAddresses[X.slot] = x + 4 * first
+        slotAddresses[DY.slot] = dy + 4 * first
+        slotAddresses[RESULT.slot] = y + 4 * first
         for (const { kernel, a, b, to } of calls)
-          kernel(places[a.slot], places[b.slot], places[to.slot], Math.min(BLOCK, size - first))
+          kernel(
+            slotAddresses[a.slot],
+            slotAddresses[b.slot],
+            slotAddresses[to.slot],
+            Math.min(BLOCK_SIZE, size - first),
+          )
       }
     },
   }

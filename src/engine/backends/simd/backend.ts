@@ -1,22 +1,22 @@
 import type { NetworkPlan } from '../../plan/compile.ts'
-import { Plans } from '../plans.ts'
+import { PlanCache } from '../plans.ts'
 import type { Backend, BackendChoice, BackendName } from '../types.ts'
-import { compileForCpu, type PlanInMemory } from './compiled.ts'
+import { type CpuPlan, compileForCpu } from './compiled.ts'
 import { type Heap, openHeap } from './heap.ts'
 import { Helper } from './helpers.ts'
-import { simdRunner } from './runner.ts'
-import { simdVectors } from './vector.ts'
+import { createSimdRunner } from './runner.ts'
+import { createSimdVectorSpace } from './vector.ts'
 
 /**
  * Starts the compiled engine on the CPU. @throws LabError `backend` if its kernels cannot be loaded
  */
-export async function openSimd(choice: BackendChoice): Promise<Backend> {
-  const { heap, plans } = await openParts(choice.name)
+export async function openSimdBackend(choice: BackendChoice): Promise<Backend> {
+  const { heap, plans } = await openHeapAndPlans(choice.name)
   let helpers: Helper[] = []
   return {
     choice,
-    vectors: (size) => simdVectors(size, heap),
-    runner: (model) => simdRunner(model, heap, plans, () => helpers),
+    vectors: (size) => createSimdVectorSpace(size, heap),
+    runner: (model) => createSimdRunner(model, heap, plans, () => helpers),
     shareBatches(ports) {
       for (const helper of helpers) if (!ports.includes(helper.port)) helper.end()
       helpers = ports.map(
@@ -29,12 +29,12 @@ export async function openSimd(choice: BackendChoice): Promise<Backend> {
 }
 
 /**
- * Creates the parts of a backend on the CPU, with memory of their own.
+ * Creates a WebAssembly memory, and the cache of the plans that are compiled for it.
  * @throws LabError `backend` if the kernels cannot be loaded
  */
-export async function openParts(
+export async function openHeapAndPlans(
   name: BackendName,
-): Promise<{ heap: Heap; plans: Plans<PlanInMemory> }> {
+): Promise<{ heap: Heap; plans: PlanCache<CpuPlan> }> {
   const heap = await openHeap(name)
-  return { heap, plans: new Plans((plan: NetworkPlan) => compileForCpu(plan, heap)) }
+  return { heap, plans: new PlanCache((plan: NetworkPlan) => compileForCpu(plan, heap)) }
 }

@@ -1,69 +1,77 @@
+/*
+ * Prepares a plan for the CPU: allocates memory for its values, and binds each operation to its
+ * kernel and its addresses.
+ */
+
 import type { Base } from '../../models/types.ts'
 import type { NetworkPlan } from '../../plan/compile.ts'
 import type { Operation } from '../../plan/operations.ts'
-import { holdBase, valuesOfBase } from '../base-weights.ts'
+import { acquireBaseWeights, unpackBaseWeights } from '../base-weights.ts'
 import type { Heap } from './heap.ts'
-import { type BoundOperation, type Layout, stepOf } from './steps.ts'
+import { type BoundOperation, bindOperation, type PlanAddresses } from './steps.ts'
 
 /** A plan with its own memory. Running it allocates nothing. */
-export interface PlanInMemory {
+export interface CpuPlan {
   plan: NetworkPlan
-  layout: Layout
+  layout: PlanAddresses
   steps: (BoundOperation & { operation: Operation })[]
-  scratch: number
-  /** size of its memory */
+  scratchAddress: number
+  /** The size of its memory. */
   bytes: number
-  /** set while a run of it waits for other threads; no other run may begin then */
-  inUse?: Promise<boolean>
+  /** Set while a run of this plan waits for other threads. No other run may begin then. */
+  pendingRun?: Promise<boolean>
   destroy(): void
 }
 
 /** Allocates the memory of a plan. @throws LabError `backend` if there is not enough */
-export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
-  const taken: number[] = []
+export function compileForCpu(plan: NetworkPlan, heap: Heap): CpuPlan {
+  const addresses: number[] = []
   let bytes = 0
-  const take = (floats: number) => {
+  const allocate = (floats: number) => {
     const address = heap.allocate(floats)
-    taken.push(address)
+    addresses.push(address)
     bytes += floats * 4
     return address
   }
-  const base = plan.model.base && baseIn(heap, plan.model.base)
+  const baseWeights = plan.model.base && holdBaseInHeap(heap, plan.model.base)
   const destroy = () => {
-    base?.release()
-    for (const address of taken) heap.release(address)
+    baseWeights?.release()
+    for (const address of addresses) heap.release(address)
   }
   try {
     const labelBytes = plan.batch * plan.model.positions * (plan.model.extras.regression ? 4 : 1)
-    const slots = plan.memory.slots.map(take)
-    const layout: Layout = {
-      of: ({ id }) => slots[plan.memory.slotOf.get(id) as number],
-      labels: take(Math.ceil(labelBytes / 4)),
-      pixels: take(plan.images.size / 4),
-      crops: take(plan.batch),
-      seeds: take(plan.batch),
-      table: take(plan.model.imageShape[2] * 256),
-      base: base?.copy,
-      folded: plan.operations.some(({ op }) => op === 'fold') ? take(plan.model.size) : undefined,
+    const slots = plan.memory.slots.map(allocate)
+    const layout: PlanAddresses = {
+      addressOf: ({ id }) => slots[plan.memory.slotByRegion.get(id) as number],
+      labels: allocate(Math.ceil(labelBytes / 4)),
+      pixels: allocate(plan.images.size / 4),
+      crops: allocate(plan.batch),
+      seeds: allocate(plan.batch),
+      table: allocate(plan.model.imageShape[2] * 256),
+      base: baseWeights?.copy,
+      folded: plan.operations.some(({ op }) => op === 'fold')
+        ? allocate(plan.model.size)
+        : undefined,
     }
     // A plan can run with fewer images than it has room for, and the labels of the others must be
     // valid.
     heap.bytes(layout.labels, labelBytes).fill(0)
     const steps = plan.operations.map((operation) => ({
       operation,
-      ...stepOf(operation, heap.kernels, layout),
+      ...bindOperation(operation, heap.kernels, layout),
     }))
-    const scratch = take(Math.max(0, ...steps.map((step) => step.scratch ?? 0)))
-    return { plan, layout, steps, scratch, bytes, destroy }
+    const scratch = allocate(Math.max(0, ...steps.map((step) => step.scratch ?? 0)))
+    return { plan, layout, steps, scratchAddress: scratch, bytes, destroy }
   } catch (error) {
     destroy()
     throw error
   }
 }
 
-const baseIn = (heap: Heap, base: Base) =>
-  holdBase(heap, base, () => {
-    const address = heap.allocate(base.size)
-    valuesOfBase(base, heap.floats(address, base.size))
+/** Copies a pretrained model's frozen weights into the heap, unless another plan has done so. */
+const holdBaseInHeap = (heap: Heap, baseWeights: Base) =>
+  acquireBaseWeights(heap, baseWeights, () => {
+    const address = heap.allocate(baseWeights.size)
+    unpackBaseWeights(baseWeights, heap.floats(address, baseWeights.size))
     return { copy: address, release: () => heap.release(address) }
   })

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { noise } from '../contract/trial.fixture.ts'
 import { withOutputs } from '../contract/window.fixture.ts'
-import { byRows, byTaps } from './convolutions.ts'
+import { convolveByRows, convolveByTaps } from './convolutions.ts'
 import { openHeap } from './heap.ts'
 
 it.each([
@@ -29,7 +29,7 @@ it.each([
       kernel * kernel * channels * outChannels,
     ]
     const [dy, x, weight, bias] = [...sizes, outChannels].map(filled)
-    const [taps, rows] = [byTaps, byRows].map((way) => {
+    const [taps, rows] = [convolveByTaps, convolveByRows].map((way) => {
       const { scratch, forward, inputGradient, filterGradient } = way(shape, heap.kernels)
       const results = sizes.map(filled)
       forward(x, weight, bias, results[0], filled(scratch.forward))

@@ -1,30 +1,38 @@
 /*
- * The CPU has four ways to compute a convolution. This file chooses one for a shape, and says how
- * to call its kernels.
+ * Chooses how the CPU computes a convolution, and calls the kernels for it. There are four
+ * strategies:
+ * - Winograd's F(4x4, 3x3), for 3x3 filters with stride 1 (assembly/winograd.ts);
+ * - by rows: a matrix product for each row of the output (assembly/conv.ts);
+ * - by taps: a matrix product for each position of the filter, which suits any shape
+ *   (assembly/taps.ts);
+ * - depthwise, where each channel has its own filter (assembly/depthwise.ts).
  */
 
 import {
   type ConvShape,
+  countTaps,
   isDepthwise,
-  isPlain,
-  tapsOf,
+  isPlainConv,
   type WindowShape,
 } from '../../plan/operations.ts'
 import type { Kernels } from './heap.ts'
 
 /**
- * The three passes over addresses, of which 0 stands for none, and the number of floats of scratch
- * that each needs.
+ * The forward pass and the two backward passes of a convolution. Arguments are addresses, and 0
+ * stands for an absent tensor. `scratch` has the number of floats that each pass needs.
  */
-interface Passes {
+interface ConvPasses {
   scratch: Record<'forward' | 'inputGradient' | 'filterGradient', number>
   forward(x: number, weight: number, bias: number, y: number, scratch: number): void
   inputGradient(dy: number, weight: number, addend: number, dx: number, scratch: number): void
   filterGradient(x: number, dy: number, gradient: number, scratch: number): void
 }
 
-/** The same with all that a plan may ask for beside them (plan/operations.ts). */
-interface Convolution extends Pick<Passes, 'scratch'> {
+/**
+ * The passes with their epilogues (plan/operations.ts): a residual `addend` and a ReLU after the
+ * forward pass, the ReLU's `mask` after the input gradient, and the gradient of the bias.
+ */
+interface FusedConvPasses extends Pick<ConvPasses, 'scratch'> {
   forward(
     x: number,
     weight: number,
@@ -58,56 +66,65 @@ interface Convolution extends Pick<Passes, 'scratch'> {
 const MANY_WEIGHTS = 2 ** 16
 
 /**
- * The choice must not depend on the batch, which threads divide as they like (shared-layers.ts).
+ * Chooses the strategy for a shape. That must not depend on the batch size, because threads divide
+ * a batch as they like (shared-layers.ts).
  */
-export function convolutionFor(shape: ConvShape, k: Kernels): Convolution {
+export function chooseConvolution(shape: ConvShape, kernels: Kernels): FusedConvPasses {
   const { outHeight, outWidth, channels, outChannels, kernel, stride, pad } = shape
-  if (isDepthwise(shape)) return completed(depthwise, shape, k)
-  if (!isPlain(shape)) return completed(byTaps, shape, k)
+  if (isDepthwise(shape)) return addUnfusedEpilogue(convolveDepthwise, shape, kernels)
+  if (!isPlainConv(shape)) return addUnfusedEpilogue(convolveByTaps, shape, kernels)
   if (
     kernel === 3 &&
     stride === 1 &&
     pad <= 1 &&
     [outHeight, outWidth, channels, outChannels].every((size) => size % 4 === 0)
   )
-    return winograd(shape, k)
-  const inputs = kernel * kernel * channels
-  const isHeavy = kernel * stride > 1 && inputs * outChannels > MANY_WEIGHTS
-  const hasSameBits =
+    return convolveByWinograd(shape, kernels)
+  const patchSize = kernel * kernel * channels
+  const hasManyWeights = kernel * stride > 1 && patchSize * outChannels > MANY_WEIGHTS
+  const areStrategiesBitwiseEqual =
     channels % 16 === 0 &&
     outChannels % 16 === 0 &&
-    !k.hasQuantizedPatches(kernel, inputs, outChannels)
-  return completed(isHeavy && hasSameBits ? byTaps : byRows, shape, k)
+    !kernels.hasQuantizedPatches(kernel, patchSize, outChannels)
+  return addUnfusedEpilogue(
+    hasManyWeights && areStrategiesBitwiseEqual ? convolveByTaps : convolveByRows,
+    shape,
+    kernels,
+  )
 }
 
-/** Does the rest in passes of its own. */
-function completed(way: typeof byRows, shape: ConvShape, k: Kernels): Convolution {
+/** Adds the epilogues as separate passes, for a strategy whose kernels do not fuse them. */
+function addUnfusedEpilogue(
+  strategy: typeof convolveByRows,
+  shape: ConvShape,
+  kernels: Kernels,
+): FusedConvPasses {
   const { batch, height, width, channels, outHeight, outWidth, outChannels } = shape
-  const [passes, positions] = [way(shape, k), batch * outHeight * outWidth]
+  const [passes, positions] = [strategy(shape, kernels), batch * outHeight * outWidth]
   return {
     scratch: passes.scratch,
     forward(x, weight, bias, addend, relu, y, scratch) {
       passes.forward(x, weight, bias, y, scratch)
-      if (addend) k.add(addend, y, y, positions * outChannels)
-      if (relu) k.relu(y, y, positions * outChannels)
+      if (addend) kernels.add(addend, y, y, positions * outChannels)
+      if (relu) kernels.relu(y, y, positions * outChannels)
     },
     inputGradient(dy, weight, addend, mask, dx, scratch) {
       passes.inputGradient(dy, weight, addend, dx, scratch)
-      if (mask) k.reluGradient(mask, dx, dx, batch * height * width * channels)
+      if (mask) kernels.reluGradient(mask, dx, dx, batch * height * width * channels)
     },
     filterGradient(x, dy, gradient, biasGradient, scratch) {
       passes.filterGradient(x, dy, gradient, scratch)
-      if (biasGradient) k.sumPositions(dy, 0, biasGradient, 1, positions, outChannels)
+      if (biasGradient) kernels.sumPositions(dy, 0, biasGradient, 1, positions, outChannels)
     },
   }
 }
 
-/** Returns a kernel that first tells assembly/window.ts its shape. */
-export function inWindow<A extends unknown[]>(
+/** Wraps a kernel so that the shape of its sliding window is first stored in assembly/window.ts. */
+export function withWindowShape<A extends unknown[]>(
   shape: WindowShape,
-  k: Kernels,
-  run: (...given: A) => void,
-): (...given: A) => void {
+  kernels: Kernels,
+  run: (...kernelArguments: A) => void,
+): (...kernelArguments: A) => void {
   const {
     batch,
     height,
@@ -120,8 +137,8 @@ export function inWindow<A extends unknown[]>(
     pad,
     across = shape,
   } = shape
-  return (...given) => {
-    k.setWindow(
+  return (...kernelArguments) => {
+    kernels.setWindow(
       batch,
       height,
       width,
@@ -135,17 +152,17 @@ export function inWindow<A extends unknown[]>(
       across.stride,
       across.pad,
     )
-    run(...given)
+    run(...kernelArguments)
   }
 }
 
-const forAll = (floats: number) => ({
+const sameForAllPasses = (floats: number) => ({
   forward: floats,
   inputGradient: floats,
   filterGradient: floats,
 })
 
-export function byRows(shape: ConvShape, k: Kernels): Passes {
+export function convolveByRows(shape: ConvShape, kernels: Kernels): ConvPasses {
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } =
     shape
   const sizes = [
@@ -161,31 +178,33 @@ export function byRows(shape: ConvShape, k: Kernels): Passes {
     pad,
   ] as const
   return {
-    scratch: forAll(k.convScratch(height, width, channels, outChannels, kernel, pad)),
-    forward: (x, weight, bias, y, scratch) => k.conv(x, weight, bias, y, ...sizes, scratch),
+    scratch: sameForAllPasses(
+      kernels.convScratch(height, width, channels, outChannels, kernel, pad),
+    ),
+    forward: (x, weight, bias, y, scratch) => kernels.conv(x, weight, bias, y, ...sizes, scratch),
     inputGradient: (dy, weight, addend, dx, scratch) =>
-      k.convInputGradient(dy, weight, addend, dx, ...sizes, scratch),
+      kernels.convInputGradient(dy, weight, addend, dx, ...sizes, scratch),
     filterGradient: (x, dy, gradient, scratch) =>
-      k.convFilterGradient(x, dy, gradient, ...sizes, scratch),
+      kernels.convFilterGradient(x, dy, gradient, ...sizes, scratch),
   }
 }
 
-function winograd(
+function convolveByWinograd(
   { batch, height, width, channels, outHeight, outWidth, outChannels, pad }: ConvShape,
-  k: Kernels,
-): Convolution {
+  kernels: Kernels,
+): FusedConvPasses {
   const sizes = [batch, outHeight, outWidth, channels, outChannels] as const
   return {
     scratch: {
-      forward: k.winogradConvScratch(outWidth, channels, outChannels),
-      inputGradient: k.winogradConvScratch(outWidth, outChannels, channels),
-      filterGradient: k.winogradFilterScratch(outWidth, channels, outChannels),
+      forward: kernels.winogradConvScratch(outWidth, channels, outChannels),
+      inputGradient: kernels.winogradConvScratch(outWidth, outChannels, channels),
+      filterGradient: kernels.winogradFilterScratch(outWidth, channels, outChannels),
     },
     forward: (x, weight, bias, addend, relu, y, scratch) =>
-      k.winogradConv(x, weight, false, bias, addend, relu, 0, y, ...sizes, pad, scratch),
+      kernels.winogradConv(x, weight, false, bias, addend, relu, 0, y, ...sizes, pad, scratch),
     inputGradient(dy, weight, addend, mask, dx, scratch) {
       if (pad === 1)
-        return k.winogradConv(
+        return kernels.winogradConv(
           dy,
           weight,
           true,
@@ -202,33 +221,33 @@ function winograd(
           pad,
           scratch,
         )
-      k.winogradInputGradient(dy, weight, addend, dx, ...sizes, scratch)
-      if (mask) k.reluGradient(mask, dx, dx, batch * height * width * channels)
+      kernels.winogradInputGradient(dy, weight, addend, dx, ...sizes, scratch)
+      if (mask) kernels.reluGradient(mask, dx, dx, batch * height * width * channels)
     },
     filterGradient: (x, dy, gradient, biasGradient, scratch) =>
-      k.winogradFilterGradient(x, dy, gradient, biasGradient, ...sizes, pad, scratch),
+      kernels.winogradFilterGradient(x, dy, gradient, biasGradient, ...sizes, pad, scratch),
   }
 }
 
-export function byTaps(shape: ConvShape, k: Kernels): Passes {
+export function convolveByTaps(shape: ConvShape, kernels: Kernels): ConvPasses {
   const { channels, outChannels, groups = 1 } = shape
   return {
-    scratch: forAll(k.tapsScratch(channels, outChannels, groups)),
-    forward: inWindow(shape, k, (x, weight, bias, y, scratch) =>
-      k.tapsConv(x, weight, bias, y, outChannels, groups, scratch),
+    scratch: sameForAllPasses(kernels.tapsScratch(channels, outChannels, groups)),
+    forward: withWindowShape(shape, kernels, (x, weight, bias, y, scratch) =>
+      kernels.tapsConv(x, weight, bias, y, outChannels, groups, scratch),
     ),
-    inputGradient: inWindow(shape, k, (dy, weight, addend, dx, scratch) =>
-      k.tapsInputGradient(dy, weight, addend, dx, outChannels, groups, scratch),
+    inputGradient: withWindowShape(shape, kernels, (dy, weight, addend, dx, scratch) =>
+      kernels.tapsInputGradient(dy, weight, addend, dx, outChannels, groups, scratch),
     ),
-    filterGradient: inWindow(shape, k, (x, dy, gradient, scratch) =>
-      k.tapsFilterGradient(x, dy, gradient, outChannels, groups, scratch),
+    filterGradient: withWindowShape(shape, kernels, (x, dy, gradient, scratch) =>
+      kernels.tapsFilterGradient(x, dy, gradient, outChannels, groups, scratch),
     ),
   }
 }
 
-const depthwise = (shape: ConvShape, k: Kernels): Passes => ({
-  scratch: forAll(k.depthwiseScratch(tapsOf(shape))),
-  forward: inWindow(shape, k, k.depthwise),
-  inputGradient: inWindow(shape, k, k.depthwiseInputGradient),
-  filterGradient: inWindow(shape, k, k.depthwiseFilterGradient),
+const convolveDepthwise = (shape: ConvShape, kernels: Kernels): ConvPasses => ({
+  scratch: sameForAllPasses(kernels.depthwiseScratch(countTaps(shape))),
+  forward: withWindowShape(shape, kernels, kernels.depthwise),
+  inputGradient: withWindowShape(shape, kernels, kernels.depthwiseInputGradient),
+  filterGradient: withWindowShape(shape, kernels, kernels.depthwiseFilterGradient),
 })

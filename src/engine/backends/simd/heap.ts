@@ -13,7 +13,7 @@ import { readKernels } from './kernels-file.ts'
 export type Kernels = Omit<typeof import('./build/kernels.js'), 'memory'>
 
 const MIB = 2 ** 20
-/** the largest block of AssemblyScript's allocator, without the words that it needs itself */
+/** The largest block of AssemblyScript's allocator, without the words that it needs itself. */
 const MAX_BLOCK_BYTES = 2 ** 30 - 2 ** 10
 
 /**
@@ -23,7 +23,7 @@ const MAX_BLOCK_BYTES = 2 ** 30 - 2 ** 10
 export class Heap {
   readonly kernels: Kernels
   private readonly memory: WebAssembly.Memory
-  private taken = 0
+  private allocatedBlocks = 0
 
   /** @param usesIntegers whether plans in this memory are those of the backend int16 */
   constructor(
@@ -39,12 +39,12 @@ export class Heap {
     if (usesIntegers) this.kernels.enableIntegers()
   }
 
-  /** number of allocated blocks, for leak tests */
+  /** The number of allocated blocks, for leak tests. */
   get blocks(): number {
-    return this.taken
+    return this.allocatedBlocks
   }
 
-  /** size of the whole memory in bytes, which never shrinks */
+  /** The size of the whole memory in bytes, which never shrinks. */
   get size(): number {
     return this.memory.buffer.byteLength
   }
@@ -54,14 +54,14 @@ export class Heap {
     try {
       if (floats * 4 > MAX_BLOCK_BYTES) throw new Error('more than a block can have')
       const address = this.kernels.allocate(floats * 4)
-      this.taken++
+      this.allocatedBlocks++
       // Addresses above 2 GiB are returned as negative numbers.
       return address >>> 0
     } catch (cause) {
-      const [wanted, used] = [Math.ceil((floats * 4) / MIB), Math.ceil(this.size / MIB)]
+      const [wantedMib, usedMib] = [Math.ceil((floats * 4) / MIB), Math.ceil(this.size / MIB)]
       throw new LabError(
         'backend',
-        `backend: simd wants ${wanted} MiB beside the ${used} MiB it has, which there is no room for`,
+        `backend: simd wants ${wantedMib} MiB beside the ${usedMib} MiB it has, which there is no room for`,
         {
           cause,
         },
@@ -70,7 +70,7 @@ export class Heap {
   }
 
   release(address: number): void {
-    this.taken--
+    this.allocatedBlocks--
     this.kernels.release(address)
   }
 
@@ -95,9 +95,10 @@ export class Heap {
   }
 }
 
-const files = { plain: 'kernels', fused: 'kernels-fused' }
-type Rounding = keyof typeof files
-const compiled = new Map<Rounding, Promise<WebAssembly.Module>>()
+/** The `fused` kernels use fused multiply-add, which rounds once instead of twice. */
+const kernelFileNames = { plain: 'kernels', fused: 'kernels-fused' }
+type Rounding = keyof typeof kernelFileNames
+const modules = new Map<Rounding, Promise<WebAssembly.Module>>()
 
 /** @throws LabError `backend` if the kernels cannot be loaded */
 export const openHeap = async (name: BackendName): Promise<Heap> =>
@@ -107,17 +108,17 @@ export const openHeap = async (name: BackendName): Promise<Heap> =>
 function loadModule(name: BackendName): Promise<WebAssembly.Module> {
   const rounding = name === 'fma' ? 'fused' : 'plain'
   const module =
-    compiled.get(rounding) ??
-    (inBrowser() ? fromPage(rounding) : fromFile(rounding)).catch((error) => {
+    modules.get(rounding) ??
+    (inBrowser() ? fetchModule(rounding) : readModule(rounding)).catch((error) => {
       // The next call tries again.
-      compiled.delete(rounding)
+      modules.delete(rounding)
       throw error
     })
-  compiled.set(rounding, module)
+  modules.set(rounding, module)
   return module
 }
 
-async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
+async function fetchModule(rounding: Rounding): Promise<WebAssembly.Module> {
   const url = (await import('./kernels-url.ts')).kernelUrls[rounding]
   const response = await fetch(url)
   if (!response.ok)
@@ -129,11 +130,13 @@ async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
   return WebAssembly.compile(await response.arrayBuffer())
 }
 
-async function fromFile(rounding: Rounding): Promise<WebAssembly.Module> {
+async function readModule(rounding: Rounding): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
   if (rounding === 'fused') hasFusedMultiplyAdd()
-  // The command line sets this for its threads when V8 computes with 256 bits. Results are the
-  // same. Deno would ask for a permission.
+  // The command line sets this variable for its threads if V8 has 256-bit SIMD, which gives the
+  // same results. Deno would ask for a permission to read it.
   const isWide = !('Deno' in globalThis) && globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
-  return WebAssembly.compile(await readKernels(`${files[rounding]}${isWide ? '-wide' : ''}.wasm`))
+  return WebAssembly.compile(
+    await readKernels(`${kernelFileNames[rounding]}${isWide ? '-wide' : ''}.wasm`),
+  )
 }

@@ -1,14 +1,14 @@
 /*
- * Lets other threads compute parts of a batch for this one. The parts and the order in which they
- * are added up are fixed, so the result is bitwise equal with any number of helpers.
+ * Lets other threads, the *helpers*, compute parts of a batch for this one. The parts and the order
+ * in which they are added up are fixed, so the result is bitwise equal with any number of helpers.
  */
 
 import { type Remote, transfer, wrap } from 'comlink'
 import { logIgnored } from '../../base/debug-log.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
-import { type BatchPart, partOf } from '../parts.ts'
-import { Plans } from '../plans.ts'
+import { type BatchPart, sliceBatch } from '../parts.ts'
+import { PlanCache } from '../plans.ts'
 import type { BackendName, ThreadPort } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
 import { openHeap } from './heap.ts'
@@ -16,15 +16,15 @@ import { PartComputer } from './part-computer.ts'
 import { computeLayer, type LayerHelper, type LayerJob } from './shared-layers.ts'
 import { SimdVector } from './vector.ts'
 
-type HelpPurpose = 'gradient' | 'evaluation' | 'logits'
+type PartPurpose = 'gradient' | 'evaluation' | 'logits'
 
 /** A request to another thread to compute parts of a batch. */
 interface PartsJob {
-  purpose: HelpPurpose
-  /** the model itself the first time, and then its place among those that were sent */
+  purpose: PartPurpose
+  /** The model itself the first time, and later its index among the models that were sent. */
   model: Model | number
   parameters: Float32Array<ArrayBuffer>
-  /** as in `ModelRunner` */
+  /** BatchNorm's running statistics and the whitening filters; null if the model has neither. */
   state: Float32Array | null
   parts: Batch[]
 }
@@ -35,7 +35,8 @@ export interface PartResult {
   /** null unless a gradient was asked for */
   gradient: Float32Array<ArrayBuffer> | null
   /**
-   * what this part alone makes of the state; null without a gradient, and for models without state
+   * The running statistics as this part alone updates them. Null without a gradient, and for models
+   * without any.
    */
   state: Float32Array | null
 }
@@ -52,8 +53,8 @@ export interface HelperFunctions {
  */
 export class Helper implements LayerHelper {
   private readonly remote: Remote<HelperFunctions>
-  private readonly waiting = new Set<(nothing: null) => void>()
-  private readonly sent: Model[] = []
+  private readonly pendingCalls = new Set<(nothing: null) => void>()
+  private readonly sentModels: Model[] = []
   private hasEnded = false
 
   constructor(readonly port: ThreadPort) {
@@ -61,34 +62,36 @@ export class Helper implements LayerHelper {
   }
 
   computeParts(
-    purpose: HelpPurpose,
+    purpose: PartPurpose,
     model: Model,
-    at: Pick<PartsJob, 'parameters' | 'state'>,
+    weights: Pick<PartsJob, 'parameters' | 'state'>,
     parts: Batch[],
   ) {
-    const place = this.sent.indexOf(model)
-    if (place < 0) this.sent.push(model)
-    const job = { purpose, model: place < 0 ? model : place, ...at, parts }
-    return this.ask(() => this.remote.computeParts(transfer(job, [at.parameters.buffer])))
+    const modelIndex = this.sentModels.indexOf(model)
+    if (modelIndex < 0) this.sentModels.push(model)
+    const job = { purpose, model: modelIndex < 0 ? model : modelIndex, ...weights, parts }
+    return this.callRemote(() =>
+      this.remote.computeParts(transfer(job, [weights.parameters.buffer])),
+    )
   }
 
   computeLayer(layer: LayerJob) {
-    return this.ask(() => this.remote.computeLayer(transfer(layer, [layer.values.buffer])))
+    return this.callRemote(() => this.remote.computeLayer(transfer(layer, [layer.values.buffer])))
   }
 
   /** To be called when the thread no longer helps. Comlink would wait for it forever. */
   end(): void {
     this.hasEnded = true
-    for (const resolve of this.waiting) resolve(null)
+    for (const resolve of this.pendingCalls) resolve(null)
   }
 
-  private ask<Found>(call: () => Promise<Found>): Promise<Found | null> {
+  private callRemote<Result>(call: () => Promise<Result>): Promise<Result | null> {
     return new Promise((resolve) => {
       if (this.hasEnded) return resolve(null)
-      this.waiting.add(resolve)
+      this.pendingCalls.add(resolve)
       call()
         .then(resolve, () => resolve(null))
-        .finally(() => this.waiting.delete(resolve))
+        .finally(() => this.pendingCalls.delete(resolve))
     })
   }
 }
@@ -97,67 +100,72 @@ export class Helper implements LayerHelper {
  * Divides consecutive parts among this thread, which gets the first ones, and its helpers.
  * @returns for each part the promise of a helper, or null
  */
-export function shareOut(
+export function delegateParts(
   helpers: readonly Helper[],
-  purpose: HelpPurpose,
+  purpose: PartPurpose,
   model: Model,
   { at, state }: { at: SimdVector; state: Float32Array | null },
   batch: Batch,
   parts: BatchPart[],
 ): (Promise<PartResult | null> | null)[] {
-  const shares = Math.min(parts.length, helpers.length + 1)
-  const shared: (Promise<PartResult | null> | null)[] = parts.map(() => null)
-  for (let share = 1; share < shares; share++) {
-    const [first, end] = [share, share + 1].map((s) => Math.floor((parts.length * s) / shares))
+  const threadCount = Math.min(parts.length, helpers.length + 1)
+  const delegatedResults: (Promise<PartResult | null> | null)[] = parts.map(() => null)
+  for (let thread = 1; thread < threadCount; thread++) {
+    const [first, end] = [thread, thread + 1].map((boundary) =>
+      Math.floor((parts.length * boundary) / threadCount),
+    )
     // These must be copies, because sending a view would send its whole buffer.
-    const own = parts.slice(first, end).map((part) => copyOf(partOf(model, batch, part)))
-    const partResults = helpers[share - 1].computeParts(
+    const helperParts = parts
+      .slice(first, end)
+      .map((part) => copyBatch(sliceBatch(model, batch, part)))
+    const partResults = helpers[thread - 1].computeParts(
       purpose,
       model,
       { parameters: at.copy(), state },
-      own,
+      helperParts,
     )
     for (let i = first; i < end; i++)
-      shared[i] = partResults.then((results) => results?.[i - first] ?? null)
+      delegatedResults[i] = partResults.then((results) => results?.[i - first] ?? null)
   }
-  return shared
+  return delegatedResults
 }
 
-/** Runs in another thread. */
-export async function helperFunctions(backend: BackendName): Promise<HelperFunctions> {
+/** Creates what a helper's thread exposes. */
+export async function createHelperFunctions(backend: BackendName): Promise<HelperFunctions> {
   const heap = await openHeap(backend)
-  const plans = new Plans((plan) => compileForCpu(plan, heap))
+  const plans = new PlanCache((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
   const models: Model[] = []
 
   async function computeParts({
     purpose,
-    model: asked,
+    model: modelOrIndex,
     parameters,
     state,
     parts,
   }: PartsJob): Promise<PartResult[]> {
-    const model = models[typeof asked === 'number' ? asked : models.push(asked) - 1]
+    const model =
+      models[typeof modelOrIndex === 'number' ? modelOrIndex : models.push(modelOrIndex) - 1]
     const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
     computers.set(model, computer)
-    const at = new SimdVector(model.size, heap)
+    const weights = new SimdVector(model.size, heap)
     const gradient = purpose === 'gradient' ? new SimdVector(model.size, heap) : null
     try {
-      at.write(parameters)
+      weights.write(parameters)
       const partResults: PartResult[] = []
       for (const part of parts) {
         if (state) computer.state?.write(state)
         partResults.push(
           gradient
             ? {
-                results: await computer.learn(at, part, gradient.address),
+                results: await computer.computeGradient(weights, part, gradient.address),
                 gradient: gradient.copy(),
                 state: computer.state?.copy() ?? null,
               }
             : {
                 results: await (purpose === 'logits'
-                  ? computer.logits(at, part, 'evaluation')
-                  : computer.evaluate(at, part)),
+                  ? computer.logits(weights, part, 'evaluation')
+                  : computer.evaluate(weights, part)),
                 gradient: null,
                 state: null,
               },
@@ -171,29 +179,29 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
         ]),
       )
     } finally {
-      at.dispose()
+      weights.dispose()
       gradient?.dispose()
     }
   }
 
   /** Jobs run one after the other, because their steps share memory. */
-  let last: Promise<unknown> = Promise.resolve()
-  function inTurn<Found>(compute: () => Found | Promise<Found>): Promise<Found> {
-    const found = last.then(compute)
-    last = found.catch(logIgnored('backend', 'a measurement'))
-    return found
+  let lastJob: Promise<unknown> = Promise.resolve()
+  function enqueue<Result>(compute: () => Result | Promise<Result>): Promise<Result> {
+    const result = lastJob.then(compute)
+    lastJob = result.catch(logIgnored('backend', 'a helper’s job'))
+    return result
   }
   return {
-    computeParts: (job) => inTurn(() => computeParts(job)),
+    computeParts: (job) => enqueue(() => computeParts(job)),
     computeLayer: (job) =>
-      inTurn(() => {
+      enqueue(() => {
         computeLayer(job, heap)
         return transfer(job.values, [job.values.buffer])
       }),
   }
 }
 
-function copyOf({ images, labels, targets, seeds, mode }: Batch): Batch {
+function copyBatch({ images, labels, targets, seeds, mode }: Batch): Batch {
   return {
     mode,
     labels: labels.slice(),

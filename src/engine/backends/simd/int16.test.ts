@@ -6,9 +6,9 @@ import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import { backendOf } from '../contract/target.fixture.ts'
-import { trialBatch } from '../trial-data.ts'
+import { createTrialBatch } from '../trial-data.ts'
 import { type Heap, type Kernels, openHeap } from './heap.ts'
-import { simdVectors } from './vector.ts'
+import { createSimdVectorSpace } from './vector.ts'
 
 const heap = await openHeap('int16')
 type Matrix = (row: number, column: number) => number
@@ -128,7 +128,7 @@ it.each(['vit', 'vit-sl'] as const)(
       const runner = (await backendOf(name)).runner(model)
       const [x, g] = [runner.space.zeros(), runner.space.zeros()]
       x.write(initialParameters(model, 1))
-      await runner.gradient(x, trialBatch(model, 3), g)
+      await runner.gradient(x, createTrialBatch(model, 3), g)
       return g.read()
     }
     const [exact, rounded] = [await gradientOn('simd'), await gradientOn('int16')]
@@ -289,7 +289,7 @@ it.each([
   (rows, columns, size) => {
     const [rounded, exact] = [heap, floats].map((memory) => {
       const values = noise(rows * columns, 1).map((value) => size * value)
-      orthogonalize(values, { offset: 0, rows, columns }, 3, simdVectors(1, memory))
+      orthogonalize(values, { offset: 0, rows, columns }, 3, createSimdVectorSpace(1, memory))
       return values
     })
     expectRounded(rounded, exact, 0.02)

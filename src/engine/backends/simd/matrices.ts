@@ -1,84 +1,112 @@
-/* What the kernels do for Muon's orthogonalization (base/orthogonal.ts). */
+/*
+ * Muon's orthogonalization (base/orthogonal.ts) with the CPU's kernels. It is a Newton-Schulz
+ * iteration, X <- a X + (b A + c A^2) X with A = X X^T, in float32, float64 or int16.
+ */
 
 import { NEWTON_SCHULZ } from '../../base/orthogonal.ts'
 import type { GpuMath, NewtonSchulz, Products } from '../../base/vector.ts'
 import type { Heap } from './heap.ts'
 
-/** Does `GpuMath.orthogonalize` with the vector at an address. */
-export function orthogonalizeIn(
+/**
+ * Orthogonalizes the matrices within a vector in float32, and sets all its other entries to zero.
+ */
+export function orthogonalizeInHeap(
   heap: Heap,
-  v: { address: number; size: number },
-  ...[matrices, factorOf, iterations]: Parameters<GpuMath['orthogonalize']>
+  vector: { address: number; size: number },
+  ...[matrices, getFactor, iterations]: Parameters<GpuMath['orthogonalize']>
 ): void {
-  let end = 0
+  let previousEnd = 0
   for (const matrix of matrices.toSorted((a, b) => a.offset - b.offset)) {
     const { offset, rows, columns } = matrix
     const scratch = heap.allocate(heap.kernels.orthogonalScratch(rows, columns))
     heap.kernels.orthogonalize(
-      v.address + 4 * offset,
+      vector.address + 4 * offset,
       rows,
       columns,
-      factorOf(matrix),
+      getFactor(matrix),
       iterations,
       ...NEWTON_SCHULZ,
       scratch,
     )
     heap.release(scratch)
-    heap.floats(v.address, v.size).fill(0, end, offset)
-    end = offset + rows * columns
+    heap.floats(vector.address, vector.size).fill(0, previousEnd, offset)
+    previousEnd = offset + rows * columns
   }
-  heap.floats(v.address, v.size).fill(0, end)
+  heap.floats(vector.address, vector.size).fill(0, previousEnd)
 }
 
-export const productsIn =
+/** Returns the function that multiplies matrices in float64, as trainer version 6 does. */
+export const createFloat64Products =
   (heap: Heap): Products =>
   (a, b, { n, m, length, isSymmetric }) => {
-    const ofA = heap.allocate(
+    const addressA = heap.allocate(
       2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)),
     )
-    const ofB = ofA + 8 * a.length
-    const result = ofB + 8 * b.length
-    heap.doubles(ofA, a.length).set(a)
-    heap.doubles(ofB, b.length).set(b)
-    heap.kernels.products(ofA, ofB, result, n, m, length, isSymmetric, result + 8 * n * m)
-    const found = heap.doubles(result, n * m).slice()
-    heap.release(ofA)
-    return found
+    const addressB = addressA + 8 * a.length
+    const resultAddress = addressB + 8 * b.length
+    heap.doubles(addressA, a.length).set(a)
+    heap.doubles(addressB, b.length).set(b)
+    heap.kernels.products(
+      addressA,
+      addressB,
+      resultAddress,
+      n,
+      m,
+      length,
+      isSymmetric,
+      resultAddress + 8 * n * m,
+    )
+    const products = heap.doubles(resultAddress, n * m).slice()
+    heap.release(addressA)
+    return products
   }
 
 /**
- * The iteration itself has more products than its form with the square matrix alone, but it does
- * not amplify rounding errors as that does.
+ * Returns the iteration with int16 matrix products, which answers false for a shape that it cannot
+ * take. It updates X in every step. Iterating on A alone would need fewer products, but amplify
+ * their rounding errors.
  */
-export const int16NewtonSchulz =
+export const createInt16NewtonSchulz =
   (heap: Heap): NewtonSchulz =>
   (values, { rows, columns }, { coefficients: [a, b, c], iterations, before, after }) => {
-    const [n, long] = [Math.min(rows, columns), Math.max(rows, columns)]
+    const [shortSide, longSide] = [Math.min(rows, columns), Math.max(rows, columns)]
     if (rows % 16 !== 0 || columns % 16 !== 0) return false
     const { int16Multiply, int16Scratch, scale, addScaled } = heap.kernels
     const size = values.length
-    const square = heap.allocate(2 * (n * n + size) + int16Scratch(columns, long))
-    const factor = square + 4 * n * n
-    let x = factor + 4 * n * n
+    const gram = heap.allocate(2 * (shortSide * shortSide + size) + int16Scratch(columns, longSide))
+    const polynomial = gram + 4 * shortSide * shortSide
+    let x = polynomial + 4 * shortSide * shortSide
     let next = x + 4 * size
     const scratch = next + 4 * size
-    const byRows = rows === n
+    const isWide = rows === shortSide
     heap.floats(x, size).set(values)
     // In two steps, because the inverse of a tiny norm is beyond float32.
     for (let half = 0; half < 2; half++) scale(x, Math.sqrt(before), size)
     for (let i = 1; i <= iterations; i++) {
-      int16Multiply(x, !byRows, x, byRows, square, n, long, n, 0, 0, scratch)
-      int16Multiply(square, true, square, false, factor, n, n, n, 0, 0, scratch)
-      scale(factor, c / a, n * n)
-      addScaled(factor, b / a, square, n * n)
+      int16Multiply(x, !isWide, x, isWide, gram, shortSide, longSide, shortSide, 0, 0, scratch)
       int16Multiply(
-        byRows ? factor : x,
+        gram,
+        true,
+        gram,
         false,
-        byRows ? x : factor,
+        polynomial,
+        shortSide,
+        shortSide,
+        shortSide,
+        0,
+        0,
+        scratch,
+      )
+      scale(polynomial, c / a, shortSide * shortSide)
+      addScaled(polynomial, b / a, gram, shortSide * shortSide)
+      int16Multiply(
+        isWide ? polynomial : x,
+        false,
+        isWide ? x : polynomial,
         false,
         next,
         rows,
-        n,
+        shortSide,
         columns,
         x,
         columns,
@@ -88,6 +116,6 @@ export const int16NewtonSchulz =
       ;[x, next] = [next, x]
     }
     values.set(heap.floats(x, size))
-    heap.release(square)
+    heap.release(gram)
     return true
   }

@@ -1,82 +1,90 @@
+/*
+ * The `ModelRunner` of the CPU backend. It divides a batch into parts (../parts.ts), lets helper
+ * threads compute some of them, and combines the results in a fixed order.
+ */
+
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
-import { RESULTS } from '../../plan/compile.ts'
-import { EVALUATED_TOGETHER, evaluatedParts, learnedParts, partOf } from '../parts.ts'
-import { countOf, type Plans, resultsOf } from '../plans.ts'
+import { RESULTS_PER_PREDICTION } from '../../plan/compile.ts'
+import { EVALUATION_PART_SIZE, sliceBatch, splitForEvaluation, splitForGradient } from '../parts.ts'
+import { countExamples, type PlanCache, parseResults } from '../plans.ts'
 import type { ModelRunner } from '../types.ts'
-import type { PlanInMemory } from './compiled.ts'
+import type { CpuPlan } from './compiled.ts'
 import type { Heap } from './heap.ts'
-import { type Helper, shareOut } from './helpers.ts'
+import { delegateParts, type Helper } from './helpers.ts'
 import { PartComputer } from './part-computer.ts'
-import { SimdVector, simdVectors } from './vector.ts'
+import { createSimdVectorSpace, SimdVector } from './vector.ts'
 
 /**
  * Number of images whose logits are computed at once. Filters are prepared again for each part, so
  * smaller parts would waste time.
  */
-const LOGITS_TOGETHER = 32
+const LOGITS_PART_SIZE = 32
 
 /** Computes loss and gradient of a model in parts, on this thread and on its current helpers. */
-export function simdRunner(
+export function createSimdRunner(
   model: Model,
   heap: Heap,
-  plans: Plans<PlanInMemory>,
-  helpers: () => readonly Helper[] = () => [],
+  plans: PlanCache<CpuPlan>,
+  getHelpers: () => readonly Helper[] = () => [],
 ): ModelRunner {
   const computer = new PartComputer(model, heap, plans)
   let lastLoss = Number.NaN
 
   /** In evaluation, images do not affect each other, so any parts will do. */
-  async function test(
+  async function runForwardInParts(
     purpose: 'evaluation' | 'logits',
-    at: SimdVector,
+    parameters: SimdVector,
     batch: Batch,
   ): Promise<Float32Array> {
-    const parts = evaluatedParts(
-      countOf(model, batch),
-      purpose === 'logits' ? LOGITS_TOGETHER : EVALUATED_TOGETHER,
+    const parts = splitForEvaluation(
+      countExamples(model, batch),
+      purpose === 'logits' ? LOGITS_PART_SIZE : EVALUATION_PART_SIZE,
     )
-    const each = (purpose === 'logits' ? model.classes : RESULTS) * model.positions
-    const results = new Float32Array(each * countOf(model, batch))
-    const shared = shareOut(
-      helpers(),
+    const resultsPerExample =
+      (purpose === 'logits' ? model.classes : RESULTS_PER_PREDICTION) * model.positions
+    const results = new Float32Array(resultsPerExample * countExamples(model, batch))
+    const delegatedResults = delegateParts(
+      getHelpers(),
       purpose,
       model,
-      { at, state: computer.state?.copy() ?? null },
+      { at: parameters, state: computer.state?.copy() ?? null },
       batch,
       parts,
     )
     const compute = (part: Batch) =>
-      purpose === 'logits' ? computer.logits(at, part, 'evaluation') : computer.evaluate(at, part)
+      purpose === 'logits'
+        ? computer.logits(parameters, part, 'evaluation')
+        : computer.evaluate(parameters, part)
     for (const [i, part] of parts.entries())
       results.set(
-        (await shared[i])?.results ?? (await compute(partOf(model, batch, part))),
-        each * part.first,
+        (await delegatedResults[i])?.results ?? (await compute(sliceBatch(model, batch, part))),
+        resultsPerExample * part.first,
       )
     return results
   }
 
   return {
     model,
-    space: simdVectors(model.size, heap),
+    space: createSimdVectorSpace(model.size, heap),
     state: computer.state,
 
-    async gradient(at, batch, into) {
-      const results = await learn(
-        { model, heap, computer, helpers: helpers() },
-        at as SimdVector,
+    async gradient(parameters, batch, into) {
+      const results = await computeGradientInParts(
+        { model, heap, computer, helpers: getHelpers() },
+        parameters as SimdVector,
         batch,
         into as SimdVector,
       )
-      lastLoss = resultsOf(results).lossSum / batch.labels.length
+      lastLoss = parseResults(results).lossSum / batch.labels.length
     },
 
-    async imageGradient(at, batch, into) {
-      const compiled = await plans.get(model, countOf(model, batch), 'image-gradient')
-      computer.run(compiled, at as SimdVector, batch, (into as SimdVector).address)
+    async imageGradient(parameters, batch, into) {
+      const compiled = await plans.get(model, countExamples(model, batch), 'image-gradient')
+      computer.run(compiled, parameters as SimdVector, batch, (into as SimdVector).address)
       const region = compiled.plan.imageGradient
       if (!region) throw new Error(`${model.name} has no layer that tells a gradient to its images`)
-      return heap.floats(compiled.layout.of(region), region.size).slice()
+      return heap.floats(compiled.layout.addressOf(region), region.size).slice()
     },
 
     loss: async () => lastLoss,
@@ -84,19 +92,20 @@ export function simdRunner(
 
     evaluationBatch: 32,
 
-    evaluate: async (at, batch) => resultsOf(await test('evaluation', at as SimdVector, batch)),
+    evaluate: async (parameters, batch) =>
+      parseResults(await runForwardInParts('evaluation', parameters as SimdVector, batch)),
 
-    logits: (at, batch, mode) =>
-      mode === 'evaluation' && countOf(model, batch) > LOGITS_TOGETHER
-        ? test('logits', at as SimdVector, batch)
-        : computer.logits(at as SimdVector, batch, mode),
+    logits: (parameters, batch, mode) =>
+      mode === 'evaluation' && countExamples(model, batch) > LOGITS_PART_SIZE
+        ? runForwardInParts('logits', parameters as SimdVector, batch)
+        : computer.logits(parameters as SimdVector, batch, mode),
 
-    beginPass: (at, batch) => computer.beginPass(at as SimdVector, batch),
+    beginPass: (parameters, batch) => computer.beginPass(parameters as SimdVector, batch),
 
     async prepare(batch) {
-      const sizes = new Set(learnedParts(model, batch).map(({ count }) => count))
+      const sizes = new Set(splitForGradient(model, batch).map(({ count }) => count))
       await Promise.all([...sizes].map((size) => plans.get(model, size, 'gradient')))
-      await plans.get(model, EVALUATED_TOGETHER, 'evaluation')
+      await plans.get(model, EVALUATION_PART_SIZE, 'evaluation')
       return null
     },
 
@@ -104,7 +113,7 @@ export function simdRunner(
   }
 }
 
-interface Learning {
+interface GradientContext {
   model: Model
   heap: Heap
   computer: PartComputer
@@ -115,41 +124,53 @@ interface Learning {
  * Writes the gradient of a batch into `sum`, computing it in parts.
  * @returns the plan's results for all images
  */
-async function learn(
-  { model, heap, computer, helpers }: Learning,
-  at: SimdVector,
+async function computeGradientInParts(
+  { model, heap, computer, helpers }: GradientContext,
+  parameters: SimdVector,
   batch: Batch,
   sum: SimdVector,
 ): Promise<Float32Array> {
-  const count = countOf(model, batch)
-  const parts = learnedParts(model, count, batch.mode !== undefined)
+  const count = countExamples(model, batch)
+  const parts = splitForGradient(model, count, batch.mode !== undefined)
   if (parts.length === 1)
-    return computer.learn(at, batch, sum.address, model.normalizes ? helpers : [])
-  const each = RESULTS * model.positions
-  const results = new Float32Array(each * count)
-  const before = computer.state?.copy() ?? null
-  const after = before?.slice()
-  const shared = shareOut(helpers, 'gradient', model, { at, state: before }, batch, parts)
-  const next = new SimdVector(model.size, heap)
+    return computer.computeGradient(parameters, batch, sum.address, model.normalizes ? helpers : [])
+  const resultsPerExample = RESULTS_PER_PREDICTION * model.positions
+  const results = new Float32Array(resultsPerExample * count)
+  const stateBefore = computer.state?.copy() ?? null
+  const stateAfter = stateBefore?.slice()
+  const delegatedResults = delegateParts(
+    helpers,
+    'gradient',
+    model,
+    { at: parameters, state: stateBefore },
+    batch,
+    parts,
+  )
+  const partGradient = new SimdVector(model.size, heap)
   for (const [i, part] of parts.entries()) {
-    const gradient = i === 0 ? sum : next
-    const helped = await shared[i]
-    if (before && !helped) computer.state?.write(before)
+    const gradient = i === 0 ? sum : partGradient
+    const helperResult = await delegatedResults[i]
+    if (stateBefore && !helperResult) computer.state?.write(stateBefore)
     results.set(
-      helped?.results ?? (await computer.learn(at, partOf(model, batch, part), gradient.address)),
-      each * part.first,
+      helperResult?.results ??
+        (await computer.computeGradient(
+          parameters,
+          sliceBatch(model, batch, part),
+          gradient.address,
+        )),
+      resultsPerExample * part.first,
     )
-    if (helped?.gradient) gradient.write(helped.gradient)
+    if (helperResult?.gradient) gradient.write(helperResult.gradient)
     // Each gradient is the mean over its part's images, so it is weighted by their share.
-    if (i > 0) sum.add(part.count / count, next)
+    if (i > 0) sum.add(part.count / count, partGradient)
     else sum.scale(part.count / count)
-    // So is the change of the state.
-    const changed = helped ? helped.state : computer.state?.copy()
-    if (before && after && changed)
-      for (let k = 0; k < after.length; k++)
-        after[k] += (part.count / count) * (changed[k] - before[k])
+    // Each part's change of the running statistics has the same weight.
+    const partState = helperResult ? helperResult.state : computer.state?.copy()
+    if (stateBefore && stateAfter && partState)
+      for (let k = 0; k < stateAfter.length; k++)
+        stateAfter[k] += (part.count / count) * (partState[k] - stateBefore[k])
   }
-  if (after) computer.state?.write(after)
-  next.dispose()
+  if (stateAfter) computer.state?.write(stateAfter)
+  partGradient.dispose()
   return results
 }

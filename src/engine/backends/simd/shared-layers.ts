@@ -2,33 +2,33 @@
  * Lets threads share a batch that cannot be divided into parts, because batch normalization needs
  * all of it. They share its convolutions instead: on the way forward each takes some of the images,
  * and on the way back helpers compute the gradients of the filters while this thread goes on. Every
- * sum is still added up by one thread, in the same order, so the bits stay the same.
+ * sum is still added up by one thread, in the same order, so results stay bitwise equal.
  */
 
 import { parametersIn } from '../../models/groups.ts'
 import type { Parameter } from '../../models/types.ts'
 import {
-  convFlops,
+  countConvFlops,
+  getParameterSource,
   type Operation,
   type OperationOf,
   type Region,
-  sourceOf,
 } from '../../plan/operations.ts'
-import type { PlanInMemory } from './compiled.ts'
+import type { CpuPlan } from './compiled.ts'
 import type { Heap } from './heap.ts'
-import { type Layout, type Places, stepOf } from './steps.ts'
+import { bindOperation, type PlanAddresses, type RunAddresses } from './steps.ts'
 
 type Convolution = OperationOf<'conv'> | OperationOf<'conv-filter-gradient'>
 
 /**
- * An operation with its own memory: the ids of its regions and the offsets of its parameters are
- * places in `values`.
+ * An operation with its own memory. The ids of its regions and the offsets of its parameters are
+ * replaced by offsets into `values`.
  */
 export interface LayerJob {
   operation: Convolution
   /** first the inputs, then room for the results */
   values: Float32Array<ArrayBuffer>
-  inputs: number
+  inputCount: number
 }
 
 export interface LayerHelper {
@@ -45,7 +45,7 @@ export interface LayerHelper {
  */
 const MIN_FLOPS = 5e7
 const MIN_CHANNELS = 16
-/** On smaller maps, so does sending the weights. */
+/** On smaller feature maps, sending the weights takes too long. */
 const MIN_PIXELS = 9
 /**
  * What is sent is a copy, so larger batches would need too much memory: 1.7 GB more for ResNet20
@@ -55,23 +55,23 @@ const MAX_IMAGES = 128
 
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
-  sourceOf(operation) === 'parameters' &&
+  getParameterSource(operation) === 'parameters' &&
   !parametersIn(operation).some(({ isTied }) => isTied) &&
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&
   operation.shape.outHeight * operation.shape.outWidth >= MIN_PIXELS &&
-  convFlops(operation.shape) >= MIN_FLOPS
+  countConvFlops(operation.shape) >= MIN_FLOPS
 
-/** Values in this thread's memory. */
-interface Stretch {
+/** Consecutive floats in this thread's memory. */
+interface HeapRange {
   address: number
   size: number
 }
 
 export class SharedLayers {
   /** Arrays that have come back from helpers. New memory would take longer than copying into it. */
-  private readonly spare: Float32Array<ArrayBuffer>[] = []
+  private readonly spareArrays: Float32Array<ArrayBuffer>[] = []
 
   constructor(private readonly heap: Heap) {}
 
@@ -80,77 +80,92 @@ export class SharedLayers {
    * @returns false if a helper has failed, and so the results are incomplete
    */
   async run(
-    { layout, steps }: Pick<PlanInMemory, 'layout' | 'steps'>,
-    places: Places,
+    { layout, steps }: Pick<CpuPlan, 'layout' | 'steps'>,
+    addresses: RunAddresses,
     helpers: readonly LayerHelper[],
   ): Promise<boolean> {
     const pending: Promise<boolean>[] = []
-    // After this, there is nothing left for this thread to do meanwhile.
-    const last = steps.findLastIndex(({ operation }) => operation.op === 'conv-input-gradient')
+    // Later operations are not delegated, because this thread would have nothing to do meanwhile.
+    const lastInputGradientIndex = steps.findLastIndex(
+      ({ operation }) => operation.op === 'conv-input-gradient',
+    )
     for (const [i, { operation, run }] of steps.entries()) {
-      if (i > last || !isWorthSharing(operation)) run(places)
+      if (i > lastInputGradientIndex || !isWorthSharing(operation)) run(addresses)
       else if (operation.op === 'conv-filter-gradient')
         pending.push(
-          this.filterGradient(operation, layout, places, helpers[pending.length % helpers.length]),
+          this.delegateFilterGradient(
+            operation,
+            layout,
+            addresses,
+            helpers[pending.length % helpers.length],
+          ),
         )
-      else if (!(await this.forward(operation, layout, places, helpers))) return false
+      else if (!(await this.shareForwardPass(operation, layout, addresses, helpers))) return false
     }
     return (await Promise.all(pending)).every(Boolean)
   }
 
-  private async forward(
+  private async shareForwardPass(
     operation: OperationOf<'conv'>,
-    layout: Layout,
-    places: Places,
+    layout: PlanAddresses,
+    addresses: RunAddresses,
     helpers: readonly LayerHelper[],
   ): Promise<boolean> {
     const { shape, x, y } = operation
-    const shares = Math.min(shape.batch, helpers.length + 1)
-    const firstOf = (share: number) => Math.floor((shape.batch * share) / shares)
-    const pending = helpers.slice(0, shares - 1).map((helper, i) => {
-      const [first, batch] = [firstOf(i + 1), firstOf(i + 2) - firstOf(i + 1)]
+    const threadCount = Math.min(shape.batch, helpers.length + 1)
+    const findFirstImage = (thread: number) => Math.floor((shape.batch * thread) / threadCount)
+    const pending = helpers.slice(0, threadCount - 1).map((helper, i) => {
+      const [first, batch] = [findFirstImage(i + 1), findFirstImage(i + 2) - findFirstImage(i + 1)]
       const [input, output] = [x, y].map((region) => {
-        const each = region.size / shape.batch
-        return { address: layout.of(region) + 4 * first * each, size: batch * each }
+        const floatsPerImage = region.size / shape.batch
+        return {
+          address: layout.addressOf(region) + 4 * first * floatsPerImage,
+          size: batch * floatsPerImage,
+        }
       })
-      const weights = stretchesOf(operation, places.parameters)
-      const end = sizeOf(weights)
-      const moved = {
-        ...weightsAt(operation, 0),
-        x: placed(x, end),
-        y: placed(y, end + input.size),
+      const weights = listWeightRanges(operation, addresses.parameters)
+      const weightCount = sumSizes(weights)
+      const relocatedTensors = {
+        ...relocateWeights(operation, 0),
+        x: relocateRegion(x, weightCount),
+        y: relocateRegion(y, weightCount + input.size),
       }
       return this.send(
         helper,
-        { ...operation, ...moved, shape: { ...shape, batch } },
+        { ...operation, ...relocatedTensors, shape: { ...shape, batch } },
         [...weights, input],
         [output],
       )
     })
-    stepOf({ ...operation, shape: { ...shape, batch: firstOf(1) } }, this.heap.kernels, layout).run(
-      places,
-    )
+    bindOperation(
+      { ...operation, shape: { ...shape, batch: findFirstImage(1) } },
+      this.heap.kernels,
+      layout,
+    ).run(addresses)
     return (await Promise.all(pending)).every(Boolean)
   }
 
-  private filterGradient(
+  private delegateFilterGradient(
     operation: OperationOf<'conv-filter-gradient'>,
-    layout: Layout,
-    places: Places,
+    layout: PlanAddresses,
+    addresses: RunAddresses,
     helper: LayerHelper,
   ) {
     const { x, dy } = operation
-    const inputs = [x, dy].map((region) => ({ address: layout.of(region), size: region.size }))
-    const moved = {
-      x: placed(x, 0),
-      dy: placed(dy, x.size),
-      ...weightsAt(operation, sizeOf(inputs)),
+    const inputs = [x, dy].map((region) => ({
+      address: layout.addressOf(region),
+      size: region.size,
+    }))
+    const relocatedTensors = {
+      x: relocateRegion(x, 0),
+      dy: relocateRegion(dy, x.size),
+      ...relocateWeights(operation, sumSizes(inputs)),
     }
     return this.send(
       helper,
-      { ...operation, ...moved },
+      { ...operation, ...relocatedTensors },
       inputs,
-      stretchesOf(operation, places.gradient),
+      listWeightRanges(operation, addresses.gradient),
     )
   }
 
@@ -158,51 +173,54 @@ export class SharedLayers {
   private async send(
     helper: LayerHelper,
     operation: Convolution,
-    inputs: Stretch[],
-    outputs: Stretch[],
+    inputs: HeapRange[],
+    outputs: HeapRange[],
   ): Promise<boolean> {
-    const size = sizeOf([...inputs, ...outputs])
-    const spare = this.spare.findIndex(({ length }) => length === size)
-    const values = spare < 0 ? new Float32Array(size) : this.spare.splice(spare, 1)[0]
-    let at = 0
+    const size = sumSizes([...inputs, ...outputs])
+    const spareIndex = this.spareArrays.findIndex(({ length }) => length === size)
+    const values =
+      spareIndex < 0 ? new Float32Array(size) : this.spareArrays.splice(spareIndex, 1)[0]
+    let offset = 0
     for (const { address, size } of inputs) {
-      values.set(this.heap.floats(address, size), at)
-      at += size
+      values.set(this.heap.floats(address, size), offset)
+      offset += size
     }
-    const found = await helper.computeLayer({ operation, values, inputs: at })
-    if (!found) return false
+    const answer = await helper.computeLayer({ operation, values, inputCount: offset })
+    if (!answer) return false
     for (const { address, size } of outputs) {
-      this.heap.floats(address, size).set(found.subarray(at, at + size))
-      at += size
+      this.heap.floats(address, size).set(answer.subarray(offset, offset + size))
+      offset += size
     }
-    this.spare.push(found)
+    this.spareArrays.push(answer)
     return true
   }
 }
 
 /** Runs in a helper: fills in the results of a job. */
-export function computeLayer({ operation, values, inputs }: LayerJob, heap: Heap): void {
+export function computeLayer({ operation, values, inputCount }: LayerJob, heap: Heap): void {
   let start = 0
-  const step = stepOf(operation, heap.kernels, { of: ({ id }) => start + 4 * id } as Layout)
-  const room = Math.ceil(values.length / 4) * 4
-  start = heap.allocate(room + (step.scratch ?? 0))
-  heap.floats(start, inputs).set(values.subarray(0, inputs))
-  step.run({ parameters: start, gradient: start, state: 0, scratch: start + 4 * room })
-  values.set(heap.floats(start + 4 * inputs, values.length - inputs), inputs)
+  const step = bindOperation(operation, heap.kernels, {
+    addressOf: ({ id }) => start + 4 * id,
+  } as PlanAddresses)
+  const alignedLength = Math.ceil(values.length / 4) * 4
+  start = heap.allocate(alignedLength + (step.scratch ?? 0))
+  heap.floats(start, inputCount).set(values.subarray(0, inputCount))
+  step.run({ parameters: start, gradient: start, state: 0, scratch: start + 4 * alignedLength })
+  values.set(heap.floats(start + 4 * inputCount, values.length - inputCount), inputCount)
   heap.release(start)
 }
 
-const sizeOf = (stretches: Stretch[]): number => stretches.reduce((sum, { size }) => sum + size, 0)
+const sumSizes = (ranges: HeapRange[]): number => ranges.reduce((sum, { size }) => sum + size, 0)
 
-const placed = (region: Region, id: number): Region => ({ ...region, id })
+const relocateRegion = (region: Region, id: number): Region => ({ ...region, id })
 
-const stretchesOf = ({ weight, bias }: Convolution, vector: number): Stretch[] =>
+const listWeightRanges = ({ weight, bias }: Convolution, vectorAddress: number): HeapRange[] =>
   (bias ? [weight, bias] : [weight]).map(({ offset, size }) => ({
-    address: vector + 4 * offset,
+    address: vectorAddress + 4 * offset,
     size,
   }))
 
-const weightsAt = (
+const relocateWeights = (
   { weight, bias }: Convolution,
   offset: number,
 ): { weight: Parameter; bias: Parameter | null } => ({

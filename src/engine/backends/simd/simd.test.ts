@@ -9,10 +9,10 @@ import { buildModel, type ModelName } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
 import { contract, operationsContract } from '../contract/index.fixture.ts'
-import { openParts, openSimd } from './backend.ts'
-import { helperFunctions } from './helpers.ts'
+import { openHeapAndPlans, openSimdBackend } from './backend.ts'
+import { createHelperFunctions } from './helpers.ts'
 import { profileStep } from './profile.ts'
-import { simdRunner } from './runner.ts'
+import { createSimdRunner } from './runner.ts'
 import { targetOf } from './target.fixture.ts'
 
 describe('simd', () => contract(targetOf('simd'), 'all'))
@@ -29,8 +29,8 @@ const batchOf = (count: number) => ({
 })
 
 it('trains resnet20-gn with batches of 16 in less than 64 MiB, all vectors and plans in, and takes no more from then on', async () => {
-  const { heap, plans } = await openParts('simd')
-  const runner = simdRunner(buildModel('resnet20-gn', shapes10.manifest), heap, plans)
+  const { heap, plans } = await openHeapAndPlans('simd')
+  const runner = createSimdRunner(buildModel('resnet20-gn', shapes10.manifest), heap, plans)
   await runner.prepare(16)
   const [x, g, m] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
   const [size, blocks] = [heap.size, heap.blocks]
@@ -48,7 +48,7 @@ it('trains resnet20-gn with batches of 16 in less than 64 MiB, all vectors and p
 })
 
 it('says what it wants when there is no room for it', async () => {
-  const { heap } = await openParts('simd')
+  const { heap } = await openHeapAndPlans('simd')
   for (const mib of [900, 4096]) {
     const allocate = () => Array.from({ length: 5 }, () => heap.allocate((mib * 2 ** 20) / 4))
     expect(allocate).toThrow(`backend: simd wants ${mib} MiB beside`)
@@ -83,7 +83,7 @@ it('times every operation of a training step, and knows what its products comput
 
 /** A runner with a batch, and helpers in this thread for it. */
 async function withHelpers(name: ModelName, count: number, helpers: number) {
-  const backend = await openSimd({
+  const backend = await openSimdBackend({
     name: 'simd',
     reason: 'a test',
     adapter: null,
@@ -96,7 +96,7 @@ async function withHelpers(name: ModelName, count: number, helpers: number) {
   for (let i = 0; i < helpers; i++) {
     const { port1, port2 } = new MessageChannel()
     onTestFinished(() => port1.close())
-    expose(await helperFunctions('simd'), port2)
+    expose(await createHelperFunctions('simd'), port2)
     ports.push(port1)
   }
   async function compute(seed = 1) {

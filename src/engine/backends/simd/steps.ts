@@ -1,42 +1,43 @@
 /*
- * The step between a plan and the CPU: for each operation of a plan, which compiled function to
- * call, and with which addresses.
+ * Binds each operation of a plan (plan/operations.ts) to the WebAssembly kernel that computes it. A
+ * kernel's tensors are byte addresses in the heap, and 0 stands for an absent one. A parameter's
+ * `offset` counts floats, so it is multiplied by 4.
  */
 
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import { mergedAxes, volumeOf } from '../../plan/boxes.ts'
+import { countBoxValues, mergeBoxAxes } from '../../plan/boxes.ts'
 import {
   type Fold,
+  getParameterSource,
   type Norm,
   type Operation,
   type OperationOf,
   type Region,
-  sourceOf,
 } from '../../plan/operations.ts'
-import { activationOf } from './activation.ts'
-import { convolutionFor, inWindow } from './convolutions.ts'
+import { bindActivation } from './activation.ts'
+import { chooseConvolution, withWindowShape } from './convolutions.ts'
 import type { Kernels } from './heap.ts'
 
-/** Addresses that can differ in every call. */
-export interface Places {
+/** The addresses of the vectors, which can differ in every run of a plan. */
+export interface RunAddresses {
   parameters: number
   gradient: number
   state: number
   scratch: number
 }
 
-/** Addresses that never change. */
-export interface Layout {
-  of(region: Region): number
+/** The addresses of a plan's own memory, which never change. */
+export interface PlanAddresses {
+  addressOf(region: Region): number
   labels: number
   pixels: number
   crops: number
   seeds: number
   table: number
-  /** of the model's frozen base, if it has one */
+  /** The frozen weights of a pretrained model. */
   base?: number
-  /** of the vector of folded parameters, if the plan has one */
+  /** The parameters with BatchNorm folded into them, if the plan has any. */
   folded?: number
 }
 
@@ -44,83 +45,98 @@ export interface Layout {
 export interface BoundOperation {
   /** number of floats that it needs in `Places.scratch` */
   scratch?: number
-  run(at: Places): void
+  run(addresses: RunAddresses): void
 }
 
 /** The kernels take a mask as its number in this list. */
-const masks: AttentionMask[] = ['none', 'self', 'later']
+const attentionMasks: AttentionMask[] = ['none', 'self', 'later']
 
-type Maker<K extends Operation['op']> = (
+type Binder<K extends Operation['op']> = (
   operation: OperationOf<K>,
-  k: Kernels,
-  layout: Layout,
+  kernels: Kernels,
+  layout: PlanAddresses,
 ) => BoundOperation
 
 /** For each operation of a plan, how it calls the kernels. */
-const makers: { [K in Operation['op']]: Maker<K> } = {
-  images: ({ shape: { batch, height, width, channels }, x }, k, { of, pixels, crops, table }) => ({
-    run: () => k.pictures(pixels, crops, table, of(x), batch, height, width, channels),
+const binders: { [K in Operation['op']]: Binder<K> } = {
+  images: (
+    { shape: { batch, height, width, channels }, x },
+    kernels,
+    { addressOf, pixels, crops, table },
+  ) => ({
+    run: () => kernels.pictures(pixels, crops, table, addressOf(x), batch, height, width, channels),
   }),
 
-  conv({ shape, x, weight, bias, addend, relu = false, y }, k, { of }) {
-    const { scratch, forward } = convolutionFor(shape, k)
+  conv({ shape, x, weight, bias, addend, relu = false, y }, kernels, { addressOf }) {
+    const { scratch, forward } = chooseConvolution(shape, kernels)
     return {
       scratch: scratch.forward,
       run({ parameters, scratch }) {
         forward(
-          of(x),
+          addressOf(x),
           parameters + 4 * weight.offset,
           bias ? parameters + 4 * bias.offset : 0,
-          addend ? of(addend) : 0,
+          addend ? addressOf(addend) : 0,
           relu,
-          of(y),
+          addressOf(y),
           scratch,
         )
       },
     }
   },
 
-  'conv-input-gradient'({ shape, dy, weight, addend, mask, dx }, k, { of }) {
-    const { scratch, inputGradient } = convolutionFor(shape, k)
+  'conv-input-gradient'({ shape, dy, weight, addend, mask, dx }, kernels, { addressOf }) {
+    const { scratch, inputGradient } = chooseConvolution(shape, kernels)
     return {
       scratch: scratch.inputGradient,
       run: ({ parameters, scratch }) =>
         inputGradient(
-          of(dy),
+          addressOf(dy),
           parameters + 4 * weight.offset,
-          addend ? of(addend) : 0,
-          mask ? of(mask) : 0,
-          of(dx),
+          addend ? addressOf(addend) : 0,
+          mask ? addressOf(mask) : 0,
+          addressOf(dx),
           scratch,
         ),
     }
   },
 
-  'conv-filter-gradient'({ shape, x, dy, weight, bias }, k, { of }) {
-    const { scratch, filterGradient } = convolutionFor(shape, k)
+  'conv-filter-gradient'({ shape, x, dy, weight, bias }, kernels, { addressOf }) {
+    const { scratch, filterGradient } = chooseConvolution(shape, kernels)
     return {
       scratch: scratch.filterGradient,
       run({ gradient, scratch }) {
         filterGradient(
-          of(x),
-          of(dy),
+          addressOf(x),
+          addressOf(dy),
           gradient + 4 * weight.offset,
           bias?.isFolded ? gradient + 4 * bias.offset : 0,
           scratch,
         )
         // Stored runs depend on the order of this sum.
         if (bias && !bias.isFolded)
-          k.sumPositions(of(dy), 0, gradient + 4 * bias.offset, 1, dy.size / bias.size, bias.size)
+          kernels.sumPositions(
+            addressOf(dy),
+            0,
+            gradient + 4 * bias.offset,
+            1,
+            dy.size / bias.size,
+            bias.size,
+          )
       },
     }
   },
 
-  whiten: ({ shape: { batch, height, width, channels }, filters, x, y }, k, { of }) => ({
+  whiten: (
+    { shape: { batch, height, width, channels }, filters, x, y },
+    kernels,
+    { addressOf },
+  ) => ({
     run: ({ state }) =>
-      k.whiten(
-        of(x),
+      kernels.whiten(
+        addressOf(x),
         state + 4 * filters.offset,
-        of(y),
+        addressOf(y),
         batch,
         height,
         width,
@@ -129,137 +145,202 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
       ),
   }),
 
-  'group-norm': ({ groups, ...norm }, k, layout) =>
-    normalization(norm, [norm.shape.batch, norm.shape.positions, groups], k, layout),
+  'group-norm': ({ groups, ...norm }, kernels, layout) =>
+    bindNormalization(norm, [norm.shape.batch, norm.shape.positions, groups], kernels, layout),
 
-  'group-norm-gradient': ({ groups, ...norm }, k, layout) =>
-    normalizationGradient(norm, [norm.shape.batch, norm.shape.positions, groups], k, layout),
+  'group-norm-gradient': ({ groups, ...norm }, kernels, layout) =>
+    bindNormalizationGradient(
+      norm,
+      [norm.shape.batch, norm.shape.positions, groups],
+      kernels,
+      layout,
+    ),
 
   // The kernels see the whole batch as one image, and each channel as a group.
-  'batch-norm'({ from, update, mean, variance, ...norm }, k, layout) {
+  'batch-norm'({ from, update, mean, variance, ...norm }, kernels, layout) {
     const { shape, epsilon, statistics } = norm
     const { channels } = shape
     const count = shape.batch * shape.positions
-    const apply = normalization(norm, [1, count, channels], k, layout, from === 'batch')
+    const normalize = bindNormalization(
+      norm,
+      [1, count, channels],
+      kernels,
+      layout,
+      from === 'batch',
+    )
     return {
-      scratch: apply.scratch,
-      run(at) {
-        const [means, variances] = [at.state + 4 * mean.offset, at.state + 4 * variance.offset]
+      scratch: normalize.scratch,
+      run(addresses) {
+        const [means, variances] = [
+          addresses.state + 4 * mean.offset,
+          addresses.state + 4 * variance.offset,
+        ]
         if (from === 'running')
-          k.runningStatistics(means, variances, layout.of(statistics), channels, epsilon)
-        apply.run(at)
+          kernels.runningStatistics(
+            means,
+            variances,
+            layout.addressOf(statistics),
+            channels,
+            epsilon,
+          )
+        normalize.run(addresses)
         if (update)
-          k.moveRunning(layout.of(statistics), means, variances, channels, count, epsilon, update)
+          kernels.moveRunning(
+            layout.addressOf(statistics),
+            means,
+            variances,
+            channels,
+            count,
+            epsilon,
+            update,
+          )
       },
     }
   },
 
-  'batch-norm-gradient': ({ from, ...norm }, k, layout) =>
-    normalizationGradient(
+  'batch-norm-gradient': ({ from, ...norm }, kernels, layout) =>
+    bindNormalizationGradient(
       norm,
       [1, norm.shape.batch * norm.shape.positions, norm.shape.channels],
-      k,
+      kernels,
       layout,
       from === 'running',
     ),
 
-  fold: (fold, k, { folded = 0 }) =>
-    folding(fold, k, ({ parameters }, statistics, ...sizes) => {
-      const [filter, , bias] = tensorsAt(folded, fold)
-      k.fold(...tensorsAt(parameters, fold), statistics, filter, bias, ...sizes)
+  fold: (fold, kernels, { folded = 0 }) =>
+    bindFold(fold, kernels, ({ parameters }, statistics, ...sizes) => {
+      const [filter, , bias] = locateFoldTensors(folded, fold)
+      kernels.fold(...locateFoldTensors(parameters, fold), statistics, filter, bias, ...sizes)
     }),
 
-  'fold-gradient': (fold, k) =>
-    folding(fold, k, ({ parameters, gradient }, statistics, ...sizes) => {
-      const [filter, scale] = tensorsAt(parameters, fold)
-      k.foldGradient(
+  'fold-gradient': (fold, kernels) =>
+    bindFold(fold, kernels, ({ parameters, gradient }, statistics, ...sizes) => {
+      const [filter, scale] = locateFoldTensors(parameters, fold)
+      kernels.foldGradient(
         filter,
         scale,
         statistics,
-        ...tensorsAt(gradient, fold),
+        ...locateFoldTensors(gradient, fold),
         fold.shift ? gradient + 4 * fold.shift.offset : 0,
         ...sizes,
       )
     }),
 
-  'tied-gradient': ({ parameter: { offset, size }, aside, adds }, k, { of }) => ({
+  'tied-gradient': (
+    { parameter: { offset, size }, savedGradient, adds },
+    kernels,
+    { addressOf },
+  ) => ({
     run({ gradient }) {
-      const own = gradient + 4 * offset
-      if (!adds) k.fillWith(of(aside), 0, size)
-      k.add(own, of(aside), adds ? own : of(aside), size)
+      const gradientAddress = gradient + 4 * offset
+      if (!adds) kernels.fillWith(addressOf(savedGradient), 0, size)
+      kernels.add(
+        gradientAddress,
+        addressOf(savedGradient),
+        adds ? gradientAddress : addressOf(savedGradient),
+        size,
+      )
     },
   }),
 
-  'layer-norm': ({ rows, columns, epsilon, scale, bias, x, y, statistics }, k, { of }) => ({
+  'layer-norm': (
+    { rows, columns, epsilon, scale, bias, x, y, statistics },
+    kernels,
+    { addressOf },
+  ) => ({
     run({ parameters }) {
-      const [factors, added] = [parameters + 4 * scale.offset, parameters + 4 * bias.offset]
-      k.layerNorm(of(x), of(statistics), factors, added, of(y), rows, columns, epsilon)
+      const [scaleAddress, biasAddress] = [
+        parameters + 4 * scale.offset,
+        parameters + 4 * bias.offset,
+      ]
+      kernels.layerNorm(
+        addressOf(x),
+        addressOf(statistics),
+        scaleAddress,
+        biasAddress,
+        addressOf(y),
+        rows,
+        columns,
+        epsilon,
+      )
     },
   }),
 
   'layer-norm-gradient': (
     { rows, columns, scale, bias, x, statistics, dy, addend, dx },
-    k,
-    { of },
+    kernels,
+    { addressOf },
   ) => ({
     scratch: 2 * columns,
     run({ parameters, gradient, scratch }) {
-      const into: [number, number] = scale.isBase
+      const outputs: [number, number] = scale.isBase
         ? [scratch, scratch + 4 * columns]
         : [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
-      const given = [
-        of(x),
-        of(dy),
-        of(statistics),
+      const inputs = [
+        addressOf(x),
+        addressOf(dy),
+        addressOf(statistics),
         parameters + 4 * scale.offset,
-        addend ? of(addend) : 0,
+        addend ? addressOf(addend) : 0,
       ] as const
-      k.layerNormGradient(...given, of(dx), ...into, rows, columns)
+      kernels.layerNormGradient(...inputs, addressOf(dx), ...outputs, rows, columns)
     },
   }),
 
-  relu: ({ x, y }, k, { of }) => ({ run: () => k.relu(of(x), of(y), y.size) }),
-  'relu-gradient': ({ y, dy, dx }, k, { of }) => ({
-    run: () => k.reluGradient(of(y), of(dy), of(dx), dx.size),
+  relu: ({ x, y }, kernels, { addressOf }) => ({
+    run: () => kernels.relu(addressOf(x), addressOf(y), y.size),
   }),
-  add: ({ a, b, y }, k, { of }) => ({ run: () => k.add(of(a), of(b), of(y), y.size) }),
-  activation: ({ x, y, ...activation }, k, { of }) =>
-    activationOf(activation, k, [of(x), 0, of(y)], x.size),
-  'activation-gradient': ({ x, dy, dx, ...activation }, k, { of }) =>
-    activationOf(activation, k, [x, dy, dx].map(of), x.size),
-  broadcast: ({ kind, shape: { batch, positions, channels }, a, b, y }, k, { of }) => ({
+  'relu-gradient': ({ y, dy, dx }, kernels, { addressOf }) => ({
+    run: () => kernels.reluGradient(addressOf(y), addressOf(dy), addressOf(dx), dx.size),
+  }),
+  add: ({ a, b, y }, kernels, { addressOf }) => ({
+    run: () => kernels.add(addressOf(a), addressOf(b), addressOf(y), y.size),
+  }),
+  activation: ({ x, y, ...activation }, kernels, { addressOf }) =>
+    bindActivation(activation, kernels, [addressOf(x), 0, addressOf(y)], x.size),
+  'activation-gradient': ({ x, dy, dx, ...activation }, kernels, { addressOf }) =>
+    bindActivation(activation, kernels, [x, dy, dx].map(addressOf), x.size),
+  broadcast: (
+    { kind, shape: { batch, positions, channels }, a, b, y },
+    kernels,
+    { addressOf },
+  ) => ({
     run: ({ parameters }) =>
-      k.broadcast(
+      kernels.broadcast(
         kind === 'multiply',
-        of(a),
-        'id' in b ? of(b) : parameters + 4 * b.offset,
-        of(y),
+        addressOf(a),
+        'id' in b ? addressOf(b) : parameters + 4 * b.offset,
+        addressOf(y),
         batch,
         positions,
         channels,
       ),
   }),
-  'broadcast-gradient': ({ shape: { batch, positions, channels }, dy, a, db }, k, { of }) => ({
+  'broadcast-gradient': (
+    { shape: { batch, positions, channels }, dy, a, db },
+    kernels,
+    { addressOf },
+  ) => ({
     run: ({ gradient }) =>
-      k.sumPositions(
-        of(dy),
-        a ? of(a) : 0,
-        'id' in db ? of(db) : gradient + 4 * db.offset,
+      kernels.sumPositions(
+        addressOf(dy),
+        a ? addressOf(a) : 0,
+        'id' in db ? addressOf(db) : gradient + 4 * db.offset,
         batch,
         positions,
         channels,
       ),
   }),
-  copy({ box, clears, x, y }, k, { of }) {
-    const single = { count: 1, from: 0, to: 0 }
-    const axes = [single, single, ...mergedAxes(box)]
+  copy({ box, clearsRest: clears, x, y }, kernels, { addressOf }) {
+    const unitAxis = { count: 1, from: 0, to: 0 }
+    const axes = [unitAxis, unitAxis, ...mergeBoxAxes(box)]
     const [a, b, c] = axes.splice(-3)
     /** The kernel takes the three innermost axes, and this goes through the others. */
     function copyFrom(axis: number, from: number, to: number): void {
       if (axis === axes.length)
-        k.copyBox(
-          of(x) + 4 * from,
-          of(y) + 4 * to,
+        kernels.copyBox(
+          addressOf(x) + 4 * from,
+          addressOf(y) + 4 * to,
           a.count,
           a.from,
           a.to,
@@ -276,25 +357,35 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     }
     return {
       run() {
-        if (clears && volumeOf(box) < y.size) k.fillWith(of(y), 0, y.size)
+        if (clears && countBoxValues(box) < y.size) kernels.fillWith(addressOf(y), 0, y.size)
         copyFrom(0, box.from, box.to)
       },
     }
   },
-  columns: ({ rows, from, to, shift, factor, x, addend, y }, k, { of }) => ({
-    run: () => k.columns(of(x), addend ? of(addend) : 0, of(y), rows, from, to, shift, factor),
+  columns: ({ rows, from, to, shift, factor, x, addend, y }, kernels, { addressOf }) => ({
+    run: () =>
+      kernels.columns(
+        addressOf(x),
+        addend ? addressOf(addend) : 0,
+        addressOf(y),
+        rows,
+        from,
+        to,
+        shift,
+        factor,
+      ),
   }),
   resize: (
-    { shape: { batch, height, width, channels }, side, factors, offsets, x, y },
-    k,
-    { of },
+    { shape: { batch, height, width, channels }, side, factors: scaleAddress, offsets, x, y },
+    kernels,
+    { addressOf },
   ) => ({
     scratch: height * side,
     run({ scratch }) {
-      for (const [c, factor] of factors.entries())
-        k.resizeChannel(
-          of(x) + 4 * (c % channels),
-          of(y) + 4 * c,
+      for (const [c, factor] of scaleAddress.entries())
+        kernels.resizeChannel(
+          addressOf(x) + 4 * (c % channels),
+          addressOf(y) + 4 * c,
           batch,
           height,
           width,
@@ -306,47 +397,78 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
         )
     },
   }),
-  dropout({ batch, rate, index, period, x, y }, k, { of, seeds }) {
+  dropout({ batch, rate, index, period, x, y }, kernels, { addressOf, seeds }) {
     const { threshold, factor } = dropoutOf(rate)
     return {
       run: () =>
-        k.dropout(of(x), seeds, of(y), batch, x.size / batch, period, index, threshold, factor),
+        kernels.dropout(
+          addressOf(x),
+          seeds,
+          addressOf(y),
+          batch,
+          x.size / batch,
+          period,
+          index,
+          threshold,
+          factor,
+        ),
     }
   },
-  gelu: ({ x, y }, k, { of }) => ({ run: () => k.gelu(of(x), 0, of(y), y.size) }),
-  'gelu-gradient': ({ x, dy, dx }, k, { of }) => ({
-    run: () => k.gelu(of(x), of(dy), of(dx), dx.size),
+  gelu: ({ x, y }, kernels, { addressOf }) => ({
+    run: () => kernels.gelu(addressOf(x), 0, addressOf(y), y.size),
+  }),
+  'gelu-gradient': ({ x, dy, dx }, kernels, { addressOf }) => ({
+    run: () => kernels.gelu(addressOf(x), addressOf(dy), addressOf(dx), dx.size),
   }),
 
-  'max-pool': ({ shape, x, y }, k, { of }) => ({
-    run: inWindow(shape, k, () => k.maxPool(of(x), of(y))),
+  'max-pool': ({ shape, x, y }, kernels, { addressOf }) => ({
+    run: withWindowShape(shape, kernels, () => kernels.maxPool(addressOf(x), addressOf(y))),
   }),
-  'max-pool-gradient': ({ shape, x, y, dy, dx }, k, { of }) => ({
-    run: inWindow(shape, k, () => k.maxPoolGradient(of(x), of(y), of(dy), of(dx))),
+  'max-pool-gradient': ({ shape, x, y, dy, dx }, kernels, { addressOf }) => ({
+    run: withWindowShape(shape, kernels, () =>
+      kernels.maxPoolGradient(addressOf(x), addressOf(y), addressOf(dy), addressOf(dx)),
+    ),
   }),
-  'average-pool': ({ shape, countsPadding, x, y }, k, { of }) => ({
-    run: inWindow(shape, k, () => k.averagePool(of(x), of(y), countsPadding, false)),
+  'average-pool': ({ shape, countsPadding, x, y }, kernels, { addressOf }) => ({
+    run: withWindowShape(shape, kernels, () =>
+      kernels.averagePool(addressOf(x), addressOf(y), countsPadding, false),
+    ),
   }),
-  'average-pool-gradient': ({ shape, countsPadding, dy, dx }, k, { of }) => ({
-    run: inWindow(shape, k, () => k.averagePool(of(dx), of(dy), countsPadding, true)),
+  'average-pool-gradient': ({ shape, countsPadding, dy, dx }, kernels, { addressOf }) => ({
+    run: withWindowShape(shape, kernels, () =>
+      kernels.averagePool(addressOf(dx), addressOf(dy), countsPadding, true),
+    ),
   }),
-  'mean-pool': ({ shape: { batch, positions, channels }, x, y }, k, { of }) => ({
-    run: () => k.meanPool(of(x), of(y), batch, positions, channels),
+  'mean-pool': ({ shape: { batch, positions, channels }, x, y }, kernels, { addressOf }) => ({
+    run: () => kernels.meanPool(addressOf(x), addressOf(y), batch, positions, channels),
   }),
-  'mean-pool-gradient': ({ shape: { batch, positions, channels }, dy, dx }, k, { of }) => ({
-    run: () => k.meanPoolGradient(of(dy), of(dx), batch, positions, channels),
+  'mean-pool-gradient': (
+    { shape: { batch, positions, channels }, dy, dx },
+    kernels,
+    { addressOf },
+  ) => ({
+    run: () => kernels.meanPoolGradient(addressOf(dy), addressOf(dx), batch, positions, channels),
   }),
 
-  patches: ({ shape: { batch, height, width, channels, size }, shift, x, y }, k, { of }) => ({
-    run: () => k.patches(of(x), of(y), batch, height, width, channels, size, shift),
+  patches: (
+    { shape: { batch, height, width, channels, size }, shift, x, y },
+    kernels,
+    { addressOf },
+  ) => ({
+    run: () =>
+      kernels.patches(addressOf(x), addressOf(y), batch, height, width, channels, size, shift),
   }),
-  embedding: ({ shape: { batch, rows, columns }, token, position, x, y }, k, { of }) => ({
+  embedding: (
+    { shape: { batch, rows, columns }, token, position, x, y },
+    kernels,
+    { addressOf },
+  ) => ({
     run: ({ parameters }) =>
-      k.embedding(
-        of(x),
+      kernels.embedding(
+        addressOf(x),
         parameters + 4 * token.offset,
         parameters + 4 * position.offset,
-        of(y),
+        addressOf(y),
         batch,
         rows,
         columns,
@@ -354,21 +476,37 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   }),
   'embedding-gradient': (
     { shape: { batch, rows, columns }, token, position, x, dy },
-    k,
-    { of },
+    kernels,
+    { addressOf },
   ) => ({
     run({ gradient }) {
-      const [ofToken, ofPosition] = [gradient + 4 * token.offset, gradient + 4 * position.offset]
-      k.embeddingGradient(of(x), of(dy), ofToken, ofPosition, token.shape[0], batch, rows, columns)
+      const [tokenGradient, positionGradient] = [
+        gradient + 4 * token.offset,
+        gradient + 4 * position.offset,
+      ]
+      kernels.embeddingGradient(
+        addressOf(x),
+        addressOf(dy),
+        tokenGradient,
+        positionGradient,
+        token.shape[0],
+        batch,
+        rows,
+        columns,
+      )
     },
   }),
-  tokens: ({ shape: { batch, rows, columns }, classToken, position, x, y }, k, { of }) => ({
+  tokens: (
+    { shape: { batch, rows, columns }, classToken, position, x, y },
+    kernels,
+    { addressOf },
+  ) => ({
     run: ({ parameters }) =>
-      k.tokens(
-        of(x),
+      kernels.tokens(
+        addressOf(x),
         parameters + 4 * classToken.offset,
         parameters + 4 * position.offset,
-        of(y),
+        addressOf(y),
         batch,
         rows,
         columns,
@@ -376,32 +514,40 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   }),
   'tokens-gradient': (
     { shape: { batch, rows, columns }, classToken, position, dy, dx },
-    k,
-    { of },
+    kernels,
+    { addressOf },
   ) => ({
     run({ gradient }) {
-      const [ofClass, ofPosition] = [
+      const [classTokenGradient, positionGradient] = [
         gradient + 4 * classToken.offset,
         gradient + 4 * position.offset,
       ]
-      k.tokensGradient(of(dy), ofClass, ofPosition, dx ? of(dx) : 0, batch, rows, columns)
+      kernels.tokensGradient(
+        addressOf(dy),
+        classTokenGradient,
+        positionGradient,
+        dx ? addressOf(dx) : 0,
+        batch,
+        rows,
+        columns,
+      )
     },
   }),
 
   attention: (
     { shape: { batch, tokens, width, heads }, temperature, mask, x, y, logSums },
-    k,
-    { of },
+    kernels,
+    { addressOf },
   ) => ({
-    scratch: k.attentionScratch(tokens, width / heads),
+    scratch: kernels.attentionScratch(tokens, width / heads),
     run({ parameters, scratch }) {
-      const factors = temperature ? parameters + 4 * temperature.offset : 0
-      k.attention(
-        of(x),
-        factors,
-        masks.indexOf(mask),
-        of(y),
-        of(logSums),
+      const scaleAddress = temperature ? parameters + 4 * temperature.offset : 0
+      kernels.attention(
+        addressOf(x),
+        scaleAddress,
+        attentionMasks.indexOf(mask),
+        addressOf(y),
+        addressOf(logSums),
         batch,
         tokens,
         width,
@@ -410,38 +556,53 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
       )
     },
   }),
-  'attention-gradient': ({ shape, temperature, mask, x, logSums, dy, dx }, k, { of }) => {
+  'attention-gradient': (
+    { shape, temperature, mask, x, logSums, dy, dx },
+    kernels,
+    { addressOf },
+  ) => {
     const { batch, tokens, width, heads } = shape
     return {
-      scratch: k.attentionScratch(tokens, width / heads),
+      scratch: kernels.attentionScratch(tokens, width / heads),
       run({ parameters, gradient, scratch }) {
-        const [factors, into] = temperature
+        const [scaleAddress, outputs] = temperature
           ? [parameters + 4 * temperature.offset, gradient + 4 * temperature.offset]
           : [0, 0]
-        const given = [
-          of(x),
-          factors,
-          masks.indexOf(mask),
-          of(logSums),
-          of(dy),
-          of(dx),
-          into,
+        const inputs = [
+          addressOf(x),
+          scaleAddress,
+          attentionMasks.indexOf(mask),
+          addressOf(logSums),
+          addressOf(dy),
+          addressOf(dx),
+          outputs,
         ] as const
-        k.attentionGradient(...given, batch, tokens, width, heads, scratch)
+        kernels.attentionGradient(...inputs, batch, tokens, width, heads, scratch)
       },
     }
   },
 
-  'squared-error': ({ rows, logits, results, dLogits }, k, { of, labels }) => ({
-    run: () => k.squaredError(of(logits), labels, of(results), dLogits ? of(dLogits) : 0, rows),
-  }),
-  'cross-entropy': ({ rows, classes, smoothing, logits, results, dLogits }, k, { of, labels }) => ({
+  'squared-error': ({ rows, logits, results, dLogits }, kernels, { addressOf, labels }) => ({
     run: () =>
-      k.crossEntropy(
-        of(logits),
+      kernels.squaredError(
+        addressOf(logits),
         labels,
-        of(results),
-        dLogits ? of(dLogits) : 0,
+        addressOf(results),
+        dLogits ? addressOf(dLogits) : 0,
+        rows,
+      ),
+  }),
+  'cross-entropy': (
+    { rows, classes, smoothing, logits, results, dLogits },
+    kernels,
+    { addressOf, labels },
+  ) => ({
+    run: () =>
+      kernels.crossEntropy(
+        addressOf(logits),
+        labels,
+        addressOf(results),
+        dLogits ? addressOf(dLogits) : 0,
         rows,
         classes,
         smoothing,
@@ -449,61 +610,78 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   }),
 }
 
-export function stepOf(operation: Operation, kernels: Kernels, layout: Layout): BoundOperation {
-  const bound = (makers[operation.op] as Maker<Operation['op']>)(operation, kernels, layout)
-  const source = sourceOf(operation)
+export function bindOperation(
+  operation: Operation,
+  kernels: Kernels,
+  layout: PlanAddresses,
+): BoundOperation {
+  const bound = (binders[operation.op] as Binder<Operation['op']>)(operation, kernels, layout)
+  const source = getParameterSource(operation)
   const parameters = source !== 'parameters' && layout[source]
-  return parameters ? { ...bound, run: (at) => bound.run({ ...at, parameters }) } : bound
+  return parameters
+    ? { ...bound, run: (addresses) => bound.run({ ...addresses, parameters }) }
+    : bound
 }
 
-const tensorsAt = (vector: number, { filter, scale, bias }: Fold) =>
+const locateFoldTensors = (vector: number, { filter, scale, bias }: Fold) =>
   [vector + 4 * filter.offset, vector + 4 * scale.offset, vector + 4 * bias.offset] as const
 
-function folding(
+/**
+ * Binds a kernel that folds BatchNorm into a convolution, or its gradient. It gets each channel's
+ * mean and inverse deviation in scratch memory. A convolution's own bias (`shift`) is taken off the
+ * mean.
+ */
+function bindFold(
   { filter, shift, mean, variance, epsilon }: Fold,
-  k: Kernels,
-  run: (at: Places, statistics: number, rows: number, channels: number, scratch: number) => void,
+  kernels: Kernels,
+  run: (
+    addresses: RunAddresses,
+    statistics: number,
+    rows: number,
+    channels: number,
+    scratch: number,
+  ) => void,
 ): BoundOperation {
   const channels = mean.size
   return {
-    scratch: k.normScratch(channels),
-    run(at) {
-      const [means, statistics, rest] = [
-        at.state + 4 * mean.offset,
-        at.scratch,
-        at.scratch + 8 * channels,
+    scratch: kernels.normScratch(channels),
+    run(addresses) {
+      const [means, statistics, freeScratch] = [
+        addresses.state + 4 * mean.offset,
+        addresses.scratch,
+        addresses.scratch + 8 * channels,
       ]
-      if (shift) k.sub(means, at.parameters + 4 * shift.offset, rest, channels)
-      k.runningStatistics(
-        shift ? rest : means,
-        at.state + 4 * variance.offset,
+      if (shift) kernels.sub(means, addresses.parameters + 4 * shift.offset, freeScratch, channels)
+      kernels.runningStatistics(
+        shift ? freeScratch : means,
+        addresses.state + 4 * variance.offset,
         statistics,
         channels,
         epsilon,
       )
-      run(at, statistics, filter.size / channels, channels, rest)
+      run(addresses, statistics, filter.size / channels, channels, freeScratch)
     },
   }
 }
 
 /** @param extent batch, positions and groups as the kernels should see them */
-function normalization(
+function bindNormalization(
   norm: Norm,
   extent: number[],
-  k: Kernels,
-  { of }: Layout,
-  measured = true,
+  kernels: Kernels,
+  { addressOf }: PlanAddresses,
+  measuresStatistics = true,
 ): BoundOperation {
   const { shape, epsilon, scale, bias, relu, evo = false, x, residual, y, statistics } = norm
   const [batch, positions, groups] = extent
   const { channels } = shape
   return {
-    scratch: k.normScratch(channels),
+    scratch: kernels.normScratch(channels),
     run({ parameters, scratch }) {
-      if (measured)
-        k.normStatistics(
-          of(x),
-          of(statistics),
+      if (measuresStatistics)
+        kernels.normStatistics(
+          addressOf(x),
+          addressOf(statistics),
           batch,
           positions,
           channels,
@@ -511,14 +689,17 @@ function normalization(
           epsilon,
           scratch,
         )
-      const [factors, added] = [parameters + 4 * scale.offset, parameters + 4 * bias.offset]
-      const to = [residual ? of(residual) : 0, relu, evo, of(y)] as const
-      k.normApply(
-        of(x),
-        of(statistics),
-        factors,
-        added,
-        ...to,
+      const [scaleAddress, biasAddress] = [
+        parameters + 4 * scale.offset,
+        parameters + 4 * bias.offset,
+      ]
+      const epilogue = [residual ? addressOf(residual) : 0, relu, evo, addressOf(y)] as const
+      kernels.normApply(
+        addressOf(x),
+        addressOf(statistics),
+        scaleAddress,
+        biasAddress,
+        ...epilogue,
         batch,
         positions,
         channels,
@@ -529,32 +710,41 @@ function normalization(
   }
 }
 
-function normalizationGradient(
+function bindNormalizationGradient(
   norm: Norm & { dy: Region; dz: Region; dx: Region },
   extent: number[],
-  k: Kernels,
-  { of }: Layout,
+  kernels: Kernels,
+  { addressOf }: PlanAddresses,
   isFrozen = false,
 ): BoundOperation {
   const { shape, scale, bias, relu, evo = false, x, y, dy, dz, dx, statistics } = norm
   const [batch, positions, groups] = extent
   const { channels } = shape
   return {
-    scratch: k.normScratch(channels),
+    scratch: kernels.normScratch(channels),
     run({ parameters, gradient, scratch }) {
-      const given = [
-        of(x),
-        of(y),
-        of(dy),
-        of(statistics),
+      const inputs = [
+        addressOf(x),
+        addressOf(y),
+        addressOf(dy),
+        addressOf(statistics),
         parameters + 4 * scale.offset,
         relu,
         evo,
-        of(dz),
-        of(dx),
+        addressOf(dz),
+        addressOf(dx),
       ] as const
-      const into = [gradient + 4 * scale.offset, gradient + 4 * bias.offset] as const
-      k.normGradient(...given, ...into, batch, positions, channels, groups, scratch, isFrozen)
+      const outputs = [gradient + 4 * scale.offset, gradient + 4 * bias.offset] as const
+      kernels.normGradient(
+        ...inputs,
+        ...outputs,
+        batch,
+        positions,
+        channels,
+        groups,
+        scratch,
+        isFrozen,
+      )
     },
   }
 }

@@ -1,15 +1,15 @@
 import type { Contents, Target } from '../contract/target.fixture.ts'
-import { openParts } from './backend.ts'
+import { openHeapAndPlans } from './backend.ts'
 import { compileForCpu } from './compiled.ts'
 
 export function targetOf(name: 'simd' | 'fma'): Target {
-  const parts = openParts(name)
+  const parts = openHeapAndPlans(name)
   return {
     name,
     async run(plan, { regions, parameters, gradient, state, labels }) {
       const { heap } = await parts
       const compiled = compileForCpu(plan, heap)
-      const { layout, scratch, steps } = compiled
+      const { layout, scratchAddress: scratch, steps } = compiled
       const vectors = [parameters, gradient, state].map((values) => ({
         values,
         address: heap.allocate(values.length),
@@ -18,7 +18,7 @@ export function targetOf(name: 'simd' | 'fma'): Target {
       for (let time = 0; time < 2; time++) {
         for (const { values, address } of vectors) heap.floats(address, values.length).set(values)
         for (const [region, values] of regions)
-          heap.floats(layout.of(region), values.length).set(values)
+          heap.floats(layout.addressOf(region), values.length).set(values)
         heap.bytes(layout.labels, labels.length).set(labels)
         for (const step of steps)
           step.run({ parameters: atParameters, gradient: atGradient, state: atState, scratch })
@@ -26,7 +26,10 @@ export function targetOf(name: 'simd' | 'fma'): Target {
       const read = (address: number, size: number) => heap.floats(address, size).slice()
       const found: Contents = {
         regions: new Map(
-          [...regions].map(([region, values]) => [region, read(layout.of(region), values.length)]),
+          [...regions].map(([region, values]) => [
+            region,
+            read(layout.addressOf(region), values.length),
+          ]),
         ),
         parameters,
         gradient: read(atGradient, gradient.length),

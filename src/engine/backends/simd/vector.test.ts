@@ -7,9 +7,9 @@ import { randomStream } from '../../base/random.ts'
 import { lengthOf, relativeError } from '../../base/sums.ts'
 import type { VectorSpace } from '../../base/vector.ts'
 import { quantizer } from '../../compression/quantizer.ts'
-import { plainVectors } from '../plain/vector.ts'
+import { createPlainVectorSpace } from '../plain/vector.ts'
 import { openHeap } from './heap.ts'
-import { simdVectors } from './vector.ts'
+import { createSimdVectorSpace } from './vector.ts'
 
 const heap = await openHeap('simd')
 const random = randomStream(0, 'self-test')
@@ -17,7 +17,7 @@ const noise = (length: number) => Float32Array.from({ length }, () => random.uni
 
 function vectorOf(
   values: ArrayLike<number>,
-  space: VectorSpace = simdVectors(values.length, heap),
+  space: VectorSpace = createSimdVectorSpace(values.length, heap),
 ) {
   const vector = space.zeros()
   vector.write(Float32Array.from(values))
@@ -29,7 +29,7 @@ it.each([16, 8, 4, 2, 1] as const)(
   async (bits) => {
     const expectSame = async (values: ArrayLike<number>) => {
       const size = values.length
-      const [fast, plain] = [vectorOf(values), vectorOf(values, plainVectors(size))]
+      const [fast, plain] = [vectorOf(values), vectorOf(values, createPlainVectorSpace(size))]
       const [found, expected] = (await Promise.all(
         [fast, plain].map((v) => quantizer(bits).compress(v, 0)),
       )) as Coded[]
@@ -103,7 +103,7 @@ it.each([
       ...[0.1, 0.01, 0.001, 0].map(nearRankOne),
     ]) {
       const [v, matrix] = [vectorOf([7, ...values, 7]), { offset: 1, rows, columns }]
-      simdVectors(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
+      createSimdVectorSpace(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
       const expected = Float32Array.from([0, ...values, 0])
       orthogonalize(expected, matrix, 2)
       expect(relativeError(await v.read(), expected)).toBeLessThan(0.005)

@@ -1,12 +1,17 @@
+/*
+ * The CPU backend's `Vector` (base/vector.ts describes each method). Its values lie in WebAssembly
+ * memory, where SIMD kernels work on them.
+ */
+
 import { codesStart, GROUP, isCoded, valuesLength } from '../../base/codes.ts'
 import { type Coded, eachValue, type FewerBits, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { sampleOf } from '../plain/vector.ts'
+import { takeStridedSample } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
-import { int16NewtonSchulz, orthogonalizeIn, productsIn } from './matrices.ts'
+import { createFloat64Products, createInt16NewtonSchulz, orthogonalizeInHeap } from './matrices.ts'
 
 /** Messages are decoded and added this many values at a time, which stay in the cache. */
-const STRETCH = 256 * GROUP
+const CHUNK_SIZE = 256 * GROUP
 
 /** A vector in the kernels' memory. */
 export class SimdVector implements Vector {
@@ -32,12 +37,12 @@ export class SimdVector implements Vector {
   }
 
   add(a: number, w: Vector): this {
-    this.heap.kernels.addScaled(this.address, a, this.other(w).address, this.size)
+    this.heap.kernels.addScaled(this.address, a, this.requireSameSize(w).address, this.size)
     return this
   }
 
   addSquare(a: number, w: Vector): this {
-    this.heap.kernels.addSquare(this.address, a, this.other(w).address, this.size)
+    this.heap.kernels.addSquare(this.address, a, this.requireSameSize(w).address, this.size)
     return this
   }
 
@@ -45,8 +50,8 @@ export class SimdVector implements Vector {
     this.heap.kernels.addRatio(
       this.address,
       a,
-      this.other(u).address,
-      this.other(w).address,
+      this.requireSameSize(u).address,
+      this.requireSameSize(w).address,
       epsilon,
       this.size,
     )
@@ -54,7 +59,7 @@ export class SimdVector implements Vector {
   }
 
   addMessage(a: number, m: Message): this {
-    const values = this.valuesFor(m)
+    const values = this.getValuesForMessage(m)
     if (m.kind === 'dense') return this.addDense(a, m)
     const factor = Math.fround(a)
     eachValue(m, (index, value) => {
@@ -73,7 +78,7 @@ export class SimdVector implements Vector {
   }
 
   zeroAt(m: Message): this {
-    const values = this.valuesFor(m)
+    const values = this.getValuesForMessage(m)
     eachValue(m, (index) => {
       values[index] = 0
     })
@@ -81,7 +86,7 @@ export class SimdVector implements Vector {
   }
 
   set(w: Vector): this {
-    this.values().set(this.other(w).values())
+    this.values().set(this.requireSameSize(w).values())
     return this
   }
 
@@ -96,23 +101,30 @@ export class SimdVector implements Vector {
   }
 
   async sample(start: number, stride: number, count: number): Promise<Float32Array> {
-    return sampleOf(this.values(), start, stride, count)
+    return takeStridedSample(this.values(), start, stride, count)
   }
 
   sketchInto(out: Vector, start: number, seed: number): void {
     this.heap.kernels.sketch((out as SimdVector).address + 4 * start, this.address, this.size, seed)
   }
 
-  async reaching(threshold: number, most: number): Promise<Entries | null> {
+  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
     const { heap, address, size } = this
-    const buffer = heap.allocate(2 * most)
-    const count = heap.kernels.reaching(address, size, threshold, most, buffer, buffer + 4 * most)
+    const buffer = heap.allocate(2 * maxCount)
+    const count = heap.kernels.reaching(
+      address,
+      size,
+      threshold,
+      maxCount,
+      buffer,
+      buffer + 4 * maxCount,
+    )
     const entries = {
       indices: heap.integers(buffer, count).slice(),
-      values: heap.floats(buffer + 4 * most, count).slice(),
+      values: heap.floats(buffer + 4 * maxCount, count).slice(),
     }
     heap.release(buffer)
-    return count > most ? null : entries
+    return count > maxCount ? null : entries
   }
 
   async read(into?: Float32Array): Promise<Float32Array> {
@@ -136,30 +148,30 @@ export class SimdVector implements Vector {
 
   private addDense(a: number, m: Extract<Message, { kind: 'dense' }>): this {
     const { heap, size } = this
-    const [sum, term, codes] = [0, 1, 2].map(() => heap.allocate(STRETCH))
-    for (let first = 0; first < size; first += STRETCH) {
-      const count = Math.min(STRETCH, size - first)
+    const [sum, decodedTerm, codes] = [0, 1, 2].map(() => heap.allocate(CHUNK_SIZE))
+    for (let first = 0; first < size; first += CHUNK_SIZE) {
+      const count = Math.min(CHUNK_SIZE, size - first)
       if (m.terms) heap.floats(sum, count).fill(0)
       else if (isCoded(m)) this.decode(m, first, sum, codes)
       else heap.floats(sum, count).set(m.values.subarray(first, first + count))
       for (const { weight, message } of m.terms ?? []) {
-        this.decode(message, first, term, codes)
-        heap.kernels.addInDoubles(sum, weight, term, count)
+        this.decode(message, first, decodedTerm, codes)
+        heap.kernels.addInDoubles(sum, weight, decodedTerm, count)
       }
       heap.kernels.addScaled(this.address + 4 * first, a, sum, count)
     }
-    for (const address of [codes, term, sum]) heap.release(address)
+    for (const address of [codes, decodedTerm, sum]) heap.release(address)
     return this
   }
 
-  /** Decodes the stretch that begins at `first`. */
+  /** Dequantizes the chunk that begins at `first`. Its codes are first copied to `scratch`. */
   private decode({ size, bits, codes }: Coded, first: number, into: number, scratch: number): void {
-    const count = Math.min(STRETCH, size - first)
+    const count = Math.min(CHUNK_SIZE, size - first)
     const headers = codes.subarray(codesStart(first, bits), codesStart(first + count, bits))
     const start = codesStart(size, bits) + (first * bits) / 8
-    const copy = this.heap.bytes(scratch, valuesLength(count, bits))
-    copy.set(headers)
-    copy.set(codes.subarray(start, start + copy.length - headers.length), headers.length)
+    const heapCodes = this.heap.bytes(scratch, valuesLength(count, bits))
+    heapCodes.set(headers)
+    heapCodes.set(codes.subarray(start, start + heapCodes.length - headers.length), headers.length)
     this.heap.kernels.dequantize(into, count, bits, scratch, scratch + headers.length)
   }
 
@@ -167,25 +179,25 @@ export class SimdVector implements Vector {
     return this.heap.floats(this.address, this.size)
   }
 
-  private valuesFor(m: Message): Float32Array {
+  private getValuesForMessage(m: Message): Float32Array {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     return this.values()
   }
 
-  private other(w: Vector): SimdVector {
+  private requireSameSize(w: Vector): SimdVector {
     if (w.size !== this.size)
       throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return w as SimdVector
   }
 }
 
-export function simdVectors(size: number, heap: Heap): VectorSpace {
+export function createSimdVectorSpace(size: number, heap: Heap): VectorSpace {
   return {
     size,
     zeros: () => new SimdVector(size, heap),
-    orthogonalize: (v, ...how) => orthogonalizeIn(heap, v as SimdVector, ...how),
-    products: productsIn(heap),
-    ...(heap.usesIntegers && { newtonSchulz: int16NewtonSchulz(heap) }),
+    orthogonalize: (v, ...options) => orthogonalizeInHeap(heap, v as SimdVector, ...options),
+    products: createFloat64Products(heap),
+    ...(heap.usesIntegers && { newtonSchulz: createInt16NewtonSchulz(heap) }),
   }
 }

@@ -10,17 +10,17 @@ const arithmetic = arithmeticOf<tf.Tensor>(
 )
 
 /**
- * Computes a row of the table of activations. Its derivative comes from there too, because tfjs has
- * others at the kinks.
+ * Computes an activation by its formula in models/activations.ts. Its derivative comes from there
+ * too, because tfjs has others at the kinks.
  */
-export function activation(x: tf.Tensor, row: Activation): tf.Tensor {
-  const run = tf.customGrad((...args) => {
+export function activation(x: tf.Tensor, definition: Activation): tf.Tensor {
+  const withGradient = tf.customGrad((...args) => {
     const [x, save] = args as unknown as [tf.Tensor, tf.GradSaveFunc]
     save([x])
     return {
-      value: activate(arithmetic, row, x),
-      gradFunc: (dy: tf.Tensor, [x]: tf.Tensor[]) => activate(arithmetic, row, x, dy),
+      value: activate(arithmetic, definition, x),
+      gradFunc: (dy: tf.Tensor, [x]: tf.Tensor[]) => activate(arithmetic, definition, x, dy),
     }
   })
-  return run(x)
+  return withGradient(x)
 }

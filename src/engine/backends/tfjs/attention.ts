@@ -2,7 +2,7 @@ import * as tf from '@tensorflow/tfjs'
 import type { AttentionMask } from '../../models/types.ts'
 
 /** This score becomes zero in a softmax. */
-const MASKED = -987654321
+const MASKED_SCORE = -987654321
 
 /**
  * Multi-head attention: softmax(temperature q k') v for each head, softmax over the keys.
@@ -19,25 +19,30 @@ export function attention(
 ): tf.Tensor3D {
   const [count, tokens, columns] = qkv.shape
   const width = columns / 3
-  const size = width / heads
-  /** [N, heads, tokens, size] */
-  const third = (index: number) =>
+  const headSize = width / heads
+  /** Returns q, k or v as [N, heads, tokens, headSize]. */
+  const selectQkvPart = (index: number) =>
     tf.transpose(
       tf
         .slice(qkv, [0, 0, index * width], [count, tokens, width])
-        .reshape([count, tokens, heads, size]),
+        .reshape([count, tokens, heads, headSize]),
       [0, 2, 1, 3],
     )
   // The temperature multiplies q, which has fewer values than the scores.
-  const q = tf.mul(third(0), temperature ? temperature.reshape([heads, 1, 1]) : 1 / Math.sqrt(size))
-  const scores = tf.matMul(q, third(1), false, true)
-  const weights = tf.softmax(mask === 'none' ? scores : masked(scores, mask, tokens))
-  return tf.transpose(tf.matMul(weights, third(2)), [0, 2, 1, 3]).reshape([count, tokens, width])
+  const q = tf.mul(
+    selectQkvPart(0),
+    temperature ? temperature.reshape([heads, 1, 1]) : 1 / Math.sqrt(headSize),
+  )
+  const scores = tf.matMul(q, selectQkvPart(1), false, true)
+  const weights = tf.softmax(mask === 'none' ? scores : applyMask(scores, mask, tokens))
+  return tf
+    .transpose(tf.matMul(weights, selectQkvPart(2)), [0, 2, 1, 3])
+    .reshape([count, tokens, width])
 }
 
-function masked(scores: tf.Tensor, mask: AttentionMask, tokens: number): tf.Tensor {
+function applyMask(scores: tf.Tensor, mask: AttentionMask, tokens: number): tf.Tensor {
   const diagonal = tf.eye(tokens)
-  const hidden =
+  const isMasked =
     mask === 'self' ? diagonal : tf.linalg.bandPart(tf.ones([tokens, tokens]), 0, -1).sub(diagonal)
-  return tf.add(tf.mul(scores, tf.sub(1, hidden)), tf.mul(hidden, MASKED))
+  return tf.add(tf.mul(scores, tf.sub(1, isMasked)), tf.mul(isMasked, MASKED_SCORE))
 }

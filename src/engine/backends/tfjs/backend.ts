@@ -3,29 +3,29 @@ import { setWasmPaths } from '@tensorflow/tfjs-backend-wasm'
 import { LabError } from '../../base/errors.ts'
 import { inBrowser } from '../../base/runtime.ts'
 import type { Backend, BackendChoice } from '../types.ts'
-import { tfjsRunner } from './runner.ts'
-import { tfjsVectors } from './vector.ts'
+import { createTfjsRunner } from './runner.ts'
+import { createTfjsVectorSpace } from './vector.ts'
 import { registerConvGradients } from './wasm-conv-gradients.ts'
 import { registerVectorSlice } from './wasm-slice.ts'
 
 /** Starts tfjs on the chosen device. @throws LabError `backend` if the device is not available */
-export async function openTfjs(choice: BackendChoice): Promise<Backend> {
+export async function openTfjsBackend(choice: BackendChoice): Promise<Backend> {
   if (choice.name === 'webgpu') await import('@tensorflow/tfjs-backend-webgpu')
   if (choice.name === 'wasm') {
     if (inBrowser()) setWasmPaths((await import('./wasm-urls.ts')).wasmUrls)
     registerConvGradients()
     registerVectorSlice()
   }
-  let started = false
+  let hasStarted = false
   let cause: unknown
   try {
     if (choice.name === 'webgpu' || choice.name === 'webgl') keepOnDevice(choice.name)
-    started = await tf.setBackend(choice.name)
+    hasStarted = await tf.setBackend(choice.name)
     await tf.ready()
   } catch (error) {
     cause = error
   }
-  if (!started || tf.getBackend() !== choice.name)
+  if (!hasStarted || tf.getBackend() !== choice.name)
     throw new LabError(
       'backend',
       `backend: got ${choice.name}, which does not start here${cause instanceof Error ? ` (${cause.message})` : ''}; wasm and cpu run everywhere`,
@@ -33,8 +33,8 @@ export async function openTfjs(choice: BackendChoice): Promise<Backend> {
     )
   return {
     choice,
-    vectors: tfjsVectors,
-    runner: tfjsRunner,
+    vectors: createTfjsVectorSpace,
+    runner: createTfjsRunner,
     usable: () => true,
     allocations: () => tf.memory().numTensors,
   }

@@ -17,30 +17,30 @@ export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContex
     const invStd = tf.rsqrt(tf.add(context.state(layer.variance), layer.epsilon))
     return tf.add(tf.mul(tf.sub(x, context.state(layer.mean)), tf.mul(scale, invStd)), bias)
   }
-  const move = (slot: StateSlot, values: tf.Tensor) =>
+  const updateRunning = (slot: StateSlot, values: tf.Tensor) =>
     context.replaceState(
       slot,
       tf.add(tf.mul(context.state(slot), 1 - layer.follow), tf.mul(values, layer.follow)),
     )
   return normalizeBatch(x, scale, bias, layer.epsilon, (mean, variance) => {
     const count = x.shape[0] * x.shape[1] * x.shape[2]
-    move(layer.mean, mean)
-    move(layer.variance, tf.mul(variance, count / (count - 1)))
+    updateRunning(layer.mean, mean)
+    updateRunning(layer.variance, tf.mul(variance, count / (count - 1)))
   })
 }
 
 /**
- * Normalizes a batch, with its own gradient. `tell` gets the batch's mean and variance (over the
- * count), both [C].
+ * Normalizes a batch, with a hand-written gradient. `onStatistics` gets the batch's mean and biased
+ * variance, both [C].
  */
 export function normalizeBatch(
   x: tf.Tensor4D,
   scale: tf.Tensor1D,
   bias: tf.Tensor1D,
   epsilon: number,
-  tell: (mean: tf.Tensor1D, variance: tf.Tensor1D) => void,
+  onStatistics: (mean: tf.Tensor1D, variance: tf.Tensor1D) => void,
 ): tf.Tensor4D {
-  const run = tf.customGrad((...args) => {
+  const withGradient = tf.customGrad((...args) => {
     const [x, scale, bias, save] = args as unknown as [
       tf.Tensor4D,
       tf.Tensor1D,
@@ -52,7 +52,7 @@ export function normalizeBatch(
     const variance = channelMean(tf.square(centered))
     const invStd = tf.rsqrt(tf.add(variance, epsilon))
     const normalized = tf.mul(centered, invStd)
-    tell(mean, variance)
+    onStatistics(mean, variance)
     save([normalized, invStd, scale])
     const gradFunc = (dy: tf.Tensor, saved: tf.Tensor[]) => {
       const [normalized, invStd, scale] = saved as [tf.Tensor4D, tf.Tensor1D, tf.Tensor1D]
@@ -67,7 +67,7 @@ export function normalizeBatch(
     }
     return { value: tf.add(tf.mul(normalized, scale), bias), gradFunc }
   })
-  return run(x, scale, bias) as tf.Tensor4D
+  return withGradient(x, scale, bias) as tf.Tensor4D
 }
 
 /** [N, H, W, C] -> [C] */

@@ -3,13 +3,13 @@ import { asRows, columnSum } from './layer-parts.ts'
 
 /** Computes x W + b over the last axis. */
 export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | null): tf.Tensor {
-  // With one row per image, the gradient of tfjs is fast enough. The other way would add up in
-  // another order, and give earlier runs other bits.
+  // With one row per image, the gradient of tfjs is fast enough. The hand-written one adds up in
+  // another order, so stored runs would no longer repeat bitwise.
   if (x.rank === 2) {
     const y = tf.matMul(x as tf.Tensor2D, weight)
     return bias ? tf.add(y, bias) : y
   }
-  const rows = product(asRows(x), weight)
+  const rows = multiplyMatrices(asRows(x), weight)
   const y = bias ? addBias(rows, bias) : rows
   return y.reshape([...x.shape.slice(0, -1), weight.shape[1]])
 }
@@ -18,8 +18,8 @@ export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | nul
  * Computes x W with its own gradient, which transposes factors before the product. tfjs-wasm
  * multiplies transposed factors in a plain loop, which is about ten times slower.
  */
-function product(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
-  const run = tf.customGrad((...args) => {
+function multiplyMatrices(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
+  const withGradient = tf.customGrad((...args) => {
     const [x, weight, save] = args as unknown as [tf.Tensor2D, tf.Tensor2D, tf.GradSaveFunc]
     save([x, weight])
     const gradFunc = (dy: tf.Tensor, saved: tf.Tensor[]) => {
@@ -31,16 +31,16 @@ function product(x: tf.Tensor2D, weight: tf.Tensor2D): tf.Tensor2D {
     }
     return { value: tf.matMul(x, weight), gradFunc }
   })
-  return run(x, weight) as tf.Tensor2D
+  return withGradient(x, weight) as tf.Tensor2D
 }
 
 function addBias(rows: tf.Tensor2D, bias: tf.Tensor1D): tf.Tensor2D {
-  const run = tf.customGrad((...args) => {
+  const withGradient = tf.customGrad((...args) => {
     const [rows, bias] = args as [tf.Tensor2D, tf.Tensor1D]
     return {
       value: tf.add<tf.Tensor2D>(rows, bias),
       gradFunc: (dy: tf.Tensor) => [dy, columnSum(dy)],
     }
   })
-  return run(rows, bias) as tf.Tensor2D
+  return withGradient(rows, bias) as tf.Tensor2D
 }

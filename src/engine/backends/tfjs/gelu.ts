@@ -5,7 +5,7 @@ import * as tf from '@tensorflow/tfjs'
  * usual approximation with tanh would be off by about 5e-4.
  */
 export function gelu(x: tf.Tensor): tf.Tensor {
-  const run = tf.customGrad((...args) => {
+  const withGradient = tf.customGrad((...args) => {
     const [x, save] = args as unknown as [tf.Tensor, tf.GradSaveFunc]
     const probability = tf.mul(tf.add(tf.erf(tf.mul(x, Math.SQRT1_2)), 1), 0.5)
     save([x, probability])
@@ -16,5 +16,5 @@ export function gelu(x: tf.Tensor): tf.Tensor {
     }
     return { value: tf.mul(x, probability), gradFunc }
   })
-  return run(x)
+  return withGradient(x)
 }

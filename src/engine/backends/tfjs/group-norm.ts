@@ -1,3 +1,7 @@
+/*
+ * GroupNorm and EvoNorm in TensorFlow.js.
+ */
+
 import * as tf from '@tensorflow/tfjs'
 import { spatialMean } from './layer-parts.ts'
 
@@ -15,7 +19,7 @@ export function groupNorm(
   groups: number,
   epsilon: number,
 ): tf.Tensor4D {
-  const run = tf.customGrad((...args) => {
+  const withGradient = tf.customGrad((...args) => {
     const [x, scale, bias, save] = args as unknown as [
       tf.Tensor4D,
       tf.Tensor1D,
@@ -35,8 +39,8 @@ export function groupNorm(
       const positions = height * width
       // The gradient of `normalized` is scale dy, so both group means weight channels by their
       // scale.
-      const a = shareInGroup(tf.mul(meanDy, scale), groups)
-      const b = shareInGroup(tf.mul(meanProduct, scale), groups)
+      const a = averageWithinGroups(tf.mul(meanDy, scale), groups)
+      const b = averageWithinGroups(tf.mul(meanProduct, scale), groups)
       const dx = tf.sub(
         tf.mul(dy, tf.mul(scale, invStd)),
         tf.mul(invStd, tf.add(a, tf.mul(normalized, b))),
@@ -47,7 +51,7 @@ export function groupNorm(
     }
     return { value: tf.add(tf.mul(normalized, scale), bias) as tf.Tensor4D, gradFunc }
   })
-  return run(x, scale, bias) as tf.Tensor4D
+  return withGradient(x, scale, bias) as tf.Tensor4D
 }
 
 /**
@@ -63,8 +67,8 @@ export function evoNorm(
 ): tf.Tensor4D {
   const [count, height, width, channels] = x.shape
   const grouped = x.reshape([count, height * width, groups, channels / groups])
-  const meanOf = (values: tf.Tensor) => tf.mean(tf.mean(values, 3, true), 1, true)
-  const variance = meanOf(tf.square(tf.sub(grouped, meanOf(grouped))))
+  const averageOverGroup = (values: tf.Tensor) => tf.mean(tf.mean(values, 3, true), 1, true)
+  const variance = averageOverGroup(tf.square(tf.sub(grouped, averageOverGroup(grouped))))
   const hardswish = tf.mul(grouped, tf.clipByValue(tf.add(tf.div(grouped, 6), 0.5), 0, 1))
   return tf.add(
     tf.mul(tf.mul(hardswish, tf.rsqrt(tf.add(variance, epsilon))).reshape(x.shape), scale),
@@ -73,7 +77,7 @@ export function evoNorm(
 }
 
 /** Replaces every channel by the mean of its group: [N, 1, 1, C] -> [N, 1, 1, C]. */
-function shareInGroup(x: tf.Tensor, groups: number): tf.Tensor4D {
+function averageWithinGroups(x: tf.Tensor, groups: number): tf.Tensor4D {
   const [count, , , channels] = x.shape as [number, number, number, number]
   const mean = tf.mean(x.reshape([count, groups, channels / groups]), 2, true)
   return tf.tile(mean, [1, 1, channels / groups]).reshape([count, 1, 1, channels])
@@ -83,5 +87,5 @@ function shareInGroup(x: tf.Tensor, groups: number): tf.Tensor4D {
  * Replaces every channel by the mean of its group over all positions: [N, H, W, C] -> [N, 1, 1, C].
  */
 function groupMean(x: tf.Tensor4D, groups: number): tf.Tensor4D {
-  return shareInGroup(spatialMean(x), groups)
+  return averageWithinGroups(spatialMean(x), groups)
 }

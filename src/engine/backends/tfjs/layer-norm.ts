@@ -3,7 +3,7 @@ import { columnSum } from './layer-parts.ts'
 
 /**
  * Normalizes over the last axis, with its own gradient: y = scale (x - mean) / sqrt(var + epsilon)
- * + bias, with the variance over the count.
+ * + bias, with the biased variance.
  */
 export function layerNorm(
   x: tf.Tensor,
@@ -11,7 +11,7 @@ export function layerNorm(
   bias: tf.Tensor1D,
   epsilon: number,
 ): tf.Tensor {
-  const run = tf.customGrad((...args) => {
+  const withGradient = tf.customGrad((...args) => {
     const [x, scale, bias, save] = args as unknown as [
       tf.Tensor,
       tf.Tensor1D,
@@ -25,11 +25,14 @@ export function layerNorm(
     const gradFunc = (dy: tf.Tensor, saved: tf.Tensor[]) => {
       const [normalized, invStd, scale] = saved
       const dNormalized = tf.mul(dy, scale)
-      const along = tf.mul(normalized, tf.mean(tf.mul(dNormalized, normalized), -1, true))
-      const dx = tf.mul(invStd, tf.sub(tf.sub(dNormalized, tf.mean(dNormalized, -1, true)), along))
+      const projection = tf.mul(normalized, tf.mean(tf.mul(dNormalized, normalized), -1, true))
+      const dx = tf.mul(
+        invStd,
+        tf.sub(tf.sub(dNormalized, tf.mean(dNormalized, -1, true)), projection),
+      )
       return [dx, columnSum(tf.mul(dy, normalized)), columnSum(dy)]
     }
     return { value: tf.add(tf.mul(normalized, scale), bias), gradFunc }
   })
-  return run(x, scale, bias)
+  return withGradient(x, scale, bias)
 }

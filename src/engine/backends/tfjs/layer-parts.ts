@@ -5,7 +5,7 @@ import type { Mode, Parameter, StateSlot } from '../../models/types.ts'
 export interface LayerContext {
   /** the state changes only in `training` */
   mode: Mode
-  /** as in `Batch`; only needed in training, for dropout */
+  /** Each example's seed for dropout, which is only needed in training. */
   seeds?: Uint32Array
   /** Returns a parameter from the flat vector, in its shape. */
   parameter(parameter: Parameter): tf.Tensor

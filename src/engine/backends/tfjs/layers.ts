@@ -1,3 +1,7 @@
+/*
+ * Computes each kind of layer (models/types.ts) with TensorFlow.js operations.
+ */
+
 import * as tf from '@tensorflow/tfjs'
 import { computeBicubicTaps } from '../../data/resize.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
@@ -25,14 +29,14 @@ export function applyLayer(
   const [x] = inputs
   const asImage = () =>
     (x.rank === 4 ? x : x.reshape([x.shape[0], -1, 1, x.shape[x.rank - 1]])) as tf.Tensor4D
-  const vector = (parameter: Parameters<typeof context.parameter>[0]) =>
+  const getVector = (parameter: Parameters<typeof context.parameter>[0]) =>
     context.parameter(parameter) as tf.Tensor1D
   switch (layer.op) {
     case 'input':
       return x
     case 'conv': {
       const y = conv(x as tf.Tensor4D, context.parameter(layer.weight) as tf.Tensor4D, layer, shape)
-      return layer.bias ? tf.add(y, vector(layer.bias)) : y
+      return layer.bias ? tf.add(y, getVector(layer.bias)) : y
     }
     case 'whiten': {
       const channels = x.shape[3] as number
@@ -55,23 +59,23 @@ export function applyLayer(
     case 'group-norm':
       return groupNorm(
         x as tf.Tensor4D,
-        vector(layer.scale),
-        vector(layer.bias),
+        getVector(layer.scale),
+        getVector(layer.bias),
         layer.groups,
         layer.epsilon,
       )
     case 'evo-norm':
       return evoNorm(
         x as tf.Tensor4D,
-        vector(layer.scale),
-        vector(layer.bias),
+        getVector(layer.scale),
+        getVector(layer.bias),
         layer.groups,
         layer.epsilon,
       )
     case 'batch-norm':
       return batchNorm(asImage(), layer, context).reshape(x.shape)
     case 'layer-norm':
-      return layerNorm(x, vector(layer.scale), vector(layer.bias), layer.epsilon)
+      return layerNorm(x, getVector(layer.scale), getVector(layer.bias), layer.epsilon)
     case 'relu':
       return tf.relu(x)
     case 'activation':
@@ -108,22 +112,25 @@ export function applyLayer(
     case 'add':
       return tf.add(x, inputs[1])
     case 'add-columns': {
-      const [wide, narrow] = inputs.map(({ shape }) => shape[shape.length - 1])
+      const [outputColumns, addedColumns] = inputs.map(({ shape }) => shape[shape.length - 1])
       const paddings: [number, number][] = [
         [0, 0],
-        [layer.first, wide - layer.first - narrow],
+        [layer.first, outputColumns - layer.first - addedColumns],
       ]
       return tf.add(
         x,
-        tf.pad(tf.mul(inputs[1], layer.factor).reshape([-1, narrow]), paddings).reshape(x.shape),
+        tf
+          .pad(tf.mul(inputs[1], layer.factor).reshape([-1, addedColumns]), paddings)
+          .reshape(x.shape),
       )
     }
     case 'resize': {
-      const across = resizedLastAxis(x.transpose([0, 3, 1, 2]), layer.side)
-      const both = resizedLastAxis(across.transpose([0, 1, 3, 2]), layer.side).transpose([
-        0, 3, 2, 1,
-      ])
-      return tf.add(tf.mul(both, layer.factors), layer.offsets)
+      const resizedWidth = resizeLastAxis(x.transpose([0, 3, 1, 2]), layer.side)
+      const resizedImage = resizeLastAxis(
+        resizedWidth.transpose([0, 1, 3, 2]),
+        layer.side,
+      ).transpose([0, 3, 2, 1])
+      return tf.add(tf.mul(resizedImage, layer.factors), layer.offsets)
     }
     case 'reshape':
       return x.reshape([-1, ...shape])
@@ -131,7 +138,7 @@ export function applyLayer(
       return dense(
         x,
         context.parameter(layer.weight) as tf.Tensor2D,
-        layer.bias && vector(layer.bias),
+        layer.bias && getVector(layer.bias),
       )
     case 'patches':
       return patches(x as tf.Tensor4D, layer.size, layer.shift)
@@ -144,18 +151,18 @@ export function applyLayer(
     }
     case 'tokens': {
       const [batch, , width] = x.shape
-      const first = tf.tile(vector(layer.classToken).reshape([1, 1, width as number]), [
+      const classTokens = tf.tile(getVector(layer.classToken).reshape([1, 1, width as number]), [
         batch,
         1,
         1,
       ])
-      return tf.add(tf.concat([first, x], 1), context.parameter(layer.position))
+      return tf.add(tf.concat([classTokens, x], 1), context.parameter(layer.position))
     }
     case 'attention':
       return attention(
         x as tf.Tensor3D,
         layer.heads,
-        layer.temperature && vector(layer.temperature),
+        layer.temperature && getVector(layer.temperature),
         layer.mask,
       )
     case 'first-token':
@@ -167,12 +174,12 @@ export function applyLayer(
 }
 
 /** tfjs has no bicubic interpolation, so it is a matrix product. */
-function resizedLastAxis(x: tf.Tensor, side: number): tf.Tensor {
-  const from = x.shape[x.rank - 1]
-  const matrix = new Float32Array(from * side)
-  for (const [i, taps] of computeBicubicTaps(from, side).entries())
+function resizeLastAxis(x: tf.Tensor, side: number): tf.Tensor {
+  const sourceLength = x.shape[x.rank - 1]
+  const matrix = new Float32Array(sourceLength * side)
+  for (const [i, taps] of computeBicubicTaps(sourceLength, side).entries())
     for (const { at, weight } of taps) matrix[at * side + i] += weight
   return tf
-    .matMul(x.reshape([-1, from]), tf.tensor2d(matrix, [from, side]))
+    .matMul(x.reshape([-1, sourceLength]), tf.tensor2d(matrix, [sourceLength, side]))
     .reshape([...x.shape.slice(0, -1), side])
 }

@@ -1,27 +1,34 @@
+/*
+ * The `ModelRunner` of the TensorFlow.js backends.
+ */
+
 import * as tf from '@tensorflow/tfjs'
 import type { Vector } from '../../base/vector.ts'
 import { type Batch, normalizeImages } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
 import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
-import { holdBase, valuesOfBase } from '../base-weights.ts'
-import { InParts } from '../in-parts.ts'
-import { countOf } from '../plans.ts'
+import { acquireBaseWeights, unpackBaseWeights } from '../base-weights.ts'
+import { PartwiseGradient } from '../partwise-gradient.ts'
+import { countExamples } from '../plans.ts'
 import type { EvaluationResult, ModelRunner } from '../types.ts'
 import type { LayerContext } from './layer-parts.ts'
 import { applyLayer } from './layers.ts'
-import { TfjsVector, tfjsVectors } from './vector.ts'
+import { createTfjsVectorSpace, TfjsVector } from './vector.ts'
 
 /**
  * Computes loss and gradient of a model with tfjs operations and automatic differentiation. It runs
  * on any device, and the other backends are compared with it.
  */
-export function tfjsRunner(model: Model): ModelRunner {
+export function createTfjsRunner(model: Model): ModelRunner {
   const state = model.stateSize > 0 ? new TfjsVector(model.stateSize) : null
   state?.write(initialState(model))
-  const base = model.base && tensorsOfBase(model.base)
-  const space = tfjsVectors(model.size)
-  const inParts = new InParts({ model, space, state }, () => new TfjsVector(model.stateSize))
-  /** of the last gradient, in parts */
+  const base = model.base && acquireBaseTensors(model.base)
+  const space = createTfjsVectorSpace(model.size)
+  const partwiseGradient = new PartwiseGradient(
+    { model, space, state },
+    () => new TfjsVector(model.stateSize),
+  )
+  /** The loss of each part of the last gradient's batch. */
   let losses: tf.Scalar[] = []
 
   const forward = (
@@ -30,7 +37,7 @@ export function tfjsRunner(model: Model): ModelRunner {
     mode: Mode,
     replaceState: LayerContext['replaceState'] = () => {},
   ) =>
-    outputOf(model, [...parameters, ...(base?.copy ?? [])], batch, {
+    runForward(model, [...parameters, ...(base?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
       state: ({ offset, size }) => tf.slice((state as TfjsVector).tensor, offset, size),
@@ -38,30 +45,30 @@ export function tfjsRunner(model: Model): ModelRunner {
     })
 
   /** Writes the gradient of a batch, and changes the state. @returns the loss */
-  function learn(at: Vector, batch: Batch, into: Vector): tf.Scalar {
+  function computeGradient(parameterVector: Vector, batch: Batch, into: Vector): tf.Scalar {
     const newState = new Map<string, tf.Tensor1D>()
     let loss: tf.Scalar | undefined
     const gradient = tf.tidy(() => {
       const meanLoss = (...parameters: tf.Tensor[]) => {
-        const logits = rowsOf(
+        const logits = flattenPredictions(
           forward(parameters, batch, batch.mode ?? 'training', ({ name }, values) =>
             newState.set(name, tf.keep(values)),
           ),
         )
-        loss = tf.keep(tf.mean(lossesOf(model, logits, batch)) as tf.Scalar)
-        return smoothed(loss, logits, model.extras.labelSmoothing)
+        loss = tf.keep(tf.mean(computeLosses(model, logits, batch)) as tf.Scalar)
+        return applyLabelSmoothing(loss, logits, model.extras.labelSmoothing)
       }
       return tf.concat1d(
         tf
-          .grads(meanLoss)(parametersOf(model, at))
+          .grads(meanLoss)(splitIntoTensors(model, parameterVector))
           .map((grad) => grad.flatten()),
       )
     })
-    ;(into as TfjsVector).take(gradient)
-    const stateOf = ({ name, offset, size }: StateSlot) =>
+    ;(into as TfjsVector).adopt(gradient)
+    const readNewState = ({ name, offset, size }: StateSlot) =>
       newState.get(name) ?? tf.slice((state as TfjsVector).tensor, offset, size)
     if (newState.size > 0)
-      state?.take(tf.tidy(() => tf.concat1d(model.state.map(stateOf) as tf.Tensor1D[])))
+      state?.adopt(tf.tidy(() => tf.concat1d(model.state.map(readNewState) as tf.Tensor1D[])))
     tf.dispose([...newState.values()])
     return loss as tf.Scalar
   }
@@ -71,11 +78,11 @@ export function tfjsRunner(model: Model): ModelRunner {
     space,
     state,
 
-    async gradient(at, batch, into) {
+    async gradient(parameterVector, batch, into) {
       for (const loss of losses) loss.dispose()
       losses = []
-      await inParts.learn(batch, into, async (part, to) => {
-        losses.push(learn(at, part, to))
+      await partwiseGradient.compute(batch, into, async (part, partGradient) => {
+        losses.push(computeGradient(parameterVector, part, partGradient))
       })
     },
 
@@ -89,11 +96,17 @@ export function tfjsRunner(model: Model): ModelRunner {
 
     evaluationBatch: 32,
 
-    async evaluate(at: Vector, batch: Batch): Promise<EvaluationResult> {
+    async evaluate(parameterVector: Vector, batch: Batch): Promise<EvaluationResult> {
       const results = tf.tidy(() => {
-        const logits = rowsOf(forward(parametersOf(model, at), batch, 'evaluation'))
+        const logits = flattenPredictions(
+          forward(splitIntoTensors(model, parameterVector), batch, 'evaluation'),
+        )
         const outputs = model.extras.regression ? logits : tf.softmax(logits)
-        return [tf.argMax(logits, 1), tf.max(outputs, 1), tf.sum(lossesOf(model, logits, batch))]
+        return [
+          tf.argMax(logits, 1),
+          tf.max(outputs, 1),
+          tf.sum(computeLosses(model, logits, batch)),
+        ]
       })
       const [predictions, probabilities, [lossSum]] = await Promise.all(
         results.map((result) => result.data()),
@@ -106,8 +119,8 @@ export function tfjsRunner(model: Model): ModelRunner {
       }
     },
 
-    async logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array> {
-      const logits = tf.tidy(() => forward(parametersOf(model, at), batch, mode))
+    async logits(parameterVector: Vector, batch: Batch, mode: Mode): Promise<Float32Array> {
+      const logits = tf.tidy(() => forward(splitIntoTensors(model, parameterVector), batch, mode))
       const values = Float32Array.from(await logits.data())
       logits.dispose()
       return values
@@ -117,16 +130,16 @@ export function tfjsRunner(model: Model): ModelRunner {
 
     dispose() {
       for (const loss of losses) loss.dispose()
-      inParts.dispose()
+      partwiseGradient.dispose()
       base?.release()
       state?.dispose()
     },
   }
 }
 
-const tensorsOfBase = (base: Base) =>
-  holdBase(tf.backend(), base, () => {
-    const values = valuesOfBase(base)
+const acquireBaseTensors = (base: Base) =>
+  acquireBaseWeights(tf.backend(), base, () => {
+    const values = unpackBaseWeights(base)
     const copy = base.parameters.map(({ offset, size, shape }) =>
       tf.tensor(values.slice(offset, offset + size), shape),
     )
@@ -134,7 +147,7 @@ const tensorsOfBase = (base: Base) =>
   })
 
 /** Returns the output of the last node. */
-function outputOf(
+function runForward(
   model: Model,
   parameters: tf.Tensor[],
   batch: Batch,
@@ -150,43 +163,45 @@ function outputOf(
   const values: tf.Tensor[] = []
   for (const node of model.nodes) {
     const tensors =
-      node.layer.op === 'input' ? [imageTensor(batch, model)] : node.inputs.map((i) => values[i])
+      node.layer.op === 'input' ? [toImageTensor(batch, model)] : node.inputs.map((i) => values[i])
     values.push(applyLayer(node, tensors, { ...context, parameter }))
   }
   return values[values.length - 1]
 }
 
-function imageTensor(batch: Batch, model: Model): tf.Tensor4D {
+function toImageTensor(batch: Batch, model: Model): tf.Tensor4D {
   const { images } = batch
   const { imageShape } = model
   return tf.tensor4d(
     images instanceof Float32Array ? images : normalizeImages(images, imageShape),
-    [countOf(model, batch), ...imageShape],
+    [countExamples(model, batch), ...imageShape],
   )
 }
 
 /** Returns the parameters as tensors, which are parts of the flat vector. */
-function parametersOf(model: Model, at: Vector): tf.Tensor[] {
-  const flat = (at as TfjsVector).tensor
+function splitIntoTensors(model: Model, parameterVector: Vector): tf.Tensor[] {
+  const flat = (parameterVector as TfjsVector).tensor
   return model.parameters.map(({ offset, size, shape }) =>
     tf.slice(flat, offset, size).reshape(shape),
   )
 }
 
 /** Returns logits as [predictions, classes]. */
-const rowsOf = (logits: tf.Tensor) =>
+const flattenPredictions = (logits: tf.Tensor) =>
   logits.reshape([-1, logits.shape[logits.rank - 1]]) as tf.Tensor2D
 
-/**
- * Returns the mean cross-entropy with labels that give a share of themselves to all classes alike.
- */
-function smoothed(loss: tf.Scalar, logits: tf.Tensor2D, share = 0): tf.Scalar {
-  if (share === 0) return loss
-  return tf.sub(tf.mul(loss, 1 - share), tf.mul(tf.mean(tf.logSoftmax(logits)), share))
+/** Turns a mean cross-entropy into that with label smoothing. */
+function applyLabelSmoothing(loss: tf.Scalar, logits: tf.Tensor2D, smoothing = 0): tf.Scalar {
+  if (smoothing === 0) return loss
+  return tf.sub(tf.mul(loss, 1 - smoothing), tf.mul(tf.mean(tf.logSoftmax(logits)), smoothing))
 }
 
 /** The loss of each prediction: its cross-entropy, or for regression half its squared error. */
-function lossesOf({ extras }: Model, logits: tf.Tensor2D, { labels, targets }: Batch): tf.Tensor {
+function computeLosses(
+  { extras }: Model,
+  logits: tf.Tensor2D,
+  { labels, targets }: Batch,
+): tf.Tensor {
   if (extras.regression)
     return tf.mul(0.5, tf.squaredDifference(logits.flatten(), targets?.slice() ?? 0))
   return tf.neg(

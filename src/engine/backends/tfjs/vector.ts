@@ -1,65 +1,69 @@
+/*
+ * The `Vector` of the TensorFlow.js backends (base/vector.ts describes each method).
+ */
+
 import * as tf from '@tensorflow/tfjs'
 import { decode, eachValue, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { reachingOf, sampleOf } from '../plain/vector.ts'
+import { findEntriesReaching, takeStridedSample } from '../plain/vector.ts'
 
 /** A vector in a tfjs tensor. Every operation replaces the tensor and disposes of the old one. */
 export class TfjsVector implements Vector {
-  private held: tf.Tensor1D
+  private current: tf.Tensor1D
 
   constructor(readonly size: number) {
-    this.held = tf.zeros([size])
+    this.current = tf.zeros([size])
   }
 
   /** The current tensor, which is valid until the next operation on this vector. */
   get tensor(): tf.Tensor1D {
-    return this.held
+    return this.current
   }
 
   scale(a: number): this {
-    return this.replace(() => tf.mul(this.held, a))
+    return this.replace(() => tf.mul(this.current, a))
   }
 
   scalePart(a: number, start: number, count: number): this {
     const factors = new Float32Array(this.size).fill(1).fill(a, start, start + count)
-    return this.replace(() => tf.mul(this.held, tf.tensor1d(factors)))
+    return this.replace(() => tf.mul(this.current, tf.tensor1d(factors)))
   }
 
   add(a: number, w: Vector): this {
-    const other = this.other(w)
-    return this.replace(() => tf.add(this.held, a === 1 ? other : tf.mul(other, a)))
+    const other = this.requireSameSize(w)
+    return this.replace(() => tf.add(this.current, a === 1 ? other : tf.mul(other, a)))
   }
 
   addSquare(a: number, w: Vector): this {
-    const other = this.other(w)
-    return this.replace(() => tf.add(this.held, tf.mul(tf.square(other), a)))
+    const other = this.requireSameSize(w)
+    return this.replace(() => tf.add(this.current, tf.mul(tf.square(other), a)))
   }
 
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
-    const [above, below] = [this.other(u), this.other(w)]
+    const [numerators, squares] = [this.requireSameSize(u), this.requireSameSize(w)]
     return this.replace(() =>
-      tf.add(this.held, tf.mul(tf.div(above, tf.add(tf.sqrt(below), epsilon)), a)),
+      tf.add(this.current, tf.mul(tf.div(numerators, tf.add(tf.sqrt(squares), epsilon)), a)),
     )
   }
 
   addMessage(a: number, m: Message): this {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    return this.replace(() => tf.add(this.held, tf.mul(tf.tensor1d(decode(m)), a)))
+    return this.replace(() => tf.add(this.current, tf.mul(tf.tensor1d(decode(m)), a)))
   }
 
   zeroAt(m: Message): this {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    const kept = new Float32Array(this.size).fill(1)
+    const keepMask = new Float32Array(this.size).fill(1)
     eachValue(m, (index) => {
-      kept[index] = 0
+      keepMask[index] = 0
     })
-    return this.replace(() => tf.mul(this.held, tf.tensor1d(kept)))
+    return this.replace(() => tf.mul(this.current, tf.tensor1d(keepMask)))
   }
 
   set(w: Vector): this {
-    const other = this.other(w)
+    const other = this.requireSameSize(w)
     return this.replace(() => tf.clone(other))
   }
 
@@ -79,16 +83,16 @@ export class TfjsVector implements Vector {
   }
 
   async sample(start: number, stride: number, count: number): Promise<Float32Array> {
-    return sampleOf(await this.read(), start, stride, count)
+    return takeStridedSample(await this.read(), start, stride, count)
   }
 
-  async reaching(threshold: number, most: number): Promise<Entries | null> {
-    return reachingOf(await this.read(), threshold, most)
+  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+    return findEntriesReaching(await this.read(), threshold, maxCount)
   }
 
   async read(): Promise<Float32Array> {
     // Some backends return a view of their own memory.
-    return Float32Array.from(await this.held.data())
+    return Float32Array.from(await this.current.data())
   }
 
   write(values: Float32Array): void {
@@ -99,27 +103,27 @@ export class TfjsVector implements Vector {
   }
 
   /** Replaces the current tensor by another one of the right length. */
-  take(tensor: tf.Tensor1D): this {
-    this.held.dispose()
-    this.held = tf.keep(tensor)
+  adopt(tensor: tf.Tensor1D): this {
+    this.current.dispose()
+    this.current = tf.keep(tensor)
     return this
   }
 
   dispose(): void {
-    this.held.dispose()
+    this.current.dispose()
   }
 
-  private other(w: Vector): tf.Tensor1D {
+  private requireSameSize(w: Vector): tf.Tensor1D {
     if (w.size !== this.size)
       throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as TfjsVector).tensor
   }
 
   private replace(compute: () => tf.Tensor): this {
-    return this.take(tf.tidy(compute) as tf.Tensor1D)
+    return this.adopt(tf.tidy(compute) as tf.Tensor1D)
   }
 }
 
-export function tfjsVectors(size: number): VectorSpace {
+export function createTfjsVectorSpace(size: number): VectorSpace {
   return { size, zeros: () => new TfjsVector(size) }
 }

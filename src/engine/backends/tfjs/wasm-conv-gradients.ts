@@ -24,11 +24,11 @@ export function registerConvGradients(): void {
         filterShape: Filter
       }
       return tf.tidy(() =>
-        filterGradient(
+        computeFilterGradient(
           inputs.x as tf.Tensor4D,
           inputs.dy as tf.Tensor4D,
-          sideOf(strides),
-          borderOf(pad),
+          toStride(strides),
+          toPadding(pad),
           filterShape,
         ),
       )
@@ -45,11 +45,11 @@ export function registerConvGradients(): void {
         inputShape: [number, number, number, number]
       }
       return tf.tidy(() =>
-        inputGradient(
+        computeInputGradient(
           inputs.dy as tf.Tensor4D,
           inputs.filter as tf.Tensor4D,
-          sideOf(strides),
-          borderOf(pad),
+          toStride(strides),
+          toPadding(pad),
           inputShape,
         ),
       )
@@ -59,58 +59,58 @@ export function registerConvGradients(): void {
 
 type Sides = [number, number] | number
 type Padding = number | 'valid'
-const sideOf = (strides: Sides) => (typeof strides === 'number' ? strides : strides[0])
-const borderOf = (pad: Padding) => (pad === 'valid' ? 0 : pad)
+const toStride = (strides: Sides) => (typeof strides === 'number' ? strides : strides[0])
+const toPadding = (pad: Padding) => (pad === 'valid' ? 0 : pad)
 
 /**
  * Computes the filter gradient. With x as [Cin, H, W, N] and dy as filters [Ho, Wo, N, Cout], a
  * valid convolution dilated by the stride gives [Cin, kh, kw, Cout].
  */
-function filterGradient(
+function computeFilterGradient(
   x: tf.Tensor4D,
   dy: tf.Tensor4D,
   stride: number,
-  border: number,
+  padding: number,
   [kernelHeight, kernelWidth, inChannels, outChannels]: Filter,
 ): tf.Tensor4D {
-  const images = tf.transpose(padSpace(x, border, border, border, border), [3, 1, 2, 0])
+  const images = tf.transpose(padSpace(x, padding, padding, padding, padding), [3, 1, 2, 0])
   const filters = tf.transpose(dy, [1, 2, 0, 3])
   const gradient = tf.conv2d(images, filters, 1, 'valid', 'NHWC', stride)
   // If the padded size is not a multiple of the stride, the last rows and columns belong to no
   // filter position.
-  const fitted = tf.slice(
+  const croppedGradient = tf.slice(
     gradient,
     [0, 0, 0, 0],
     [inChannels, kernelHeight, kernelWidth, outChannels],
   )
-  return tf.transpose(fitted, [1, 2, 0, 3])
+  return tf.transpose(croppedGradient, [1, 2, 0, 3])
 }
 
 /**
  * Computes the input gradient: a convolution of dy, spread out by the stride and padded to the full
  * overlap, with the filter rotated by 180 degrees and its in and out channels exchanged.
  */
-function inputGradient(
+function computeInputGradient(
   dy: tf.Tensor4D,
   filter: tf.Tensor4D,
   stride: number,
-  border: number,
+  padding: number,
   [, height, width]: number[],
 ): tf.Tensor4D {
   const [kernelHeight, kernelWidth] = filter.shape
-  const turned = tf.transpose(tf.reverse(filter, [0, 1]), [0, 1, 3, 2])
-  const spread = spreadOut(dy, stride)
+  const rotatedFilter = tf.transpose(tf.reverse(filter, [0, 1]), [0, 1, 3, 2])
+  const dilatedDy = dilate(dy, stride)
   // The result needs a row for each row of the input, so rows at the bottom that no filter position
   // reaches get more padding.
-  const top = kernelHeight - 1 - border
-  const left = kernelWidth - 1 - border
-  const bottom = height + kernelHeight - 1 - top - spread.shape[1]
-  const right = width + kernelWidth - 1 - left - spread.shape[2]
-  return tf.conv2d(padSpace(spread, top, bottom, left, right), turned, 1, 'valid')
+  const top = kernelHeight - 1 - padding
+  const left = kernelWidth - 1 - padding
+  const bottom = height + kernelHeight - 1 - top - dilatedDy.shape[1]
+  const right = width + kernelWidth - 1 - left - dilatedDy.shape[2]
+  return tf.conv2d(padSpace(dilatedDy, top, bottom, left, right), rotatedFilter, 1, 'valid')
 }
 
 /** Inserts stride - 1 zeros between neighboring rows and columns. */
-function spreadOut(x: tf.Tensor4D, stride: number): tf.Tensor4D {
+function dilate(x: tf.Tensor4D, stride: number): tf.Tensor4D {
   if (stride === 1) return x
   const [count, height, width, channels] = x.shape
   const columns = tf.pad(x.reshape([count * height, width, channels]), [
@@ -139,22 +139,27 @@ function padSpace(
   left: number,
   right: number,
 ): tf.Tensor4D {
-  const cut = (amount: number) => Math.max(0, -amount)
-  const grow = (amount: number) => Math.max(0, amount)
+  const countCut = (amount: number) => Math.max(0, -amount)
+  const countAdded = (amount: number) => Math.max(0, amount)
   const [count, height, width, channels] = x.shape
   const inner =
     Math.min(top, bottom, left, right) < 0
       ? tf.slice(
           x,
-          [0, cut(top), cut(left), 0],
-          [count, height - cut(top) - cut(bottom), width - cut(left) - cut(right), channels],
+          [0, countCut(top), countCut(left), 0],
+          [
+            count,
+            height - countCut(top) - countCut(bottom),
+            width - countCut(left) - countCut(right),
+            channels,
+          ],
         )
       : x
   if (Math.max(top, bottom, left, right) <= 0) return inner
   return tf.pad(inner, [
     [0, 0],
-    [grow(top), grow(bottom)],
-    [grow(left), grow(right)],
+    [countAdded(top), countAdded(bottom)],
+    [countAdded(left), countAdded(right)],
     [0, 0],
   ])
 }

@@ -10,20 +10,21 @@ let isRegistered = false
 export function registerVectorSlice(): void {
   if (isRegistered) return
   isRegistered = true
-  const general = tf.getKernel('Slice', 'wasm')
+  const originalKernel = tf.getKernel('Slice', 'wasm')
   tf.unregisterKernel('Slice', 'wasm')
   tf.registerKernel({
-    ...general,
-    kernelFunc(given) {
-      const x = given.inputs.x as tf.TensorInfo
-      const backend = given.backend as BackendWasm
-      const { begin, size } = given.attrs as unknown as {
+    ...originalKernel,
+    kernelFunc(kernelArguments) {
+      const x = kernelArguments.inputs.x as tf.TensorInfo
+      const backend = kernelArguments.backend as BackendWasm
+      const { begin, size } = kernelArguments.attrs as unknown as {
         begin: number | number[]
         size: number | number[]
       }
-      if (x.shape.length !== 1 || x.dtype === 'string') return general.kernelFunc(given)
+      if (x.shape.length !== 1 || x.dtype === 'string')
+        return originalKernel.kernelFunc(kernelArguments)
       const [[start], [count]] = tf.slice_util.parseSliceParams(x as tf.Tensor, begin, size)
-      if (count === 0) return general.kernelFunc(given)
+      if (count === 0) return originalKernel.kernelFunc(kernelArguments)
       const piece = backend.makeOutput([count], x.dtype)
       backend
         .typedArrayFromHeap(piece)

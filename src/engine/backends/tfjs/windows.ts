@@ -6,45 +6,45 @@
 import * as tf from '@tensorflow/tfjs'
 import type { Layer, SlidingWindow } from '../../models/types.ts'
 
-/** On each axis of an example, y[i] = x[from + i step], and `outside` where that is outside x. */
+/** On each axis of an example, y[i] = x[from + i step], and `paddingValue` where that is outside x. */
 export function crop(
   x: tf.Tensor,
   from: number[],
   step: number[],
   shape: number[],
-  outside = 0,
+  paddingValue = 0,
 ): tf.Tensor {
   let y = x
   for (const [k, count] of shape.entries()) {
-    const [size, inner] = [y.shape[k + 1], tf.util.sizeFromShape(y.shape.slice(k + 2))]
+    const [size, innerSize] = [y.shape[k + 1], tf.util.sizeFromShape(y.shape.slice(k + 2))]
     if (from[k] === 0 && step[k] === 1 && count === size) continue
     const padding: [number, number] = [
       Math.max(0, -from[k]),
       Math.max(0, from[k] + count * step[k] - size),
     ]
-    const padded = tf.pad(y.reshape([-1, size, inner]), [[0, 0], padding, [0, 0]], outside)
+    const padded = tf.pad(y.reshape([-1, size, innerSize]), [[0, 0], padding, [0, 0]], paddingValue)
     const steps = padded
       .slice([0, Math.max(0, from[k]), 0], [-1, count * step[k], -1])
-      .reshape([-1, step[k], inner])
+      .reshape([-1, step[k], innerSize])
     y = steps.slice([0, 0, 0], [-1, 1, -1]).reshape(y.shape.with(k + 1, count))
   }
   return y
 }
 
 /** Returns, for each tap of a window, the image of the pixels that it reads. */
-function tapsOf(
+function listTapImages(
   x: tf.Tensor,
   { kernel, stride, pad }: SlidingWindow,
   [height, width]: number[],
-  outside = 0,
+  paddingValue = 0,
 ): tf.Tensor[] {
   return Array.from({ length: kernel[0] * kernel[1] }, (_, tap) => {
     const from = [Math.floor(tap / kernel[1]) - pad[0], (tap % kernel[1]) - pad[1], 0]
-    return crop(x, from, [...stride, 1], [height, width, x.shape[3] as number], outside)
+    return crop(x, from, [...stride, 1], [height, width, x.shape[3] as number], paddingValue)
   })
 }
 
-const areSame = (sides: number[]) => new Set(sides).size === 1
+const areAllEqual = (sides: number[]) => new Set(sides).size === 1
 
 /** @param shape of the result for one example */
 export function conv(
@@ -54,18 +54,21 @@ export function conv(
   shape: number[],
 ): tf.Tensor {
   const { groups, stride, pad } = layer
-  if (groups === 1 && areSame(stride) && areSame(pad))
+  if (groups === 1 && areAllEqual(stride) && areAllEqual(pad))
     return tf.conv2d(x, weight, stride[0], pad[0])
-  const taps = tapsOf(x, layer, shape)
-  const [, , inputs, out] = weight.shape
-  const patches = tf.stack(taps).reshape([taps.length, -1, groups, inputs]).transpose([2, 1, 0, 3])
-  const filters = weight.reshape([-1, groups, out / groups]).transpose([1, 0, 2])
-  const products = tf.matMul(patches.reshape([groups, -1, taps.length * inputs]), filters)
+  const taps = listTapImages(x, layer, shape)
+  const [, , inChannels, outChannels] = weight.shape
+  const patches = tf
+    .stack(taps)
+    .reshape([taps.length, -1, groups, inChannels])
+    .transpose([2, 1, 0, 3])
+  const filters = weight.reshape([-1, groups, outChannels / groups]).transpose([1, 0, 2])
+  const products = tf.matMul(patches.reshape([groups, -1, taps.length * inChannels]), filters)
   return products.transpose([1, 0, 2]).reshape([-1, ...shape])
 }
 
 /** far below all activations, and finite, which WGSL requires */
-const LOWEST = -1e38
+const MAX_POOL_PADDING = -1e38
 
 export function pool(
   x: tf.Tensor4D,
@@ -73,13 +76,15 @@ export function pool(
   shape: number[],
 ): tf.Tensor {
   const { kind, kernel, stride, pad, countsPadding } = layer
-  if (kind === 'max' && areSame([...kernel, ...stride]) && areSame([0, ...pad]))
+  if (kind === 'max' && areAllEqual([...kernel, ...stride]) && areAllEqual([0, ...pad]))
     return tf.maxPool(x, kernel, stride, 'valid')
   // Of two equal values, the first gets the gradient.
-  if (kind === 'max') return tapsOf(x, layer, shape, LOWEST).reduce((a, b) => tf.maximum(a, b))
-  const sum = (of: tf.Tensor) => tapsOf(of, layer, shape).reduce((a, b) => tf.add(a, b))
+  if (kind === 'max')
+    return listTapImages(x, layer, shape, MAX_POOL_PADDING).reduce((a, b) => tf.maximum(a, b))
+  const sumWindows = (images: tf.Tensor) =>
+    listTapImages(images, layer, shape).reduce((a, b) => tf.add(a, b))
   return tf.div(
-    sum(x),
-    countsPadding ? kernel[0] * kernel[1] : sum(tf.ones([1, x.shape[1], x.shape[2], 1])),
+    sumWindows(x),
+    countsPadding ? kernel[0] * kernel[1] : sumWindows(tf.ones([1, x.shape[1], x.shape[2], 1])),
   )
 }

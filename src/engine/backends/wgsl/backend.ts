@@ -8,58 +8,63 @@ import type { Model } from '../../models/types.ts'
 import { compilePlan, type NetworkPlan } from '../../plan/compile.ts'
 import { Deadline } from '../deadline.ts'
 import { openDevice } from '../gpu.ts'
-import { Plans } from '../plans.ts'
+import { PlanCache } from '../plans.ts'
 import type { Backend, BackendChoice, SelfTest, WgslName } from '../types.ts'
 import { Commands } from './commands.ts'
-import { compileForDevice } from './compiled.ts'
-import { shaderOf } from './kernel.ts'
-import { kernelsOf } from './kernels/index.ts'
+import { compileForGpu } from './compiled.ts'
+import { markFloat16Regions } from './float16-storage.ts'
+import { generateShader } from './kernel.ts'
+import { generateKernels } from './kernels/index.ts'
 import { Pipelines } from './pipelines.ts'
-import { type WgslParts, wgslRunner } from './runner.ts'
-import { selfTest, type TestedPlan } from './self-test.ts'
-import { storeAsHalves } from './storage.ts'
-import { abilitiesOf, defaultKernels, type Kernels, tilesOf } from './tiles.ts'
-import { TrainingSteps } from './training-steps.ts'
+import { createWgslRunner, type WgslRunnerParts } from './runner.ts'
+import { runSelfTest, type TestedPlan } from './self-test.ts'
+import { getDefaultVariants, getTiles, type KernelVariants, readDeviceLimits } from './tiles.ts'
+import { StepBatcher } from './training-steps.ts'
 import { VectorKernels } from './vectors/kernels.ts'
-import { faultOfVectors } from './vectors/self-test.ts'
+import { findVectorFault } from './vectors/self-test.ts'
 import { GpuVector } from './vectors/vector.ts'
 
 /**
  * Starts the engine with untuned kernels, as `wgsl` or `wgsl-f16`.
  * @throws LabError `backend` if there is no device
  */
-export async function openWgsl(choice: BackendChoice): Promise<Backend> {
+export async function openWgslBackend(choice: BackendChoice): Promise<Backend> {
   const gpu = await Gpu.open(choice)
-  let next: Promise<Backend> | null = null
+  let reopened: Promise<Backend> | null = null
   return {
-    ...gpu.backend(choice, defaultKernels(choice)),
+    ...gpu.createBackend(choice, getDefaultVariants(choice)),
     reopen() {
       gpu.close()
-      next ??= openWgsl(choice)
-      return next
+      reopened ??= openWgslBackend(choice)
+      return reopened
     },
   }
 }
 
-const BESIDE_PATIENCE_MS = 60_000
+const SEPARATE_DEVICE_TIMEOUT_MS = 60_000
 
-export async function openBeside(
+/** Opens a backend on a device of its own, which can be closed without disturbing a run. */
+export async function openSeparateDevice(
   choice: BackendChoice,
 ): Promise<{ backend: Backend; close(): void }> {
-  const gpu = await Gpu.open({ name: 'wgsl' }, BESIDE_PATIENCE_MS)
-  return { backend: gpu.backend(choice, defaultKernels(choice)), close: () => gpu.close() }
+  const gpu = await Gpu.open({ name: 'wgsl' }, SEPARATE_DEVICE_TIMEOUT_MS)
+  return {
+    backend: gpu.createBackend(choice, getDefaultVariants(choice)),
+    close: () => gpu.close(),
+  }
 }
 
 /** A self-test may take this many times as long as the compilation of one shader. */
-const TEST_PATIENCE = 3
+const SELF_TEST_TIMEOUT_FACTOR = 3
 
 export class Gpu {
   private vectorTest: Promise<string | null> | null = null
   /**
-   * Self-tests by the shaders that they ran. Plans for other batch sizes often have the same ones.
+   * Self-tests by the shaders that they ran, because plans for other batch sizes often have the
+   * same ones. A failed test resolves with a sentence about the fault.
    */
-  private readonly tests = new WeakMap<Model, Map<string, Promise<SelfTest | string>>>()
-  private readonly numbers = new Map<GPUComputePipeline, number>()
+  private readonly selfTests = new WeakMap<Model, Map<string, Promise<SelfTest | string>>>()
+  private readonly pipelineIds = new Map<GPUComputePipeline, number>()
 
   private constructor(
     readonly name: WgslName,
@@ -70,19 +75,19 @@ export class Gpu {
     private readonly testDeadline: Deadline,
   ) {}
 
-  /** @param patienceMs as in `Deadline` @throws LabError `backend` */
-  static async open({ name }: Pick<BackendChoice, 'name'>, patienceMs?: number): Promise<Gpu> {
-    const halves = name === 'wgsl-f16'
-    const deadline = new Deadline(patienceMs)
-    const device = await deadline.watch('opening the device', openDevice(halves))
+  /** @param timeoutMs as in `Deadline` @throws LabError `backend` */
+  static async open({ name }: Pick<BackendChoice, 'name'>, timeoutMs?: number): Promise<Gpu> {
+    const usesFloat16 = name === 'wgsl-f16'
+    const deadline = new Deadline(timeoutMs)
+    const device = await deadline.watch('opening the device', openDevice(usesFloat16))
     try {
       const [commands, pipelines] = [new Commands(device), new Pipelines(device, deadline)]
       return new Gpu(
-        halves ? name : 'wgsl',
+        usesFloat16 ? name : 'wgsl',
         commands,
         pipelines,
         await VectorKernels.compile(commands, pipelines),
-        new Deadline(patienceMs && TEST_PATIENCE * patienceMs),
+        new Deadline(timeoutMs && SELF_TEST_TIMEOUT_FACTOR * timeoutMs),
       )
     } catch (error) {
       device.destroy()
@@ -90,47 +95,53 @@ export class Gpu {
     }
   }
 
-  /** @param tuned what autotuning adds to the result of the self-test */
-  backend(choice: BackendChoice, kernels: Kernels, tuned?: Partial<SelfTest>): Backend {
+  /** @param tuningResults what autotuning adds to the result of the self-test */
+  createBackend(
+    choice: BackendChoice,
+    kernels: KernelVariants,
+    tuningResults?: Partial<SelfTest>,
+  ): Backend {
     const { commands, vectors } = this
-    const parts = this.partsFor(kernels, tuned)
+    const parts = this.createRunnerParts(kernels, tuningResults)
     return {
       choice,
       vectors: (size) => ({ size, zeros: () => new GpuVector(size, vectors) }),
-      runner: (model, together) => wgslRunner(model, parts, together),
+      runner: (model, together) => createWgslRunner(model, parts, together),
       usable: () => commands.usable,
-      allocations: () => commands.buffers,
+      allocations: () => commands.bufferCount,
     }
   }
 
-  partsFor(kernels: Kernels, tuned?: Partial<SelfTest>): WgslParts {
+  createRunnerParts(kernels: KernelVariants, tuningResults?: Partial<SelfTest>): WgslRunnerParts {
     const { commands, pipelines, vectors } = this
-    const tiles = tilesOf(kernels, abilitiesOf(commands.device))
-    const plans = new Plans(async (plan: NetworkPlan, networks) => {
-      const lossScale = this.name === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
+    const tiles = getTiles(kernels, readDeviceLimits(commands.device))
+    const plans = new PlanCache(async (plan: NetworkPlan, networks) => {
+      const lossScale = this.name === 'wgsl-f16' ? markFloat16Regions(plan.operations) : 1
       // The host reads them, and a plan for logits has no loss that would keep them in float32.
       plan.logits.half = false
-      const compiled = await compileForDevice(plan, commands, pipelines, {
+      const compiled = await compileForGpu(plan, commands, pipelines, {
         tiles,
         lossScale,
         networks,
       })
-      return { ...compiled, steps: new TrainingSteps(commands, compiled) }
+      return { ...compiled, steps: new StepBatcher(commands, compiled) }
     })
-    const verify = async (tested: TestedPlan) => ({ ...(await this.verify(tested)), ...tuned })
+    const verify = async (testedPlan: TestedPlan) => ({
+      ...(await this.verify(testedPlan)),
+      ...tuningResults,
+    })
     return { commands, vectors, plans, verify, evaluationBatch: tiles.evaluationBatch }
   }
 
   /**
-   * All code of a training step, which tells whether a variant makes a difference for a model on
-   * this device.
+   * Returns all shader code of a training step. Autotuning skips variants for which it is the same.
    */
-  codeOf(model: Model, batch: number, kernels: Kernels): string {
-    const { work } = kernelsOf(
+  generateStepCode(model: Model, batch: number, kernels: KernelVariants): string {
+    const { work } = generateKernels(
       compilePlan(model, batch, 'gradient').operations,
-      tilesOf(kernels, abilitiesOf(this.commands.device)),
+      getTiles(kernels, readDeviceLimits(this.commands.device)),
     )
-    return work.map(({ kernel }) => shaderOf(kernel)).join()
+    return work.map(({ kernel }) => generateShader(kernel)).join()
   }
 
   /** After an error, unlike after a loss, the device would keep its memory. */
@@ -144,41 +155,42 @@ export class Gpu {
    * mend
    */
   async verifyVectors(): Promise<void> {
-    this.vectorTest ??= this.inTime(faultOfVectors(this.vectors))
+    this.vectorTest ??= this.enforceDeadline(findVectorFault(this.vectors))
     const fault = await this.vectorTest
-    if (fault) throw this.failed('vectors', fault)
+    if (fault) throw this.createSelfTestError('vectors', fault)
   }
 
-  private async verify(tested: TestedPlan): Promise<SelfTest> {
+  private async verify(testedPlan: TestedPlan): Promise<SelfTest> {
     await this.verifyVectors()
-    const { plan, networks, dispatches } = tested.compiled
+    const { plan, networks, dispatches } = testedPlan.compiled
     for (const { pipeline } of dispatches)
-      if (!this.numbers.has(pipeline)) this.numbers.set(pipeline, this.numbers.size)
-    const key = `${networks} ${dispatches.map(({ pipeline }) => this.numbers.get(pipeline))}`
-    const tests = this.tests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
-    const test = tests.get(key) ?? this.inTime(selfTest(this.name, this.vectors, tested))
-    this.tests.set(plan.model, tests.set(key, test))
+      if (!this.pipelineIds.has(pipeline)) this.pipelineIds.set(pipeline, this.pipelineIds.size)
+    const key = `${networks} ${dispatches.map(({ pipeline }) => this.pipelineIds.get(pipeline))}`
+    const tests = this.selfTests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
+    const test =
+      tests.get(key) ?? this.enforceDeadline(runSelfTest(this.name, this.vectors, testedPlan))
+    this.selfTests.set(plan.model, tests.set(key, test))
     const result = await test
     if (typeof result === 'string')
-      throw this.failed(
-        `${tested.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`,
+      throw this.createSelfTestError(
+        `${testedPlan.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`,
         result,
       )
     return result
   }
 
   /** Other kernels would wait behind those that hang, so the device is given up. */
-  private inTime<T>(test: Promise<T>): Promise<T> {
+  private enforceDeadline<T>(test: Promise<T>): Promise<T> {
     return this.testDeadline.watch('the self-test', test).catch((error) => {
       this.commands.fail(messageOf(error), true)
       throw error
     })
   }
 
-  private failed(what: string, fault: string): LabError {
+  private createSelfTestError(subject: string, fault: string): LabError {
     return new LabError(
       'backend',
-      `backend: this device fails the self-test of ${this.name} on ${what}: ${fault}`,
+      `backend: this device fails the self-test of ${this.name} on ${subject}: ${fault}`,
     )
   }
 }

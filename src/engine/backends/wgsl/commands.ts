@@ -21,14 +21,17 @@ const RESULTS_BYTES = 16 << 20
  * seconds, and slow ones need 0.2 s for this much.
  */
 const MAX_FLOPS = 20e9
-/** In one submission. On a Mac, Firefox loses its device beyond about 1,364 (gfx-rs/wgpu#8047). */
+/**
+ * The most compute passes in one submission. On a Mac, Firefox loses its device beyond about 1,364
+ * (gfx-rs/wgpu#8047).
+ */
 const MAX_PASSES = 500
 const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
 const ALIGNMENT = 256
-export const mostUploadBytes = ARENA_BYTES / 4
+export const MAX_UPLOAD_BYTES = ARENA_BYTES / 4
 /** When reading fails, this is how long to wait for the reason. A busy browser takes its time. */
-const REASON_MS = 2_000
+const LOSS_REASON_TIMEOUT_MS = 2_000
 /**
  * Firefox checks whether a GPU has finished only every 100 ms
  * (https://bugzilla.mozilla.org/show_bug.cgi?id=1870699), and whenever something is submitted.
@@ -48,14 +51,14 @@ export interface Upload {
 }
 
 /** Where something begins in a buffer. */
-export interface Place {
+export interface BufferPosition {
   buffer: GPUBuffer
   /** in bytes, a multiple of 4; by default 0 */
   offset?: number
 }
 
 /** A recorded reading of a buffer. Call either `read` or `drop`, once. */
-export interface Reading {
+export interface PendingRead {
   /** Submits everything that is still recorded, and resolves with the bytes. */
   read(): Promise<ArrayBuffer>
   drop(): void
@@ -64,39 +67,39 @@ export interface Reading {
 /** Results that travel to the host together. */
 interface ReadBack {
   bytes: number
-  /** those that were not dropped; they get their values when the first of them is read */
-  wanted: Set<{ offset: number; bytes: number; values: ArrayBuffer }>
+  /** The results that were not dropped. They get their values when the first of them is read. */
+  results: Set<{ offset: number; bytes: number; values: ArrayBuffer }>
   /** the mappable buffer with all of them; null while more can be added */
   staging: GPUBuffer | null
-  arrived: Promise<void> | null
+  arrival: Promise<void> | null
 }
 
-const emptyReadBack = (): ReadBack => ({
+const createReadBack = (): ReadBack => ({
   bytes: 0,
-  wanted: new Set(),
+  results: new Set(),
   staging: null,
-  arrived: null,
+  arrival: null,
 })
 
 export class Commands {
   /** number of submissions so far */
-  submits = 0
+  submitCount = 0
   /** number of buffers created so far by all users of this device */
-  buffers = 0
+  bufferCount = 0
   private encoder: GPUCommandEncoder | null = null
   private pass: GPUComputePassEncoder | null = null
   readonly uploads: GPUBuffer
-  private readonly mirror = new Uint8Array(ARENA_BYTES)
-  private used = 0
+  private readonly hostUploads = new Uint8Array(ARENA_BYTES)
+  private uploadedBytes = 0
   private flops = 0
   private passes = 0
   /** where results are collected, because their size is not known before the submission */
   private readonly results: GPUBuffer
-  private readBack = emptyReadBack()
-  private retired: GPUBuffer[] = []
-  private readonly idle = new Map<number, GPUBuffer[]>()
+  private readBack = createReadBack()
+  private buffersToDestroy: GPUBuffer[] = []
+  private readonly idleStagingBuffers = new Map<number, GPUBuffer[]>()
   /** results that are still to come */
-  private readonly expected = new Set<Promise<void>>()
+  private readonly pendingMaps = new Set<Promise<void>>()
 
   /** what is wrong with the device; null if nothing is */
   failure: string | null = null
@@ -113,15 +116,15 @@ export class Commands {
       if (!this.areKernelsToBlame)
         this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
     })
-    this.uploads = this.buffer(
+    this.uploads = this.createBuffer(
       ARENA_BYTES,
       GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM,
       'uploads',
     )
-    this.results = this.buffer(RESULTS_BYTES, GPUBufferUsage.COPY_SRC, 'results')
+    this.results = this.createBuffer(RESULTS_BYTES, GPUBufferUsage.COPY_SRC, 'results')
   }
 
-  /** Is false after a validation error or a loss. Open another device then. */
+  /** False after a validation error or the loss of the device. Another one must then be opened. */
   get usable(): boolean {
     return this.failure === null
   }
@@ -134,12 +137,12 @@ export class Commands {
   }
 
   /** Creates a buffer of at least this size, filled with zeros. By default, it is for storage. */
-  buffer(
+  createBuffer(
     bytes: number,
     usage = GPUBufferUsage.STORAGE | GPUBufferUsage.COPY_SRC,
     label = '',
   ): GPUBuffer {
-    this.buffers++
+    this.bufferCount++
     return this.device.createBuffer({
       label,
       size: Math.max(16, Math.ceil(bytes / 16) * 16),
@@ -156,7 +159,7 @@ export class Commands {
     z = 1,
   ): void {
     if (!this.pass) this.passes++
-    this.pass ??= this.recording().beginComputePass()
+    this.pass ??= this.getEncoder().beginComputePass()
     this.pass.setPipeline(pipeline)
     // Chromium rejects an undefined third argument after this line has run some ten thousand times.
     if (offsets) this.pass.setBindGroup(0, group, offsets)
@@ -168,13 +171,13 @@ export class Commands {
    * Counts the work of the last dispatch, and submits once all users of the device together have
    * recorded enough.
    */
-  count(flops: number): void {
+  countFlops(flops: number): void {
     this.flops += flops
     if (this.flops >= MAX_FLOPS) this.submit()
   }
 
-  copy(from: Place, to: Place, bytes: number): void {
-    this.between().copyBufferToBuffer(
+  copy(from: BufferPosition, to: BufferPosition, bytes: number): void {
+    this.getEncoderOutsidePass().copyBufferToBuffer(
       from.buffer,
       from.offset ?? 0,
       to.buffer,
@@ -184,21 +187,21 @@ export class Commands {
   }
 
   clear(buffer: GPUBuffer): void {
-    this.between().clearBuffer(buffer)
+    this.getEncoderOutsidePass().clearBuffer(buffer)
   }
 
   /**
-   * Reserves room for this many bytes, a multiple of 4 and at most `mostUploadBytes`. Earlier
+   * Reserves room for this many bytes, a multiple of 4 and at most `MAX_UPLOAD_BYTES`. Earlier
    * reservations may be submitted first.
    */
-  reserve(bytes: number): Upload {
-    if (bytes > mostUploadBytes)
-      throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${mostUploadBytes}`)
+  reserveUpload(bytes: number): Upload {
+    if (bytes > MAX_UPLOAD_BYTES)
+      throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${MAX_UPLOAD_BYTES}`)
     if (this.passes >= MAX_PASSES) this.submit()
-    if (this.used + bytes > ARENA_BYTES) this.submit()
-    const offset = this.used
-    this.used = Math.ceil((offset + bytes) / ALIGNMENT) * ALIGNMENT
-    return { offset, bytes: this.mirror.subarray(offset, offset + bytes) }
+    if (this.uploadedBytes + bytes > ARENA_BYTES) this.submit()
+    const offset = this.uploadedBytes
+    this.uploadedBytes = Math.ceil((offset + bytes) / ALIGNMENT) * ALIGNMENT
+    return { offset, bytes: this.hostUploads.subarray(offset, offset + bytes) }
   }
 
   /**
@@ -207,52 +210,56 @@ export class Commands {
    */
   write(
     data: Float32Array | Uint32Array | Int32Array | Uint16Array | Uint8Array,
-    { buffer, offset: start = 0 }: Place,
+    { buffer, offset: start = 0 }: BufferPosition,
   ): void {
     const source = new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
-    for (let done = 0; done < source.length; done += mostUploadBytes) {
-      const part = source.subarray(done, done + mostUploadBytes)
-      const { offset, bytes } = this.reserve(Math.ceil(part.length / 4) * 4)
+    for (let writtenBytes = 0; writtenBytes < source.length; writtenBytes += MAX_UPLOAD_BYTES) {
+      const part = source.subarray(writtenBytes, writtenBytes + MAX_UPLOAD_BYTES)
+      const { offset, bytes } = this.reserveUpload(Math.ceil(part.length / 4) * 4)
       bytes.set(part)
-      this.copy({ buffer: this.uploads, offset }, { buffer, offset: start + done }, bytes.length)
+      this.copy(
+        { buffer: this.uploads, offset },
+        { buffer, offset: start + writtenBytes },
+        bytes.length,
+      )
     }
   }
 
   /** Destroys a buffer once the commands that use it are submitted. */
   destroy(buffer: GPUBuffer): void {
-    if (this.encoder) this.retired.push(buffer)
+    if (this.encoder) this.buffersToDestroy.push(buffer)
     else buffer.destroy()
   }
 
   /**
    * Submits everything recorded so far, and resolves with the bytes of a buffer as they are then.
    */
-  read(from: Place, bytes: number): Promise<ArrayBuffer> {
+  read(from: BufferPosition, bytes: number): Promise<ArrayBuffer> {
     return this.readLater(from, bytes).read()
   }
 
   /** Records the reading of a buffer in its current state. */
-  readLater(from: Place, bytes: number): Reading {
+  readLater(from: BufferPosition, bytes: number): PendingRead {
     const size = Math.ceil(bytes / 4) * 4
     if (this.readBack.bytes + size > RESULTS_BYTES) this.endReadBack()
-    const { readBack, submits } = this
-    const own = { offset: readBack.bytes, bytes, values: new ArrayBuffer(0) }
-    readBack.wanted.add(own)
+    const { readBack, submitCount } = this
+    const result = { offset: readBack.bytes, bytes, values: new ArrayBuffer(0) }
+    readBack.results.add(result)
     readBack.bytes += size
     if (size > RESULTS_BYTES) this.endReadBack(from)
-    else this.copy(from, { buffer: this.results, offset: own.offset }, size)
+    else this.copy(from, { buffer: this.results, offset: result.offset }, size)
     return {
       read: async () => {
         // Other workers of this thread may be about to read, too.
-        if (this.submits === submits) await yieldToMessages()
-        if (this.submits === submits) this.submit()
-        readBack.arrived ??= this.fetch(readBack)
-        await readBack.arrived
-        return own.values
+        if (this.submitCount === submitCount) await yieldToMessages()
+        if (this.submitCount === submitCount) this.submit()
+        readBack.arrival ??= this.fetchResults(readBack)
+        await readBack.arrival
+        return result.values
       },
       drop: () => {
-        readBack.wanted.delete(own)
-        if (readBack.wanted.size === 0 && readBack.staging) this.giveBack(readBack.staging)
+        readBack.results.delete(result)
+        if (readBack.results.size === 0 && readBack.staging) this.recycleStaging(readBack.staging)
       },
     }
   }
@@ -262,8 +269,8 @@ export class Commands {
    * none.
    */
   nextResult(): Promise<unknown> | null {
-    return this.expected.size > 0
-      ? Promise.race(this.expected).catch(logIgnored('backend', 'waiting for the GPU'))
+    return this.pendingMaps.size > 0
+      ? Promise.race(this.pendingMaps).catch(logIgnored('backend', 'waiting for the GPU'))
       : null
   }
 
@@ -271,52 +278,55 @@ export class Commands {
     if (!this.encoder) return
     this.endReadBack()
     this.endPass()
-    if (this.used > 0) this.device.queue.writeBuffer(this.uploads, 0, this.mirror, 0, this.used)
+    if (this.uploadedBytes > 0)
+      this.device.queue.writeBuffer(this.uploads, 0, this.hostUploads, 0, this.uploadedBytes)
     this.device.queue.submit([this.encoder.finish()])
     this.encoder = null
-    this.used = 0
+    this.uploadedBytes = 0
     this.flops = 0
     this.passes = 0
-    this.submits++
-    for (const buffer of this.retired.splice(0)) buffer.destroy()
+    this.submitCount++
+    for (const buffer of this.buffersToDestroy.splice(0)) buffer.destroy()
   }
 
-  private endReadBack(from: Place = { buffer: this.results }): void {
+  private endReadBack(from: BufferPosition = { buffer: this.results }): void {
     const { readBack } = this
-    this.readBack = emptyReadBack()
-    if (readBack.wanted.size === 0) return
+    this.readBack = createReadBack()
+    if (readBack.results.size === 0) return
     // Powers of two, so that there are few sizes to keep.
     const size =
       readBack.bytes > RESULTS_BYTES
         ? Math.ceil(readBack.bytes / 16) * 16
         : 2 << (31 - Math.clz32(Math.max(MIN_STAGING_BYTES, readBack.bytes) - 1))
     readBack.staging =
-      this.idle.get(size)?.pop() ?? this.buffer(size, GPUBufferUsage.MAP_READ, 'readback')
+      this.idleStagingBuffers.get(size)?.pop() ??
+      this.createBuffer(size, GPUBufferUsage.MAP_READ, 'readback')
     this.copy(from, { buffer: readBack.staging }, readBack.bytes)
   }
 
-  private async fetch({ staging, wanted, bytes }: ReadBack): Promise<void> {
+  private async fetchResults({ staging, results: wanted, bytes }: ReadBack): Promise<void> {
     if (!staging) throw new Error('a result was read before its submission')
     const firefoxPolling = isFirefox
       ? setInterval(() => this.device.queue.submit([]), FIREFOX_POLL_MS)
       : undefined
     const mapped = staging.mapAsync(GPUMapMode.READ, 0, bytes)
-    this.expected.add(mapped)
+    this.pendingMaps.add(mapped)
     if (this.isNudging) this.nudgeUntil(mapped).catch(logIgnored('backend', 'nudging the GPU'))
     try {
-      await mapped.finally(() => this.expected.delete(mapped))
+      await mapped.finally(() => this.pendingMaps.delete(mapped))
     } catch (cause) {
       // The reason for a loss can arrive later than the errors that it causes.
-      if (this.usable) await Promise.race([this.device.lost, sleep(REASON_MS)])
+      if (this.usable) await Promise.race([this.device.lost, sleep(LOSS_REASON_TIMEOUT_MS)])
       this.failure ??= `the GPU gives no result: ${(cause as Error).message}`
     } finally {
       clearInterval(firefoxPolling)
     }
     if (this.failure) throw new LabError('backend', this.failure)
-    const all = staging.getMappedRange(0, bytes)
-    for (const part of wanted) part.values = all.slice(part.offset, part.offset + part.bytes)
+    const mappedBytes = staging.getMappedRange(0, bytes)
+    for (const part of wanted)
+      part.values = mappedBytes.slice(part.offset, part.offset + part.bytes)
     staging.unmap()
-    this.giveBack(staging)
+    this.recycleStaging(staging)
   }
 
   /**
@@ -325,20 +335,23 @@ export class Commands {
    */
   private async nudgeUntil(mapped: Promise<void>): Promise<void> {
     const endMs = performance.now() + MAX_NUDGING_MS
-    while (this.expected.has(mapped) && performance.now() < endMs) {
+    while (this.pendingMaps.has(mapped) && performance.now() < endMs) {
       this.device.pushErrorScope('validation')
       await this.device.popErrorScope()
       await yieldToMessages()
     }
   }
 
-  private giveBack(staging: GPUBuffer): void {
-    this.idle.set(staging.size, [...(this.idle.get(staging.size) ?? []), staging])
+  private recycleStaging(staging: GPUBuffer): void {
+    this.idleStagingBuffers.set(staging.size, [
+      ...(this.idleStagingBuffers.get(staging.size) ?? []),
+      staging,
+    ])
   }
 
-  private between(): GPUCommandEncoder {
+  private getEncoderOutsidePass(): GPUCommandEncoder {
     this.endPass()
-    return this.recording()
+    return this.getEncoder()
   }
 
   private endPass(): void {
@@ -346,7 +359,7 @@ export class Commands {
     this.pass = null
   }
 
-  private recording(): GPUCommandEncoder {
+  private getEncoder(): GPUCommandEncoder {
     this.encoder ??= this.device.createCommandEncoder()
     return this.encoder
   }

@@ -6,10 +6,10 @@
 import { LabError } from '../../base/errors.ts'
 import type { NetworkPlan } from '../../plan/compile.ts'
 import type { Operation } from '../../plan/operations.ts'
-import { sizeOf } from '../step-profile.ts'
-import type { Commands, Place } from './commands.ts'
-import { gridOf, integersOf, type Kernel, type KernelMemory } from './kernel.ts'
-import { kernelsOf } from './kernels/index.ts'
+import { describeSize } from '../step-profile.ts'
+import type { BufferPosition, Commands } from './commands.ts'
+import { computeGrid, type Kernel, type KernelMemory, packIntegers } from './kernel.ts'
+import { generateKernels } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import type { Pipelines } from './pipelines.ts'
 import type { Tiles } from './tiles.ts'
@@ -27,7 +27,7 @@ export interface Dispatch {
   operation: Operation | null
   /** what it computes, in words */
   size: string
-  /** as in `Kernel` */
+  /** Its multiplications and additions, if it is a convolution or a matrix product. */
   flops: number
   pipeline: GPUComputePipeline
   group: GPUBindGroup
@@ -35,7 +35,7 @@ export interface Dispatch {
 }
 
 /** A plan on the device, with all buffers and bind groups created and all shaders compiled. */
-export interface PlanOnDevice {
+export interface GpuPlan {
   plan: NetworkPlan
   /** number of networks, each with memory of its own, that it can compute at once */
   networks: number
@@ -43,7 +43,7 @@ export interface PlanOnDevice {
    * Returns where a network's part of the memory begins. In that of `pixels`, each word has four
    * bytes of an image.
    */
-  placeOf(at: KernelMemory, network?: number): Place
+  locate(kernelMemory: KernelMemory, network?: number): BufferPosition
   dispatches: Dispatch[]
   bytes: number
   destroy(): void
@@ -51,7 +51,7 @@ export interface PlanOnDevice {
 
 export interface CompileOptions {
   tiles: Tiles
-  /** as `storeAsHalves` returns it */
+  /** The factor by which gradients are multiplied while they are float16 (float16-storage.ts). */
   lossScale?: number
   /**
    * number of networks to compute at once; there can be fewer in the plan, depending on their size
@@ -63,63 +63,74 @@ export interface CompileOptions {
  * Compiles all shaders of a plan in parallel, and creates its buffers.
  * @throws LabError `backend` if the device has too little memory
  */
-export async function compileForDevice(
+export async function compileForGpu(
   plan: NetworkPlan,
   commands: Commands,
   pipelines: Pipelines,
-  { tiles, lossScale = 1, networks: wanted = 1 }: CompileOptions,
-): Promise<PlanOnDevice> {
-  const { work, slices } = kernelsOf(plan.operations, tiles, lossScale)
-  const alone = work.map(({ kernel }) => kernel)
+  { tiles, lossScale = 1, networks: requestedNetworks = 1 }: CompileOptions,
+): Promise<GpuPlan> {
+  const { work, slices } = generateKernels(plan.operations, tiles, lossScale)
+  const singleNetworkKernels = work.map(({ kernel }) => kernel)
   const { device } = commands
-  const memory = new BufferMemory(plan, alone, slices, wanted, device.limits)
+  const memory = new BufferMemory(
+    plan,
+    singleNetworkKernels,
+    slices,
+    requestedNetworks,
+    device.limits,
+  )
   const { networks } = memory
-  const kernels = networks === 1 ? alone : alone.map((kernel) => memory.forAll(kernel))
-  const compiled = await Promise.all(kernels.map((kernel) => pipelines.get(kernel)))
+  const kernels =
+    networks === 1
+      ? singleNetworkKernels
+      : singleNetworkKernels.map((kernel) => memory.addNetworkStrides(kernel))
+  const compiledShaders = await Promise.all(kernels.map((kernel) => pipelines.get(kernel)))
 
   device.pushErrorScope('validation')
   device.pushErrorScope('out-of-memory')
   memory.allocate(commands)
-  const integers = uniformsOf(kernels, commands)
+  const uniforms = createUniformBuffer(kernels, commands)
   const dispatches = kernels.map((kernel, index): Dispatch => {
-    const { pipeline, layout } = compiled[index]
+    const { pipeline, layout } = compiledShaders[index]
     const resources = [
-      integers.blocks[index],
-      ...Object.values(kernel.buffers).map(({ at }) => ({ buffer: memory.placeOf(at).buffer })),
+      uniforms.blocks[index],
+      ...Object.values(kernel.buffers).map(({ memory: kernelMemory }) => ({
+        buffer: memory.locate(kernelMemory).buffer,
+      })),
     ]
     const { operation } = work[index]
     return {
       name: kernel.name,
       operation,
-      size: operation ? sizeOf(operation) : 'all gradients',
+      size: operation ? describeSize(operation) : 'all gradients',
       flops: kernel.flops ?? 0,
       pipeline,
       group: device.createBindGroup({
         layout,
         entries: resources.map((resource, binding) => ({ binding, resource })),
       }),
-      grid: gridOf(kernel),
+      grid: computeGrid(kernel),
     }
   })
   const destroy = () => {
     memory.destroy(commands)
-    commands.destroy(integers.buffer)
+    commands.destroy(uniforms.buffer)
   }
-  const bytes = memory.bytes + integers.buffer.size
+  const bytes = memory.bytes + uniforms.buffer.size
   const errors = await Promise.all([device.popErrorScope(), device.popErrorScope()])
   const error = errors.find((scope) => scope !== null)
   if (error) {
     destroy()
-    const wanting = networks === 1 ? '' : `${networks} workers with `
+    const subject = networks === 1 ? '' : `${networks} workers with `
     throw new LabError(
       'backend',
-      `backend: ${wanting}${plan.model.name} with batches of ${plan.batch} wants ${Math.ceil(bytes / MIB)} MiB of this device, which it does not give (${error.message.split('\n')[0]}); take a smaller batch`,
+      `backend: ${subject}${plan.model.name} with batches of ${plan.batch} wants ${Math.ceil(bytes / MIB)} MiB of this device, which it does not give (${error.message.split('\n')[0]}); take a smaller batch`,
     )
   }
   return {
     plan,
     networks,
-    placeOf: (at, network) => memory.placeOf(at, network),
+    locate: (kernelMemory, network) => memory.locate(kernelMemory, network),
     dispatches,
     bytes,
     destroy,
@@ -127,17 +138,17 @@ export async function compileForDevice(
 }
 
 /** Writes the integers of all kernels into one buffer, with a block for each. */
-function uniformsOf(
+function createUniformBuffer(
   kernels: readonly Kernel[],
   commands: Commands,
 ): { buffer: GPUBuffer; blocks: GPUBufferBinding[] } {
-  const all = new Int32Array(kernels.length * BLOCK_INTEGERS)
+  const allIntegers = new Int32Array(kernels.length * BLOCK_INTEGERS)
   const blocks = kernels.map((kernel, index) => {
-    const integers = integersOf(kernel)
-    all.set(integers, index * BLOCK_INTEGERS)
+    const integers = packIntegers(kernel)
+    allIntegers.set(integers, index * BLOCK_INTEGERS)
     return { offset: index * BLOCK_INTEGERS * 4, size: Math.ceil(integers.length / 4) * 16 }
   })
-  const buffer = commands.buffer(all.length * 4, GPUBufferUsage.UNIFORM, 'integers')
-  commands.device.queue.writeBuffer(buffer, 0, all)
+  const buffer = commands.createBuffer(allIntegers.length * 4, GPUBufferUsage.UNIFORM, 'integers')
+  commands.device.queue.writeBuffer(buffer, 0, allIntegers)
   return { buffer, blocks: blocks.map((block) => ({ buffer, ...block })) }
 }

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest'
 import { sum } from '../../base/sums.ts'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
-import { workOfStep } from './estimate.ts'
+import { listDispatchWork } from './estimate.ts'
 
 it('folding BatchNorm leaves ResNet20 no kernel that normalizes, and little more than half of its memory traffic', () => {
   const model = buildModel('resnet20-bn', shapes10.manifest, { whitening: true })
   const steps = (['frozen', 'folded'] as const).map((mode) =>
-    workOfStep({ backend: 'wgsl', model, batch: 64, workers: 1, mode }),
+    listDispatchWork({ backend: 'wgsl', model, batch: 64, workers: 1, mode }),
   )
   expect(steps.map((step) => step.some(({ kernel }) => kernel.startsWith('normaliz')))).toEqual([
     true,

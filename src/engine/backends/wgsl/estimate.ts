@@ -1,17 +1,22 @@
+/*
+ * Lists the work of every dispatch in a training step, from which `lab bench gpu-estimate` predicts
+ * its time on GPUs that are not present.
+ */
+
 import { parametersIn } from '../../models/groups.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import { compilePlan } from '../../plan/compile.ts'
 import type { Operation } from '../../plan/operations.ts'
 import { openDevice } from '../gpu.ts'
 import type { WgslName } from '../types.ts'
-import { type Kernel, shaderOf, WORKGROUP } from './kernel.ts'
-import { kernelsOf, type Work } from './kernels/index.ts'
+import { isFloat16, markFloat16Regions } from './float16-storage.ts'
+import { generateShader, type Kernel, WORKGROUP_SIZE } from './kernel.ts'
+import { generateKernels, type PlannedKernel } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { Pipelines } from './pipelines.ts'
-import { isHalf, storeAsHalves } from './storage.ts'
-import { type Kernels, largeKernels, tilesOf } from './tiles.ts'
+import { getTiles, type KernelVariants, largeVariants } from './tiles.ts'
 
-export { largeKernels, smallKernels } from './tiles.ts'
+export { largeVariants, smallVariants } from './tiles.ts'
 
 /** A training step whose time is to be estimated. */
 export interface EstimatedStep {
@@ -22,7 +27,7 @@ export interface EstimatedStep {
   /** number of workers whose steps are computed at once */
   workers: number
   /** default: the large ones */
-  kernels?: Kernels
+  kernels?: KernelVariants
   /** default: training */
   mode?: Mode
 }
@@ -41,92 +46,92 @@ export interface DispatchWork {
   loops: number[]
   /** number of bytes read and written, counting each buffer once */
   bytes: number
-  /** as in `Kernel` */
+  /** Its multiplications and additions, if it is a convolution or a matrix product. */
   flops: number
 }
 
 /** Returns every dispatch of a training step as hardware gets it. */
-export function workOfStep(step: EstimatedStep): DispatchWork[] {
-  const shaders = new Map<string, number>()
-  const left = { partial: 0, coefficients: 0 }
-  return kernelsOfStep(step).map(({ kernel, operation, networks }) => {
-    const code = shaderOf(kernel)
-    if (!shaders.has(code)) shaders.set(code, shaders.size)
+export function listDispatchWork(step: EstimatedStep): DispatchWork[] {
+  const shaderIds = new Map<string, number>()
+  const sharedBufferFloats = { partial: 0, coefficients: 0 }
+  return listStepKernels(step).map(({ kernel, operation, networks }) => {
+    const code = generateShader(kernel)
+    if (!shaderIds.has(code)) shaderIds.set(code, shaderIds.size)
     // A kernel that only reads one of these buffers reads what the previous kernel has left there.
-    left.partial = kernel.partial ?? left.partial
-    left.coefficients = kernel.coefficients ?? left.coefficients
+    sharedBufferFloats.partial = kernel.partial ?? sharedBufferFloats.partial
+    sharedBufferFloats.coefficients = kernel.coefficients ?? sharedBufferFloats.coefficients
     return {
       kernel: kernel.name,
-      shader: shaders.get(code) as number,
+      shader: shaderIds.get(code) as number,
       threads: kernel.threads * networks,
-      workgroup: kernel.workgroup?.size ?? WORKGROUP,
+      workgroup: kernel.workgroup?.size ?? WORKGROUP_SIZE,
       loops: kernel.loops ?? [],
-      bytes: bytesOf(kernel, operation, left) * networks,
+      bytes: countAccessedBytes(kernel, operation, sharedBufferFloats) * networks,
       flops: (kernel.flops ?? 0) * networks,
     }
   })
 }
 
 /**
- * Compiles every shader of the step once, one after the other, and calls `begin` before each.
+ * Compiles every shader of the step once, one after the other, and calls `onShader` before each.
  * @throws LabError `backend`
  */
-export async function compileStep(step: EstimatedStep, begin: () => void): Promise<void> {
+export async function compileStep(step: EstimatedStep, onShader: () => void): Promise<void> {
   const pipelines = new Pipelines(await openDevice(step.backend === 'wgsl-f16'))
-  const seen = new Set<string>()
-  for (const { kernel } of kernelsOfStep(step)) {
-    const code = shaderOf(kernel)
-    if (seen.has(code)) continue
-    seen.add(code)
-    begin()
+  const compiledCode = new Set<string>()
+  for (const { kernel } of listStepKernels(step)) {
+    const code = generateShader(kernel)
+    if (compiledCode.has(code)) continue
+    compiledCode.add(code)
+    onShader()
     await pipelines.get(kernel)
   }
 }
 
 /** Returns the dispatches of the step, each with its number of networks. */
-function kernelsOfStep({
+function listStepKernels({
   backend,
   model,
   batch,
   workers,
   mode,
-  kernels: chosen = largeKernels,
-}: EstimatedStep): (Work & { networks: number })[] {
+  kernels: variants = largeVariants,
+}: EstimatedStep): (PlannedKernel & { networks: number })[] {
   const plan = compilePlan(model, batch, 'gradient', mode)
-  const lossScale = backend === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
-  const { work, slices } = kernelsOf(plan.operations, tilesOf(chosen), lossScale)
+  const lossScale = backend === 'wgsl-f16' ? markFloat16Regions(plan.operations) : 1
+  const { work, slices } = generateKernels(plan.operations, getTiles(variants), lossScale)
   const kernels = work.map(({ kernel }) => kernel)
   const memory = new BufferMemory(plan, kernels, slices, workers, {
     maxStorageBufferBindingSize: Number.POSITIVE_INFINITY,
   })
   const { networks } = memory
-  const once = work.map(({ kernel, operation }) => ({
-    kernel: networks === 1 ? kernel : memory.forAll(kernel),
+  const pass = work.map(({ kernel, operation }) => ({
+    kernel: networks === 1 ? kernel : memory.addNetworkStrides(kernel),
     operation,
     networks,
   }))
-  return Array.from({ length: Math.ceil(workers / networks) }, () => once).flat()
+  return Array.from({ length: Math.ceil(workers / networks) }, () => pass).flat()
 }
 
-function bytesOf(
+function countAccessedBytes(
   { buffers }: Kernel,
   operation: Operation | null,
-  left: Record<string, number>,
+  sharedBufferFloats: Record<string, number>,
 ): number {
   const parameters = operation
     ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0)
     : 0
-  const sizes: Record<string, number> = {
-    ...left,
+  const floatsByBuffer: Record<string, number> = {
+    ...sharedBufferFloats,
     parameters,
     base: parameters,
     folded: parameters,
     gradient: parameters,
   }
-  return Object.values(buffers).reduce(
-    (sum, { at, floats }) =>
-      sum +
-      (isHalf(at) ? 2 : 4) * (floats ?? (typeof at === 'string' ? (sizes[at] ?? 0) : at.size)),
-    0,
-  )
+  let bytes = 0
+  for (const { memory, floats } of Object.values(buffers)) {
+    const bufferFloats = typeof memory === 'string' ? (floatsByBuffer[memory] ?? 0) : memory.size
+    bytes += (isFloat16(memory) ? 2 : 4) * (floats ?? bufferFloats)
+  }
+  return bytes
 }

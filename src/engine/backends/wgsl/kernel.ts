@@ -1,10 +1,17 @@
 /*
- * A kernel is a small program that thousands of threads of a GPU run at once. Here is how the lab
- * describes one, and how that becomes a shader.
+ * Describes a kernel, which is one dispatch of a compute shader, and generates its WGSL. The files
+ * in kernels/ return such descriptions. Their shader code has these names:
+ * - `i` is the number of the thread. With workgroup memory, `group` is the workgroup, and `lane`
+ *   the thread within it.
+ * - `g.name` is one of the kernel's integers, from a uniform block.
+ * - `load_x(index)` and `store_x(index, value)` access the buffer `x`, in elements of its type.
+ *
+ * Activations are NHWC, and filters are [kernelY, kernelX, inChannels, outChannels]. A *vector* is
+ * one element: four neighboring floats where sizes allow it, and otherwise one.
  */
 
 import type { Region } from '../../plan/operations.ts'
-import { accessTo, isHalf, storedType } from './storage.ts'
+import { generateAccessors, getStoredType, isFloat16 } from './float16-storage.ts'
 
 /**
  * Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan
@@ -30,12 +37,12 @@ export type KernelMemory =
 export type ElementType = 'f32' | 'vec2f' | 'vec4f' | 'u32' | 'i32'
 
 export interface Binding {
-  at: KernelMemory
+  memory: KernelMemory
   /**
    * type of its elements for the kernel; in memory, those of a region can be float16 instead of
    * float32
    */
-  as: ElementType
+  type: ElementType
   writes?: true
   /** `store_name` multiplies by this */
   factor?: number
@@ -63,7 +70,7 @@ export interface Kernel {
    * WGSL statements. `i` is the invocation, 0 to threads - 1. With a `workgroup`, there are `group`
    * and `lane` instead: the workgroup, and the invocation's position in it. Buffers are read by
    * `load_name(index)` and written by `store_name(index, value)`, which know how they are stored
-   * (storage.ts).
+   * (float16-storage.ts).
    */
   body: string
   /**
@@ -71,7 +78,7 @@ export interface Kernel {
    * its third dimension. It has the distance from a network's part of each buffer to the next
    * one's, in elements.
    */
-  apart?: Record<string, number>
+  networkStrides?: Record<string, number>
   /**
    * Invocations that share memory and wait for each other: their number, and the shared arrays by
    * name, as WGSL types. With subgroups, the body also has `subgroupSize`.
@@ -96,83 +103,97 @@ export interface Kernel {
   flops?: number
 }
 
-export const WORKGROUP = 64
+export const WORKGROUP_SIZE = 64
 /** number of workgroups in a row of the grid; WebGPU allows 65,535 in each dimension */
-const ROW_GROUPS = 32_768
-const ROW = ROW_GROUPS * WORKGROUP
+const WORKGROUPS_PER_ROW = 32_768
+const THREADS_PER_ROW = WORKGROUPS_PER_ROW * WORKGROUP_SIZE
 
 /** Returns the complete shader. Kernels that differ only in their integers have the same one. */
-export function shaderOf({ buffers, integers, body, workgroup, apart }: Kernel): string {
+export function generateShader({
+  buffers,
+  integers,
+  body,
+  workgroup,
+  networkStrides,
+}: Kernel): string {
   const fields = [
     'threads',
     ...Object.keys(integers),
-    ...Object.keys(apart ?? {}).map((name) => `apart_${name}`),
+    ...Object.keys(networkStrides ?? {}).map((name) => `apart_${name}`),
   ]
-  const uses = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
+  const accessingCode = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
   const declarations = Object.entries(buffers).flatMap(([name, binding], index) => [
-    `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${storedType(binding)}>;`,
-    ...accessTo(name, binding, uses, apart !== undefined),
+    `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${getStoredType(binding)}>;`,
+    ...generateAccessors(name, binding, accessingCode, networkStrides !== undefined),
   ])
-  const extension = Object.values(buffers).some(({ at }) => isHalf(at)) ? 'enable f16;\n' : ''
-  const subgroups = workgroup?.hasSubgroups
+  const extension = Object.values(buffers).some(({ memory: at }) => isFloat16(at))
+    ? 'enable f16;\n'
+    : ''
+  const subgroupCode = workgroup?.hasSubgroups
     ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32']
     : ['', '']
-  const head = `${extension}${subgroups[0]}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
+  const header = `${extension}${subgroupCode[0]}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
 @group(0) @binding(0) var<uniform> g: Integers;
-${apart ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
-  const begin = apart ? 'network = i32(id.z);\n' : ''
+${networkStrides ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
+  const networkSelection = networkStrides ? 'network = i32(id.z);\n' : ''
   if (workgroup)
-    return `${head}
+    return `${header}
 ${Object.entries(workgroup.shared)
   .map(([name, type]) => `var<workgroup> ${name}: ${type};`)
   .join('\n')}
-@compute @workgroup_size(${workgroup.size}) fn main(@builtin(workgroup_id) id: vec3u, @builtin(local_invocation_index) index: u32${subgroups[1]}) {
-${begin}let group = i32(id.x + id.y * ${ROW_GROUPS}u);
+@compute @workgroup_size(${workgroup.size}) fn main(@builtin(workgroup_id) id: vec3u, @builtin(local_invocation_index) index: u32${subgroupCode[1]}) {
+${networkSelection}let group = i32(id.x + id.y * ${WORKGROUPS_PER_ROW}u);
 let lane = i32(index);
 if (group * ${workgroup.size} >= g.threads) { return; }
 ${body}
 }`
-  return `${head}
-@compute @workgroup_size(${WORKGROUP}) fn main(@builtin(global_invocation_id) id: vec3u) {
-${begin}let i = i32(id.x + id.y * ${ROW}u);
+  return `${header}
+@compute @workgroup_size(${WORKGROUP_SIZE}) fn main(@builtin(global_invocation_id) id: vec3u) {
+${networkSelection}let i = i32(id.x + id.y * ${THREADS_PER_ROW}u);
 if (i >= g.threads) { return; }
 ${body}
 }`
 }
 
 /** Returns the uniform block of a kernel. */
-export function integersOf({ threads, integers, apart = {} }: Kernel): Int32Array<ArrayBuffer> {
-  return new Int32Array([threads, ...Object.values(integers), ...Object.values(apart)])
+export function packIntegers({
+  threads,
+  integers,
+  networkStrides = {},
+}: Kernel): Int32Array<ArrayBuffer> {
+  return new Int32Array([threads, ...Object.values(integers), ...Object.values(networkStrides)])
 }
 
 /** Returns the number of workgroups in x and y. */
-export function gridOf({ threads, workgroup }: Kernel): [number, number] {
-  const groups = Math.ceil(threads / (workgroup?.size ?? WORKGROUP))
-  return groups <= ROW_GROUPS ? [groups, 1] : [ROW_GROUPS, Math.ceil(groups / ROW_GROUPS)]
+export function computeGrid({ threads, workgroup }: Kernel): [number, number] {
+  const groups = Math.ceil(threads / (workgroup?.size ?? WORKGROUP_SIZE))
+  return groups <= WORKGROUPS_PER_ROW
+    ? [groups, 1]
+    : [WORKGROUPS_PER_ROW, Math.ceil(groups / WORKGROUPS_PER_ROW)]
 }
 
 /**
  * Returns how many neighboring floats can be loaded at once: 4 if all of these counts are multiples
  * of 4.
  */
-export function widthFor(...counts: number[]): 1 | 4 {
+export function chooseVectorWidth(...counts: number[]): 1 | 4 {
   return counts.every((count) => count % 4 === 0) ? 4 : 1
 }
 
-export const typeOf = (width: 1 | 4): 'f32' | 'vec4f' => (width === 4 ? 'vec4f' : 'f32')
+export const vectorType = (width: 1 | 4): 'f32' | 'vec4f' => (width === 4 ? 'vec4f' : 'f32')
 
 /**
  * Returns the type of a shared array with these sizes, outermost first. Browsers check every index
  * that is not a constant, which slows down each load. If the values that a lane reads together
  * differ only in constant indices, one check is enough for all of them.
  */
-export const arrayOf = (element: string, ...sizes: number[]): string =>
+export const arrayType = (element: string, ...sizes: number[]): string =>
   sizes.reduceRight((inner, size) => `array<${inner}, ${size}>`, element)
 
-/** Joins `count` lines. */
-export const lines = (count: number, line: (index: number) => string): string =>
+/** Generates `count` lines of code, which unrolls a loop. */
+export const repeatLines = (count: number, line: (index: number) => string): string =>
   Array.from({ length: count }, (_, i) => line(i)).join('\n')
 
 /** Returns WGSL for component `index` of a value with this width. */
-export const component = (value: string, width: 1 | 4, index: number): string =>
+export const selectComponent = (value: string, width: 1 | 4, index: number): string =>
   width === 4 ? `${value}.${'xyzw'[index]}` : value

@@ -2,14 +2,14 @@ import { expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
 import { compilePlan } from '../../plan/compile.ts'
-import { kernelsOf } from './kernels/index.ts'
+import { generateKernels } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { hardwareTiles } from './tiles.ts'
 
 it('has room for all workers if they need little, and otherwise for even parts of them', () => {
   const networksOf = (batch: number, workers: number, maxStorageBufferBindingSize = 2 ** 27) => {
     const plan = compilePlan(buildModel('resnet20-gn', shapes10.manifest), batch, 'gradient')
-    const { work, slices } = kernelsOf(plan.operations, hardwareTiles)
+    const { work, slices } = generateKernels(plan.operations, hardwareTiles)
     const kernels = work.map(({ kernel }) => kernel)
     return new BufferMemory(plan, kernels, slices, workers, { maxStorageBufferBindingSize })
       .networks

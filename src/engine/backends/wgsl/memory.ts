@@ -1,13 +1,18 @@
+/*
+ * Allocates the GPU buffers of a plan: one for each slot of its memory (plan/memory.ts), and those
+ * that all its operations share. A *network* is one simulated worker's copy of the model.
+ */
+
 import type { NetworkPlan } from '../../plan/compile.ts'
-import { regionsOf } from '../../plan/operations.ts'
-import { type Held, holdBase, valuesOfBase } from '../base-weights.ts'
-import type { Commands, Place } from './commands.ts'
+import { listRegions } from '../../plan/operations.ts'
+import { acquireBaseWeights, type SharedCopy, unpackBaseWeights } from '../base-weights.ts'
+import type { BufferPosition, Commands } from './commands.ts'
+import { getElementBytes } from './float16-storage.ts'
 import type { Kernel, KernelMemory } from './kernel.ts'
-import type { Slices } from './kernels/workgroups/slices.ts'
-import { elementBytes } from './storage.ts'
+import type { GradientSlices } from './kernels/workgroups/slices.ts'
 
 /** A shared buffer, or a slot of the plan's memory. */
-type Key = Exclude<KernelMemory, object> | number
+type BufferKey = Exclude<KernelMemory, object> | number
 
 /** Vectors of four floats begin at multiples of this. */
 const ALIGNMENT = 16
@@ -20,35 +25,35 @@ const MAX_BYTES = 2 ** 29
  */
 export class BufferMemory {
   /** bytes that one network needs */
-  private readonly sizes: ReadonlyMap<Key, number>
-  private readonly buffers = new Map<Key, GPUBuffer>()
-  private base: Held<GPUBuffer> | undefined
+  private readonly bytesPerNetwork: ReadonlyMap<BufferKey, number>
+  private readonly buffers = new Map<BufferKey, GPUBuffer>()
+  private base: SharedCopy<GPUBuffer> | undefined
   /** number of networks for which there is room */
   readonly networks: number
 
-  /** @param wanted number of networks, of which it takes as many as fit, or an even part */
+  /** @param requestedNetworks If not all fit, they are divided into passes of equal size. */
   constructor(
     private readonly plan: NetworkPlan,
     kernels: readonly Kernel[],
-    private readonly slices: Slices,
-    wanted: number,
+    private readonly slices: GradientSlices,
+    requestedNetworks: number,
     { maxStorageBufferBindingSize }: Pick<GPUSupportedLimits, 'maxStorageBufferBindingSize'>,
   ) {
     const { model, batch, images, memory, operations } = plan
-    const most = (key: 'partial' | 'coefficients') =>
+    const findLargest = (key: 'partial' | 'coefficients') =>
       Math.max(0, ...kernels.map((kernel) => kernel[key] ?? 0))
-    const slotsOf = (half: boolean) =>
+    const findSlots = (isFloat16Region: boolean) =>
       new Set(
         operations
-          .flatMap(regionsOf)
-          .filter((region) => (region.half ?? false) === half)
-          .map(({ id }) => memory.slotOf.get(id)),
+          .flatMap(listRegions)
+          .filter((region) => (region.half ?? false) === isFloat16Region)
+          .map(({ id }) => memory.slotByRegion.get(id)),
       )
-    const [halves, floats] = [slotsOf(true), slotsOf(false)]
-    const words: [Key, number][] = [
-      ...memory.slots.map((size, i): [Key, number] => [
+    const [float16Slots, float32Slots] = [findSlots(true), findSlots(false)]
+    const wordCounts: [BufferKey, number][] = [
+      ...memory.slots.map((size, i): [BufferKey, number] => [
         i,
-        halves.has(i) && !floats.has(i) ? size / 2 : size,
+        float16Slots.has(i) && !float32Slots.has(i) ? size / 2 : size,
       ]),
       ['parameters', model.size],
       ['folded', operations.some(({ op }) => op === 'fold') ? model.size : 0],
@@ -59,66 +64,72 @@ export class BufferMemory {
       ['crops', batch * 3],
       ['seeds', batch],
       ['table', model.imageShape[2] * 256],
-      ['partial', most('partial')],
-      ['coefficients', most('coefficients')],
+      ['partial', findLargest('partial')],
+      ['coefficients', findLargest('coefficients')],
       ['slices', slices.size],
       ['sums', slices.table.length],
     ]
-    this.sizes = new Map(
-      words.map(([key, count]) => [
+    this.bytesPerNetwork = new Map(
+      wordCounts.map(([key, count]) => [
         key,
         Math.max(ALIGNMENT, Math.ceil((count * 4) / ALIGNMENT) * ALIGNMENT),
       ]),
     )
-    const sizes = [...this.sizes.values()]
-    const fitting = Math.min(
+    const sizes = [...this.bytesPerNetwork.values()]
+    const fittingNetworks = Math.min(
       maxStorageBufferBindingSize / Math.max(...sizes),
       MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0),
     )
-    this.networks = Math.ceil(wanted / Math.ceil(wanted / Math.max(1, Math.floor(fitting))))
+    this.networks = Math.ceil(
+      requestedNetworks / Math.ceil(requestedNetworks / Math.max(1, Math.floor(fittingNetworks))),
+    )
   }
 
   allocate(commands: Commands): void {
-    for (const [key, bytes] of this.sizes) {
+    for (const [key, bytes] of this.bytesPerNetwork) {
       const label = typeof key === 'number' ? `slot ${key}` : key
       this.buffers.set(
         key,
-        commands.buffer(bytes * (isCommon(key) ? 1 : this.networks), undefined, label),
+        commands.createBuffer(
+          bytes * (isSharedByNetworks(key) ? 1 : this.networks),
+          undefined,
+          label,
+        ),
       )
     }
     const { base } = this.plan.model
     this.base =
       base &&
-      holdBase(commands, base, () => {
-        const buffer = commands.buffer(base.size * 4, undefined, 'base')
+      acquireBaseWeights(commands, base, () => {
+        const buffer = commands.createBuffer(base.size * 4, undefined, 'base')
         commands.device.queue.writeBuffer(
           buffer,
           0,
-          valuesOfBase(base) as Float32Array<ArrayBuffer>,
+          unpackBaseWeights(base) as Float32Array<ArrayBuffer>,
         )
         return { copy: buffer, release: () => commands.destroy(buffer) }
       })
     // Deno 2.9 crashes on an empty write.
     if (this.slices.table.length > 0)
-      commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
+      commands.device.queue.writeBuffer(this.locate('sums').buffer, 0, this.slices.table)
   }
 
   /** Returns where a network's part of the memory begins. */
-  placeOf(at: KernelMemory, network = 0): Place {
-    const key = this.keyOf(at)
+  locate(kernelMemory: KernelMemory, network = 0): BufferPosition {
+    const key = this.getBufferKey(kernelMemory)
     return {
       buffer: (key === 'base' ? this.base?.copy : this.buffers.get(key)) as GPUBuffer,
-      offset: network * this.distanceOf(key),
+      offset: network * this.getNetworkStride(key),
     }
   }
 
   /** Returns the kernel for several networks. */
-  forAll(kernel: Kernel): Kernel {
-    const distances = Object.entries(kernel.buffers).map(([name, binding]) => [
+  addNetworkStrides(kernel: Kernel): Kernel {
+    const networkStrides = Object.entries(kernel.buffers).map(([name, binding]) => [
       name,
-      this.distanceOf(this.keyOf(binding.at)) / elementBytes(binding),
+      this.getNetworkStride(this.getBufferKey(binding.memory)) / getElementBytes(binding),
     ])
-    return { ...kernel, apart: Object.fromEntries(distances) }
+    return { ...kernel, networkStrides: Object.fromEntries(networkStrides) }
   }
 
   get bytes(): number {
@@ -130,11 +141,14 @@ export class BufferMemory {
     for (const buffer of this.buffers.values()) commands.destroy(buffer)
   }
 
-  private distanceOf = (key: Key): number => (isCommon(key) ? 0 : (this.sizes.get(key) as number))
+  private getNetworkStride = (key: BufferKey): number =>
+    isSharedByNetworks(key) ? 0 : (this.bytesPerNetwork.get(key) as number)
 
-  private keyOf = (at: KernelMemory): Key =>
-    typeof at === 'string' ? at : (this.plan.memory.slotOf.get(at.id) as number)
+  private getBufferKey = (kernelMemory: KernelMemory): BufferKey =>
+    typeof kernelMemory === 'string'
+      ? kernelMemory
+      : (this.plan.memory.slotByRegion.get(kernelMemory.id) as number)
 }
 
 /** Whether all networks read the same content. */
-const isCommon = (key: Key): boolean => key === 'sums' || key === 'base'
+const isSharedByNetworks = (key: BufferKey): boolean => key === 'sums' || key === 'base'

@@ -5,7 +5,7 @@
 
 import type { Operation, OperationOf } from '../../plan/operations.ts'
 import type { Commands } from './commands.ts'
-import type { PlanOnDevice } from './compiled.ts'
+import type { GpuPlan } from './compiled.ts'
 import { type NetworkInput, recordNetworks } from './training-steps.ts'
 
 /**
@@ -15,7 +15,7 @@ import { type NetworkInput, recordNetworks } from './training-steps.ts'
  */
 export async function measureMoments(
   commands: Commands,
-  compiled: PlanOnDevice,
+  compiled: GpuPlan,
   input: NetworkInput,
   meanOffset: number,
 ): Promise<Float32Array> {
@@ -31,7 +31,7 @@ export async function measureMoments(
   recordNetworks(commands, { ...compiled, dispatches }, [input])
 
   const { statistics, epsilon } = measurement
-  const bytes = await commands.read(compiled.placeOf(statistics), statistics.size * 4)
+  const bytes = await commands.read(compiled.locate(statistics), statistics.size * 4)
   return toMoments(new Float32Array(bytes), epsilon)
 }
 

@@ -11,12 +11,12 @@ import type { Mode } from '../../models/types.ts'
 import { compilePlan } from '../../plan/compile.ts'
 import type { Purpose } from '../../plan/writer.ts'
 import { Gpu } from './backend.ts'
-import { compileForDevice } from './compiled.ts'
+import { compileForGpu } from './compiled.ts'
 import { Pipelines, type Shader } from './pipelines.ts'
-import { selfTest } from './self-test.ts'
-import { type Kernels, largeKernels, smallKernels, tilesOf } from './tiles.ts'
+import { runSelfTest } from './self-test.ts'
+import { getTiles, type KernelVariants, largeVariants, smallVariants } from './tiles.ts'
 import { VectorKernels } from './vectors/kernels.ts'
-import { faultOfVectors } from './vectors/self-test.ts'
+import { findVectorFault } from './vectors/self-test.ts'
 import { vectorShaders } from './vectors/shaders.ts'
 
 let gpu: Gpu
@@ -30,15 +30,15 @@ class Miscompiling extends Pipelines {
     super(gpu.commands.device)
   }
 
-  override of(shader: Shader) {
-    return gpu.pipelines.of({ ...shader, code: this.change(shader) })
+  override getForShader(shader: Shader) {
+    return gpu.pipelines.getForShader({ ...shader, code: this.change(shader) })
   }
 }
 
 interface Case {
   model: ModelName
   layers?: string
-  kernels: Kernels
+  kernels: KernelVariants
   purpose: Purpose
   mode?: Mode
   networks?: number
@@ -49,11 +49,11 @@ async function tested(
   change: (shader: Shader) => string,
 ) {
   const plan = compilePlan(buildModel(model, shapes10.manifest, { layers }), 2, purpose, mode)
-  const compiled = await compileForDevice(plan, gpu.commands, new Miscompiling(change), {
-    tiles: tilesOf(kernels),
+  const compiled = await compileForGpu(plan, gpu.commands, new Miscompiling(change), {
+    tiles: getTiles(kernels),
     networks,
   })
-  return selfTest('wgsl', gpu.vectors, { compiled, purpose, mode }).finally(compiled.destroy)
+  return runSelfTest('wgsl', gpu.vectors, { compiled, purpose, mode }).finally(compiled.destroy)
 }
 
 /**
@@ -86,7 +86,7 @@ async function survivorsOf(
   return { mutants: shaders.size, survivors }
 }
 
-const variants = { plain: 'plain', large: largeKernels, small: smallKernels } as const
+const variants = { plain: 'plain', large: largeVariants, small: smallVariants } as const
 /** Others take minutes on a software adapter: VITE_MUTATE=resnet20-gn:plain,vit:plain */
 const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(',')
 
@@ -167,7 +167,7 @@ describe('the self-test', () => {
   })
 
   it('passes the shaders for vectors', async () => {
-    expect(await faultOfVectors(gpu.vectors)).toBeNull()
+    expect(await findVectorFault(gpu.vectors)).toBeNull()
   })
 
   it.each(Object.keys(vectorShaders))(
@@ -176,7 +176,7 @@ describe('the self-test', () => {
       const idle = ({ name, code }: Shader) =>
         name === victim ? code.replace('if (i >= ', 'if (i % 3u == 0u || i >= ') : code
       expect(
-        await faultOfVectors(await VectorKernels.compile(gpu.commands, new Miscompiling(idle))),
+        await findVectorFault(await VectorKernels.compile(gpu.commands, new Miscompiling(idle))),
       ).toContain('is off by')
     },
   )

@@ -14,17 +14,17 @@ import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
 import { buildModel, modelNames } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan } from '../../plan/compile.ts'
-import { shaderOf } from './kernel.ts'
-import { kernelsOf } from './kernels/index.ts'
+import { markFloat16Regions } from './float16-storage.ts'
+import { generateShader } from './kernel.ts'
+import { generateKernels } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
-import { storeAsHalves } from './storage.ts'
-import { largeKernels, smallKernels, tilesOf } from './tiles.ts'
+import { getTiles, largeVariants, smallVariants } from './tiles.ts'
 import { vectorShaders } from './vectors/shaders.ts'
 
 const allTiles = [
-  tilesOf('plain'),
-  tilesOf(largeKernels),
-  tilesOf({ ...smallKernels, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 16 }),
+  getTiles('plain'),
+  getTiles(largeVariants),
+  getTiles({ ...smallVariants, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 16 }),
 ]
 
 /**
@@ -33,7 +33,7 @@ const allTiles = [
  */
 function shadersOf(model: Model): string[] {
   const [several, halves] = [0, 1].map(() => compilePlan(model, 16, 'gradient'))
-  storeAsHalves(halves.operations)
+  markFloat16Regions(halves.operations)
   return [
     several,
     halves,
@@ -42,9 +42,11 @@ function shadersOf(model: Model): string[] {
     compilePlan(model, 16, 'evaluation'),
   ].flatMap((plan) =>
     allTiles.flatMap((tiles) => {
-      const { work, slices } = kernelsOf(plan.operations, tiles)
+      const { work, slices } = generateKernels(plan.operations, tiles)
       const memory = new BufferMemory(plan, [], slices, 2, { maxStorageBufferBindingSize: 2 ** 30 })
-      return work.map(({ kernel }) => shaderOf(plan === several ? memory.forAll(kernel) : kernel))
+      return work.map(({ kernel }) =>
+        generateShader(plan === several ? memory.addNetworkStrides(kernel) : kernel),
+      )
     }),
   )
 }

@@ -1,7 +1,7 @@
 import { logIgnored } from '../../base/debug-log.ts'
 import { LabError, messageOf } from '../../base/errors.ts'
 import { Deadline } from '../deadline.ts'
-import { type Kernel, shaderOf } from './kernel.ts'
+import { generateShader, type Kernel } from './kernel.ts'
 
 /** A compiled shader with the layout of its bind group. */
 export interface Pipeline {
@@ -29,15 +29,15 @@ export class Pipelines {
   ) {}
 
   get(kernel: Kernel): Promise<Pipeline> {
-    return this.of({
+    return this.getForShader({
       name: kernel.name,
-      code: shaderOf(kernel),
+      code: generateShader(kernel),
       writes: Object.values(kernel.buffers).map(({ writes }) => writes ?? false),
     })
   }
 
   /** @throws LabError `backend` with the compiler's messages, or if the compiler hangs */
-  of(shader: Shader): Promise<Pipeline> {
+  getForShader(shader: Shader): Promise<Pipeline> {
     const pipeline =
       this.byCode.get(shader.code) ??
       this.deadline.watch(`compiling the kernel "${shader.name}"`, this.compile(shader))
@@ -50,7 +50,7 @@ export class Pipelines {
     const { name: label, code } = shader
     // An uncaptured error would make the device count as broken, although other kernels may work.
     device.pushErrorScope('validation')
-    const layout = this.layoutOf(shader)
+    const layout = this.getLayout(shader)
     const module = device.createShaderModule({ code, label })
     const description = {
       label,
@@ -61,11 +61,11 @@ export class Pipelines {
     try {
       return { pipeline: await device.createComputePipelineAsync(description), layout }
     } catch (cause) {
-      const [first] = (await module.getCompilationInfo()).messages.filter(
+      const [firstError] = (await module.getCompilationInfo()).messages.filter(
         ({ type }) => type === 'error',
       )
       const [details] = (
-        first ? `line ${first.lineNum}: ${first.message}` : messageOf(cause)
+        firstError ? `line ${firstError.lineNum}: ${firstError.message}` : messageOf(cause)
       ).split('\n')
       throw new LabError(
         'backend',
@@ -75,12 +75,14 @@ export class Pipelines {
     }
   }
 
-  private layoutOf({ writes, hasDynamicOffset = false }: Shader): GPUBindGroupLayout {
+  private getLayout({ writes, hasDynamicOffset = false }: Shader): GPUBindGroupLayout {
     const key = `${hasDynamicOffset} ${writes}`
     let layout = this.layouts.get(key)
     if (!layout) {
       const storage = writes.map(
-        (is): GPUBufferBindingLayout => ({ type: is ? 'storage' : 'read-only-storage' }),
+        (isWritten): GPUBufferBindingLayout => ({
+          type: isWritten ? 'storage' : 'read-only-storage',
+        }),
       )
       const buffers: GPUBufferBindingLayout[] = [{ type: 'uniform', hasDynamicOffset }, ...storage]
       layout = this.device.createBindGroupLayout({

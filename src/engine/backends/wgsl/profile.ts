@@ -1,15 +1,19 @@
+/*
+ * Times each kind of dispatch of a training step on the GPU. `lab bench kernels` prints the result.
+ */
+
 import type { Batch } from '../../data/stored-images.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import type { Model } from '../../models/types.ts'
-import { countOf } from '../plans.ts'
+import { countExamples } from '../plans.ts'
 import { groupBy, type KernelTime, type StepProfile } from '../step-profile.ts'
 import type { BackendChoice } from '../types.ts'
 import { Gpu } from './backend.ts'
 import type { Dispatch } from './compiled.ts'
-import { measurePeak } from './peak.ts'
-import { wgslRunner } from './runner.ts'
+import { measurePeakGflops } from './peak.ts'
+import { createWgslRunner } from './runner.ts'
 import { Stopwatch } from './stopwatch.ts'
-import { defaultKernels } from './tiles.ts'
+import { getDefaultVariants } from './tiles.ts'
 
 /**
  * Measures each kind of dispatch in the gradient of a training step, back to back and each for
@@ -22,43 +26,43 @@ export async function profileStep(
   model: Model,
   batch: Batch,
   seconds: number,
-  variants = defaultKernels(choice),
+  variants = getDefaultVariants(choice),
 ): Promise<StepProfile> {
   const gpu = await Gpu.open(choice)
-  const parts = gpu.partsFor(variants)
+  const parts = gpu.createRunnerParts(variants)
   const { commands, pipelines } = gpu
-  const runner = wgslRunner(model, parts)
-  const [x, gradient] = [runner.space.zeros(), runner.space.zeros()]
-  x.write(initialParameters(model, 0))
-  await runner.gradient(x, batch, gradient)
+  const runner = createWgslRunner(model, parts)
+  const [parameters, gradient] = [runner.space.zeros(), runner.space.zeros()]
+  parameters.write(initialParameters(model, 0))
+  await runner.gradient(parameters, batch, gradient)
   await runner.loss()
-  const compiled = await parts.plans.get(model, countOf(model, batch), 'gradient')
+  const compiled = await parts.plans.get(model, countExamples(model, batch), 'gradient')
   const record = ({ pipeline, group, grid }: Dispatch) => commands.dispatch(pipeline, group, grid)
   const stopwatch = await Stopwatch.start(commands)
   const stepMs = await stopwatch.time(() => compiled.dispatches.forEach(record), seconds)
-  const peak = () => measurePeak({ commands, pipelines, stopwatch }, seconds)
-  const peakBefore = await peak()
+  const measureCurrentPeak = () => measurePeakGflops({ commands, pipelines, stopwatch }, seconds)
+  const peakGflopsBefore = await measureCurrentPeak()
 
   const kinds = groupBy(compiled.dispatches, ({ name, size }) => `${name}: ${size}`)
   const kernels: KernelTime[] = []
-  for (const all of kinds) {
+  for (const dispatchesOfKind of kinds) {
     // With and without an addend or a ReLU, the shaders differ.
     let msPerStep = 0
-    for (const same of groupBy(all, ({ pipeline }) => pipeline))
-      msPerStep += same.length * (await stopwatch.time(() => record(same[0]), seconds))
-    const [{ name, size }] = all
-    const flops = flopsOf(all)
+    for (const sameShader of groupBy(dispatchesOfKind, ({ pipeline }) => pipeline))
+      msPerStep += sameShader.length * (await stopwatch.time(() => record(sameShader[0]), seconds))
+    const [{ name, size }] = dispatchesOfKind
+    const flops = sumFlops(dispatchesOfKind)
     kernels.push({
       kernel: name,
       size,
-      dispatches: all.length,
+      dispatches: dispatchesOfKind.length,
       msPerStep,
       gflops: flops > 0 ? flops / msPerStep / 1e6 : null,
     })
   }
   // On a busy machine, one of the two measurements can be far too low.
-  const peakGflops = Math.max(peakBefore, await peak())
-  const stepGflops = flopsOf(compiled.dispatches) / stepMs / 1e6
+  const peakGflops = Math.max(peakGflopsBefore, await measureCurrentPeak())
+  const stepGflops = sumFlops(compiled.dispatches) / stepMs / 1e6
   gpu.close()
   return {
     peakGflops,
@@ -68,4 +72,4 @@ export async function profileStep(
   }
 }
 
-const flopsOf = (dispatches: Dispatch[]) => dispatches.reduce((sum, { flops }) => sum + flops, 0)
+const sumFlops = (dispatches: Dispatch[]) => dispatches.reduce((sum, { flops }) => sum + flops, 0)

@@ -13,7 +13,7 @@ import { buildModel, type ModelName } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'
 import type { DataShape } from '../../models/types.ts'
 import { chooseBackend } from '../choose.ts'
-import { hasHalves } from '../gpu.ts'
+import { hasFloat16Shaders } from '../gpu.ts'
 import { openBackend } from '../index.ts'
 import type { Backend } from '../types.ts'
 
@@ -115,7 +115,7 @@ describe('training on wgsl', () => {
   it.each(modelsWithEveryLayer)(
     'passes its own test with the kernels that GPUs get for $name, also in float16',
     async (model) => {
-      for (const name of (await hasHalves())
+      for (const name of (await hasFloat16Shaders())
         ? (['wgsl', 'wgsl-f16'] as const)
         : (['wgsl'] as const)) {
         const runner = (await openAsHardware(name)).runner(model)
@@ -261,7 +261,7 @@ describe('training on wgsl', () => {
 })
 
 // Chromium's software adapter has no 16-bit floats, but lavapipe has (npm run test:gpu-drivers).
-describe.runIf(await hasHalves())('training on wgsl-f16', () => {
+describe.runIf(await hasFloat16Shaders())('training on wgsl-f16', () => {
   let halves: Backend
   beforeAll(async () => {
     halves = await openBackend(await chooseBackend('wgsl-f16'))

@@ -10,69 +10,87 @@ import type { Batch } from '../../data/stored-images.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
 import { hasSimd } from '../choose.ts'
-import { divisorUpTo } from '../parts.ts'
-import { countOf, resultsOf } from '../plans.ts'
-import { batchStatistics, trialBatch, trialParameters, trialState } from '../trial-data.ts'
+import { findLargestDivisor } from '../parts.ts'
+import { countExamples, parseResults } from '../plans.ts'
+import {
+  createTrialBatch,
+  createTrialParameters,
+  createTrialState,
+  recoverBatchStatistics,
+} from '../trial-data.ts'
 import type { Backend, EvaluationResult, ModelRunner, SelfTest, WgslName } from '../types.ts'
-import type { PlanOnDevice } from './compiled.ts'
+import type { GpuPlan } from './compiled.ts'
 import type { KernelMemory } from './kernel.ts'
-import { recordNetworks, resultsLater } from './training-steps.ts'
+import { recordNetworks, recordResultsRead } from './training-steps.ts'
 import type { VectorKernels } from './vectors/kernels.ts'
 import { GpuVector } from './vectors/vector.ts'
 
-/** What rounding can change in the results of a backend. */
-interface Rounding {
+/** The errors that rounding explains in the results of a backend. */
+interface Tolerances {
   /** relative error that is always allowed */
   tolerance: number
   /**
-   * Deep networks amplify rounding errors. So an error may be `times` the effect that relative
-   * changes of this size in all parameters have on the CPU.
+   * Deep networks amplify rounding errors. To see by how much, the CPU repeats its computation with
+   * all parameters changed by this relative amount. An error may be `amplification` times the
+   * effect.
    */
-  nudge: number
-  times: number
-  /** the same for the gradient of a single tensor; 0 if that is exact enough without */
-  timesInTensor: number
+  perturbation: number
+  amplification: number
+  /** The same factor for the gradient of a single tensor; 0 if that is exact enough without. */
+  tensorAmplification: number
   /**
    * If the gradient of a tensor should be zero, it consists of rounding errors, which are up to
    * this share of the whole gradient.
    */
-  nothing: number
+  negligibleShare: number
 }
-const roundings: Record<WgslName, Rounding> = {
-  wgsl: { tolerance: 1e-3, nudge: 2 ** -22, times: 10, timesInTensor: 0, nothing: 1e-4 },
+const tolerancesByBackend: Record<WgslName, Tolerances> = {
+  wgsl: {
+    tolerance: 1e-3,
+    perturbation: 2 ** -22,
+    amplification: 10,
+    tensorAmplification: 0,
+    negligibleShare: 1e-4,
+  },
   // A float16 is off by about 2^-11. Measured on CNNs, transformers and GPTs, the gradient's error
   // is about as large as the effect of such changes.
-  'wgsl-f16': { tolerance: 4e-3, nudge: 2 ** -11, times: 4, timesInTensor: 4, nothing: 1e-3 },
+  'wgsl-f16': {
+    tolerance: 4e-3,
+    perturbation: 2 ** -11,
+    amplification: 4,
+    tensorAmplification: 4,
+    negligibleShare: 1e-3,
+  },
 }
 /** relative error allowed in the gradient of each tensor */
 const TENSOR_TOLERANCE = 5e-2
 /** Where the two largest logits are nearly equal, rounding decides the prediction. */
-const MAX_OTHER_PREDICTIONS = 0.05
+const MAX_DIFFERING_SHARE = 0.05
 /** The most different examples of the first network, and of each other one. */
 const [MAX_EXAMPLES, MAX_OTHER_EXAMPLES] = [16, 4]
-const MIN_NORMALIZED = 8
+const MIN_VALUES_PER_CHANNEL = 8
 /**
  * An input of a ReLU can be zero within rounding errors by chance, and among many networks that is
  * likely. Such a network gets other data.
  */
-const TRIES = 6
+const MAX_ATTEMPTS = 6
 /**
  * Chance does not explain an error of the loss or the gradient that is this many times the
  * tolerance.
  */
-const GROSS = { loss: 5, gradient: 200 }
+const GROSS_ERROR_FACTORS = { loss: 5, gradient: 200 }
 
 export interface TestedPlan {
-  compiled: PlanOnDevice
+  compiled: GpuPlan
   purpose: Purpose
   mode?: Mode
 }
 
-/** What one network gets. `batch` repeats the examples of `few`. */
+/** What one network gets. `batch` repeats the examples of `distinctExamples`. */
 interface Trial {
   parameters: Float32Array
   state: Float32Array
-  few: Batch
+  distinctExamples: Batch
   batch: Batch
 }
 
@@ -85,48 +103,57 @@ interface Outcome extends Partial<Pick<EvaluationResult, 'predictions' | 'probab
 }
 
 /** Resolves with the largest errors of any network, or with a sentence about what is wrong. */
-export async function selfTest(
+export async function runSelfTest(
   backend: WgslName,
   vectors: VectorKernels,
-  tested: TestedPlan,
+  testedPlan: TestedPlan,
 ): Promise<SelfTest | string> {
-  const { plan, networks } = tested.compiled
-  const rounding = roundings[backend]
+  const { plan, networks } = testedPlan.compiled
+  const tolerances = tolerancesByBackend[backend]
   const oracle = (await openOracle()).runner(plan.model)
-  const unproven = new Set(Array(networks).keys())
+  const untestedNetworks = new Set(Array(networks).keys())
   const result = { loss: 0, gradient: 0, speedup: 0 }
   const trials: Trial[] = []
   try {
-    for (let attempt = 0; unproven.size > 0; attempt++) {
+    for (let attempt = 0; untestedNetworks.size > 0; attempt++) {
       // A network keeps its labels, so that another try cannot avoid a class whose gradient is
       // wrong.
       const firstSeed = attempt * networks * plan.model.classes
-      for (const network of unproven)
-        trials[network] = await trialFor(tested, oracle, network, firstSeed + network)
-      const [found, gpuMs] = await timed(() => onGpu(vectors, tested, trials))
-      for (const network of unproven) {
-        const [trial, mine] = [trials[network], found[network]]
-        const [its, cpuMs] = await timed(() => onCpu(oracle, tested, trial))
-        const faultBeside = (nudged: Outcome) => faultOf(plan.model, mine, its, nudged, rounding)
-        const faultAfter = async (nudge: number) =>
-          faultBeside(await onCpu(oracle, tested, trial, nudge))
-        // A ReLU that one nudge flips by chance must not excuse a fault. What the network really
-        // amplifies shows in both directions.
+      for (const network of untestedNetworks)
+        trials[network] = await createTrial(testedPlan, oracle, network, firstSeed + network)
+      const [gpuOutcomes, gpuMs] = await measureTime(() =>
+        computeOnGpu(vectors, testedPlan, trials),
+      )
+      for (const network of untestedNetworks) {
+        const [trial, gpuOutcome] = [trials[network], gpuOutcomes[network]]
+        const [cpuOutcome, cpuMs] = await measureTime(() => computeOnCpu(oracle, testedPlan, trial))
+        const findFaultGiven = (perturbed: Outcome) =>
+          findFault(plan.model, gpuOutcome, cpuOutcome, perturbed, tolerances)
+        const findFaultAfterPerturbing = async (perturbation: number) =>
+          findFaultGiven(await computeOnCpu(oracle, testedPlan, trial, perturbation))
+        // A ReLU that one perturbation flips by chance must not excuse a fault. What the network
+        // really amplifies shows in both directions.
         const fault =
-          faultBeside(its) &&
-          ((await faultAfter(rounding.nudge)) ?? (await faultAfter(-rounding.nudge)))
-        const loss = lossError(mine, its)
+          findFaultGiven(cpuOutcome) &&
+          ((await findFaultAfterPerturbing(tolerances.perturbation)) ??
+            (await findFaultAfterPerturbing(-tolerances.perturbation)))
+        const loss = computeLossError(gpuOutcome, cpuOutcome)
         const gradient =
-          mine.gradient && its.gradient ? relativeError(mine.gradient, its.gradient) : 0
+          gpuOutcome.gradient && cpuOutcome.gradient
+            ? relativeError(gpuOutcome.gradient, cpuOutcome.gradient)
+            : 0
         const mayBeChance =
-          loss < GROSS.loss * rounding.tolerance && gradient < GROSS.gradient * rounding.tolerance
-        if (fault && (!mayBeChance || attempt + 1 === TRIES))
+          loss < GROSS_ERROR_FACTORS.loss * tolerances.tolerance &&
+          gradient < GROSS_ERROR_FACTORS.gradient * tolerances.tolerance
+        if (fault && (!mayBeChance || attempt + 1 === MAX_ATTEMPTS))
           return networks > 1 ? `in worker ${network} of ${networks}, ${fault}` : fault
         if (fault) continue
-        unproven.delete(network)
+        untestedNetworks.delete(network)
         result.loss = Math.max(result.loss, loss)
         result.gradient = Math.max(result.gradient, gradient)
-        result.speedup = ((cpuMs / countOf(plan.model, trial.few)) * plan.batch * networks) / gpuMs
+        result.speedup =
+          ((cpuMs / countExamples(plan.model, trial.distinctExamples)) * plan.batch * networks) /
+          gpuMs
       }
     }
     return result
@@ -135,33 +162,36 @@ export async function selfTest(
   }
 }
 
-async function trialFor(
-  tested: TestedPlan,
+async function createTrial(
+  testedPlan: TestedPlan,
   oracle: ModelRunner,
   network: number,
   seed: number,
 ): Promise<Trial> {
-  const { model, batch: count } = tested.compiled.plan
-  let different = divisorUpTo(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
-  while (different < count && (different < fewestExamples(model) || count % different > 0))
-    different++
-  const [few, batch] = [different, count].map((size) => ({
-    ...trialBatch(model, size, seed, different),
-    mode: frozenModeOf(tested.mode),
+  const { model, batch: count } = testedPlan.compiled.plan
+  let distinctCount = findLargestDivisor(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
+  while (
+    distinctCount < count &&
+    (distinctCount < countMinExamples(model) || count % distinctCount > 0)
+  )
+    distinctCount++
+  const [distinctExamples, batch] = [distinctCount, count].map((size) => ({
+    ...createTrialBatch(model, size, seed, distinctCount),
+    mode: keepFrozenMode(testedPlan.mode),
   }))
   const trial = {
-    parameters: trialParameters(model, seed),
-    state: trialState(model, seed),
-    few,
+    parameters: createTrialParameters(model, seed),
+    state: createTrialState(model, seed),
+    distinctExamples,
     batch,
   }
-  if (!model.normalizes || learnsStatistics(tested)) return trial
+  if (!model.normalizes || learnsStatistics(testedPlan)) return trial
   // With running statistics that do not fit the weights, activations would grow from layer to
   // layer.
-  const { statistics } = await onCpu(
+  const { statistics } = await computeOnCpu(
     oracle,
     { purpose: 'gradient' },
-    { ...trial, few: trialBatch(model, MAX_EXAMPLES, seed) },
+    { ...trial, distinctExamples: createTrialBatch(model, MAX_EXAMPLES, seed) },
   )
   return { ...trial, state: statistics ?? trial.state }
 }
@@ -170,146 +200,166 @@ async function trialFor(
  * BatchNorm over a few values amplifies rounding errors beyond any tolerance, and torchvision's
  * networks end with one pixel on small images.
  */
-const fewestExamples = ({ nodes }: Model) =>
+const countMinExamples = ({ nodes }: Model) =>
   Math.max(
     ...nodes.map(({ layer, shape }) =>
-      layer.op === 'batch-norm' ? Math.max(2, MIN_NORMALIZED / productOf(shape.slice(0, -1))) : 1,
+      layer.op === 'batch-norm'
+        ? Math.max(2, MIN_VALUES_PER_CHANNEL / productOf(shape.slice(0, -1)))
+        : 1,
     ),
   )
 
-const frozenModeOf = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
+const keepFrozenMode = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
 
 const learnsStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) =>
-  purpose === 'gradient' && !frozenModeOf(mode)
+  purpose === 'gradient' && !keepFrozenMode(mode)
 
-async function onGpu(
+async function computeOnGpu(
   vectors: VectorKernels,
-  tested: TestedPlan,
+  testedPlan: TestedPlan,
   trials: readonly Trial[],
 ): Promise<Outcome[]> {
-  const { compiled, purpose } = tested
+  const { compiled, purpose } = testedPlan
   const { commands } = vectors
   const { model, logits, batch: count } = compiled.plan
-  const uploaded = (values: Float32Array) => {
+  const upload = (values: Float32Array) => {
     const vector = new GpuVector(values.length, vectors)
     vector.write(values)
     return vector
   }
   const inputs = trials.map(({ parameters, state, batch }) => ({
-    at: uploaded(parameters),
-    state: state.length > 0 ? uploaded(state) : null,
+    parameters: upload(parameters),
+    state: state.length > 0 ? upload(state) : null,
     batch,
   }))
   recordNetworks(commands, compiled, inputs)
-  for (const vector of inputs.flatMap(({ at, state }) => [at, state])) vector?.dispose()
+  for (const vector of inputs.flatMap((input) => [input.parameters, input.state])) vector?.dispose()
   const outcomes = trials.map(async ({ batch, state }, network): Promise<Outcome> => {
     const read = async (at: KernelMemory, size: number) =>
-      new Float32Array(await commands.read(compiled.placeOf(at, network), size * 4))
-    const [results, values, after] = await Promise.all([
-      purpose === 'logits' ? null : resultsLater(commands, compiled, batch, network).read(),
+      new Float32Array(await commands.read(compiled.locate(at, network), size * 4))
+    const [results, values, stateAfter] = await Promise.all([
+      purpose === 'logits' ? null : recordResultsRead(commands, compiled, batch, network).read(),
       purpose === 'gradient' ? read('gradient', model.size) : read(logits, logits.size),
-      model.normalizes && learnsStatistics(tested) ? read('state', model.stateSize) : undefined,
+      model.normalizes && learnsStatistics(testedPlan) ? read('state', model.stateSize) : undefined,
     ])
     if (!results) return { logits: values }
-    const { lossSum, ...predicted } = resultsOf(new Float32Array(results))
+    const { lossSum, ...predictionResults } = parseResults(new Float32Array(results))
     const loss = lossSum / batch.labels.length
-    if (purpose !== 'gradient') return { loss, logits: values, ...predicted }
+    if (purpose !== 'gradient') return { loss, logits: values, ...predictionResults }
     return {
       loss,
       gradient: values,
-      statistics: after && batchStatistics(model, state, after, count),
+      statistics: stateAfter && recoverBatchStatistics(model, state, stateAfter, count),
     }
   })
   return Promise.all(outcomes)
 }
 
-/** @param nudge relative change of each parameter, to see the effect of rounding */
-async function onCpu(
+/** @param perturbation the relative change of each parameter, to see the effect of rounding */
+async function computeOnCpu(
   runner: ModelRunner,
   { purpose, mode }: Omit<TestedPlan, 'compiled'>,
   trial: Trial,
-  nudge = 0,
+  perturbation = 0,
 ): Promise<Outcome> {
-  const { parameters, state, few } = trial
+  const { parameters, state, distinctExamples } = trial
   const [x, g] = [runner.space.zeros(), runner.space.zeros()]
   x.write(
-    nudge ? parameters.map((value, i) => value * (1 + (i % 2 === 0 ? nudge : -nudge))) : parameters,
+    perturbation
+      ? parameters.map((value, i) => value * (1 + (i % 2 === 0 ? perturbation : -perturbation)))
+      : parameters,
   )
   runner.state?.write(state)
   try {
     if (purpose === 'gradient') {
-      await runner.gradient(x, few, g)
-      const after = await runner.state?.read()
+      await runner.gradient(x, distinctExamples, g)
+      const stateAfter = await runner.state?.read()
       const statistics =
-        after && batchStatistics(runner.model, state, after, countOf(runner.model, few))
+        stateAfter &&
+        recoverBatchStatistics(
+          runner.model,
+          state,
+          stateAfter,
+          countExamples(runner.model, distinctExamples),
+        )
       return { loss: await runner.loss(), gradient: await g.read(), statistics }
     }
-    const logits = await runner.logits(x, few, mode ?? 'evaluation')
+    const logits = await runner.logits(x, distinctExamples, mode ?? 'evaluation')
     if (purpose === 'logits') return { logits }
-    const { lossSum, ...predicted } = await runner.evaluate(x, few)
-    return { loss: lossSum / few.labels.length, logits, ...predicted }
+    const { lossSum, ...predictionResults } = await runner.evaluate(x, distinctExamples)
+    return { loss: lossSum / distinctExamples.labels.length, logits, ...predictionResults }
   } finally {
     x.dispose()
     g.dispose()
   }
 }
 
-const lossError = ({ loss = 1 }: Outcome, { loss: expected = 1 }: Outcome) =>
+const computeLossError = ({ loss = 1 }: Outcome, { loss: expected = 1 }: Outcome) =>
   Math.abs(loss - expected) / expected
 
 /**
- * Says what is wrong with the first outcome, if anything. Conditions are negated so that NaN counts
+ * Says what is wrong with the GPU's outcome, if anything. Conditions are negated so that NaN counts
  * as wrong.
- * @param nudged the second outcome after small changes of the parameters
+ * @param perturbed the CPU's outcome after small changes of the parameters
  */
-function faultOf(
+function findFault(
   model: Model,
-  mine: Outcome,
-  its: Outcome,
-  nudged: Outcome,
-  rounding: Rounding,
+  gpuOutcome: Outcome,
+  cpuOutcome: Outcome,
+  perturbed: Outcome,
+  tolerances: Tolerances,
 ): string | null {
-  const { tolerance, times, timesInTensor, nothing } = rounding
-  const off = (what: string, error: number, allowed: number) =>
-    `${what} off by ${error.toPrecision(2)}; allowed: up to ${allowed.toPrecision(2)}`
-  const ofLoss = Math.max(tolerance, times * lossError(nudged, its))
-  if (!(lossError(mine, its) <= ofLoss)) return off('loss', lossError(mine, its), ofLoss)
+  const { tolerance, amplification, tensorAmplification, negligibleShare } = tolerances
+  const describeError = (subject: string, error: number, allowed: number) =>
+    `${subject} off by ${error.toPrecision(2)}; allowed: up to ${allowed.toPrecision(2)}`
+  const allowedLossError = Math.max(
+    tolerance,
+    amplification * computeLossError(perturbed, cpuOutcome),
+  )
+  if (!(computeLossError(gpuOutcome, cpuOutcome) <= allowedLossError))
+    return describeError('loss', computeLossError(gpuOutcome, cpuOutcome), allowedLossError)
   for (const name of ['gradient', 'statistics', 'logits', 'probabilities'] as const) {
-    const [own, expected, moved] = [mine[name], its[name], nudged[name]]
-    if (!own || !expected || !moved) continue
+    const [actual, expected, perturbedValues] = [
+      gpuOutcome[name],
+      cpuOutcome[name],
+      perturbed[name],
+    ]
+    if (!actual || !expected || !perturbedValues) continue
     const error = relativeError(
-      own,
-      own.length === expected.length ? expected : own.map((_, k) => expected[k % expected.length]),
+      actual,
+      actual.length === expected.length
+        ? expected
+        : actual.map((_, k) => expected[k % expected.length]),
     )
-    const amplified = times * relativeError(moved, expected)
-    if (!(error <= Math.max(tolerance, amplified)))
-      return off(name, error, Math.max(tolerance, amplified))
+    const amplifiedError = amplification * relativeError(perturbedValues, expected)
+    if (!(error <= Math.max(tolerance, amplifiedError)))
+      return describeError(name, error, Math.max(tolerance, amplifiedError))
     if (name !== 'gradient') continue
-    const negligible = nothing * lengthOf(expected)
+    const negligible = negligibleShare * lengthOf(expected)
     for (const { name, offset, size } of model.parameters) {
-      const [ownPart, expectedPart, movedPart] = [own, expected, moved].map((values) =>
-        values.subarray(offset, offset + size),
+      const [actualPart, expectedPart, perturbedPart] = [actual, expected, perturbedValues].map(
+        (values) => values.subarray(offset, offset + size),
       )
-      const error = relativeError(ownPart, expectedPart)
+      const error = relativeError(actualPart, expectedPart)
       const allowed = Math.max(
         TENSOR_TOLERANCE,
-        amplified,
-        timesInTensor && timesInTensor * relativeError(movedPart, expectedPart),
+        amplifiedError,
+        tensorAmplification && tensorAmplification * relativeError(perturbedPart, expectedPart),
       )
       if (error > allowed && error * lengthOf(expectedPart) > negligible)
-        return off(`gradient of ${name}`, error, allowed)
+        return describeError(`gradient of ${name}`, error, allowed)
     }
   }
-  const [own, expected] = [mine.predictions, its.predictions]
-  if (!own || !expected) return null
-  const others = own.filter((value, k) => value !== expected[k % expected.length]).length
-  return others > MAX_OTHER_PREDICTIONS * own.length
-    ? `${others} of ${own.length} predictions differ`
+  const [actual, expected] = [gpuOutcome.predictions, cpuOutcome.predictions]
+  if (!actual || !expected) return null
+  const differingCount = actual.filter((value, k) => value !== expected[k % expected.length]).length
+  return differingCount > MAX_DIFFERING_SHARE * actual.length
+    ? `${differingCount} of ${actual.length} predictions differ`
     : null
 }
 
 /** Browsers round their clocks, so a time may seem to be zero. */
-async function timed<T>(work: () => Promise<T>): Promise<[result: T, ms: number]> {
+async function measureTime<T>(work: () => Promise<T>): Promise<[result: T, ms: number]> {
   const start = performance.now()
   return [await work(), Math.max(0.01, performance.now() - start)]
 }
@@ -317,6 +367,7 @@ async function timed<T>(work: () => Promise<T>): Promise<[result: T, ms: number]
 /** Opens the backend to compare with. Its code is loaded only for this. */
 async function openOracle(): Promise<Backend> {
   const choice = { reason: 'self-test', adapter: null, hardware: false, selfTest: null }
-  if (hasSimd()) return (await import('../simd/backend.ts')).openSimd({ ...choice, name: 'simd' })
-  return (await import('../tfjs/backend.ts')).openTfjs({ ...choice, name: 'wasm' })
+  if (hasSimd())
+    return (await import('../simd/backend.ts')).openSimdBackend({ ...choice, name: 'simd' })
+  return (await import('../tfjs/backend.ts')).openTfjsBackend({ ...choice, name: 'wasm' })
 }

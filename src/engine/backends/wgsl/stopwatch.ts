@@ -4,7 +4,7 @@ import type { Commands } from './commands.ts'
  * A batch of repetitions takes at least this many times as long as an empty submission, whose time
  * it includes.
  */
-const FAR_ABOVE_EMPTY = 10
+const MIN_TIMES_EMPTY = 10
 const BATCHES = 3
 /** the largest number of repetitions in one submission */
 const MAX_REPETITIONS = 10_000
@@ -18,7 +18,7 @@ export class Stopwatch {
   static async start(commands: Commands): Promise<Stopwatch> {
     const stopwatch = new Stopwatch(commands)
     for (let i = 0; i < BATCHES; i++)
-      stopwatch.emptyMs = Math.min(stopwatch.emptyMs, await stopwatch.run(() => {}, 0))
+      stopwatch.emptyMs = Math.min(stopwatch.emptyMs, await stopwatch.timeSubmission(() => {}, 0))
     return stopwatch
   }
 
@@ -27,25 +27,26 @@ export class Stopwatch {
    * takes about `seconds`, or longer for slow commands.
    */
   async time(record: () => void, seconds: number): Promise<number> {
-    await this.run(record, 1)
-    const wanted = Math.max((seconds * 1000) / (BATCHES + 1), FAR_ABOVE_EMPTY * this.emptyMs)
+    await this.timeSubmission(record, 1)
+    const targetMs = Math.max((seconds * 1000) / (BATCHES + 1), MIN_TIMES_EMPTY * this.emptyMs)
     let count = 1
-    let ms = await this.run(record, count)
-    while (ms < wanted && count < MAX_REPETITIONS) {
-      count = Math.min(MAX_REPETITIONS, Math.ceil(count * Math.min(10, (1.2 * wanted) / ms)))
-      ms = await this.run(record, count)
+    let ms = await this.timeSubmission(record, count)
+    while (ms < targetMs && count < MAX_REPETITIONS) {
+      count = Math.min(MAX_REPETITIONS, Math.ceil(count * Math.min(10, (1.2 * targetMs) / ms)))
+      ms = await this.timeSubmission(record, count)
     }
-    for (let batch = 1; batch < BATCHES; batch++) ms = Math.min(ms, await this.run(record, count))
+    for (let batch = 1; batch < BATCHES; batch++)
+      ms = Math.min(ms, await this.timeSubmission(record, count))
     return ms / count
   }
 
-  private async run(record: () => void, count: number): Promise<number> {
+  private async timeSubmission(record: () => void, count: number): Promise<number> {
     for (let i = 0; i < count; i++) record()
     // Firefox reports a read-back sooner than the end of a submission (commands.ts).
-    const end = this.commands.readLater({ buffer: this.commands.uploads }, 4)
+    const finalRead = this.commands.readLater({ buffer: this.commands.uploads }, 4)
     const start = performance.now()
     this.commands.submit()
-    await end.read()
+    await finalRead.read()
     return performance.now() - start
   }
 }

@@ -5,11 +5,17 @@ import type { Contents, Target } from '../contract/target.fixture.ts'
 import { openDevice } from '../gpu.ts'
 import type { WgslName } from '../types.ts'
 import { Commands } from './commands.ts'
-import { compileForDevice } from './compiled.ts'
+import { compileForGpu } from './compiled.ts'
+import { markFloat16Regions } from './float16-storage.ts'
 import type { KernelMemory } from './kernel.ts'
 import { Pipelines } from './pipelines.ts'
-import { storeAsHalves } from './storage.ts'
-import { type Abilities, abilitiesOf, hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
+import {
+  type DeviceLimits,
+  hardwareTiles,
+  readDeviceLimits,
+  softwareTiles,
+  type Tiles,
+} from './tiles.ts'
 
 const partsOn = async (halves: boolean) => {
   const device = await openDevice(halves)
@@ -20,17 +26,21 @@ const partsOn = async (halves: boolean) => {
  * Returns the tiles of a software adapter for 0, those of hardware for 1, and random ones for other
  * numbers.
  */
-function tilesOf(variant: number, { subgroupSize }: Abilities): Tiles {
+function tilesOf(variant: number, { subgroupSize }: DeviceLimits): Tiles {
   if (variant <= 1) return variant === 0 ? softwareTiles : hardwareTiles
   const random = randomStream(variant, 'tiles')
   const one = <const T>(...of: T[]) => of[random.integer(of.length)]
-  const conv = () => ({ pixels: one(1, 2, 4, 8, 16), channels: one(4, 8, 16), loaded: one(1, 4) })
+  const conv = () => ({
+    pixels: one(1, 2, 4, 8, 16),
+    channels: one(4, 8, 16),
+    loadWidth: one(1, 4),
+  })
   return {
-    workgroups: one(true, false),
+    usesWorkgroupMemory: one(true, false),
     lanes: one(128, 256),
     subgroupSize: one(0, subgroupSize),
     fusesNormalization: one(true, false),
-    productPixels: one(4, 8),
+    maxGemmPixels: one(4, 8),
     conv: conv(),
     inputGradient: conv(),
     filterGradient: {
@@ -63,14 +73,14 @@ async function run(
   ...[plan, { regions, parameters, gradient, state, labels }, variant]: Parameters<Target['run']>
 ): Promise<Contents> {
   // Single operations get and return gradients as they are, so there is no loss scale.
-  if (name === 'wgsl-f16') storeAsHalves(plan.operations)
+  if (name === 'wgsl-f16') markFloat16Regions(plan.operations)
   // The plan computes up to three networks at once, of which the last one is compared.
   const networks = 1 + (variant % 3)
-  const compiled = await compileForDevice(plan, commands, pipelines, {
-    tiles: tilesOf(variant, abilitiesOf(commands.device)),
+  const compiled = await compileForGpu(plan, commands, pipelines, {
+    tiles: tilesOf(variant, readDeviceLimits(commands.device)),
     networks,
   })
-  const placeOf = (at: KernelMemory) => compiled.placeOf(at, networks - 1)
+  const placeOf = (at: KernelMemory) => compiled.locate(at, networks - 1)
   for (let time = 0; time < 2; time++) {
     for (const [region, values] of regions)
       commands.write(region.half ? Uint16Array.from(values, halfBits) : values, placeOf(region))

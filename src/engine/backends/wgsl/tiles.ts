@@ -1,6 +1,9 @@
-/* How kernels divide their work, and the variants of the hot ones. */
+/*
+ * Tile sizes, which say how much of a result one GPU thread computes, and the variants among which
+ * autotuning chooses. Only the *hot* kernels have variants: those that take most of a step's time.
+ */
 
-import { SUBGROUPS } from '../gpu.ts'
+import { SUBGROUPS_FEATURE } from '../gpu.ts'
 import type { BackendChoice } from '../types.ts'
 
 /** How much one thread of the convolution kernels computes. This depends on the adapter. */
@@ -12,7 +15,7 @@ export interface ConvTile {
    * number of input channels that are loaded at a time, if they are a multiple of 4; with 1, the
    * code is a quarter as long
    */
-  loaded: 1 | 4
+  loadWidth: 1 | 4
 }
 
 export interface FilterTile {
@@ -32,7 +35,7 @@ export interface Tiles {
    * whether to use kernels whose threads work in groups that share memory, where there are any
    * (kernels/index.ts)
    */
-  workgroups: boolean
+  usesWorkgroupMemory: boolean
   /** the most threads of such a group: 256, or 128 in compatibility mode */
   lanes: 128 | 256
   /**
@@ -42,7 +45,7 @@ export interface Tiles {
   /** whether a workgroup computes a convolution and its GroupNorm at once (kernel fusion) */
   fusesNormalization: boolean
   /** the most pixels that a thread of the implicit GEMM computes */
-  productPixels: 4 | 8
+  maxGemmPixels: 4 | 8
   conv: ConvTile
   inputGradient: ConvTile
   filterGradient: FilterTile
@@ -53,7 +56,7 @@ export interface Tiles {
    * other tokens only once
    */
   tokens: { forward: number; gradient: number }
-  /** as in `ModelRunner` */
+  /** The number of images to evaluate at a time. */
   evaluationBatch: number
 }
 
@@ -62,13 +65,13 @@ export interface Tiles {
  * fastest, compile in half the time, and work everywhere.
  */
 export const softwareTiles: Tiles = {
-  workgroups: false,
+  usesWorkgroupMemory: false,
   lanes: 128,
   subgroupSize: 0,
   fusesNormalization: false,
-  productPixels: 4,
-  conv: { pixels: 8, channels: 8, loaded: 1 },
-  inputGradient: { pixels: 8, channels: 8, loaded: 1 },
+  maxGemmPixels: 4,
+  conv: { pixels: 8, channels: 8, loadWidth: 1 },
+  inputGradient: { pixels: 8, channels: 8, loadWidth: 1 },
   filterGradient: { pixels: 2, channels: 4, denseChannels: 16, outChannels: 8, threads: 2048 },
   chunk: 64,
   tokens: { forward: 5, gradient: 5 },
@@ -80,13 +83,13 @@ export const softwareTiles: Tiles = {
  * XTX. There all values fit into registers, and no other size is better on both.
  */
 export const hardwareTiles: Tiles = {
-  workgroups: true,
+  usesWorkgroupMemory: true,
   lanes: 256,
   subgroupSize: 0,
   fusesNormalization: true,
-  productPixels: 8,
-  conv: { pixels: 4, channels: 8, loaded: 4 },
-  inputGradient: { pixels: 4, channels: 8, loaded: 4 },
+  maxGemmPixels: 8,
+  conv: { pixels: 4, channels: 8, loadWidth: 4 },
+  inputGradient: { pixels: 4, channels: 8, loadWidth: 4 },
   filterGradient: { pixels: 4, channels: 4, denseChannels: 12, outChannels: 8, threads: 1_536 },
   chunk: 64,
   tokens: { forward: 5, gradient: 1 },
@@ -94,14 +97,17 @@ export const hardwareTiles: Tiles = {
 }
 
 /** What a device allows. */
-export type Abilities = Pick<Tiles, 'lanes' | 'subgroupSize'>
+export type DeviceLimits = Pick<Tiles, 'lanes' | 'subgroupSize'>
 
-export function abilitiesOf({ limits, features, adapterInfo }: GPUDevice): Abilities {
+export function readDeviceLimits({ limits, features, adapterInfo }: GPUDevice): DeviceLimits {
   const lanes =
     Math.min(limits.maxComputeInvocationsPerWorkgroup, limits.maxComputeWorkgroupSizeX) >= 256
       ? 256
       : 128
-  return { lanes, subgroupSize: features.has(SUBGROUPS) ? (adapterInfo?.subgroupMinSize ?? 4) : 0 }
+  return {
+    lanes,
+    subgroupSize: features.has(SUBGROUPS_FEATURE) ? (adapterInfo?.subgroupMinSize ?? 4) : 0,
+  }
 }
 
 /**
@@ -109,7 +115,7 @@ export function abilitiesOf({ limits, features, adapterInfo }: GPUDevice): Abili
  * load more for each product, but need fewer registers: with them, nothing spills on Apple, Adreno
  * or NVIDIA (`lab bench gpu-estimate`).
  */
-export const variants = {
+export const variantsByFamily = {
   filterGradient: {
     large: () => ({}),
     small: () => ({
@@ -120,7 +126,7 @@ export const variants = {
     large: () => ({}),
     small: () => ({
       fusesNormalization: false,
-      productPixels: 4,
+      maxGemmPixels: 4,
       conv: SMALL_CONV,
       inputGradient: SMALL_CONV,
     }),
@@ -133,36 +139,38 @@ export const variants = {
     shared: () => ({}),
     subgroups: ({ subgroupSize }) => ({ subgroupSize }),
   },
-} satisfies Record<string, Record<string, (device: Abilities) => Partial<Tiles>>>
+} satisfies Record<string, Record<string, (device: DeviceLimits) => Partial<Tiles>>>
 
-const SMALL_CONV: ConvTile = { pixels: 2, channels: 8, loaded: 4 }
+const SMALL_CONV: ConvTile = { pixels: 2, channels: 8, loadWidth: 4 }
 
-export type Family = keyof typeof variants
-export const families = Object.keys(variants) as Family[]
+export type KernelFamily = keyof typeof variantsByFamily
+export const kernelFamilies = Object.keys(variantsByFamily) as KernelFamily[]
 
 /** A variant for each family, or `plain` for the kernels without workgroup memory. */
-export type Kernels = 'plain' | { [F in Family]: keyof (typeof variants)[F] }
+export type KernelVariants = 'plain' | { [F in KernelFamily]: keyof (typeof variantsByFamily)[F] }
 
-export const largeKernels = {
+export const largeVariants = {
   filterGradient: 'large',
   convolution: 'large',
   attention: 'large',
   reduction: 'shared',
 } as const
-export const smallKernels = {
+export const smallVariants = {
   filterGradient: 'small',
   convolution: 'small',
   attention: 'small',
   reduction: 'shared',
 } as const
 
-export function tilesOf(
-  kernels: Kernels,
-  device: Abilities = { lanes: 256, subgroupSize: 0 },
+export function getTiles(
+  variants: KernelVariants,
+  device: DeviceLimits = { lanes: 256, subgroupSize: 0 },
 ): Tiles {
-  if (kernels === 'plain') return softwareTiles
-  const changes = families.map((family) =>
-    (variants[family] as Record<string, (of: Abilities) => object>)[kernels[family]](device),
+  if (variants === 'plain') return softwareTiles
+  const changes = kernelFamilies.map((family) =>
+    (variantsByFamily[family] as Record<string, (limits: DeviceLimits) => object>)[
+      variants[family]
+    ](device),
   )
   return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...changes)
 }
@@ -171,17 +179,17 @@ export function tilesOf(
  * The kernels before autotuning. Those with workgroup memory are 4 to 8 times slower on
  * SwiftShader. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`.
  */
-export const defaultKernels = ({
+export const getDefaultVariants = ({
   adapter,
   hardware,
-}: Pick<BackendChoice, 'adapter' | 'hardware'>): Kernels =>
-  hardware || adapter?.includes('llvmpipe') ? largeKernels : 'plain'
+}: Pick<BackendChoice, 'adapter' | 'hardware'>): KernelVariants =>
+  hardware || adapter?.includes('llvmpipe') ? largeVariants : 'plain'
 
 /**
  * For reports, such as `filterGradient small, convolution large, attention large, reduction
  * shared`.
  */
-export const kernelsText = (kernels: Kernels): string =>
-  kernels === 'plain'
-    ? kernels
-    : families.map((family) => `${family} ${kernels[family]}`).join(', ')
+export const describeVariants = (variants: KernelVariants): string =>
+  variants === 'plain'
+    ? variants
+    : kernelFamilies.map((family) => `${family} ${variants[family]}`).join(', ')

@@ -5,30 +5,30 @@
 
 import { yieldToMessages } from '../../base/yield.ts'
 import type { Batch } from '../../data/stored-images.ts'
-import { RESULTS } from '../../plan/compile.ts'
-import { seedsFor } from '../plans.ts'
-import type { Commands, Place, Reading } from './commands.ts'
-import type { PlanOnDevice } from './compiled.ts'
+import { RESULTS_PER_PREDICTION } from '../../plan/compile.ts'
+import { getDropoutSeeds } from '../plans.ts'
+import type { BufferPosition, Commands, PendingRead } from './commands.ts'
+import type { GpuPlan } from './compiled.ts'
 
 /** What a network gets: a batch, and where its parameters and its state are. */
 export interface NetworkInput {
-  at: Place
+  parameters: BufferPosition
   /** null for a model without state */
-  state: Place | null
+  state: BufferPosition | null
   batch: Batch
 }
 
 /** A training step of one worker. It updates the state. */
 export interface TrainingStep extends NetworkInput {
   /** where to write the gradient */
-  into: Place
+  gradient: BufferPosition
   /** whether the worker has left meanwhile, and its buffers are destroyed */
-  isOver(): boolean
+  hasWorkerLeft(): boolean
 }
 
 interface WaitingStep {
   step: TrainingStep
-  resolve(results: Reading): void
+  resolve(results: PendingRead): void
   reject(error: unknown): void
 }
 
@@ -36,22 +36,22 @@ interface WaitingStep {
  * After this many turns of the event loop without another step, all other workers wait for
  * something else, perhaps for those that are here.
  */
-const QUIET_TURNS = 3
+const MAX_QUIET_TURNS = 3
 /**
  * Steps wait for this many results at most, because somebody else could use the device without end.
  */
 const MAX_RESULTS = 100
 
-export class TrainingSteps {
+export class StepBatcher {
   private waiting: WaitingStep[] = []
 
   constructor(
     private readonly commands: Commands,
-    private readonly compiled: PlanOnDevice,
+    private readonly compiled: GpuPlan,
   ) {}
 
   /** Resolves when the step is recorded. */
-  record(step: TrainingStep): Promise<Reading> {
+  record(step: TrainingStep): Promise<PendingRead> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ step, resolve, reject })
       if (this.waiting.length === this.compiled.networks) this.recordWaiting()
@@ -60,35 +60,36 @@ export class TrainingSteps {
   }
 
   private async recordWhenQuiet(): Promise<void> {
-    const mine = this.waiting
-    let [turns, results, seen] = [0, 0, mine.length]
-    while (this.waiting === mine && turns < QUIET_TURNS && results < MAX_RESULTS) {
+    const group = this.waiting
+    let [quietTurns, resultCount, lastGroupSize] = [0, 0, group.length]
+    while (this.waiting === group && quietTurns < MAX_QUIET_TURNS && resultCount < MAX_RESULTS) {
       const result = this.commands.nextResult()
       await (result ?? yieldToMessages())
-      if (result) results++
-      turns = result || mine.length > seen ? 0 : turns + 1
-      seen = mine.length
+      if (result) resultCount++
+      quietTurns = result || group.length > lastGroupSize ? 0 : quietTurns + 1
+      lastGroupSize = group.length
     }
-    if (this.waiting === mine) this.recordWaiting()
+    if (this.waiting === group) this.recordWaiting()
   }
 
   private recordWaiting(): void {
     const { commands, compiled } = this
-    const waiting = this.waiting.filter(({ step }) => !step.isOver())
+    const waiting = this.waiting.filter(({ step }) => !step.hasWorkerLeft())
     for (const { step, reject } of this.waiting)
-      if (step.isOver()) reject(new Error('the worker has left before its step was computed'))
+      if (step.hasWorkerLeft())
+        reject(new Error('the worker has left before its step was computed'))
     this.waiting = []
     if (waiting.length === 0) return
     try {
       const steps = waiting.map(({ step }) => step)
       recordNetworks(commands, compiled, steps)
       const { size, stateSize } = compiled.plan.model
-      steps.forEach(({ into, state }, network) => {
-        commands.copy(compiled.placeOf('gradient', network), into, size * 4)
-        if (state) commands.copy(compiled.placeOf('state', network), state, stateSize * 4)
+      steps.forEach(({ gradient: into, state }, network) => {
+        commands.copy(compiled.locate('gradient', network), into, size * 4)
+        if (state) commands.copy(compiled.locate('state', network), state, stateSize * 4)
       })
       waiting.forEach(({ step, resolve }, network) => {
-        resolve(resultsLater(commands, compiled, step.batch, network))
+        resolve(recordResultsRead(commands, compiled, step.batch, network))
       })
     } catch (error) {
       for (const { reject } of waiting) reject(error)
@@ -99,42 +100,45 @@ export class TrainingSteps {
 /** Records the upload of a batch for each network, and all dispatches of their plan. */
 export function recordNetworks(
   commands: Commands,
-  { plan, placeOf, dispatches }: PlanOnDevice,
+  { plan, locate: placeOf, dispatches }: GpuPlan,
   inputs: readonly NetworkInput[],
 ): void {
   const { size, stateSize } = plan.model
-  inputs.forEach(({ at, state, batch }, network) => {
+  inputs.forEach(({ parameters: at, state, batch }, network) => {
     const { images, labels, targets } = batch
     commands.copy(at, placeOf('parameters', network), size * 4)
     if (state) commands.copy(state, placeOf('state', network), stateSize * 4)
     commands.write(targets?.slice() ?? Uint32Array.from(labels), placeOf('labels', network))
-    const seeds = seedsFor(plan, batch)
+    const seeds = getDropoutSeeds(plan, batch)
     if (seeds) commands.write(seeds, placeOf('seeds', network))
     if (images instanceof Float32Array) return
     commands.write(images.bytes, placeOf('pixels', network))
     commands.write(Int32Array.from(images.crops), placeOf('crops', network))
     commands.write(images.table, placeOf('table', network))
   })
-  const dispatch = ({ pipeline, group, grid, flops }: PlanOnDevice['dispatches'][number]) => {
+  const dispatch = ({ pipeline, group, grid, flops }: GpuPlan['dispatches'][number]) => {
     commands.dispatch(pipeline, group, grid, undefined, inputs.length)
-    commands.count(flops * inputs.length)
+    commands.countFlops(flops * inputs.length)
   }
   // The first dispatch creates normalized images from stored ones.
-  const [normalize, ...rest] = dispatches
+  const [normalize, ...otherDispatches] = dispatches
   if (inputs.some(({ batch: { images } }) => !(images instanceof Float32Array))) dispatch(normalize)
   inputs.forEach(({ batch: { images } }, network) => {
     if (images instanceof Float32Array) commands.write(images, placeOf(plan.images, network))
   })
-  rest.forEach(dispatch)
+  otherDispatches.forEach(dispatch)
 }
 
 /** Records the reading of a plan's results for this batch, which can be smaller than the plan. */
-export function resultsLater(
+export function recordResultsRead(
   commands: Commands,
-  { plan, placeOf }: PlanOnDevice,
+  { plan, locate: placeOf }: GpuPlan,
   { labels }: Batch,
   network = 0,
-): Reading {
+): PendingRead {
   if (!plan.results) throw new Error('a plan for logits has no results')
-  return commands.readLater(placeOf(plan.results, network), labels.length * RESULTS * 4)
+  return commands.readLater(
+    placeOf(plan.results, network),
+    labels.length * RESULTS_PER_PREDICTION * 4,
+  )
 }

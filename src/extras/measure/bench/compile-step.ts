@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs'
-import { loadEstimate, type WgslName } from '../../../engine/index.ts'
+import { loadGpuEstimator, type WgslName } from '../../../engine/index.ts'
 import { MARK, modelNamed } from './gpu-estimate.ts'
 
 /**
@@ -8,13 +8,13 @@ import { MARK, modelNamed } from './gpu-estimate.ts'
  */
 const [backend, name, batch, workers, size] = process.argv.slice(2)
 const model = await modelNamed(name)
-const { compileStep, largeKernels, smallKernels } = await loadEstimate()
+const { compileStep, largeVariants, smallVariants } = await loadGpuEstimator()
 const step = {
   backend: backend as WgslName,
   model,
   batch: Number(batch),
   workers: Number(workers),
-  kernels: size === 'small' ? smallKernels : largeKernels,
+  kernels: size === 'small' ? smallVariants : largeVariants,
 }
 await compileStep(step, () => writeSync(2, `\n${MARK}\n`))
 // The package `webgpu` would keep the process running.

@@ -6,7 +6,7 @@ import {
   buildModel,
   type DispatchWork,
   isOnnxFile,
-  loadEstimate,
+  loadGpuEstimator,
   type Model,
   type ModelName,
   resolveConfig,
@@ -88,9 +88,9 @@ export const MARK = '@@ shader'
  * @throws Error of the kind `set-up` if the driver is missing
  */
 export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
-  const { workOfStep } = await loadEstimate()
+  const { listDispatchWork } = await loadGpuEstimator()
   const shaders = shaderCostsIn(compile(step, 'amd', 'large') ?? '')
-  const work = workOfStep({ ...step, model: await modelNamed(step.model) })
+  const work = listDispatchWork({ ...step, model: await modelNamed(step.model) })
   return gpus.map((gpu) => ({ ...step, gpu: gpu.name, ...estimateOn(gpu, work, shaders) }))
 }
 

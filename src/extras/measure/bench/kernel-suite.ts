@@ -1,4 +1,4 @@
-import type { CompiledName, KernelTime, ModelName } from '../../../engine/index.ts'
+import type { CompiledBackendName, KernelTime, ModelName } from '../../../engine/index.ts'
 import type { BenchHost } from './hosts.ts'
 
 /** Measurements of one kernel in a training step. */
@@ -25,7 +25,7 @@ export async function benchKernels(
     models,
     batch,
     seconds,
-  }: { engine: CompiledName; models: ModelName[]; batch: number; seconds: number },
+  }: { engine: CompiledBackendName; models: ModelName[]; batch: number; seconds: number },
   host: BenchHost,
   say: (line: string) => void,
 ): Promise<KernelResult> {

@@ -3,7 +3,7 @@
  * not fit is spilled to memory, which is slow.
  */
 
-import { type DispatchWork, loadEstimate, sum } from '../../../engine/index.ts'
+import { type DispatchWork, loadGpuEstimator, sum } from '../../../engine/index.ts'
 import {
   compile,
   modelNamed,
@@ -49,15 +49,15 @@ const vendors: Readonly<Record<Vendor, { gpu: string; read: Reader }>> = {
 
 /** Leaves out vendors whose compiler is not here. */
 export async function registersOfStep(step: StepSettings): Promise<RegisterRow[]> {
-  const { workOfStep, largeKernels, smallKernels } = await loadEstimate()
+  const { listDispatchWork, largeVariants, smallVariants } = await loadGpuEstimator()
   const model = await modelNamed(step.model)
   return (Object.keys(vendors) as Vendor[]).flatMap((vendor) =>
     (['large', 'small'] as const).flatMap((tiles) => {
       const printed = compile(step, vendor, tiles)
-      const work = workOfStep({
+      const work = listDispatchWork({
         ...step,
         model,
-        kernels: tiles === 'large' ? largeKernels : smallKernels,
+        kernels: tiles === 'large' ? largeVariants : smallVariants,
       })
       return printed === null ? [] : { ...step, tiles, ...registersIn(printed, vendor, work) }
     }),

@@ -3,9 +3,9 @@ import { Command, Option } from 'commander'
 import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
 import { SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
 import {
-  type CompiledName,
+  type CompiledBackendName,
   chooseBackend,
-  compiledNames,
+  compiledBackendNames,
   type ModelName,
   modelNames,
   openBackend,
@@ -35,7 +35,7 @@ interface Flags {
 interface ModelFlags extends Flags {
   models: ModelName[]
   batch: number
-  backend?: CompiledName | 'wasm'
+  backend?: CompiledBackendName | 'wasm'
   softwareGpu?: boolean
 }
 
@@ -120,7 +120,7 @@ function engineSuite(): Command {
     )
     .addOption(
       oneOf(new Option('--backend <name>', 'this engine only, in Node, without a browser'), [
-        ...compiledNames,
+        ...compiledBackendNames,
         'wasm',
       ]),
     )
@@ -157,14 +157,14 @@ function kernelSuite(): Command {
     ['resnet20-gn'],
   )
     .addOption(
-      oneOf(new Option('--engine <name>', 'whose'), compiledNames)
+      oneOf(new Option('--engine <name>', 'whose'), compiledBackendNames)
         .default('wgsl')
         .conflicts('backend'),
     )
     .addOption(
       oneOf(
         new Option('--backend <name>', 'this engine, in Node, without a browser'),
-        compiledNames,
+        compiledBackendNames,
       ),
     )
     .addOption(softwareGpuFlag())
@@ -176,7 +176,7 @@ function kernelSuite(): Command {
         json,
         backend,
         ...flags
-      }: ModelFlags & { engine: CompiledName }) => {
+      }: ModelFlags & { engine: CompiledBackendName }) => {
         const engine = backend && backend !== 'wasm' ? backend : flags.engine
         const result = await onHost(backend, flags.softwareGpu, (host) =>
           benchKernels({ engine, models, batch, seconds }, host, say),

@@ -5,6 +5,7 @@
 
 import {
   type Backend,
+  type BackendLoop,
   type BackendName,
   BackendSelector,
   type Batch,
@@ -12,14 +13,13 @@ import {
   buildNextTokenBatch,
   buildNormalizationTable,
   chooseBackend,
-  compiledNames,
-  hasHalves,
+  compiledBackendNames,
+  createTrainingLoop,
+  hasFloat16Shaders,
   inBrowser,
   isWgsl,
   type KernelTime,
-  type LabLoop,
-  labLoop,
-  loadEstimate,
+  loadGpuEstimator,
   type Model,
   type ModelName,
   medianOf,
@@ -30,7 +30,7 @@ import {
   type SelfTest,
   type StoredImages,
   shapes10,
-  stepMsOf,
+  timeLoops,
 } from '../../../engine/index.ts'
 import { inTurns, ROUNDS } from './turns.ts'
 
@@ -105,7 +105,7 @@ const KERNEL_SECONDS = 0.03
 export async function enginesHere(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
-  const onGpu: BackendName[] = (await hasHalves()) ? ['wgsl', 'wgsl-f16'] : ['wgsl']
+  const onGpu: BackendName[] = (await hasFloat16Shaders()) ? ['wgsl', 'wgsl-f16'] : ['wgsl']
   return inBrowser() ? [...onGpu, 'webgpu', 'simd'] : [...onGpu, 'simd']
 }
 
@@ -158,7 +158,7 @@ export async function* measureDevice({
   if (usable) result.memoryGBs = await memorySpeed(usable[1])
   for (const selector of selectors) selector.close()
   yield result
-  if (!(compiledNames as readonly BackendName[]).includes(engines[0])) return
+  if (!(compiledBackendNames as readonly BackendName[]).includes(engines[0])) return
   for (const [one, backend] of working) {
     one.limits = await limitsOf(result, one.model, backend)
     yield result
@@ -175,12 +175,12 @@ async function* compare(
   const batch = await batchOf(result.batch, model)
   const rates = new Map<EngineSpeed, number[]>()
   let startMs = 0
-  const steps = inTurns<EngineSpeed, LabLoop>(speeds, {
+  const steps = inTurns<EngineSpeed, BackendLoop>(speeds, {
     async open(speed) {
       startMs = performance.now()
       const backend = await open(speed.engine)
       speed.reason = backend.choice.reason
-      return labLoop(backend, model, batch)
+      return createTrainingLoop(backend, model, batch)
     },
     async prepare(loop, speed) {
       await loop.step()
@@ -195,7 +195,7 @@ async function* compare(
     async measure(loop, speed) {
       const own = [
         ...(rates.get(speed) ?? []),
-        (1000 * result.batch) / (await stepMsOf([loop], (1000 * seconds) / ROUNDS)),
+        (1000 * result.batch) / (await timeLoops([loop], (1000 * seconds) / ROUNDS)),
       ]
       rates.set(speed, own)
       speed.imagesPerSecond = medianOf(own)
@@ -223,7 +223,7 @@ async function limitsOf(
   result.peakGflops = Math.max(result.peakGflops ?? 0, peakGflops)
   const total = kernels.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
   const moved = isWgsl(choice.name)
-    ? (await loadEstimate()).workOfStep({
+    ? (await loadGpuEstimator()).listDispatchWork({
         backend: choice.name,
         model: network,
         batch: result.batch,

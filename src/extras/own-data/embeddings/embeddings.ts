@@ -12,7 +12,7 @@ import {
   countImageBytes,
   type ImageShape,
   LabError,
-  openGpuBeside,
+  openSeparateGpu,
   type RunConfig,
   yieldToMessages,
 } from '../../../engine/index.ts'
@@ -129,9 +129,9 @@ async function openEmbedders(
     )
   const packed = await loadBackbone()
   if (run.backend && wantsGpu(run)) {
-    let gpu: Awaited<ReturnType<typeof openGpuBeside>> | undefined
+    let gpu: Awaited<ReturnType<typeof openSeparateGpu>> | undefined
     try {
-      gpu = await openGpuBeside(run.backend.choice)
+      gpu = await openSeparateGpu(run.backend.choice)
       return { all: [await openBackbone(packed, gpu.backend)], end: gpu.close }
     } catch (error) {
       gpu?.close()

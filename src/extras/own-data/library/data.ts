@@ -4,13 +4,13 @@
  */
 
 import {
-  type AsGiven,
   backbone,
   byName,
   countImageBytes,
   type Examples,
   foldedName,
   type ImageShape,
+  type LibraryInputFormat,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   modalityOf,
@@ -36,7 +36,7 @@ import { scaledAsIn5 } from './version-5.ts'
 /**
  * What one owner brings. Images are scaled only for a run, because its settings say to which size.
  */
-export type OwnData = { notes: string[]; given?: AsGiven } & (
+export type OwnData = { notes: string[]; given?: LibraryInputFormat } & (
   | { modality: 'images'; pictures: readonly Pixels[]; labels: string[] }
   | { modality: 'text'; passages: Uint8Array }
   | { modality: 'tabular'; table: Table; choice: ColumnChoice }
@@ -66,7 +66,7 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   const type = (['boolean', 'number'] as const).find((type) =>
     all.every((label) => label == null || typeof label === type),
   )
-  const given: AsGiven | undefined = isLegacy
+  const given: LibraryInputFormat | undefined = isLegacy
     ? undefined
     : { labels: type, ...(isList(inputs[0]) && { rowLength: inputs[0].length }) }
   if (isPicture(inputs[0])) {

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { openSimd } from '../../../engine/backends/simd/backend.ts'
+import { openSimdBackend } from '../../../engine/backends/simd/backend.ts'
 import { textFormat } from '../../../engine/data/passages.ts'
 import {
   buildModel,
@@ -20,7 +20,7 @@ it.each(textModelNames)(
     const weights = initialParameters(model, 1).map((value) => 2 * value)
     const tokens = Uint8Array.from({ length: model.positions }, () => random.integer(256))
 
-    const backend = await openSimd({
+    const backend = await openSimdBackend({
       name: 'simd',
       reason: 'test',
       adapter: null,

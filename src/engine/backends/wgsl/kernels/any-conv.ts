@@ -1,42 +1,55 @@
 /*
- * Convolutions with any window and any groups. Each thread computes one vector of channels, so it
- * needs few registers however large the window is. In a depthwise convolution, the inputs are
- * vectors of the same channels.
+ * WGSL for convolutions with any window and any groups (../kernel.ts explains the names in
+ * shaders). A *tap* is one position of the filter's window. Each thread computes one vector of
+ * channels of one pixel, so it needs few registers however large the window is. In a depthwise
+ * convolution, its inputs are vectors of the same channels.
  */
 
 import {
   type ConvShape,
-  convFlops,
+  countConvFlops,
+  countTaps,
   isDepthwise,
   type OperationOf,
-  tapsOf,
 } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
-import { AT_INPUT, AT_OUTPUT, atTap, overInputs, overOutputs, sidesOf } from './window.ts'
+import {
+  ifTapIsInside,
+  LOCATE_INPUT,
+  LOCATE_OUTPUT,
+  loopOverInputs,
+  loopOverOutputs,
+  pickSides,
+} from './window.ts'
 
 /**
  * The pixels of a filter gradient are cut into slices until there are this many threads or slices.
  */
 const [ENOUGH_THREADS, MAX_SLICES] = [2 ** 16, 256]
 
-/** @param offsets of the parameters that are read as vectors */
-function layOf(shape: ConvShape, ...offsets: number[]) {
+/**
+ * Chooses the width of the vectors, and counts the channels in them.
+ * @param offsets those of the parameters that are read as vectors
+ */
+function describeVectors(shape: ConvShape, ...offsets: number[]) {
   const { channels, outChannels, groups = 1 } = shape
-  const depthwise = isDepthwise(shape)
-  const width = widthFor(depthwise ? channels : outChannels / groups, ...offsets)
-  const inWidth = depthwise ? width : 1
-  const [inputs, outputs] = depthwise ? [1, 1] : [channels / groups, outChannels / groups / width]
+  const isDepthwiseConv = isDepthwise(shape)
+  const width = chooseVectorWidth(isDepthwiseConv ? channels : outChannels / groups, ...offsets)
+  const inputWidth = isDepthwiseConv ? width : 1
+  const [inputs, outputs] = isDepthwiseConv
+    ? [1, 1]
+    : [channels / groups, outChannels / groups / width]
   return {
-    depthwise,
+    isDepthwiseConv,
     width,
-    inWidth,
-    as: typeOf(width),
-    inAs: typeOf(inWidth),
+    inputWidth,
+    type: vectorType(width),
+    inputType: vectorType(inputWidth),
     /** all in vectors: `inputs` and `outputs` are those of a group */
     integers: {
-      ...sidesOf(shape),
-      inChannels: channels / inWidth,
+      ...pickSides(shape),
+      inChannels: channels / inputWidth,
       outChannels: outChannels / width,
       inputs,
       outputs,
@@ -46,27 +59,31 @@ function layOf(shape: ConvShape, ...offsets: number[]) {
 }
 
 /** Runs `body` for each k below `count`, which in a depthwise convolution is 1. */
-const overGroup = (depthwise: boolean, count: string, body: string) =>
-  depthwise ? `let k = 0;\n${body}` : `for (var k = 0; k < ${count}; k++) { ${body} }`
+const loopOverGroup = (isDepthwiseConv: boolean, count: string, body: string) =>
+  isDepthwiseConv ? `let k = 0;\n${body}` : `for (var k = 0; k < ${count}; k++) { ${body} }`
 
 export function anyConv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>): Kernel {
-  const { depthwise, width, as, inAs, integers } = layOf(shape, weight.offset, bias?.offset ?? 0)
-  const input = depthwise ? 'c' : 'c / g.outputs * g.inputs + k'
+  const { isDepthwiseConv, width, type, inputType, integers } = describeVectors(
+    shape,
+    weight.offset,
+    bias?.offset ?? 0,
+  )
+  const input = isDepthwiseConv ? 'c' : 'c / g.outputs * g.inputs + k'
   const product = `sum += load_x(pixel * g.inChannels + ${input}) * load_w(g.weight + (tap * g.inputs + k) * g.outChannels + c);`
   return {
     name: 'conv',
     buffers: {
-      x: { at: x, as: inAs },
-      w: { at: 'parameters', as },
-      ...(addend && { addend: { at: addend, as } }),
-      y: { at: y, as, writes: true },
+      x: { memory: x, type: inputType },
+      w: { memory: 'parameters', type },
+      ...(addend && { addend: { memory: addend, type } }),
+      y: { memory: y, type, writes: true },
     },
     integers: { ...integers, channels: integers.outChannels, bias: (bias?.offset ?? 0) / width },
-    flops: convFlops(shape),
+    flops: countConvFlops(shape),
     threads: y.size / width,
-    loops: depthwise ? [] : [tapsOf(shape), integers.inputs],
-    body: `${AT_OUTPUT}
-var sum = ${bias ? 'load_w(g.bias + c)' : `${as}()`};${overInputs(shape, overGroup(depthwise, 'g.inputs', product))}
+    loops: isDepthwiseConv ? [] : [countTaps(shape), integers.inputs],
+    body: `${LOCATE_OUTPUT}
+var sum = ${bias ? 'load_w(g.bias + c)' : `${type}()`};${loopOverInputs(shape, loopOverGroup(isDepthwiseConv, 'g.inputs', product))}
 store_y(i, sum${addend ? ' + load_addend(i)' : ''});`,
   }
 }
@@ -78,26 +95,29 @@ export function anyConvInputGradient({
   addend,
   dx,
 }: OperationOf<'conv-input-gradient'>): Kernel {
-  const { depthwise, width, inWidth, as, inAs, integers } = layOf(shape, weight.offset)
+  const { isDepthwiseConv, width, inputWidth, type, inputType, integers } = describeVectors(
+    shape,
+    weight.offset,
+  )
   const product =
     'sum += load_dy(output * g.outChannels + first + k) * load_w(g.weight + (tap * g.inputs + own) * g.outChannels + first + k);'
   return {
     name: 'conv input gradient',
     buffers: {
-      dy: { at: dy, as },
-      w: { at: 'parameters', as },
-      ...(addend && { addend: { at: addend, as: inAs } }),
-      dx: { at: dx, as: inAs, writes: true },
+      dy: { memory: dy, type },
+      w: { memory: 'parameters', type },
+      ...(addend && { addend: { memory: addend, type: inputType } }),
+      dx: { memory: dx, type: inputType, writes: true },
     },
     integers: { ...integers, channels: integers.inChannels },
-    flops: convFlops(shape),
-    threads: dx.size / inWidth,
-    loops: depthwise ? [] : [tapsOf(shape), integers.outputs],
-    body: `${AT_INPUT}
+    flops: countConvFlops(shape),
+    threads: dx.size / inputWidth,
+    loops: isDepthwiseConv ? [] : [countTaps(shape), integers.outputs],
+    body: `${LOCATE_INPUT}
 let first = c / g.inputs * g.outputs;
 let own = c % g.inputs;
-var sum = ${as}();${overOutputs(shape, overGroup(depthwise, 'g.outputs', product))}
-store_dx(i, ${width > inWidth ? 'dot(sum, vec4f(1.0))' : 'sum'}${addend ? ' + load_addend(i)' : ''});`,
+var sum = ${type}();${loopOverOutputs(shape, loopOverGroup(isDepthwiseConv, 'g.outputs', product))}
+store_dx(i, ${width > inputWidth ? 'dot(sum, vec4f(1.0))' : 'sum'}${addend ? ' + load_addend(i)' : ''});`,
   }
 }
 
@@ -109,22 +129,22 @@ export function anyConvFilterGradient(
   { shape, x, dy, weight }: OperationOf<'conv-filter-gradient'>,
   chunk: number,
 ): Kernel[] {
-  const { width, as, inAs, integers } = layOf(shape, 0)
+  const { width, type, inputType, integers } = describeVectors(shape, 0)
   const [vectors, pixels] = [weight.size / width, shape.batch * shape.outHeight * shape.outWidth]
   const perSlice = Math.max(
     chunk,
     Math.ceil(pixels / Math.min(MAX_SLICES, Math.ceil(ENOUGH_THREADS / vectors))),
   )
   const slices = Math.ceil(pixels / perSlice)
-  const sums: Kernel = {
+  const partialSums: Kernel = {
     name: 'conv filter gradient',
     buffers: {
-      x: { at: x, as: inAs },
-      dy: { at: dy, as },
-      partial: { at: 'partial', as, writes: true },
+      x: { memory: x, type: inputType },
+      dy: { memory: dy, type },
+      partial: { memory: 'partial', type, writes: true },
     },
     integers: { ...integers, vectors, pixels, perSlice },
-    flops: convFlops(shape),
+    flops: countConvFlops(shape),
     threads: slices * vectors,
     loops: [Math.min(perSlice, pixels)],
     partial: slices * weight.size,
@@ -133,14 +153,14 @@ let c = i % g.outChannels;
 let input = c / g.outputs * g.inputs + i / g.outChannels % g.inputs;
 let tap = i % g.vectors / g.outChannels / g.inputs;
 let first = i / g.vectors * g.perSlice;
-var sum = ${as}();
+var sum = ${type}();
 for (var output = first; output < min(first + g.perSlice, g.pixels); output++) {
 let ox = output % g.outWidth;
 let oy = output / g.outWidth % g.outHeight;
 let n = output / g.outWidth / g.outHeight;
-${atTap(shape, 'tap', 'sum += load_x(pixel * g.inChannels + input) * load_dy(output * g.outChannels + c);')}
+${ifTapIsInside(shape, 'tap', 'sum += load_x(pixel * g.inChannels + input) * load_dy(output * g.outChannels + c);')}
 }
 store_partial(i, sum);`,
   }
-  return [sums, sumSlices('sum of slices', weight.offset, weight.size, slices)]
+  return [partialSums, sumSlices('sum of slices', weight.offset, weight.size, slices)]
 }

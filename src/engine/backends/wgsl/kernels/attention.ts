@@ -1,11 +1,14 @@
 /*
- * Attention on the GPU, for models of text and of image patches, with one thread for each result.
- * These kernels also run on software adapters.
+ * WGSL for multi-head attention and its gradient (../kernel.ts explains the names in shaders). The
+ * input x is [batch, tokens, 3 width]: each row has a token's query, key and value. Each thread
+ * computes a *block* of tokens for one head. It holds a head's values as `parts` vectors, in
+ * variables such as q0_1: vector 1 of the query of the block's token 0. No kernel uses workgroup
+ * memory, so all also run on software adapters.
  */
 
 import type { OperationOf } from '../../../plan/operations.ts'
-import { divisorUpTo } from '../../parts.ts'
-import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
+import { findLargestDivisor } from '../../parts.ts'
+import { chooseVectorWidth, type Kernel, repeatLines, vectorType } from '../kernel.ts'
 
 type AttentionOperation = OperationOf<'attention'> | OperationOf<'attention-gradient'>
 
@@ -13,51 +16,61 @@ type AttentionOperation = OperationOf<'attention'> | OperationOf<'attention-grad
  * Each thread reads all keys once for a few queries of a head, and updates the maximum and the sums
  * on the way (online softmax).
  */
-export function attention(operation: OperationOf<'attention'>, most: number): Kernel {
+export function attention(operation: OperationOf<'attention'>, maxBlockSize: number): Kernel {
   const { x, y, logSums } = operation
   const { tokens } = operation.shape
-  const { as, parts, together, common, score, integers, threads, product, keysEnd, unlessMasked } =
-    layOf(operation, most)
+  const {
+    type,
+    parts,
+    blockSize,
+    prologue,
+    dotProduct,
+    integers,
+    threads,
+    productFlops,
+    keysEnd,
+    unlessMasked,
+  } = describeBlocks(operation, maxBlockSize)
   return {
     name: 'attention',
     buffers: {
-      x: { at: x, as },
-      parameters: { at: 'parameters', as: 'f32' },
-      y: { at: y, as, writes: true },
-      logSums: { at: logSums, as: 'f32', writes: true },
+      x: { memory: x, type },
+      parameters: { memory: 'parameters', type: 'f32' },
+      y: { memory: y, type, writes: true },
+      logSums: { memory: logSums, type: 'f32', writes: true },
     },
     integers,
     threads,
     loops: [tokens],
-    flops: 2 * product,
-    body: `${common}
-${lines(
-  together,
-  (t) => `${load('q', t, parts, 'x', `first + ${t}`, '0', 'g.row')}
+    flops: 2 * productFlops,
+    body: `${prologue}
+${repeatLines(
+  blockSize,
+  (t) => `${loadHead('q', t, parts, 'x', `first + ${t}`, '0', 'g.row')}
 var top${t} = -3.0e38; var sum${t} = 0.0;
-${lines(parts, (k) => `var a${t}_${k} = ${as}();`)}`,
+${repeatLines(parts, (k) => `var a${t}_${k} = ${type}();`)}`,
 )}
 for (var j = 0; j < ${keysEnd}; j++) {
-${load('k', 0, parts, 'x', 'j', 'g.width', 'g.row')}
-${load('v', 0, parts, 'x', 'j', '2 * g.width', 'g.row')}
-${lines(
-  together,
+${loadHead('k', 0, parts, 'x', 'j', 'g.width', 'g.row')}
+${loadHead('v', 0, parts, 'x', 'j', '2 * g.width', 'g.row')}
+${repeatLines(
+  blockSize,
   (t) => `${unlessMasked(`first + ${t}`, 'j')} {
-  let s = temperature * ${score(`q${t}`, 'k0')};
+  let s = temperature * ${dotProduct(`q${t}`, 'k0')};
   let top = max(top${t}, s);
   let old = exp(top${t} - top);
   let p = exp(s - top);
   top${t} = top;
   sum${t} = sum${t} * old + p;
-${lines(parts, (k) => `a${t}_${k} = a${t}_${k} * old + p * v0_${k};`)}
+${repeatLines(parts, (k) => `a${t}_${k} = a${t}_${k} * old + p * v0_${k};`)}
 }`,
 )}
 }
-${lines(
-  together,
+${repeatLines(
+  blockSize,
   (
     t,
-  ) => `${lines(parts, (k) => `store_y((n * g.tokens + first + ${t}) * g.width + part + ${k}, a${t}_${k} / sum${t});`)}
+  ) => `${repeatLines(parts, (k) => `store_y((n * g.tokens + first + ${t}) * g.width + part + ${k}, a${t}_${k} / sum${t});`)}
 store_logSums((n * g.heads + head) * g.tokens + first + ${t}, top${t} + log(sum${t}));`,
 )}`,
   }
@@ -70,110 +83,110 @@ store_logSums((n * g.heads + head) * g.tokens + first + ${t}, top${t} + log(sum$
  */
 export function attentionGradient(
   operation: OperationOf<'attention-gradient'>,
-  most: number,
+  maxBlockSize: number,
 ): Kernel[] {
   const { shape, x, y, logSums, dy, dx, temperature } = operation
   const { batch, tokens, heads } = shape
   const {
-    as,
+    type,
     parts,
-    together,
-    common,
-    score,
+    blockSize,
+    prologue,
+    dotProduct,
     integers,
     threads,
-    product,
+    productFlops,
     keysEnd,
     queriesBegin,
     unlessMasked,
-  } = layOf(operation, most)
-  const perHead = batch * heads * tokens
-  const queries: Kernel = {
+  } = describeBlocks(operation, maxBlockSize)
+  const queryCount = batch * heads * tokens
+  const queryKernel: Kernel = {
     name: 'attention query gradient',
     buffers: {
-      x: { at: x, as },
-      parameters: { at: 'parameters', as: 'f32' },
-      y: { at: y, as },
-      dy: { at: dy, as },
-      logSums: { at: logSums, as: 'f32' },
-      dx: { at: dx, as, writes: true, floats: dx.size / 3 },
-      products: { at: 'coefficients', as: 'f32', writes: true },
+      x: { memory: x, type },
+      parameters: { memory: 'parameters', type: 'f32' },
+      y: { memory: y, type },
+      dy: { memory: dy, type },
+      logSums: { memory: logSums, type: 'f32' },
+      dx: { memory: dx, type, writes: true, floats: dx.size / 3 },
+      products: { memory: 'coefficients', type: 'f32', writes: true },
       ...(temperature && {
-        partial: { at: 'partial' as const, as: 'f32' as const, writes: true as const },
+        partial: { memory: 'partial' as const, type: 'f32' as const, writes: true as const },
       }),
     },
     integers,
     threads,
     loops: [tokens],
-    flops: 3 * product,
-    coefficients: perHead,
+    flops: 3 * productFlops,
+    coefficients: queryCount,
     partial: temperature ? threads : 0,
-    body: `${common}
+    body: `${prologue}
 var dTemperature = 0.0;
-${lines(
-  together,
-  (t) => `${load('q', t, parts, 'x', `first + ${t}`, '0', 'g.row')}
-${load('o', t, parts, 'dy', `first + ${t}`, '0', 'g.width')}
-${load('y', t, parts, 'y', `first + ${t}`, '0', 'g.width')}
-let d${t} = ${score(`o${t}`, `y${t}`)};
+${repeatLines(
+  blockSize,
+  (t) => `${loadHead('q', t, parts, 'x', `first + ${t}`, '0', 'g.row')}
+${loadHead('o', t, parts, 'dy', `first + ${t}`, '0', 'g.width')}
+${loadHead('y', t, parts, 'y', `first + ${t}`, '0', 'g.width')}
+let d${t} = ${dotProduct(`o${t}`, `y${t}`)};
 store_products((n * g.heads + head) * g.tokens + first + ${t}, d${t});
 let l${t} = load_logSums((n * g.heads + head) * g.tokens + first + ${t});
-${lines(parts, (k) => `var a${t}_${k} = ${as}();`)}`,
+${repeatLines(parts, (k) => `var a${t}_${k} = ${type}();`)}`,
 )}
 for (var j = 0; j < ${keysEnd}; j++) {
-${load('k', 0, parts, 'x', 'j', 'g.width', 'g.row')}
-${load('v', 0, parts, 'x', 'j', '2 * g.width', 'g.row')}
-${lines(
-  together,
+${loadHead('k', 0, parts, 'x', 'j', 'g.width', 'g.row')}
+${loadHead('v', 0, parts, 'x', 'j', '2 * g.width', 'g.row')}
+${repeatLines(
+  blockSize,
   (t) => `${unlessMasked(`first + ${t}`, 'j')} {
-  let s = ${score(`q${t}`, 'k0')};
-  let ds = exp(temperature * s - l${t}) * (${score(`o${t}`, 'v0')} - d${t});
+  let s = ${dotProduct(`q${t}`, 'k0')};
+  let ds = exp(temperature * s - l${t}) * (${dotProduct(`o${t}`, 'v0')} - d${t});
   dTemperature = dTemperature + ds * s;
-${lines(parts, (k) => `a${t}_${k} = a${t}_${k} + ds * k0_${k};`)}
+${repeatLines(parts, (k) => `a${t}_${k} = a${t}_${k} + ds * k0_${k};`)}
 }`,
 )}
 }
-${lines(together, (t) => lines(parts, (k) => `store_dx((n * g.tokens + first + ${t}) * g.row + part + ${k}, temperature * a${t}_${k});`))}
+${repeatLines(blockSize, (t) => repeatLines(parts, (k) => `store_dx((n * g.tokens + first + ${t}) * g.row + part + ${k}, temperature * a${t}_${k});`))}
 ${temperature ? 'store_partial(i, dTemperature);' : ''}`,
   }
-  const keys: Kernel = {
+  const keyKernel: Kernel = {
     name: 'attention key gradient',
     buffers: {
-      x: { at: x, as },
-      parameters: { at: 'parameters', as: 'f32' },
-      dy: { at: dy, as },
-      logSums: { at: logSums, as: 'f32' },
-      products: { at: 'coefficients', as: 'f32' },
-      dx: { at: dx, as, writes: true, floats: (dx.size / 3) * 2 },
+      x: { memory: x, type },
+      parameters: { memory: 'parameters', type: 'f32' },
+      dy: { memory: dy, type },
+      logSums: { memory: logSums, type: 'f32' },
+      products: { memory: 'coefficients', type: 'f32' },
+      dx: { memory: dx, type, writes: true, floats: (dx.size / 3) * 2 },
     },
     integers,
     threads,
     loops: [tokens],
-    flops: 4 * product,
-    coefficients: perHead,
-    body: `${common}
-${lines(
-  together,
-  (t) => `${load('k', t, parts, 'x', `first + ${t}`, 'g.width', 'g.row')}
-${load('v', t, parts, 'x', `first + ${t}`, '2 * g.width', 'g.row')}
-${lines(parts, (k) => `var a${t}_${k} = ${as}(); var b${t}_${k} = ${as}();`)}`,
+    flops: 4 * productFlops,
+    coefficients: queryCount,
+    body: `${prologue}
+${repeatLines(
+  blockSize,
+  (t) => `${loadHead('k', t, parts, 'x', `first + ${t}`, 'g.width', 'g.row')}
+${loadHead('v', t, parts, 'x', `first + ${t}`, '2 * g.width', 'g.row')}
+${repeatLines(parts, (k) => `var a${t}_${k} = ${type}(); var b${t}_${k} = ${type}();`)}`,
 )}
 for (var j = ${queriesBegin}; j < g.tokens; j++) {
-${load('q', 0, parts, 'x', 'j', '0', 'g.row')}
-${load('o', 0, parts, 'dy', 'j', '0', 'g.width')}
+${loadHead('q', 0, parts, 'x', 'j', '0', 'g.row')}
+${loadHead('o', 0, parts, 'dy', 'j', '0', 'g.width')}
 let l = load_logSums((n * g.heads + head) * g.tokens + j);
 let d = load_products((n * g.heads + head) * g.tokens + j);
-${lines(
-  together,
+${repeatLines(
+  blockSize,
   (t) => `${unlessMasked('j', `(first + ${t})`)} {
-  let p = exp(temperature * ${score('q0', `k${t}`)} - l);
-  let ds = p * (${score('o0', `v${t}`)} - d);
-${lines(parts, (k) => `a${t}_${k} = a${t}_${k} + ds * q0_${k};\nb${t}_${k} = b${t}_${k} + p * o0_${k};`)}
+  let p = exp(temperature * ${dotProduct('q0', `k${t}`)} - l);
+  let ds = p * (${dotProduct('o0', `v${t}`)} - d);
+${repeatLines(parts, (k) => `a${t}_${k} = a${t}_${k} + ds * q0_${k};\nb${t}_${k} = b${t}_${k} + p * o0_${k};`)}
 }`,
 )}
 }
-${lines(together, (t) =>
-  lines(
+${repeatLines(blockSize, (t) =>
+  repeatLines(
     parts,
     (
       k,
@@ -182,16 +195,16 @@ store_dx((n * g.tokens + first + ${t}) * g.row + 2 * g.width + part + ${k}, b${t
   ),
 )}`,
   }
-  if (!temperature) return [queries, keys]
-  const factors: Kernel = {
+  if (!temperature) return [queryKernel, keyKernel]
+  const temperatureKernel: Kernel = {
     name: 'temperature gradient',
     buffers: {
-      partial: { at: 'partial', as: 'f32' },
-      gradient: { at: 'gradient', as: 'f32', writes: true },
+      partial: { memory: 'partial', type: 'f32' },
+      gradient: { memory: 'gradient', type: 'f32', writes: true },
     },
-    integers: { batch, blocks: tokens / together, temperature: temperature.offset },
+    integers: { batch, blocks: tokens / blockSize, temperature: temperature.offset },
     threads: heads,
-    loops: [batch, tokens / together],
+    loops: [batch, tokens / blockSize],
     body: `
 var sum = 0.0;
 for (var n = 0; n < g.batch; n++) {
@@ -199,54 +212,54 @@ for (var n = 0; n < g.batch; n++) {
 }
 store_gradient(g.temperature + i, sum);`,
   }
-  return [queries, keys, factors]
+  return [queryKernel, keyKernel, temperatureKernel]
 }
 
 /** Above this width, a single token fills the registers. */
-const WIDE_HEAD = 32
+const MAX_BLOCKED_HEAD_SIZE = 32
 
 /**
  * Returns the common parts of the three kernels. Each thread computes a block of tokens for one
  * head of one image.
  */
-function layOf({ shape, temperature, mask }: AttentionOperation, most: number) {
+function describeBlocks({ shape, temperature, mask }: AttentionOperation, maxBlockSize: number) {
   const { batch, tokens, width, heads } = shape
-  const size = width / heads
-  const loaded = widthFor(size)
-  const parts = size / loaded
-  const together = divisorUpTo(tokens, size <= WIDE_HEAD ? most : 1)
+  const headSize = width / heads
+  const vectorWidth = chooseVectorWidth(headSize)
+  const parts = headSize / vectorWidth
+  const blockSize = findLargestDivisor(tokens, headSize <= MAX_BLOCKED_HEAD_SIZE ? maxBlockSize : 1)
   const factor = temperature
     ? 'load_parameters(g.temperature + head)'
-    : `f32(${1 / Math.sqrt(size)})`
+    : `f32(${1 / Math.sqrt(headSize)})`
   return {
-    as: typeOf(loaded),
+    type: vectorType(vectorWidth),
     parts,
-    together,
-    threads: (batch * heads * tokens) / together,
+    blockSize,
+    threads: (batch * heads * tokens) / blockSize,
     /** multiplications and additions of one matrix product for all heads, such as q k' */
-    product: 2 * batch * tokens * tokens * width,
+    productFlops: 2 * batch * tokens * tokens * width,
     integers: {
       tokens,
       heads,
-      width: width / loaded,
-      row: (3 * width) / loaded,
+      width: width / vectorWidth,
+      row: (3 * width) / vectorWidth,
       temperature: temperature?.offset ?? 0,
     },
     /** `first` is the first token of the block; `part` is where the head begins in a row */
-    common: `
-let blocks = g.tokens / ${together};
-let first = i % blocks * ${together};
+    prologue: `
+let blocks = g.tokens / ${blockSize};
+let first = i % blocks * ${blockSize};
 let head = i / blocks % g.heads;
 let n = i / blocks / g.heads;
 let part = head * ${parts};
 let temperature = ${factor};`,
-    score: (a: string, b: string) =>
-      `(${Array.from({ length: parts }, (_, k) => (loaded === 4 ? `dot(${a}_${k}, ${b}_${k})` : `${a}_${k} * ${b}_${k}`)).join(' + ')})`,
+    dotProduct: (a: string, b: string) =>
+      `(${Array.from({ length: parts }, (_, k) => (vectorWidth === 4 ? `dot(${a}_${k}, ${b}_${k})` : `${a}_${k} * ${b}_${k}`)).join(' + ')})`,
     /**
      * where loops over the keys of a block of queries end, and loops over the queries of a block of
      * keys begin
      */
-    keysEnd: mask === 'later' ? `first + ${together}` : 'g.tokens',
+    keysEnd: mask === 'later' ? `first + ${blockSize}` : 'g.tokens',
     queriesBegin: mask === 'later' ? 'first' : '0',
     /** Skips pairs of tokens that the mask excludes. */
     unlessMasked: (query: string, key: string) =>
@@ -254,8 +267,11 @@ let temperature = ${factor};`,
   }
 }
 
-/** Loads a head's part of a row into name0, name1, ... */
-const load = (
+/**
+ * Returns WGSL that loads a head's part of a row into the variables `${name}${t}_0`,
+ * `${name}${t}_1`, ...
+ */
+const loadHead = (
   name: string,
   t: number,
   parts: number,
@@ -264,7 +280,7 @@ const load = (
   column: string,
   stride: string,
 ) =>
-  lines(
+  repeatLines(
     parts,
     (k) =>
       `let ${name}${t}_${k} = load_${buffer}((n * g.tokens + ${row}) * ${stride} + ${column} + part + ${k});`,

@@ -1,10 +1,18 @@
+/*
+ * WGSL for BatchNorm and its gradient, without workgroup memory (../kernel.ts explains the names in
+ * shaders). It has three stages, as in channel-norm.ts: threads sum *chunks* of positions into
+ * `partial`; one thread for each channel combines these into `coefficients`; and an elementwise
+ * kernel applies them. `statistics` keeps each channel's mean and inverse deviation for the
+ * gradient.
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 import {
   type Chunking,
   channelMoments,
   channelProducts,
-  chunkingOf,
+  divideIntoChunks,
   normalize,
   normGradient,
 } from './channel-norm.ts'
@@ -21,10 +29,10 @@ export function batchNorm(operation: OperationOf<'batch-norm'>, chunk: number): 
       {
         name: 'running moments',
         buffers: {
-          state: { at: 'state', as: 'f32' },
-          parameters: { at: 'parameters', as: 'f32' },
-          coefficients: { at: 'coefficients', as: 'f32', writes: true },
-          statistics: { at: statistics, as: 'f32', writes: true },
+          state: { memory: 'state', type: 'f32' },
+          parameters: { memory: 'parameters', type: 'f32' },
+          coefficients: { memory: 'coefficients', type: 'f32', writes: true },
+          statistics: { memory: statistics, type: 'f32', writes: true },
         },
         integers: { scale: scale.offset, mean: mean.offset, variance: variance.offset },
         threads: channels,
@@ -38,8 +46,8 @@ store_coefficients(g.threads + i, load_parameters(g.scale + i) / deviation);`,
       },
       normalize(operation, 1),
     ]
-  const chunking = chunkingOf(shape, chunk)
-  const { kernel, begin, end } = batchMoments(operation, chunking)
+  const chunking = divideIntoChunks(shape, chunk)
+  const { kernel, begin, end } = describeBatchMoments(operation, chunking)
   return [
     channelMoments(operation, chunking),
     {
@@ -73,8 +81,8 @@ export function batchNormGradient(
   chunk: number,
 ): Kernel[] {
   const { shape } = operation
-  const chunking = chunkingOf(shape, chunk)
-  const { kernel, end } = batchProducts(operation, chunking)
+  const chunking = divideIntoChunks(shape, chunk)
+  const { kernel, end } = describeBatchProducts(operation, chunking)
   return [
     channelProducts(operation, chunking, 1, shape.channels),
     {
@@ -99,20 +107,20 @@ ${end}`,
  * loops that compute `mean` and `squares`. These belong between `begin` and `end`, and differ
  * between software and hardware.
  */
-export function batchMoments(operation: OperationOf<'batch-norm'>, chunking: Chunking) {
+export function describeBatchMoments(operation: OperationOf<'batch-norm'>, chunking: Chunking) {
   const { shape, epsilon, scale, statistics, update, mean, variance } = operation
   const { batch, positions, channels } = shape
-  const move = (what: string, to: string) =>
-    `store_state(g.${what} + i, ${1 - update} * load_state(g.${what} + i) + ${update} * ${to});`
+  const updateRunning = (statistic: string, batchValue: string) =>
+    `store_state(g.${statistic} + i, ${1 - update} * load_state(g.${statistic} + i) + ${update} * ${batchValue});`
   return {
     kernel: {
       name: 'batch moments',
       buffers: {
-        partial: { at: 'partial', as: 'f32' },
-        parameters: { at: 'parameters', as: 'f32' },
-        coefficients: { at: 'coefficients', as: 'f32', writes: true },
-        statistics: { at: statistics, as: 'f32', writes: true },
-        ...(update && { state: { at: 'state', as: 'f32', writes: true as const } }),
+        partial: { memory: 'partial', type: 'f32' },
+        parameters: { memory: 'parameters', type: 'f32' },
+        coefficients: { memory: 'coefficients', type: 'f32', writes: true },
+        statistics: { memory: statistics, type: 'f32', writes: true },
+        ...(update && { state: { memory: 'state', type: 'f32', writes: true as const } }),
       },
       integers: {
         blocks: batch * chunking.chunks,
@@ -132,12 +140,12 @@ store_statistics(i * 2, mean);
 store_statistics(i * 2 + 1, inverse);
 store_coefficients(i, mean);
 store_coefficients(g.channels + i, inverse * load_parameters(g.scale + i));
-${update ? `${move('mean', 'mean')}\n${move('variance', 'squares / (total - 1.0)')}` : ''}`,
+${update ? `${updateRunning('mean', 'mean')}\n${updateRunning('variance', 'squares / (total - 1.0)')}` : ''}`,
   }
 }
 
-/** Like `batchMoments`, for the gradient: `end` needs `sum` and `products`. */
-export function batchProducts(
+/** Returns the same for the gradient. The loops before `end` must compute `sum` and `products`. */
+export function describeBatchProducts(
   { shape, scale, bias, statistics, from }: OperationOf<'batch-norm-gradient'>,
   { chunks }: Chunking,
 ) {
@@ -148,11 +156,11 @@ export function batchProducts(
     kernel: {
       name: 'batch products',
       buffers: {
-        partial: { at: 'partial', as: 'f32' },
-        parameters: { at: 'parameters', as: 'f32' },
-        statistics: { at: statistics, as: 'f32' },
-        coefficients: { at: 'coefficients', as: 'f32', writes: true },
-        gradient: { at: 'gradient', as: 'f32', writes: true },
+        partial: { memory: 'partial', type: 'f32' },
+        parameters: { memory: 'parameters', type: 'f32' },
+        statistics: { memory: statistics, type: 'f32' },
+        coefficients: { memory: 'coefficients', type: 'f32', writes: true },
+        gradient: { memory: 'gradient', type: 'f32', writes: true },
       },
       integers: { blocks: batch * chunks, channels, scale: scale.offset, bias: bias.offset },
       coefficients: 4 * channels,

@@ -1,5 +1,11 @@
+/*
+ * WGSL for y = a + b or y = a b, where a is [batch, positions, channels], and b has one value for
+ * each channel (../kernel.ts explains the names in shaders). b is either a parameter, or a region
+ * with a row for each example. Only regions have an `id`.
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 import { rowSum } from './row-sum.ts'
 
 export function broadcast({
@@ -9,12 +15,12 @@ export function broadcast({
   b,
   y,
 }: OperationOf<'broadcast'>): Kernel {
-  const [at, offset] = 'id' in b ? [b, 0] : (['parameters', b.offset] as const)
-  const width = widthFor(channels, offset)
-  const as = typeOf(width)
+  const [memory, offset] = 'id' in b ? [b, 0] : (['parameters', b.offset] as const)
+  const width = chooseVectorWidth(channels, offset)
+  const type = vectorType(width)
   return {
     name: 'broadcast',
-    buffers: { a: { at: a, as }, b: { at, as }, y: { at: y, as, writes: true } },
+    buffers: { a: { memory: a, type }, b: { memory, type }, y: { memory: y, type, writes: true } },
     integers: { positions, channels: channels / width, offset: offset / width },
     threads: y.size / width,
     body: `store_y(i, load_a(i) ${kind === 'add' ? '+' : '*'} load_b(g.offset + i / g.channels / g.positions * g.channels + i % g.channels));`,
@@ -30,21 +36,21 @@ export function broadcastGradient(
   chunk: number,
 ): Kernel[] {
   if (!('id' in db)) return rowSum(dy, db, chunk, a)
-  const width = widthFor(channels)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(channels)
+  const type = vectorType(width)
   return [
     {
       name: 'broadcast gradient',
       buffers: {
-        dy: { at: dy, as },
-        ...(a && { a: { at: a, as } }),
-        db: { at: db, as, writes: true },
+        dy: { memory: dy, type },
+        ...(a && { a: { memory: a, type } }),
+        db: { memory: db, type, writes: true },
       },
       integers: { positions, channels: channels / width },
       threads: db.size / width,
       loops: [positions],
       body: `
-var sum = ${as}();
+var sum = ${type}();
 for (var p = 0; p < g.positions; p++) {
   let at = (i / g.channels * g.positions + p) * g.channels + i % g.channels;
   sum += load_dy(at)${a ? ' * load_a(at)' : ''};

@@ -1,24 +1,29 @@
 /*
- * What batch and group normalization have in common on the GPU: sums over many positions, in two
- * stages, so that many threads can share the work.
+ * WGSL that BatchNorm and GroupNorm share (../kernel.ts explains the names in shaders). Activations
+ * are [batch, positions, channels]. Sums over positions have two stages, so that many threads can
+ * share the work: each thread sums a *chunk* of positions into the buffer `partial`, and a later
+ * kernel combines these into `coefficients`. GroupNorm has a *set* of coefficients for each image,
+ * and BatchNorm one for all. `inverse` is 1 / sqrt(variance + epsilon), and dz is the gradient
+ * before the ReLU.
  */
 
 import type { ChannelShape, Norm, OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 /**
  * Returns WGSL for what a normalization divides by the standard deviation: x - mean, or
  * hardswish(x) for EvoNorm.
  */
-export const numeratorOf = (
+export const normalizationNumerator = (
   { evo }: Pick<Norm, 'evo'>,
   x: string,
   mean: string,
-  as: string,
-): string => (evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${as}(0.0), ${as}(1.0)))` : `(${x} - ${mean})`)
+  type: string,
+): string =>
+  evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${type}(0.0), ${type}(1.0)))` : `(${x} - ${mean})`
 
-export const hardswishSlope = (x: string, as: string): string =>
-  `select(select(${x} / 3.0 + 0.5, ${as}(1.0), ${x} > ${as}(3.0)), ${as}(), ${x} < ${as}(-3.0))`
+export const hardswishSlope = (x: string, type: string): string =>
+  `select(select(${x} / 3.0 + 0.5, ${type}(1.0), ${x} > ${type}(3.0)), ${type}(), ${x} < ${type}(-3.0))`
 
 /** How a normalization divides positions into chunks. */
 export interface Chunking {
@@ -28,7 +33,7 @@ export interface Chunking {
   chunks: number
 }
 
-export function chunkingOf({ positions }: ChannelShape, chunk: number): Chunking {
+export function divideIntoChunks({ positions }: ChannelShape, chunk: number): Chunking {
   return { chunk, chunks: Math.ceil(positions / chunk) }
 }
 
@@ -38,11 +43,11 @@ export function chunkingOf({ positions }: ChannelShape, chunk: number): Chunking
  */
 export function channelMoments({ shape, x }: Norm, { chunk, chunks }: Chunking): Kernel {
   const { batch, positions, channels } = shape
-  const width = widthFor(channels)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(channels)
+  const type = vectorType(width)
   return {
     name: 'channel moments',
-    buffers: { x: { at: x, as }, partial: { at: 'partial', as, writes: true } },
+    buffers: { x: { memory: x, type }, partial: { memory: 'partial', type, writes: true } },
     integers: { positions, chunk, chunks, channels: channels / width },
     threads: (batch * chunks * channels) / width,
     loops: [Math.min(chunk, positions)],
@@ -54,8 +59,8 @@ let n = block / g.chunks;
 let start = (block % g.chunks) * g.chunk;
 let end = min(start + g.chunk, g.positions);
 let shift = load_x((n * g.positions + start) * g.channels + c);
-var sum = ${as}();
-var squares = ${as}();
+var sum = ${type}();
+var squares = ${type}();
 for (var p = start; p < end; p++) {
   let d = load_x((n * g.positions + p) * g.channels + c) - shift;
   sum = sum + d;
@@ -71,10 +76,13 @@ store_partial((block * 2 + 1) * g.channels + c, squares - sum * mean);`,
  * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [sets, 2, channels]
  * are mean and factor, with one set for each image or for all.
  */
-export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets: number): Kernel {
+export function normalize(
+  { shape, bias, relu, evo, x, residual, y }: Norm,
+  setCount: number,
+): Kernel {
   const { positions, channels } = shape
-  const width = widthFor(channels)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(channels)
+  const type = vectorType(width)
   const biases = Array.from(
     { length: width },
     (_, k) => `load_parameters(g.bias + c * ${width} + ${k})`,
@@ -82,14 +90,14 @@ export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets
   return {
     name: 'normalize',
     buffers: {
-      x: { at: x, as },
-      coefficients: { at: 'coefficients', as },
-      parameters: { at: 'parameters', as: 'f32' },
-      ...(residual && { residual: { at: residual, as } }),
-      y: { at: y, as, writes: true },
+      x: { memory: x, type },
+      coefficients: { memory: 'coefficients', type },
+      parameters: { memory: 'parameters', type: 'f32' },
+      ...(residual && { residual: { memory: residual, type } }),
+      y: { memory: y, type, writes: true },
     },
     integers: {
-      perSet: sets === 1 ? x.size : positions * channels,
+      perSet: setCount === 1 ? x.size : positions * channels,
       channels: channels / width,
       bias: bias.offset,
     },
@@ -97,8 +105,8 @@ export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets
     body: `
 let c = i % g.channels;
 let own = i * ${width} / g.perSet * 2 * g.channels;
-let z = ${numeratorOf({ evo }, 'load_x(i)', 'load_coefficients(own + c)', as)} * load_coefficients(own + g.channels + c) + ${as}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
-store_y(i, ${relu ? `max(z, ${as}())` : 'z'});`,
+let z = ${normalizationNumerator({ evo }, 'load_x(i)', 'load_coefficients(own + c)', type)} * load_coefficients(own + g.channels + c) + ${type}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
+store_y(i, ${relu ? `max(z, ${type}())` : 'z'});`,
   }
 }
 
@@ -118,29 +126,29 @@ export function channelProducts(
     dz,
   }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
   { chunk, chunks }: Chunking,
-  sets: number,
+  setCount: number,
   groups: number,
 ): Kernel {
   const { batch, positions, channels } = shape
-  const width = widthFor(channels)
-  const as = typeOf(width)
-  const statistic = (which: number) =>
-    `${as}(${Array.from({ length: width }, (_, k) => `load_statistics((own + (c * ${width} + ${k}) / g.perGroup) * 2 + ${which})`).join(', ')})`
+  const width = chooseVectorWidth(channels)
+  const type = vectorType(width)
+  const loadStatistic = (statisticIndex: number) =>
+    `${type}(${Array.from({ length: width }, (_, k) => `load_statistics((own + (c * ${width} + ${k}) / g.perGroup) * 2 + ${statisticIndex})`).join(', ')})`
   return {
     name: 'channel products',
     buffers: {
-      x: { at: x, as },
-      ...(relu && { y: { at: y, as }, dz: { at: dz, as, writes: true as const } }),
-      dy: { at: dy, as },
-      statistics: { at: statistics, as: 'f32' },
-      partial: { at: 'partial', as, writes: true },
+      x: { memory: x, type },
+      ...(relu && { y: { memory: y, type }, dz: { memory: dz, type, writes: true as const } }),
+      dy: { memory: dy, type },
+      statistics: { memory: statistics, type: 'f32' },
+      partial: { memory: 'partial', type, writes: true },
     },
     integers: {
       positions,
       chunk,
       chunks,
       channels: channels / width,
-      perSet: sets === 1 ? 0 : groups,
+      perSet: setCount === 1 ? 0 : groups,
       perGroup: channels / groups,
     },
     threads: (batch * chunks * channels) / width,
@@ -152,15 +160,15 @@ let block = i / g.channels;
 let n = block / g.chunks;
 let own = n * g.perSet;
 let start = (block % g.chunks) * g.chunk;
-let mean = ${statistic(0)};
-let inverse = ${statistic(1)};
-var sum = ${as}();
-var products = ${as}();
+let mean = ${loadStatistic(0)};
+let inverse = ${loadStatistic(1)};
+var sum = ${type}();
+var products = ${type}();
 for (var p = start; p < min(start + g.chunk, g.positions); p++) {
   let at = (n * g.positions + p) * g.channels + c;
-  ${relu ? `let d = select(${as}(), load_dy(at), load_y(at) > ${as}());\n  store_dz(at, d);` : 'let d = load_dy(at);'}
+  ${relu ? `let d = select(${type}(), load_dy(at), load_y(at) > ${type}());\n  store_dz(at, d);` : 'let d = load_dy(at);'}
   sum = sum + d;
-  products = products + d * ${numeratorOf({ evo }, 'load_x(at)', 'mean', as)};
+  products = products + d * ${normalizationNumerator({ evo }, 'load_x(at)', 'mean', type)};
 }
 store_partial(block * 2 * g.channels + c, sum);
 store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
@@ -173,28 +181,28 @@ store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
  */
 export function normGradient(
   { shape, evo, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] },
-  sets: number,
+  setCount: number,
   stride: number,
 ): Kernel {
   const { positions, channels } = shape
-  const width = widthFor(channels)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(channels)
+  const type = vectorType(width)
   return {
     name: 'normalization gradient',
     buffers: {
-      x: { at: x, as },
-      dz: { at: dz, as },
-      coefficients: { at: 'coefficients', as },
-      dx: { at: dx, as, writes: true },
+      x: { memory: x, type },
+      dz: { memory: dz, type },
+      coefficients: { memory: 'coefficients', type },
+      dx: { memory: dx, type, writes: true },
     },
     integers: {
-      perSet: sets === 1 ? x.size : positions * channels,
+      perSet: setCount === 1 ? x.size : positions * channels,
       stride,
       channels: channels / width,
     },
     threads: x.size / width,
     body: `
 let at = i * ${width} / g.perSet * g.stride * g.channels + i % g.channels;
-store_dx(i, load_dz(i)${evo ? ` * ${hardswishSlope('load_x(i)', as)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
+store_dx(i, load_dz(i)${evo ? ` * ${hardswishSlope('load_x(i)', type)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
   }
 }

@@ -1,11 +1,20 @@
 /*
- * Convolutions on the GPU, in which each thread works alone. GPUs whose threads can share memory
- * use faster ones (workgroups/conv.ts).
+ * WGSL for tiled convolutions without workgroup memory (../kernel.ts explains the names in
+ * shaders); workgroups/conv.ts has faster ones for hardware. A thread computes a *strip* of
+ * neighboring pixels in a row, for a *block* of channels. A *tap* is one position of the filter,
+ * and a *lane* here one float of a vector. In the shaders, a3_1 is the accumulator of pixel 3 and
+ * vector 1, and v4 is the loaded input column 4.
  */
 
-import { type ConvShape, convFlops, type OperationOf } from '../../../plan/operations.ts'
-import { divisorUpTo } from '../../parts.ts'
-import { component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
+import { type ConvShape, countConvFlops, type OperationOf } from '../../../plan/operations.ts'
+import { findLargestDivisor } from '../../parts.ts'
+import {
+  chooseVectorWidth,
+  type Kernel,
+  repeatLines,
+  selectComponent,
+  vectorType,
+} from '../kernel.ts'
 import type { ConvTile } from '../tiles.ts'
 
 /**
@@ -17,37 +26,37 @@ interface KernelTile {
   pixels: number
   channels: number
   /** whether the last strip of a row can be incomplete */
-  ragged: boolean
+  isRagged: boolean
 }
 
 /** Computes y = x * weight [+ bias] [+ addend]. */
 export function conv(
   { shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
-  wanted: ConvTile,
+  preferredTile: ConvTile,
 ): Kernel {
   const { channels, outChannels, kernel, stride, pad, outWidth } = shape
-  const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(channels)
-  const outputLanes = widthFor(outChannels, weight.offset, bias?.offset ?? 0)
-  const tile = tileFor(outWidth, outChannels, outputLanes, wanted, 1)
+  const reductionLanes = preferredTile.loadWidth === 1 ? 1 : chooseVectorWidth(channels)
+  const outputLanes = chooseVectorWidth(outChannels, weight.offset, bias?.offset ?? 0)
+  const tile = chooseTile(outWidth, outChannels, outputLanes, preferredTile, 1)
   const columns = (tile.pixels - 1) * stride + kernel
-  const guarded = (q: number) => tile.ragged || q < pad || q >= columns - pad
-  const groups = tile.channels / outputLanes
+  const needsGuard = (column: number) => tile.isRagged || column < pad || column >= columns - pad
+  const vectorsPerBlock = tile.channels / outputLanes
   // Weights and bias are both in the parameter vector.
-  const start = (c: number) =>
-    bias ? `load_w(g.bias + block * ${groups} + ${c})` : `${typeOf(outputLanes)}()`
+  const initialValue = (c: number) =>
+    bias ? `load_w(g.bias + block * ${vectorsPerBlock} + ${c})` : `${vectorType(outputLanes)}()`
   return {
     name: 'conv',
     buffers: {
-      x: { at: x, as: typeOf(reductionLanes) },
-      w: { at: 'parameters', as: typeOf(outputLanes) },
-      ...(addend && { addend: { at: addend, as: typeOf(outputLanes) } }),
-      y: { at: y, as: typeOf(outputLanes), writes: true },
+      x: { memory: x, type: vectorType(reductionLanes) },
+      w: { memory: 'parameters', type: vectorType(outputLanes) },
+      ...(addend && { addend: { memory: addend, type: vectorType(outputLanes) } }),
+      y: { memory: y, type: vectorType(outputLanes), writes: true },
     },
     integers: {
-      ...integersFor(shape, weight.offset, Math.ceil(outWidth / tile.pixels)),
+      ...listIntegers(shape, weight.offset, Math.ceil(outWidth / tile.pixels)),
       bias: (bias?.offset ?? 0) / outputLanes,
     },
-    flops: convFlops(shape),
+    flops: countConvFlops(shape),
     threads:
       shape.batch *
       shape.outHeight *
@@ -55,34 +64,34 @@ export function conv(
       (outChannels / tile.channels),
     loops: [kernel, channels / reductionLanes],
     body: `
-${placeOf(tile, 'g.outChannels', 'oy', 'g.outHeight')}
+${locateThread(tile, 'g.outChannels', 'oy', 'g.outHeight')}
 let left = strip * ${tile.pixels * stride} - ${pad};
-${lines(groups, (c) => lines(tile.pixels, (p) => `var a${p}_${c} = ${start(c)};`))}
-${columnGuards(columns, guarded, 'g.width')}
+${repeatLines(vectorsPerBlock, (c) => repeatLines(tile.pixels, (p) => `var a${p}_${c} = ${initialValue(c)};`))}
+${guardColumns(columns, needsGuard, 'g.width')}
 for (var ky = 0; ky < ${kernel}; ky++) {
   let iy = oy * ${stride} + ky - ${pad};
   if (iy < 0 || iy >= g.height) { continue; }
   let line = (n * g.height + iy) * g.width;
   for (var c = 0; c < g.channels / ${reductionLanes}; c++) {
-${columnLoads(columns, guarded, 'x', `g.channels / ${reductionLanes}`)}
-${lines(
+${loadColumns(columns, needsGuard, 'x', `g.channels / ${reductionLanes}`)}
+${repeatLines(
   kernel,
   (kx) => `{
-    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + c * ${reductionLanes}) * g.outChannels) / ${outputLanes} + block * ${groups};
-${lines(
+    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + c * ${reductionLanes}) * g.outChannels) / ${outputLanes} + block * ${vectorsPerBlock};
+${repeatLines(
   reductionLanes,
   (k) => `    {
-${lines(groups, (c) => `let w${c} = load_w(at + ${k} * (g.outChannels / ${outputLanes}) + ${c});`)}
-${lines(tile.pixels, (p) => lines(groups, (c) => `a${p}_${c} = a${p}_${c} + ${component(`v${p * stride + kx}`, reductionLanes, k)} * w${c};`))}
+${repeatLines(vectorsPerBlock, (c) => `let w${c} = load_w(at + ${k} * (g.outChannels / ${outputLanes}) + ${c});`)}
+${repeatLines(tile.pixels, (p) => repeatLines(vectorsPerBlock, (c) => `a${p}_${c} = a${p}_${c} + ${selectComponent(`v${p * stride + kx}`, reductionLanes, k)} * w${c};`))}
     }`,
 )}
   }`,
 )}
   }
 }
-let to = ((n * g.outHeight + oy) * g.outWidth + strip * ${tile.pixels}) * (g.outChannels / ${outputLanes}) + block * ${groups};
-${stores(tile, 'g.outWidth', (p) =>
-  lines(groups, (c) => {
+let to = ((n * g.outHeight + oy) * g.outWidth + strip * ${tile.pixels}) * (g.outChannels / ${outputLanes}) + block * ${vectorsPerBlock};
+${storePixels(tile, 'g.outWidth', (p) =>
+  repeatLines(vectorsPerBlock, (c) => {
     const at = `to + ${p} * (g.outChannels / ${outputLanes}) + ${c}`
     return `store_y(${at}, a${p}_${c}${addend ? ` + load_addend(${at})` : ''});`
   }),
@@ -93,23 +102,26 @@ ${stores(tile, 'g.outWidth', (p) =>
 /** Computes dx = dy * weight, transposed [+ addend]. */
 export function convInputGradient(
   { shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>,
-  wanted: ConvTile,
+  preferredTile: ConvTile,
 ): Kernel {
   const { width, channels, outChannels, kernel, stride, pad } = shape
-  const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(outChannels, weight.offset)
-  const outputLanes = widthFor(channels)
-  const tile = tileFor(width, channels, outputLanes, wanted, stride)
+  const reductionLanes =
+    preferredTile.loadWidth === 1 ? 1 : chooseVectorWidth(outChannels, weight.offset)
+  const outputLanes = chooseVectorWidth(channels)
+  const tile = chooseTile(width, channels, outputLanes, preferredTile, stride)
   // Pixel p of the strip takes tap kx from output column (p + pad - kx) / stride, counted from the
   // strip's first one, if that is a whole number.
-  const first = Math.ceil((pad - kernel + 1) / stride)
-  const last = Math.floor((tile.pixels - 1 + pad) / stride)
-  const columnOf = (p: number, kx: number) =>
-    (p + pad - kx) % stride === 0 ? (p + pad - kx) / stride - first : null
-  const columns = last - first + 1
-  const inside = (q: number) => (q + first) * stride < tile.pixels + 2 * pad - kernel + 1
-  const guarded = (q: number) => tile.ragged || q + first < 0 || !inside(q)
+  const firstColumn = Math.ceil((pad - kernel + 1) / stride)
+  const lastColumn = Math.floor((tile.pixels - 1 + pad) / stride)
+  const findSourceColumn = (p: number, kx: number) =>
+    (p + pad - kx) % stride === 0 ? (p + pad - kx) / stride - firstColumn : null
+  const columns = lastColumn - firstColumn + 1
+  const isAlwaysInside = (column: number) =>
+    (column + firstColumn) * stride < tile.pixels + 2 * pad - kernel + 1
+  const needsGuard = (column: number) =>
+    tile.isRagged || column + firstColumn < 0 || !isAlwaysInside(column)
   const store = (p: number) =>
-    lines(tile.channels / outputLanes, (c) => {
+    repeatLines(tile.channels / outputLanes, (c) => {
       const value =
         outputLanes === 4
           ? `vec4f(${[0, 1, 2, 3].map((k) => `a${p}_${c * 4 + k}`).join(', ')})`
@@ -120,40 +132,40 @@ export function convInputGradient(
   return {
     name: 'conv input gradient',
     buffers: {
-      dy: { at: dy, as: typeOf(reductionLanes) },
-      w: { at: 'parameters', as: typeOf(reductionLanes) },
-      ...(addend && { addend: { at: addend, as: typeOf(outputLanes) } }),
-      dx: { at: dx, as: typeOf(outputLanes), writes: true },
+      dy: { memory: dy, type: vectorType(reductionLanes) },
+      w: { memory: 'parameters', type: vectorType(reductionLanes) },
+      ...(addend && { addend: { memory: addend, type: vectorType(outputLanes) } }),
+      dx: { memory: dx, type: vectorType(outputLanes), writes: true },
     },
-    integers: integersFor(shape, weight.offset, Math.ceil(width / tile.pixels)),
-    flops: convFlops(shape),
+    integers: listIntegers(shape, weight.offset, Math.ceil(width / tile.pixels)),
+    flops: countConvFlops(shape),
     threads:
       shape.batch * shape.height * Math.ceil(width / tile.pixels) * (channels / tile.channels),
     loops: [kernel / stride, outChannels / reductionLanes],
     body: `
-${placeOf(tile, 'g.channels', 'iy', 'g.height')}
-let left = strip * ${tile.pixels / stride} + ${first};
-${lines(tile.channels, (c) => lines(tile.pixels, (p) => `var a${p}_${c} = 0.0;`))}
-${columnGuards(columns, guarded, 'g.outWidth')}
+${locateThread(tile, 'g.channels', 'iy', 'g.height')}
+let left = strip * ${tile.pixels / stride} + ${firstColumn};
+${repeatLines(tile.channels, (c) => repeatLines(tile.pixels, (p) => `var a${p}_${c} = 0.0;`))}
+${guardColumns(columns, needsGuard, 'g.outWidth')}
 for (var ky = 0; ky < ${kernel}; ky++) {
   let t = iy + ${pad} - ky;
   let oy = t / ${stride};
   if (t < 0 || oy * ${stride} != t || oy >= g.outHeight) { continue; }
   let line = (n * g.outHeight + oy) * g.outWidth;
   for (var c = 0; c < g.outChannels / ${reductionLanes}; c++) {
-${columnLoads(columns, guarded, 'dy', `g.outChannels / ${reductionLanes}`)}
-${lines(
+${loadColumns(columns, needsGuard, 'dy', `g.outChannels / ${reductionLanes}`)}
+${repeatLines(
   kernel,
   (kx) => `{
     let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + block * ${tile.channels}) * g.outChannels) / ${reductionLanes} + c;
-${lines(
+${repeatLines(
   tile.channels,
   (ci) => `    {
 let w0 = load_w(at + ${ci} * (g.outChannels / ${reductionLanes}));
-${lines(tile.pixels, (p) => {
-  const q = columnOf(p, kx)
-  if (q === null) return ''
-  return `a${p}_${ci} = a${p}_${ci} + ${reductionLanes === 4 ? `dot(v${q}, w0)` : `v${q} * w0`};`
+${repeatLines(tile.pixels, (p) => {
+  const column = findSourceColumn(p, kx)
+  if (column === null) return ''
+  return `a${p}_${ci} = a${p}_${ci} + ${reductionLanes === 4 ? `dot(v${column}, w0)` : `v${column} * w0`};`
 })}
     }`,
 )}
@@ -162,29 +174,34 @@ ${lines(tile.pixels, (p) => {
   }
 }
 let to = ((n * g.height + iy) * g.width + strip * ${tile.pixels}) * (g.channels / ${outputLanes}) + block * ${tile.channels / outputLanes};
-${stores(tile, 'g.width', store)}`,
+${storePixels(tile, 'g.width', store)}`,
   }
 }
 
-function integersFor(shape: ConvShape, weight: number, strips: number): Record<string, number> {
+function listIntegers(shape: ConvShape, weight: number, strips: number): Record<string, number> {
   const { height, width, channels, outHeight, outWidth, outChannels } = shape
   return { height, width, channels, outHeight, outWidth, outChannels, weight, strips }
 }
 
-function tileFor(
+/**
+ * Prefers a number of pixels that divides the row, unless that would halve the tile. It is a
+ * multiple of `multiple`.
+ */
+function chooseTile(
   width: number,
   channels: number,
   outputLanes: 1 | 4,
-  wanted: ConvTile,
+  preferredTile: ConvTile,
   multiple: number,
 ): KernelTile {
-  const fitting = Math.min(wanted.pixels, width)
-  const even = divisorUpTo(width, fitting, multiple)
-  const pixels = even * 2 >= fitting ? even : Math.ceil(fitting / multiple) * multiple
+  const maxPixels = Math.min(preferredTile.pixels, width)
+  const evenPixels = findLargestDivisor(width, maxPixels, multiple)
+  const pixels =
+    evenPixels * 2 >= maxPixels ? evenPixels : Math.ceil(maxPixels / multiple) * multiple
   return {
     pixels,
-    channels: divisorUpTo(channels, wanted.channels, outputLanes),
-    ragged: width % pixels !== 0,
+    channels: findLargestDivisor(channels, preferredTile.channels, outputLanes),
+    isRagged: width % pixels !== 0,
   }
 }
 
@@ -192,43 +209,47 @@ function tileFor(
  * Computes the `block` of channels, the `strip` of a row, the row (whose name is `y`) and the image
  * `n` of invocation i.
  */
-const placeOf = (tile: KernelTile, channels: string, y: string, height: string) => `
+const locateThread = (tile: KernelTile, channels: string, rowName: string, height: string) => `
 let blocks = ${channels} / ${tile.channels};
 let block = i % blocks;
 let strip = (i / blocks) % g.strips;
-let ${y} = (i / blocks / g.strips) % ${height};
+let ${rowName} = (i / blocks / g.strips) % ${height};
 let n = i / blocks / g.strips / ${height};`
 
 /**
  * For columns that can be outside the row, computes where to load instead, and a factor of zero or
  * one.
  */
-function columnGuards(columns: number, guarded: (q: number) => boolean, width: string): string {
-  return lines(columns, (q) =>
-    guarded(q)
-      ? `let from${q} = clamp(left + ${q}, 0, ${width} - 1); let inside${q} = select(0.0, 1.0, from${q} == left + ${q});`
-      : `let from${q} = left + ${q};`,
+function guardColumns(
+  columns: number,
+  needsGuard: (column: number) => boolean,
+  width: string,
+): string {
+  return repeatLines(columns, (column) =>
+    needsGuard(column)
+      ? `let from${column} = clamp(left + ${column}, 0, ${width} - 1); let inside${column} = select(0.0, 1.0, from${column} == left + ${column});`
+      : `let from${column} = left + ${column};`,
   )
 }
 
-function columnLoads(
+function loadColumns(
   columns: number,
-  guarded: (q: number) => boolean,
+  needsGuard: (column: number) => boolean,
   buffer: string,
   perPixel: string,
 ): string {
-  return lines(columns, (q) => {
-    const load = `load_${buffer}((line + from${q}) * (${perPixel}) + c)`
-    return `let v${q} = ${guarded(q) ? `inside${q} * ${load}` : load};`
+  return repeatLines(columns, (column) => {
+    const load = `load_${buffer}((line + from${column}) * (${perPixel}) + c)`
+    return `let v${column} = ${needsGuard(column) ? `inside${column} * ${load}` : load};`
   })
 }
 
-function stores(
-  { pixels, ragged }: KernelTile,
+function storePixels(
+  { pixels, isRagged }: KernelTile,
   width: string,
   store: (p: number) => string,
 ): string {
-  return lines(pixels, (p) =>
-    ragged ? `if (strip * ${pixels} + ${p} < ${width}) {\n${store(p)}\n}` : store(p),
+  return repeatLines(pixels, (p) =>
+    isRagged ? `if (strip * ${pixels} + ${p} < ${width}) {\n${store(p)}\n}` : store(p),
   )
 }

@@ -1,3 +1,9 @@
+/*
+ * WGSL for the softmax cross-entropy with label smoothing, and its gradient (../kernel.ts explains
+ * the names in shaders). `logits` is [rows, classes]. `results` has three floats for each row: its
+ * loss, the predicted class, and that class's probability.
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
@@ -13,14 +19,14 @@ export function crossEntropy({
   results,
   dLogits,
 }: OperationOf<'cross-entropy'>): Kernel {
-  const others = smoothing / classes
+  const otherClassTarget = smoothing / classes
   return {
     name: 'cross-entropy',
     buffers: {
-      logits: { at: logits, as: 'f32' },
-      labels: { at: 'labels', as: 'u32' },
-      results: { at: results, as: 'f32', writes: true },
-      ...(dLogits && { dLogits: { at: dLogits, as: 'f32', writes: true as const } }),
+      logits: { memory: logits, type: 'f32' },
+      labels: { memory: 'labels', type: 'u32' },
+      results: { memory: results, type: 'f32', writes: true },
+      ...(dLogits && { dLogits: { memory: dLogits, type: 'f32', writes: true as const } }),
     },
     integers: { classes },
     threads: rows,
@@ -39,7 +45,7 @@ store_results(i * 3 + 2, 1.0 / sum);
 ${
   dLogits
     ? `for (var c = 0; c < g.classes; c++) {
-  let target_ = select(f32(${others}), f32(${1 - smoothing + others}), c == label);
+  let target_ = select(f32(${otherClassTarget}), f32(${1 - smoothing + otherClassTarget}), c == label);
   store_dLogits(base + c, (exp(load_logits(base + c) - largest) / sum - target_) / f32(g.threads));
 }`
     : ''

@@ -1,16 +1,22 @@
+/*
+ * WGSL for a language model's embedding, y = token[x] + position, and its gradient (../kernel.ts
+ * explains the names in shaders). x is [batch, rows] and has token ids as floats; y is [batch,
+ * rows, columns].
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 export function embedding({ shape, token, position, x, y }: OperationOf<'embedding'>): Kernel {
   const { rows, columns } = shape
-  const width = widthFor(columns, token.offset, position.offset)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(columns, token.offset, position.offset)
+  const type = vectorType(width)
   return {
     name: 'embedding',
     buffers: {
-      x: { at: x, as: 'f32' },
-      parameters: { at: 'parameters', as },
-      y: { at: y, as, writes: true },
+      x: { memory: x, type: 'f32' },
+      parameters: { memory: 'parameters', type },
+      y: { memory: y, type, writes: true },
     },
     integers: {
       perImage: (rows * columns) / width,
@@ -37,14 +43,14 @@ export function embeddingGradient({
   dy,
 }: OperationOf<'embedding-gradient'>): Kernel[] {
   const { batch, rows, columns } = shape
-  const width = widthFor(columns, token.offset, position.offset)
-  const as = typeOf(width)
-  const tokens: Kernel = {
+  const width = chooseVectorWidth(columns, token.offset, position.offset)
+  const type = vectorType(width)
+  const tokenKernel: Kernel = {
     name: 'token gradient',
     buffers: {
-      x: { at: x, as: 'f32' },
-      dy: { at: dy, as },
-      gradient: { at: 'gradient', as, writes: true },
+      x: { memory: x, type: 'f32' },
+      dy: { memory: dy, type },
+      gradient: { memory: 'gradient', type, writes: true },
     },
     integers: { rows: batch * rows, columns: columns / width, token: token.offset / width },
     threads: token.size / width,
@@ -52,20 +58,20 @@ export function embeddingGradient({
     body: `
 let own = f32(i / g.columns);
 let column = i % g.columns;
-var sum = ${as}();
+var sum = ${type}();
 for (var row = 0; row < g.rows; row++) { if (load_x(row) == own) { sum = sum + load_dy(row * g.columns + column); } }
 store_gradient(g.token + i, sum);`,
   }
-  const positions: Kernel = {
+  const positionKernel: Kernel = {
     name: 'position gradient',
-    buffers: { dy: { at: dy, as }, gradient: { at: 'gradient', as, writes: true } },
+    buffers: { dy: { memory: dy, type }, gradient: { memory: 'gradient', type, writes: true } },
     integers: { batch, position: position.offset / width },
     threads: position.size / width,
     loops: [batch],
     body: `
-var sum = ${as}();
+var sum = ${type}();
 for (var n = 0; n < g.batch; n++) { sum = sum + load_dy(n * g.threads + i); }
 store_gradient(g.position + i, sum);`,
   }
-  return [tokens, positions]
+  return [tokenKernel, positionKernel]
 }

@@ -1,8 +1,23 @@
-import { type ConvShape, convFlops, type OperationOf } from '../../../plan/operations.ts'
-import { divisorUpTo } from '../../parts.ts'
-import { arrayOf, component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
+/*
+ * WGSL for the gradient of a convolution's filter (../kernel.ts explains the names in shaders). It
+ * is a sum over all pixels of the batch, so the image rows are divided into *slices*, whose sums a
+ * later dispatch adds up in a fixed order (split-K). An *item* is one row of the filter, for a
+ * block of input channels and a block of output channels, over one slice. Its accumulators are
+ * sum0, sum1, ..., in the order [kernelX, input channel, output vector].
+ */
+
+import { type ConvShape, countConvFlops, type OperationOf } from '../../../plan/operations.ts'
+import { findLargestDivisor } from '../../parts.ts'
+import {
+  arrayType,
+  chooseVectorWidth,
+  type Kernel,
+  repeatLines,
+  selectComponent,
+  vectorType,
+} from '../kernel.ts'
 import type { FilterTile } from '../tiles.ts'
-import type { Slices } from './workgroups/slices.ts'
+import type { GradientSlices } from './workgroups/slices.ts'
 
 /**
  * Computes the gradient of a convolution's weights. Each thread sums one kernel row of a block of
@@ -11,167 +26,191 @@ import type { Slices } from './workgroups/slices.ts'
  */
 export function convFilterGradient(
   operation: OperationOf<'conv-filter-gradient'>,
-  wanted: FilterTile,
+  preferredTile: FilterTile,
 ): Kernel[] {
   const { weight } = operation
-  const { common, slices, outputLanes, sums, placeOf, accumulate } = layOf(operation, wanted)
-  const { buffers, integers } = common
-  const straight = slices === 1
-  const partial: Kernel = {
-    ...common,
+  const { commonFields, slices, outputLanes, accumulatorCount, locateSum, accumulate } =
+    describeItems(operation, preferredTile)
+  const { buffers, integers } = commonFields
+  const hasOneSlice = slices === 1
+  const sliceKernel: Kernel = {
+    ...commonFields,
     buffers: {
       ...buffers,
-      out: { at: straight ? 'gradient' : 'partial', as: typeOf(outputLanes), writes: true },
+      out: {
+        memory: hasOneSlice ? 'gradient' : 'partial',
+        type: vectorType(outputLanes),
+        writes: true,
+      },
     },
-    integers: { ...integers, size: weight.size, offset: straight ? weight.offset : 0 },
-    partial: straight ? 0 : slices * weight.size,
+    integers: { ...integers, size: weight.size, offset: hasOneSlice ? weight.offset : 0 },
+    partial: hasOneSlice ? 0 : slices * weight.size,
     body: `${accumulate('0', 1)}
-${lines(sums, (s) => `store_out(to + ${placeOf(`${s}`)}, sum${s});`)}`,
+${repeatLines(accumulatorCount, (s) => `store_out(to + ${locateSum(`${s}`)}, sum${s});`)}`,
   }
-  return straight
-    ? [partial]
-    : [partial, sumSlices('sum of slices', weight.offset, weight.size, slices)]
+  return hasOneSlice
+    ? [sliceKernel]
+    : [sliceKernel, sumSlices('sum of slices', weight.offset, weight.size, slices)]
 }
 
 /**
- * On hardware, this many threads share the rows of a slice, and a workgroup computes TEAMS slices.
+ * On hardware, a *team* of threads shares the rows of one item, and a workgroup has several teams.
  */
-const PARTS = 8
-const TEAMS = 16
-const LANES = PARTS * TEAMS
+const THREADS_PER_TEAM = 8
+const TEAMS_PER_WORKGROUP = 16
+const LANES = THREADS_PER_TEAM * TEAMS_PER_WORKGROUP
 /**
  * Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory
  * with a single thread, so more costs them time.
  */
-const EXCHANGED = 2
+const SUMS_PER_EXCHANGE = 2
 
 /**
  * Threads skip the rows of dy whose taps are outside the image. With this little padding, those of
  * kernel row `pad` skip none, and can sum the bias.
  */
-export const sumsBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
+export const canSumBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
 
 /**
- * Does the same for hardware. In a workgroup, several threads share the rows of each slice, which
- * leaves fewer slices for the step's last dispatch to add up. It also computes the gradient of a
- * bias.
+ * Computes the gradient on hardware. A team shares the rows of each slice, which leaves fewer
+ * slices for the step's last dispatch to add up. It also computes the gradient of a bias.
  */
-export function sharedFilterGradient(
+export function workgroupFilterGradient(
   operation: OperationOf<'conv-filter-gradient'>,
-  wanted: FilterTile,
-  all: Slices,
+  preferredTile: FilterTile,
+  allSlices: GradientSlices,
 ): Kernel {
   const { shape, weight, bias } = operation
-  const { common, slices, outputLanes, sums, biasSums, placeOf, accumulate } = layOf(
-    operation,
-    wanted,
-    PARTS,
-  )
-  const { buffers, integers, threads, loops } = common
-  const as = typeOf(outputLanes)
-  const own = all.reserve(weight, slices)
-  const ofBias = bias && biasSums > 0 ? all.reserve(bias, slices) : null
+  const {
+    commonFields,
+    slices,
+    outputLanes,
+    accumulatorCount,
+    biasAccumulatorCount,
+    locateSum,
+    accumulate,
+  } = describeItems(operation, preferredTile, THREADS_PER_TEAM)
+  const { buffers, integers, threads, loops } = commonFields
+  const type = vectorType(outputLanes)
+  const weightSlices = allSlices.reserve(weight, slices)
+  const biasSlices = bias && biasAccumulatorCount > 0 ? allSlices.reserve(bias, slices) : null
   /**
    * Adds up name0, name1, ... over the threads of a slice, which then have one total each to store.
    * `store` gets the number of the sum that is in `total`.
    */
-  const exchange = (name: string, count: number, store: (number: string) => string) =>
-    lines(Math.ceil(count / PARTS), (round) => {
-      const first = round * PARTS
-      const many = Math.min(PARTS, count - first)
-      const turn = (t: number) => `workgroupBarrier();
-${lines(Math.min(EXCHANGED, many - t * EXCHANGED), (s) => `kept[${s}][part][team] = ${name}${first + t * EXCHANGED + s};`)}
+  const reduceOverTeam = (name: string, count: number, store: (sumIndex: string) => string) =>
+    repeatLines(Math.ceil(count / THREADS_PER_TEAM), (round) => {
+      const first = round * THREADS_PER_TEAM
+      const sumCount = Math.min(THREADS_PER_TEAM, count - first)
+      const exchangeSums = (t: number) => `workgroupBarrier();
+${repeatLines(Math.min(SUMS_PER_EXCHANGE, sumCount - t * SUMS_PER_EXCHANGE), (s) => `kept[${s}][part][team] = ${name}${first + t * SUMS_PER_EXCHANGE + s};`)}
 workgroupBarrier();
-if (part / ${EXCHANGED} == ${t}) { total = ${Array.from({ length: PARTS }, (_, p) => `kept[part % ${EXCHANGED}][${p}][team]`).join(' + ')}; }`
+if (part / ${SUMS_PER_EXCHANGE} == ${t}) { total = ${Array.from({ length: THREADS_PER_TEAM }, (_, p) => `kept[part % ${SUMS_PER_EXCHANGE}][${p}][team]`).join(' + ')}; }`
       return `{
-var total = ${as}();
-${lines(Math.ceil(many / EXCHANGED), turn)}
-if (i < g.items && part < ${many}) { ${store(`(part + ${first})`)} }
+var total = ${type}();
+${repeatLines(Math.ceil(sumCount / SUMS_PER_EXCHANGE), exchangeSums)}
+if (i < g.items && part < ${sumCount}) { ${store(`(part + ${first})`)} }
 }`
     })
   return {
-    ...common,
-    buffers: { ...buffers, out: { at: 'slices', as, writes: true, floats: slices * weight.size } },
+    ...commonFields,
+    buffers: {
+      ...buffers,
+      out: { memory: 'slices', type, writes: true, floats: slices * weight.size },
+    },
     integers: {
       ...integers,
-      size: own.stride,
-      offset: own.at,
+      size: weightSlices.stride,
+      offset: weightSlices.start,
       items: threads,
-      ...(ofBias && { biases: ofBias.at / outputLanes, biasStride: ofBias.stride / outputLanes }),
+      ...(biasSlices && {
+        biases: biasSlices.start / outputLanes,
+        biasStride: biasSlices.stride / outputLanes,
+      }),
     },
-    threads: Math.ceil(threads / TEAMS) * LANES,
-    workgroup: { size: LANES, shared: { kept: arrayOf(as, EXCHANGED, PARTS, TEAMS) } },
-    loops: [Math.ceil(loops[0] / PARTS), loops[1]],
+    threads: Math.ceil(threads / TEAMS_PER_WORKGROUP) * LANES,
+    workgroup: {
+      size: LANES,
+      shared: { kept: arrayType(type, SUMS_PER_EXCHANGE, THREADS_PER_TEAM, TEAMS_PER_WORKGROUP) },
+    },
+    loops: [Math.ceil(loops[0] / THREADS_PER_TEAM), loops[1]],
     body: `
-let team = lane % ${TEAMS};
-let i = group * ${TEAMS} + team;
-let part = lane / ${TEAMS};
-${accumulate('part', PARTS)}
-${exchange('sum', sums, (number) => `store_out(to + ${placeOf(number)}, total);`)}
-${exchange('bias', biasSums, (number) => `if (inBlock == 0 && ky == ${shape.pad}) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasSums} + ${number}, total); }`)}`,
+let team = lane % ${TEAMS_PER_WORKGROUP};
+let i = group * ${TEAMS_PER_WORKGROUP} + team;
+let part = lane / ${TEAMS_PER_WORKGROUP};
+${accumulate('part', THREADS_PER_TEAM)}
+${reduceOverTeam('sum', accumulatorCount, (sumIndex) => `store_out(to + ${locateSum(sumIndex)}, total);`)}
+${reduceOverTeam('bias', biasAccumulatorCount, (sumIndex) => `if (inBlock == 0 && ky == ${shape.pad}) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasAccumulatorCount} + ${sumIndex}, total); }`)}`,
   }
 }
 
 /**
  * Returns what both kernels have in common.
- * @param parts number of threads that share the rows of a slice
+ * @param threadsPerSlice number of threads that share the rows of a slice
  */
-function layOf(
+function describeItems(
   { shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>,
-  wanted: FilterTile,
-  parts = 1,
+  preferredTile: FilterTile,
+  threadsPerSlice = 1,
 ) {
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } =
     shape
-  const inWidth = widthFor(channels)
-  const outputLanes = widthFor(outChannels, weight.offset)
-  const block = divisorUpTo(
+  const inputWidth = chooseVectorWidth(channels)
+  const outputLanes = chooseVectorWidth(outChannels, weight.offset)
+  const inBlockSize = findLargestDivisor(
     channels,
-    kernel === 1 ? wanted.denseChannels : wanted.channels,
-    inWidth,
+    kernel === 1 ? preferredTile.denseChannels : preferredTile.channels,
+    inputWidth,
   )
-  const co = divisorUpTo(outChannels, wanted.outChannels, outputLanes)
-  const groups = co / outputLanes
-  const pixels = Math.min(wanted.pixels, outWidth)
-  const ragged = outWidth % pixels !== 0
+  const outBlockSize = findLargestDivisor(outChannels, preferredTile.outChannels, outputLanes)
+  const outVectors = outBlockSize / outputLanes
+  const pixels = Math.min(preferredTile.pixels, outWidth)
+  const isRagged = outWidth % pixels !== 0
   const columns = (pixels - 1) * stride + kernel
-  const guarded = (q: number) => ragged || q < pad || q >= columns - pad
+  const needsGuard = (q: number) => isRagged || q < pad || q >= columns - pad
 
-  const tiles = kernel * (channels / block) * (outChannels / co)
+  const tiles = kernel * (channels / inBlockSize) * (outChannels / outBlockSize)
   const rows = batch * outHeight
   const rowsPerSlice = Math.ceil(
-    rows / Math.max(1, Math.min(Math.ceil(rows / parts), Math.floor(wanted.threads / tiles))),
+    rows /
+      Math.max(
+        1,
+        Math.min(Math.ceil(rows / threadsPerSlice), Math.floor(preferredTile.threads / tiles)),
+      ),
   )
   const slices = Math.ceil(rows / rowsPerSlice)
-  const sums = kernel * block * groups
-  const biasSums = parts > 1 && bias && sumsBias(shape) ? groups : 0
+  const accumulatorCount = kernel * inBlockSize * outVectors
+  const biasAccumulatorCount = threadsPerSlice > 1 && bias && canSumBias(shape) ? outVectors : 0
   return {
-    common: {
+    commonFields: {
       name: 'conv filter gradient',
-      buffers: { x: { at: x, as: typeOf(inWidth) }, dy: { at: dy, as: typeOf(outputLanes) } },
+      buffers: {
+        x: { memory: x, type: vectorType(inputWidth) },
+        dy: { memory: dy, type: vectorType(outputLanes) },
+      },
       integers: { height, width, channels, outHeight, outWidth, outChannels, rows, rowsPerSlice },
-      flops: convFlops(shape),
+      flops: countConvFlops(shape),
       threads: tiles * slices,
       loops: [rowsPerSlice, outWidth / pixels],
     },
     slices,
     outputLanes,
-    sums,
-    biasSums,
+    accumulatorCount,
+    biasAccumulatorCount,
     /** Returns where the sum with this number goes, relative to the thread's first one. */
-    placeOf: (sum: string) =>
-      `(${sum} / ${groups * block} * g.channels + ${sum} / ${groups} % ${block}) * (g.outChannels / ${outputLanes}) + ${sum} % ${groups}`,
+    locateSum: (sum: string) =>
+      `(${sum} / ${outVectors * inBlockSize} * g.channels + ${sum} / ${outVectors} % ${inBlockSize}) * (g.outChannels / ${outputLanes}) + ${sum} % ${outVectors}`,
     /** Sums every `step`-th row in the slice of item i, from `first` on. */
     accumulate: (first: string, step: number) => `
-let outBlocks = g.outChannels / ${co};
-let inBlocks = g.channels / ${block};
+let outBlocks = g.outChannels / ${outBlockSize};
+let inBlocks = g.channels / ${inBlockSize};
 let outBlock = i % outBlocks;
 let inBlock = (i / outBlocks) % inBlocks;
 let ky = (i / outBlocks / inBlocks) % ${kernel};
 let slice = i / outBlocks / inBlocks / ${kernel};
-let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${block}) * g.outChannels) / ${outputLanes} + outBlock * ${groups};
-${lines(sums, (s) => `var sum${s} = ${typeOf(outputLanes)}();`)}
-${lines(biasSums, (c) => `var bias${c} = ${typeOf(outputLanes)}();`)}
+let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${inBlockSize}) * g.outChannels) / ${outputLanes} + outBlock * ${outVectors};
+${repeatLines(accumulatorCount, (s) => `var sum${s} = ${vectorType(outputLanes)}();`)}
+${repeatLines(biasAccumulatorCount, (c) => `var bias${c} = ${vectorType(outputLanes)}();`)}
 for (var r = slice * g.rowsPerSlice + ${first}; r < min((slice + 1) * g.rowsPerSlice, g.rows); r += ${step}) {
   let n = r / g.outHeight;
   let iy = (r % g.outHeight) * ${stride} + ky - ${pad};
@@ -179,24 +218,32 @@ for (var r = slice * g.rowsPerSlice + ${first}; r < min((slice + 1) * g.rowsPerS
   let line = (n * g.height + iy) * g.width;
   for (var ox = 0; ox < g.outWidth; ox += ${pixels}) {
     let left = ox * ${stride} - ${pad};
-${lines(columns, (q) => {
-  const from = guarded(q) ? `clamp(left + ${q}, 0, g.width - 1)` : `(left + ${q})`
-  const factor = guarded(q) ? `select(0.0, 1.0, ${from} == left + ${q}) * ` : ''
-  return lines(
-    block / inWidth,
+${repeatLines(columns, (q) => {
+  const from = needsGuard(q) ? `clamp(left + ${q}, 0, g.width - 1)` : `(left + ${q})`
+  const factor = needsGuard(q) ? `select(0.0, 1.0, ${from} == left + ${q}) * ` : ''
+  return repeatLines(
+    inBlockSize / inputWidth,
     (k) =>
-      `let x${q}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inWidth}) + inBlock * ${block / inWidth} + ${k});`,
+      `let x${q}_${k} = ${factor}load_x((line + ${from}) * (g.channels / ${inputWidth}) + inBlock * ${inBlockSize / inputWidth} + ${k});`,
   )
 })}
-${lines(pixels, (p) => {
-  const at = ragged ? `min(ox + ${p}, g.outWidth - 1)` : `(ox + ${p})`
-  const factor = ragged ? `select(0.0, 1.0, ox + ${p} < g.outWidth) * ` : ''
+${repeatLines(pixels, (p) => {
+  const at = isRagged ? `min(ox + ${p}, g.outWidth - 1)` : `(ox + ${p})`
+  const factor = isRagged ? `select(0.0, 1.0, ox + ${p} < g.outWidth) * ` : ''
   return `{
-${lines(groups, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${outputLanes}) + outBlock * ${groups} + ${c});`)}
-${lines(biasSums, (c) => `bias${c} = bias${c} + d${c};`)}
-${lines(sums, (s) => {
-  const [kx, k, c] = [Math.floor(s / groups / block), Math.floor(s / groups) % block, s % groups]
-  const value = component(`x${p * stride + kx}_${Math.floor(k / inWidth)}`, inWidth, k % inWidth)
+${repeatLines(outVectors, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${outputLanes}) + outBlock * ${outVectors} + ${c});`)}
+${repeatLines(biasAccumulatorCount, (c) => `bias${c} = bias${c} + d${c};`)}
+${repeatLines(accumulatorCount, (s) => {
+  const [kx, k, c] = [
+    Math.floor(s / outVectors / inBlockSize),
+    Math.floor(s / outVectors) % inBlockSize,
+    s % outVectors,
+  ]
+  const value = selectComponent(
+    `x${p * stride + kx}_${Math.floor(k / inputWidth)}`,
+    inputWidth,
+    k % inputWidth,
+  )
   return `sum${s} = sum${s} + ${value} * d${c};`
 })}
 }`
@@ -208,18 +255,18 @@ ${lines(sums, (s) => {
 
 /** Computes gradient[offset + j] = sum over slices of partial[slice * size + j]. */
 export function sumSlices(name: string, offset: number, size: number, slices: number): Kernel {
-  const width = widthFor(offset, size)
+  const width = chooseVectorWidth(offset, size)
   return {
     name,
     buffers: {
-      partial: { at: 'partial', as: typeOf(width) },
-      gradient: { at: 'gradient', as: typeOf(width), writes: true },
+      partial: { memory: 'partial', type: vectorType(width) },
+      gradient: { memory: 'gradient', type: vectorType(width), writes: true },
     },
     integers: { offset: offset / width, slices },
     threads: size / width,
     loops: [slices],
     body: `
-var sum = ${typeOf(width)}();
+var sum = ${vectorType(width)}();
 for (var slice = 0; slice < g.slices; slice++) { sum = sum + load_partial(slice * g.threads + i); }
 store_gradient(g.offset + i, sum);`,
   }

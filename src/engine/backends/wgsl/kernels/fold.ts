@@ -1,21 +1,23 @@
 /*
- * BatchNorm with constant statistics as a part of its convolution. `Fold` in plan/operations.ts has
- * the formulas.
+ * WGSL that folds a frozen BatchNorm into the convolution before it, and turns the folded filter's
+ * gradient into those of filter, scale and bias (../kernel.ts explains the names in shaders).
+ * `Fold` in plan/operations.ts has the formulas. The filter is read as [rows, channels], and
+ * `shift` is the convolution's own bias.
  */
 
 import type { Fold, Operation } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
 /** number of a filter's rows that one thread adds up */
-const CHUNK = 16
+const ROWS_PER_THREAD = 16
 
-const given = {
-  parameters: { at: 'parameters', as: 'f32' },
-  state: { at: 'state', as: 'f32' },
+const inputBuffers = {
+  parameters: { memory: 'parameters', type: 'f32' },
+  state: { memory: 'state', type: 'f32' },
 } as const
-const gradient = { at: 'gradient', as: 'f32', writes: true } as const
+const gradientBuffer = { memory: 'gradient', type: 'f32', writes: true } as const
 
-function integersOf({ filter, shift, scale, bias, mean, variance }: Fold) {
+function listIntegers({ filter, shift, scale, bias, mean, variance }: Fold) {
   const rows = filter.size / scale.size
   const offsets = {
     weights: filter.offset,
@@ -28,12 +30,12 @@ function integersOf({ filter, shift, scale, bias, mean, variance }: Fold) {
     ...offsets,
     shift: shift?.offset ?? 0,
     rows,
-    chunks: Math.ceil(rows / CHUNK),
+    chunks: Math.ceil(rows / ROWS_PER_THREAD),
     channels: scale.size,
   }
 }
 
-const ofChannel = ({ epsilon, shift }: Fold) => `
+const channelPrologue = ({ epsilon, shift }: Fold) => `
 let c = i % g.channels;
 let mean = load_state(g.mean + c)${shift ? ' - load_parameters(g.shift + c)' : ''};
 let inverse = 1.0 / sqrt(load_state(g.variance + c) + ${epsilon});
@@ -41,29 +43,33 @@ let factor = load_parameters(g.scale + c) * inverse;`
 
 export const fold = (operation: Fold): Kernel => ({
   name: 'fold',
-  buffers: { ...given, folded: { at: 'folded', as: 'f32', writes: true } },
-  integers: integersOf(operation),
+  buffers: { ...inputBuffers, folded: { memory: 'folded', type: 'f32', writes: true } },
+  integers: listIntegers(operation),
   threads: operation.filter.size,
-  body: `${ofChannel(operation)}
+  body: `${channelPrologue(operation)}
 store_folded(g.weights + i, factor * load_parameters(g.weights + i));
 if (i == c) { store_folded(g.bias + c, load_parameters(g.bias + c) - factor * mean); }`,
 })
 
 export function foldGradient(operation: Fold): Kernel[] {
-  const integers = integersOf(operation)
+  const integers = listIntegers(operation)
   const { chunks, channels } = integers
   return [
     {
       name: 'folded filter gradient',
-      buffers: { ...given, gradient, partial: { at: 'partial', as: 'f32', writes: true } },
+      buffers: {
+        ...inputBuffers,
+        gradient: gradientBuffer,
+        partial: { memory: 'partial', type: 'f32', writes: true },
+      },
       integers,
       threads: chunks * channels,
-      loops: [CHUNK],
+      loops: [ROWS_PER_THREAD],
       partial: chunks * channels,
-      body: `${ofChannel(operation)}
-let first = i / g.channels * ${CHUNK};
+      body: `${channelPrologue(operation)}
+let first = i / g.channels * ${ROWS_PER_THREAD};
 var sum = 0.0;
-for (var row = first; row < min(first + ${CHUNK}, g.rows); row++) {
+for (var row = first; row < min(first + ${ROWS_PER_THREAD}, g.rows); row++) {
   let at = g.weights + row * g.channels + c;
   let d = load_gradient(at);
   sum += d * load_parameters(at);
@@ -73,11 +79,15 @@ store_partial(i, sum);`,
     },
     {
       name: 'folded scale gradient',
-      buffers: { ...given, gradient, partial: { at: 'partial', as: 'f32' } },
+      buffers: {
+        ...inputBuffers,
+        gradient: gradientBuffer,
+        partial: { memory: 'partial', type: 'f32' },
+      },
       integers,
       threads: channels,
       loops: [chunks],
-      body: `${ofChannel(operation)}
+      body: `${channelPrologue(operation)}
 var sum = 0.0;
 for (var k = 0; k < g.chunks; k++) { sum += load_partial(k * g.channels + c); }
 store_gradient(g.scale + c, inverse * (sum - mean * load_gradient(g.bias + c)));
@@ -87,13 +97,17 @@ ${operation.shift ? 'store_gradient(g.shift + c, factor * load_gradient(g.bias +
 }
 
 /** Lets any kernel of a convolution apply the ReLU, or its gradient, while it stores its result. */
-export function withRelu(kernel: Kernel, operation: Operation): Kernel {
+export function fuseRelu(kernel: Kernel, operation: Operation): Kernel {
   const mask = operation.op === 'conv-input-gradient' && operation.mask
   if (!mask && !(operation.op === 'conv' && operation.relu)) return kernel
   const [[name, result]] = Object.entries(kernel.buffers).filter(([, { writes }]) => writes)
-  const gated = { [name]: { ...result, gate: mask ? 'load_mask(at)' : 'value' } }
+  const gatedResult = { [name]: { ...result, gate: mask ? 'load_mask(at)' : 'value' } }
   return {
     ...kernel,
-    buffers: { ...kernel.buffers, ...gated, ...(mask && { mask: { at: mask, as: result.as } }) },
+    buffers: {
+      ...kernel.buffers,
+      ...gatedResult,
+      ...(mask && { mask: { memory: mask, type: result.type } }),
+    },
   }
 }

@@ -1,9 +1,16 @@
+/*
+ * WGSL for GroupNorm and EvoNorm and their gradients, without workgroup memory (../kernel.ts
+ * explains the names in shaders). channel-norm.ts sums chunks of positions, and applies the
+ * coefficients. In between, one thread for each group of each image combines the chunks.
+ * `statistics` is [batch, groups, 2], with the mean and the inverse deviation.
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 import {
   channelMoments,
   channelProducts,
-  chunkingOf,
+  divideIntoChunks,
   normalize,
   normGradient,
 } from './channel-norm.ts'
@@ -16,16 +23,16 @@ export function groupNorm(operation: OperationOf<'group-norm'>, chunk: number): 
   const { shape, groups, epsilon, scale, statistics } = operation
   const { batch, positions, channels } = shape
   const perGroup = channels / groups
-  const chunking = chunkingOf(shape, chunk)
+  const chunking = divideIntoChunks(shape, chunk)
   return [
     channelMoments(operation, chunking),
     {
       name: 'group moments',
       buffers: {
-        partial: { at: 'partial', as: 'f32' },
-        parameters: { at: 'parameters', as: 'f32' },
-        statistics: { at: statistics, as: 'f32', writes: true },
-        coefficients: { at: 'coefficients', as: 'f32', writes: true },
+        partial: { memory: 'partial', type: 'f32' },
+        parameters: { memory: 'parameters', type: 'f32' },
+        statistics: { memory: statistics, type: 'f32', writes: true },
+        coefficients: { memory: 'coefficients', type: 'f32', writes: true },
       },
       integers: { positions, ...chunking, channels, groups, perGroup, scale: scale.offset },
       threads: batch * groups,
@@ -72,16 +79,16 @@ export function groupNormGradient(
   const { shape, groups, scale, bias, statistics } = operation
   const { batch, positions, channels } = shape
   const perGroup = channels / groups
-  const chunking = chunkingOf(shape, chunk)
+  const chunking = divideIntoChunks(shape, chunk)
   return [
     channelProducts(operation, chunking, batch, groups),
     {
       name: 'group products',
       buffers: {
-        partial: { at: 'partial', as: 'f32' },
-        parameters: { at: 'parameters', as: 'f32' },
-        statistics: { at: statistics, as: 'f32' },
-        coefficients: { at: 'coefficients', as: 'f32', writes: true },
+        partial: { memory: 'partial', type: 'f32' },
+        parameters: { memory: 'parameters', type: 'f32' },
+        statistics: { memory: statistics, type: 'f32' },
+        coefficients: { memory: 'coefficients', type: 'f32', writes: true },
       },
       integers: {
         positions,
@@ -127,8 +134,8 @@ for (var c = first; c < first + g.perGroup; c++) {
     {
       name: 'scale and bias gradient',
       buffers: {
-        coefficients: { at: 'coefficients', as: 'f32' },
-        gradient: { at: 'gradient', as: 'f32', writes: true },
+        coefficients: { memory: 'coefficients', type: 'f32' },
+        gradient: { memory: 'gradient', type: 'f32', writes: true },
       },
       integers: { batch, channels, scale: scale.offset, bias: bias.offset },
       threads: channels,

@@ -1,5 +1,11 @@
+/*
+ * WGSL for the layers that prepare images (../kernel.ts explains the names in shaders): cropping,
+ * mirroring and normalizing their bytes; whitening; and resizing. Images are [batch, height, width,
+ * channels].
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, lines } from '../kernel.ts'
+import { type Kernel, repeatLines } from '../kernel.ts'
 
 /**
  * Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and
@@ -12,10 +18,10 @@ export function images({
   return {
     name: 'images',
     buffers: {
-      pixels: { at: 'pixels', as: 'u32' },
-      crops: { at: 'crops', as: 'i32' },
-      table: { at: 'table', as: 'f32' },
-      x: { at: x, as: 'f32', writes: true },
+      pixels: { memory: 'pixels', type: 'u32' },
+      crops: { memory: 'crops', type: 'i32' },
+      table: { memory: 'table', type: 'f32' },
+      x: { memory: x, type: 'f32', writes: true },
     },
     integers: {},
     threads: batch * height * width,
@@ -51,9 +57,9 @@ export function whiten({
   return {
     name: 'whiten',
     buffers: {
-      x: { at: x, as: 'f32' },
-      filters: { at: 'state', as: 'f32', floats: filters.size },
-      y: { at: y, as: 'vec4f', writes: true },
+      x: { memory: x, type: 'f32' },
+      filters: { memory: 'state', type: 'f32', floats: filters.size },
+      y: { memory: y, type: 'vec4f', writes: true },
     },
     integers: { filters: filters.offset },
     threads: batch * height * width * vectors,
@@ -84,10 +90,11 @@ export function resize({
   x,
   y,
 }: OperationOf<'resize'>): Kernel {
-  const vector = (values: number[]) => `vec3f(${values.map((value) => value.toExponential())})`
+  const toVectorLiteral = (values: number[]) =>
+    `vec3f(${values.map((value) => value.toExponential())})`
   return {
     name: 'resize',
-    buffers: { x: { at: x, as: 'f32' }, y: { at: y, as: 'f32', writes: true } },
+    buffers: { x: { memory: x, type: 'f32' }, y: { memory: y, type: 'f32', writes: true } },
     integers: {},
     threads: batch * side * side,
     body: `
@@ -100,7 +107,7 @@ for (var tap = 0; tap < 16; tap++) {
   let at = ((i / ${side * side} * ${height} + clamp(place.y, 0, ${height - 1})) * ${width} + clamp(place.x, 0, ${width - 1})) * ${channels};
   sum += weights.x * weights.y * vec3f(${factors.map((_, c) => `load_x(at + ${c % channels})`)});
 }
-let pixel = sum * ${vector(factors)} + ${vector(offsets)};
-${lines(3, (c) => `store_y(i * 3 + ${c}, pixel[${c}]);`)}`,
+let pixel = sum * ${toVectorLiteral(factors)} + ${toVectorLiteral(offsets)};
+${repeatLines(3, (c) => `store_y(i * 3 + ${c}, pixel[${c}]);`)}`,
   }
 }

@@ -1,20 +1,21 @@
 /*
- * Which program of the GPU computes which operation. There may be two: one that runs everywhere,
- * and a faster one for real GPUs.
+ * Turns the operations of a plan into kernels. Every operation has kernels in which each thread
+ * works alone, which run everywhere. Some also have faster ones for hardware, whose threads share
+ * workgroup memory.
  */
 
 import { parametersIn } from '../../../models/groups.ts'
 import {
   type ConvShape,
-  isPlain,
+  getParameterSource,
+  isPlainConv,
+  listRegions,
   type Operation,
   type OperationOf,
-  regionsOf,
-  sourceOf,
 } from '../../../plan/operations.ts'
-import { pairUp } from '../../../plan/pairs.ts'
+import { pairFusableOperations } from '../../../plan/pairs.ts'
+import { scaleLoss } from '../float16-storage.ts'
 import type { Kernel } from '../kernel.ts'
-import { scaleLoss } from '../storage.ts'
 import type { Tiles } from '../tiles.ts'
 import { anyConv, anyConvFilterGradient, anyConvInputGradient } from './any-conv.ts'
 import { attention, attentionGradient } from './attention.ts'
@@ -24,8 +25,8 @@ import { conv, convInputGradient } from './conv.ts'
 import { copy, tiedGradient } from './copy.ts'
 import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
-import { convFilterGradient, sharedFilterGradient, sumsBias } from './filter-gradient.ts'
-import { fold, foldGradient, withRelu } from './fold.ts'
+import { canSumBias, convFilterGradient, workgroupFilterGradient } from './filter-gradient.ts'
+import { fold, foldGradient, fuseRelu } from './fold.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
 import { images, resize, whiten } from './images.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
@@ -51,22 +52,22 @@ import { rowSum } from './row-sum.ts'
 import { squaredError } from './squared-error.ts'
 import { patches, tokens, tokensGradient } from './tokens.ts'
 import * as workgroups from './workgroups/index.ts'
-import { Slices } from './workgroups/slices.ts'
+import { GradientSlices } from './workgroups/slices.ts'
 
-type Maker<K extends Operation['op']> = (
+type KernelGenerator<K extends Operation['op']> = (
   operation: OperationOf<K>,
   tiles: Tiles,
-  slices: Slices,
+  slices: GradientSlices,
 ) => Kernel[]
 
 /** Tiled kernels keep a row of the window in registers, which is too much for larger ones. */
-const isTiled = (shape: ConvShape) => isPlain(shape) && shape.kernel <= 5
+const isTiled = (shape: ConvShape) => isPlainConv(shape) && shape.kernel <= 5
 
 /**
  * The kernels of every operation in which each thread works alone. Software adapters get only
  * these.
  */
-const makers: { [K in Operation['op']]: Maker<K> } = {
+const plainGenerators: { [K in Operation['op']]: KernelGenerator<K> } = {
   images: (operation) => [images(operation)],
   conv: (operation, tiles) => [
     isTiled(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation),
@@ -79,10 +80,10 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   ],
   'conv-filter-gradient'(operation, tiles) {
     const { shape, dy, bias } = operation
-    const ofWeights = isTiled(shape)
+    const weightKernels = isTiled(shape)
       ? convFilterGradient(operation, tiles.filterGradient)
       : anyConvFilterGradient(operation, tiles.chunk)
-    return [...ofWeights, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
+    return [...weightKernels, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
   },
   'group-norm': (operation, tiles) => groupNorm(operation, tiles.chunk),
   'group-norm-gradient': (operation, tiles) => groupNormGradient(operation, tiles.chunk),
@@ -128,18 +129,20 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
  * slower on a software adapter. If they do not support a shape, they return null, and the kernels
  * above are used.
  */
-const byWorkgroups: {
-  [K in Operation['op']]?: (...given: Parameters<Maker<K>>) => Kernel[] | null
+const workgroupGenerators: {
+  [K in Operation['op']]?: (
+    ...generatorArguments: Parameters<KernelGenerator<K>>
+  ) => Kernel[] | null
 } = {
   conv: (operation, tiles) => workgroups.conv(operation, tiles),
   'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
     if (!isTiled(shape)) return null
-    const apart = bias && !sumsBias(shape)
+    const needsSeparateBiasSum = bias && !canSumBias(shape)
     return [
-      sharedFilterGradient(operation, tiles.filterGradient, slices),
-      ...(apart ? rowSum(dy, bias, tiles.chunk) : []),
+      workgroupFilterGradient(operation, tiles.filterGradient, slices),
+      ...(needsSeparateBiasSum ? rowSum(dy, bias, tiles.chunk) : []),
     ]
   },
   'group-norm': (operation, tiles) => workgroups.groupNorm(operation, tiles),
@@ -151,33 +154,34 @@ const byWorkgroups: {
 }
 
 /** Returns one dispatch for a pair of operations, or null if their shapes do not allow it. */
-function pairByWorkgroups(
+function fusePair(
   first: Operation,
   second: Operation,
-  all: Operation[],
+  operations: Operation[],
   tiles: Tiles,
-  slices: Slices,
+  slices: GradientSlices,
 ): Kernel[] | null {
   // A fused kernel reads the tensors of both from one buffer.
-  const fuses = tiles.fusesNormalization && sourceOf(first) === 'parameters'
-  if (first.op === 'conv' && second.op === 'group-norm' && fuses) {
-    const keepsX = all
-      .slice(all.indexOf(second) + 1)
-      .some((later) => regionsOf(later).includes(first.y))
+  const canFuseNormalization =
+    tiles.fusesNormalization && getParameterSource(first) === 'parameters'
+  if (first.op === 'conv' && second.op === 'group-norm' && canFuseNormalization) {
+    const keepsX = operations
+      .slice(operations.indexOf(second) + 1)
+      .some((later) => listRegions(later).includes(first.y))
     return first.bias || first.addend
       ? null
       : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
   }
   if (first.op === 'conv' && second.op === 'gelu') return workgroups.conv(first, tiles, second)
   if (first.op !== 'conv-input-gradient') return null
-  if (second.op === 'group-norm-gradient' && fuses)
+  if (second.op === 'group-norm-gradient' && canFuseNormalization)
     return workgroups.groupNormGradient(second, tiles, slices, first)
   if (second.op === 'gelu-gradient') return workgroups.convInputGradient(first, tiles, second)
   return null
 }
 
 /** A dispatch, and the operation to which it belongs; null: it belongs to the whole step. */
-export interface Work {
+export interface PlannedKernel {
   kernel: Kernel
   operation: Operation | null
 }
@@ -185,56 +189,58 @@ export interface Work {
 /**
  * Returns the dispatches of these operations in order, and the slices of gradients that the last
  * dispatch adds up.
- * @param lossScale as in storage.ts
+ * @param lossScale as in float16-storage.ts
  */
-export function kernelsOf(
+export function generateKernels(
   operations: Operation[],
   tiles: Tiles,
   lossScale = 1,
-): { work: Work[]; slices: Slices } {
-  const slices = new Slices(tiles.lanes)
-  // Slices are added up at the end, and tied gradients on the way.
-  const mayShare = (...all: Operation[]) =>
-    tiles.workgroups && !all.flatMap(parametersIn).some(({ isTied }) => isTied)
-  const kernelsOfOne = (operation: Operation): Kernel[] => {
+): { work: PlannedKernel[]; slices: GradientSlices } {
+  const slices = new GradientSlices(tiles.lanes)
+  // Workgroup kernels finish their gradients only at the end of the step, but a tied one is needed
+  // on the way.
+  const canUseWorkgroups = (...someOperations: Operation[]) =>
+    tiles.usesWorkgroupMemory && !someOperations.flatMap(parametersIn).some(({ isTied }) => isTied)
+  const generateForOperation = (operation: Operation): Kernel[] => {
     const { op } = operation
-    const shared = mayShare(operation)
-      ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices)
+    const workgroupKernels = canUseWorkgroups(operation)
+      ? (workgroupGenerators[op] as KernelGenerator<typeof op>)?.(operation as never, tiles, slices)
       : null
-    return (shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)).map(
-      (kernel) => withRelu(kernel, operation),
-    )
+    return (
+      workgroupKernels ??
+      (plainGenerators[op] as KernelGenerator<typeof op>)(operation as never, tiles, slices)
+    ).map((kernel) => fuseRelu(kernel, operation))
   }
-  const work = pairUp(operations).flatMap(([first, second]): Work[] => {
-    const both =
-      second && mayShare(first, second)
-        ? pairByWorkgroups(first, second, operations, tiles, slices)
+  const work = pairFusableOperations(operations).flatMap(([first, second]): PlannedKernel[] => {
+    const fusedKernels =
+      second && canUseWorkgroups(first, second)
+        ? fusePair(first, second, operations, tiles, slices)
         : null
-    if (both) return both.map((kernel) => ({ kernel, operation: first }))
+    if (fusedKernels) return fusedKernels.map((kernel) => ({ kernel, operation: first }))
     return [first, second].flatMap((operation) =>
-      operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : [],
+      operation ? generateForOperation(operation).map((kernel) => ({ kernel, operation })) : [],
     )
   })
   // These read the finished gradient, so they come after its sum, where it has no loss scale any
   // more.
-  const isLast = ({ operation }: Work) => operation?.op === 'fold-gradient'
-  const scaled = [
-    ...work.filter((one) => !isLast(one)),
-    ...slices.sum().map((kernel) => ({ kernel, operation: null })),
+  const needsFinishedGradient = ({ operation }: PlannedKernel) => operation?.op === 'fold-gradient'
+  const scaledWork = [
+    ...work.filter((planned) => !needsFinishedGradient(planned)),
+    ...slices.generateFinalSum().map((kernel) => ({ kernel, operation: null })),
   ].map(({ kernel, operation }) => ({
-    kernel: scaleLoss(withSource(kernel, operation), operation, lossScale),
+    kernel: scaleLoss(bindParameterSource(kernel, operation), operation, lossScale),
     operation,
   }))
-  return { work: [...scaled, ...work.filter(isLast)], slices }
+  return { work: [...scaledWork, ...work.filter(needsFinishedGradient)], slices }
 }
 
 /** Gives the kernel of a frozen or folded layer its vector in place of the parameters. */
-function withSource(kernel: Kernel, operation: Operation | null): Kernel {
+function bindParameterSource(kernel: Kernel, operation: Operation | null): Kernel {
   if (!operation) return kernel
-  const at = sourceOf(operation)
-  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [
+  const source = getParameterSource(operation)
+  const buffers = Object.entries(kernel.buffers).map(([name, binding]) => [
     name,
-    own.at === 'parameters' ? { ...own, at } : own,
+    binding.memory === 'parameters' ? { ...binding, memory: source } : binding,
   ])
   return { ...kernel, buffers: Object.fromEntries(buffers) }
 }

@@ -7,10 +7,10 @@ import { modelsWithEveryLayer } from '../../../models/every-layer.fixture.ts'
 import { buildModel, modelNames } from '../../../models/index.ts'
 import type { Model } from '../../../models/types.ts'
 import { compilePlan } from '../../../plan/compile.ts'
-import { integersOf, type Kernel, type KernelMemory } from '../kernel.ts'
-import { storeAsHalves } from '../storage.ts'
-import { hardwareTiles, smallKernels, softwareTiles, tilesOf } from '../tiles.ts'
-import { kernelsOf } from './index.ts'
+import { markFloat16Regions } from '../float16-storage.ts'
+import { type Kernel, type KernelMemory, packIntegers } from '../kernel.ts'
+import { getTiles, hardwareTiles, smallVariants, softwareTiles } from '../tiles.ts'
+import { generateKernels } from './index.ts'
 
 /** Limits that every WebGPU device supports, https://www.w3.org/TR/webgpu/#limits */
 const MAX_STORAGE_BUFFERS = 8
@@ -44,8 +44,8 @@ function loopDepth(code: string): number {
 }
 
 /** The other variant of each family, within the limits of compatibility mode. */
-const compatibilityTiles = tilesOf(
-  { ...smallKernels, reduction: 'subgroups' },
+const compatibilityTiles = getTiles(
+  { ...smallVariants, reduction: 'subgroups' },
   { lanes: 128, subgroupSize: 4 },
 )
 
@@ -86,9 +86,9 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
       const model = modelFor(classes)
       return [false, true].flatMap((halves) => {
         const { operations, memory } = compilePlan(model, batch, purpose)
-        const lossScale = halves ? storeAsHalves(operations) : 1
+        const lossScale = halves ? markFloat16Regions(operations) : 1
         return [softwareTiles, hardwareTiles, compatibilityTiles].flatMap((tiles) =>
-          kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => ({
+          generateKernels(operations, tiles, lossScale).work.map(({ kernel }) => ({
             kernel,
             memory,
             tiles,
@@ -114,7 +114,7 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
       expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(
         MAX_STORAGE_BUFFERS,
       )
-      expect(integersOf(kernel).byteLength, kernel.name).toBeLessThanOrEqual(BLOCK_BYTES)
+      expect(packIntegers(kernel).byteLength, kernel.name).toBeLessThanOrEqual(BLOCK_BYTES)
       if (!kernel.workgroup) continue
       expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(tiles.lanes)
       expect(kernel.threads % kernel.workgroup.size, kernel.name).toBe(0)
@@ -139,12 +139,13 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
 
   it('bind no buffer twice that they write to', () => {
     for (const { kernel, memory } of dispatches) {
-      const buffer = (at: KernelMemory) => (typeof at === 'string' ? at : memory.slotOf.get(at.id))
+      const buffer = (at: KernelMemory) =>
+        typeof at === 'string' ? at : memory.slotByRegion.get(at.id)
       const bindings = Object.values(kernel.buffers)
-      for (const { at, writes } of bindings)
+      for (const { memory: at, writes } of bindings)
         if (writes)
           expect(
-            bindings.filter((other) => buffer(other.at) === buffer(at)).length,
+            bindings.filter((other) => buffer(other.memory) === buffer(at)).length,
             kernel.name,
           ).toBe(1)
     }
@@ -153,7 +154,7 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
 
 describe('ResNet20 on hardware', () => {
   const kernelsFor = (purpose: 'gradient' | 'evaluation') =>
-    kernelsOf(
+    generateKernels(
       compilePlan(buildModel('resnet20-gn', shapes10.manifest), 16, purpose).operations,
       hardwareTiles,
     ).work.map(({ kernel }) => kernel)

@@ -1,5 +1,11 @@
+/*
+ * WGSL for LayerNorm and its gradient, without workgroup memory (../kernel.ts explains the names in
+ * shaders). x is [rows, columns]. `statistics` has each row's mean and its `inverse`, 1 /
+ * sqrt(variance + epsilon).
+ */
+
 import type { OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 /** Each thread normalizes a row. */
 export function layerNorm({
@@ -12,27 +18,27 @@ export function layerNorm({
   y,
   statistics,
 }: OperationOf<'layer-norm'>): Kernel {
-  const width = widthFor(columns, scale.offset, bias.offset)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(columns, scale.offset, bias.offset)
+  const type = vectorType(width)
   return {
     name: 'layer norm',
     buffers: {
-      x: { at: x, as },
-      parameters: { at: 'parameters', as },
-      y: { at: y, as, writes: true },
-      statistics: { at: statistics, as: 'f32', writes: true },
+      x: { memory: x, type },
+      parameters: { memory: 'parameters', type },
+      y: { memory: y, type, writes: true },
+      statistics: { memory: statistics, type: 'f32', writes: true },
     },
     integers: { columns: columns / width, scale: scale.offset / width, bias: bias.offset / width },
     threads: rows,
     loops: [columns / width],
     body: `
 let row = i * g.columns;
-var sums = ${as}();
+var sums = ${type}();
 for (var c = 0; c < g.columns; c++) { sums = sums + load_x(row + c); }
-let mean = ${total('sums', width)} / ${columns}.0;
-var squares = ${as}();
+let mean = ${sumComponents('sums', width)} / ${columns}.0;
+var squares = ${type}();
 for (var c = 0; c < g.columns; c++) { let d = load_x(row + c) - mean; squares = squares + d * d; }
-let inverse = 1.0 / sqrt(${total('squares', width)} / ${columns}.0 + ${epsilon});
+let inverse = 1.0 / sqrt(${sumComponents('squares', width)} / ${columns}.0 + ${epsilon});
 store_statistics(i * 2, mean);
 store_statistics(i * 2 + 1, inverse);
 for (var c = 0; c < g.columns; c++) { store_y(row + c, (load_x(row + c) - mean) * inverse * load_parameters(g.scale + c) + load_parameters(g.bias + c)); }`,
@@ -48,19 +54,19 @@ export function layerNormGradient(
   rowsPerSlice: number,
 ): Kernel[] {
   const { rows, columns, scale, bias, x, statistics, dy, addend, dx } = operation
-  const width = widthFor(columns, scale.offset, bias.offset)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(columns, scale.offset, bias.offset)
+  const type = vectorType(width)
   const slices = Math.ceil(rows / rowsPerSlice)
   const kernels: Kernel[] = [
     {
       name: 'layer norm gradient',
       buffers: {
-        x: { at: x, as },
-        dy: { at: dy, as },
-        parameters: { at: 'parameters', as },
-        statistics: { at: statistics, as: 'f32' },
-        ...(addend && { addend: { at: addend, as } }),
-        dx: { at: dx, as, writes: true },
+        x: { memory: x, type },
+        dy: { memory: dy, type },
+        parameters: { memory: 'parameters', type },
+        statistics: { memory: statistics, type: 'f32' },
+        ...(addend && { addend: { memory: addend, type } }),
+        dx: { memory: dx, type, writes: true },
       },
       integers: { columns: columns / width, scale: scale.offset / width },
       threads: rows,
@@ -69,24 +75,24 @@ export function layerNormGradient(
 let row = i * g.columns;
 let mean = load_statistics(i * 2);
 let inverse = load_statistics(i * 2 + 1);
-var sums = ${as}();
-var products = ${as}();
+var sums = ${type}();
+var products = ${type}();
 for (var c = 0; c < g.columns; c++) {
   let d = load_dy(row + c) * load_parameters(g.scale + c);
   sums = sums + d;
   products = products + d * (load_x(row + c) - mean);
 }
-let a = ${total('sums', width)} / ${columns}.0;
-let b = ${total('products', width)} * inverse * inverse / ${columns}.0;
+let a = ${sumComponents('sums', width)} / ${columns}.0;
+let b = ${sumComponents('products', width)} * inverse * inverse / ${columns}.0;
 for (var c = 0; c < g.columns; c++) { store_dx(row + c, inverse * (load_dy(row + c) * load_parameters(g.scale + c) - a - (load_x(row + c) - mean) * b)${addend ? ' + load_addend(row + c)' : ''}); }`,
     },
     {
       name: 'layer norm products',
       buffers: {
-        x: { at: x, as },
-        dy: { at: dy, as },
-        statistics: { at: statistics, as: 'f32' },
-        partial: { at: 'partial', as, writes: true },
+        x: { memory: x, type },
+        dy: { memory: dy, type },
+        statistics: { memory: statistics, type: 'f32' },
+        partial: { memory: 'partial', type, writes: true },
       },
       integers: { rows, rowsPerSlice, columns: columns / width },
       threads: (slices * columns) / width,
@@ -95,8 +101,8 @@ for (var c = 0; c < g.columns; c++) { store_dx(row + c, inverse * (load_dy(row +
       body: `
 let c = i % g.columns;
 let slice = i / g.columns;
-var sum = ${as}();
-var products = ${as}();
+var sum = ${type}();
+var products = ${type}();
 for (var r = slice * g.rowsPerSlice; r < min((slice + 1) * g.rowsPerSlice, g.rows); r++) {
   let d = load_dy(r * g.columns + c);
   sum = sum + d;
@@ -107,13 +113,16 @@ store_partial((slice * 2 + 1) * g.columns + c, products);`,
     },
     {
       name: 'scale and bias gradient of slices',
-      buffers: { partial: { at: 'partial', as }, gradient: { at: 'gradient', as, writes: true } },
+      buffers: {
+        partial: { memory: 'partial', type },
+        gradient: { memory: 'gradient', type, writes: true },
+      },
       integers: { slices, scale: scale.offset / width, bias: bias.offset / width },
       threads: columns / width,
       loops: [slices],
       body: `
-var sum = ${as}();
-var products = ${as}();
+var sum = ${type}();
+var products = ${type}();
 for (var k = 0; k < g.slices; k++) {
   sum = sum + load_partial(k * 2 * g.threads + i);
   products = products + load_partial((k * 2 + 1) * g.threads + i);
@@ -122,9 +131,10 @@ store_gradient(g.scale + i, products);
 store_gradient(g.bias + i, sum);`,
     },
   ]
+  // The scale and bias of a pretrained model are frozen, and need no gradient.
   return scale.isBase ? kernels.slice(0, 1) : kernels
 }
 
 /** Returns WGSL for the sum of a value's components. */
-const total = (value: string, width: 1 | 4) =>
+const sumComponents = (value: string, width: 1 | 4) =>
   width === 4 ? `(${value}.x + ${value}.y + ${value}.z + ${value}.w)` : value

@@ -1,22 +1,33 @@
+/*
+ * WGSL for elementwise operations: ReLU, GELU and other activations, sums, and dropout
+ * (../kernel.ts explains the names in shaders). `dy` is the gradient of an operation's result, and
+ * `dx` that of its input.
+ */
+
 import { activate, arithmeticOf } from '../../../models/activations.ts'
 import { dropoutOf } from '../../../models/dropout.ts'
 import type { OperationOf, Region } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 export const relu = ({ x, y }: OperationOf<'relu'>): Kernel =>
-  pointwise('relu', { x }, y, (type) => `max(x, ${type}())`)
+  createPointwiseKernel('relu', { x }, y, (type) => `max(x, ${type}())`)
 
 export const reluGradient = ({ y, dy, dx }: OperationOf<'relu-gradient'>): Kernel =>
-  pointwise('relu gradient', { y, dy }, dx, (type) => `select(${type}(), dy, y > ${type}())`)
+  createPointwiseKernel(
+    'relu gradient',
+    { y, dy },
+    dx,
+    (type) => `select(${type}(), dy, y > ${type}())`,
+  )
 
 export const add = ({ a, b, y }: OperationOf<'add'>): Kernel =>
-  pointwise('add', { a, b }, y, () => 'a + b')
+  createPointwiseKernel('add', { a, b }, y, () => 'a + b')
 
-const symbols: Record<string, string> = { add: '+', sub: '-', mul: '*', div: '/' }
+const operatorSymbols: Record<string, string> = { add: '+', sub: '-', mul: '*', div: '/' }
 
 /**
- * Writes a row of the table of activations as one expression. Compilers find the parts that it
- * repeats.
+ * Generates an activation (models/activations.ts) or its gradient as one expression. Compilers find
+ * the subexpressions that it repeats.
  */
 export function activation(operation: OperationOf<'activation' | 'activation-gradient'>): Kernel {
   const { fn, x } = operation
@@ -28,73 +39,82 @@ export function activation(operation: OperationOf<'activation' | 'activation-gra
         )
         if (name === 'above') return `select(${type}(), ${type}(1.0), ${a} > ${b})`
         if (name === 'overRoot') return `(${a} * inverseSqrt(${b}))`
-        return name in symbols ? `(${a} ${symbols[name]} ${b})` : `${name}(${a}, ${b})`
+        return name in operatorSymbols
+          ? `(${a} ${operatorSymbols[name]} ${b})`
+          : `${name}(${a}, ${b})`
       },
       (a) => `exp(${a})`,
     )
     return activate(arithmetic, operation, 'x', dy)
   }
-  if (operation.op === 'activation') return pointwise(fn, { x }, operation.y, formula())
-  return pointwise(`${fn} gradient`, { x, dy: operation.dy }, operation.dx, formula('dy'))
+  if (operation.op === 'activation') return createPointwiseKernel(fn, { x }, operation.y, formula())
+  return createPointwiseKernel(
+    `${fn} gradient`,
+    { x, dy: operation.dy },
+    operation.dx,
+    formula('dy'),
+  )
 }
 
 export const gelu = ({ x, y }: OperationOf<'gelu'>): Kernel =>
-  pointwise('gelu', { x }, y, () => geluOf('x'), 1)
+  createPointwiseKernel('gelu', { x }, y, () => geluExpression('x'), 1)
 
 export const geluGradient = ({ x, dy, dx }: OperationOf<'gelu-gradient'>): Kernel =>
-  pointwise('gelu gradient', { x, dy }, dx, () => `dy * ${geluSlope('x')}`, 1)
+  createPointwiseKernel('gelu gradient', { x, dy }, dx, () => `dy * ${geluSlopeExpression('x')}`, 1)
 
 /**
  * Returns WGSL for x Phi(x), where x is a float or a vector. Phi uses Abramowitz and Stegun's erf
  * (7.1.26; error at most 1.5e-7).
  */
-export const geluOf = (x: string): string => `${x} * ${PHI(x)}`
+export const geluExpression = (x: string): string => `${x} * ${normalCdf(x)}`
 
-export const geluSlope = (x: string): string =>
-  `(${PHI(x)} + ${x} * ${1 / Math.sqrt(2 * Math.PI)} * exp(-0.5 * ${x} * ${x}))`
+export const geluSlopeExpression = (x: string): string =>
+  `(${normalCdf(x)} + ${x} * ${1 / Math.sqrt(2 * Math.PI)} * exp(-0.5 * ${x} * ${x}))`
 
 /** Returns WGSL for the normal distribution function. */
-const PHI = (x: string) => {
+const normalCdf = (x: string) => {
   const t = `(1.0 / (1.0 + ${0.3275911 / Math.SQRT2} * abs(${x})))`
   const tail = `${t} * (0.254829592 + ${t} * (-0.284496736 + ${t} * (1.421413741 + ${t} * (-1.453152027 + ${t} * 1.061405429))))`
   return `(0.5 + 0.5 * sign(${x}) * (1.0 - ${tail} * exp(-0.5 * ${x} * ${x})))`
 }
 
 /**
- * Each thread computes one value. The random bits are those of models/dropout.ts, and `mixed` is
- * `mixBits` in random.ts.
+ * Each thread computes one value. Its random bits are the same as on the CPU (models/dropout.ts).
  */
 export function dropout({ batch, rate, index, period, x, y }: OperationOf<'dropout'>): Kernel {
   const { threshold, factor } = dropoutOf(rate)
-  const mixed = (name: string) => `
+  const hashInPlace = (name: string) => `
 ${name} = (${name} ^ (${name} >> 16u)) * 0x85ebca6bu;
 ${name} = (${name} ^ (${name} >> 13u)) * 0xc2b2ae35u;
 ${name} = ${name} ^ (${name} >> 16u);`
   return {
     name: 'dropout',
     buffers: {
-      x: { at: x, as: 'f32' },
-      seeds: { at: 'seeds', as: 'u32' },
-      y: { at: y, as: 'f32', writes: true },
+      x: { memory: x, type: 'f32' },
+      seeds: { memory: 'seeds', type: 'u32' },
+      y: { memory: y, type: 'f32', writes: true },
     },
     integers: { size: x.size / batch, index, period },
     threads: x.size,
     body: `
-var bits = load_seeds(i / g.size) + u32(g.index);${mixed('bits')}
-bits += u32(i % g.period);${mixed('bits')}
+var bits = load_seeds(i / g.size) + u32(g.index);${hashInPlace('bits')}
+bits += u32(i % g.period);${hashInPlace('bits')}
 store_y(i, select(load_x(i) * ${factor}, 0.0, bits < ${threshold}u));`,
   }
 }
 
-/** Each thread computes four values. */
+/**
+ * Computes y = addend + factor x, where x has `from` columns, which land `shift` columns into the
+ * `to` columns of y. LoRA adds its update in this way.
+ */
 export function columns({ from, to, shift, factor, x, addend, y }: OperationOf<'columns'>): Kernel {
-  const as = typeOf(4)
+  const type = vectorType(4)
   return {
     name: 'columns',
     buffers: {
-      x: { at: x, as },
-      ...(addend && { addend: { at: addend, as } }),
-      y: { at: y, as, writes: true },
+      x: { memory: x, type },
+      ...(addend && { addend: { memory: addend, type } }),
+      y: { memory: y, type, writes: true },
     },
     integers: { inputs: from / 4, outputs: to / 4, shift: shift / 4 },
     threads: y.size / 4,
@@ -106,19 +126,19 @@ store_y(i, value);`,
   }
 }
 
-function pointwise(
+function createPointwiseKernel(
   name: string,
   inputs: Record<string, Region>,
   output: Region,
   value: (type: string) => string,
-  width = widthFor(output.size),
+  width = chooseVectorWidth(output.size),
 ): Kernel {
-  const as = typeOf(width)
+  const type = vectorType(width)
   return {
     name,
     buffers: {
-      ...Object.fromEntries(Object.entries(inputs).map(([key, at]) => [key, { at, as }])),
-      out: { at: output, as, writes: true },
+      ...Object.fromEntries(Object.entries(inputs).map(([key, memory]) => [key, { memory, type }])),
+      out: { memory: output, type, writes: true },
     },
     integers: {},
     threads: output.size / width,
@@ -126,6 +146,6 @@ function pointwise(
 ${Object.keys(inputs)
   .map((key) => `let ${key} = load_${key}(i);`)
   .join('\n')}
-store_out(i, ${value(as)});`,
+store_out(i, ${value(type)});`,
   }
 }

@@ -1,6 +1,10 @@
+/*
+ * WGSL for the sum of a matrix's rows (../kernel.ts explains the names in shaders).
+ */
+
 import type { Parameter } from '../../../models/types.ts'
 import type { Region } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
 
 /**
@@ -15,15 +19,15 @@ export function rowSum(
 ): Kernel[] {
   const columns = bias.size
   const rows = dy.size / columns
-  const width = widthFor(columns)
+  const width = chooseVectorWidth(columns)
   const slices = Math.ceil(rows / rowsPerSlice)
   return [
     {
       name: 'row sum',
       buffers: {
-        dy: { at: dy, as: typeOf(width) },
-        ...(a && { a: { at: a, as: typeOf(width) } }),
-        partial: { at: 'partial', as: typeOf(width), writes: true },
+        dy: { memory: dy, type: vectorType(width) },
+        ...(a && { a: { memory: a, type: vectorType(width) } }),
+        partial: { memory: 'partial', type: vectorType(width), writes: true },
       },
       integers: { rows, rowsPerSlice, columns: columns / width },
       threads: (slices * columns) / width,
@@ -32,7 +36,7 @@ export function rowSum(
       body: `
 let column = i % g.columns;
 let slice = i / g.columns;
-var sum = ${typeOf(width)}();
+var sum = ${vectorType(width)}();
 for (var r = slice * g.rowsPerSlice; r < min((slice + 1) * g.rowsPerSlice, g.rows); r++) { sum = sum + load_dy(r * g.columns + column)${a ? ' * load_a(r * g.columns + column)' : ''}; }
 store_partial(i, sum);`,
     },

@@ -11,10 +11,10 @@ export function squaredError({
   return {
     name: 'squared-error',
     buffers: {
-      logits: { at: logits, as: 'f32' },
-      labels: { at: 'labels', as: 'f32' },
-      results: { at: results, as: 'f32', writes: true },
-      ...(dLogits && { dLogits: { at: dLogits, as: 'f32', writes: true as const } }),
+      logits: { memory: logits, type: 'f32' },
+      labels: { memory: 'labels', type: 'f32' },
+      results: { memory: results, type: 'f32', writes: true },
+      ...(dLogits && { dLogits: { memory: dLogits, type: 'f32', writes: true as const } }),
     },
     integers: {},
     threads: rows,

@@ -1,9 +1,12 @@
 /*
- * How an image becomes a row of tokens for a transformer, and back for the gradients, on the GPU.
+ * WGSL for the input of a vision transformer (../kernel.ts explains the names in shaders).
+ * `patches` cuts an image into rows of features. With a shift, it stacks four diagonally moved
+ * copies on the image (shifted patch tokenization). `tokens` puts the class token first, and adds
+ * the position embedding.
  */
 
 import type { OperationOf } from '../../../plan/operations.ts'
-import { type Kernel, typeOf, widthFor } from '../kernel.ts'
+import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
 /**
  * rows and columns by which the content of each stacked image is moved, in multiples of the shift
@@ -19,27 +22,27 @@ const MOVES = [
 /** Each thread writes one pixel of one of the stacked images. */
 export function patches({ shape, shift, x, y }: OperationOf<'patches'>): Kernel {
   const { batch, height, width, channels, size } = shape
-  const stacked = shift === 0 ? 1 : MOVES.length
-  const moves = MOVES.slice(0, stacked).map(
+  const copyCount = shift === 0 ? 1 : MOVES.length
+  const moves = MOVES.slice(0, copyCount).map(
     ([row, column]) => `vec2i(${row * shift}, ${column * shift})`,
   )
   return {
     name: 'patches',
-    buffers: { x: { at: x, as: 'f32' }, y: { at: y, as: 'f32', writes: true } },
+    buffers: { x: { memory: x, type: 'f32' }, y: { memory: y, type: 'f32', writes: true } },
     integers: {},
-    threads: batch * height * width * stacked,
+    threads: batch * height * width * copyCount,
     body: `
-let copy = i % ${stacked};
-let pixel = i / ${stacked};
+let copy = i % ${copyCount};
+let pixel = i / ${copyCount};
 let column = pixel % ${width};
 let row = pixel / ${width} % ${height};
 let n = pixel / ${height * width};
-let moves = array<vec2i, ${stacked}>(${moves.join(', ')});
+let moves = array<vec2i, ${copyCount}>(${moves.join(', ')});
 let at = vec2i(row, column) - moves[copy];
 let inside = all(at >= vec2i()) && all(at < vec2i(${height}, ${width}));
 let patch_ = row / ${size} * ${width / size} + column / ${size};
-let feature = (row % ${size} * ${size} + column % ${size}) * ${stacked * channels} + copy * ${channels};
-let to = (n * ${(height / size) * (width / size)} + patch_) * ${size * size * stacked * channels} + feature;
+let feature = (row % ${size} * ${size} + column % ${size}) * ${copyCount * channels} + copy * ${channels};
+let to = (n * ${(height / size) * (width / size)} + patch_) * ${size * size * copyCount * channels} + feature;
 for (var c = 0; c < ${channels}; c++) {
   store_y(to + c, select(0.0, load_x(((n * ${height} + clamp(at.x, 0, ${height - 1})) * ${width} + clamp(at.y, 0, ${width - 1})) * ${channels} + c), inside));
 }`,
@@ -48,14 +51,14 @@ for (var c = 0; c < ${channels}; c++) {
 
 export function tokens({ shape, classToken, position, x, y }: OperationOf<'tokens'>): Kernel {
   const { rows, columns } = shape
-  const width = widthFor(columns, classToken.offset, position.offset)
-  const as = typeOf(width)
+  const width = chooseVectorWidth(columns, classToken.offset, position.offset)
+  const type = vectorType(width)
   return {
     name: 'tokens',
     buffers: {
-      x: { at: x, as },
-      parameters: { at: 'parameters', as },
-      y: { at: y, as, writes: true },
+      x: { memory: x, type },
+      parameters: { memory: 'parameters', type },
+      y: { memory: y, type, writes: true },
     },
     integers: {
       rows,
@@ -87,11 +90,11 @@ export function tokensGradient({
   dx,
 }: OperationOf<'tokens-gradient'>): Kernel[] {
   const { batch, rows, columns } = shape
-  const width = widthFor(columns, classToken.offset, position.offset)
-  const as = typeOf(width)
-  const sums: Kernel = {
+  const width = chooseVectorWidth(columns, classToken.offset, position.offset)
+  const type = vectorType(width)
+  const parameterKernel: Kernel = {
     name: 'tokens gradient',
-    buffers: { dy: { at: dy, as }, gradient: { at: 'gradient', as, writes: true } },
+    buffers: { dy: { memory: dy, type }, gradient: { memory: 'gradient', type, writes: true } },
     integers: {
       batch,
       columns: columns / width,
@@ -101,18 +104,18 @@ export function tokensGradient({
     threads: ((rows + 1) * columns) / width,
     loops: [batch],
     body: `
-var sum = ${as}();
+var sum = ${type}();
 for (var n = 0; n < g.batch; n++) { sum = sum + load_dy(n * g.threads + i); }
 store_gradient(g.position + i, sum);
 if (i < g.columns) { store_gradient(g.classToken + i, sum); }`,
   }
-  if (!dx) return [sums]
-  const rest: Kernel = {
+  if (!dx) return [parameterKernel]
+  const inputKernel: Kernel = {
     name: 'tokens input gradient',
-    buffers: { dy: { at: dy, as }, dx: { at: dx, as, writes: true } },
+    buffers: { dy: { memory: dy, type }, dx: { memory: dx, type, writes: true } },
     integers: { perImage: (rows * columns) / width, columns: columns / width },
     threads: dx.size / width,
     body: 'store_dx(i, load_dy(i + (i / g.perImage + 1) * g.columns));',
   }
-  return [sums, rest]
+  return [parameterKernel, inputKernel]
 }

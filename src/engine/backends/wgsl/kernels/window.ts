@@ -1,15 +1,17 @@
 /*
- * WGSL for kernels in which each thread has one pixel of an image, and goes through the taps of a
- * window: pooling, and convolutions of any shape.
+ * WGSL fragments for pooling and for convolutions of any shape (../kernel.ts explains the names in
+ * shaders). Each thread has one vector of one pixel, and loops over the *taps*, which are the
+ * positions of a sliding window. `across` has the horizontal size, stride and padding of a window
+ * that is not square.
  */
 
-import { tapsOf, type WindowShape } from '../../../plan/operations.ts'
+import { countTaps, type WindowShape } from '../../../plan/operations.ts'
 
 /**
  * The integers that the code below reads. Kernels add `channels`, the number of vectors that their
  * threads write for each pixel.
  */
-export const sidesOf = ({ height, width, outHeight, outWidth }: WindowShape) => ({
+export const pickSides = ({ height, width, outHeight, outWidth }: WindowShape) => ({
   height,
   width,
   outHeight,
@@ -20,7 +22,7 @@ export const sidesOf = ({ height, width, outHeight, outWidth }: WindowShape) => 
  * Computes the vector `c`, the pixel (`oy`, `ox`) and the image `n` of a thread that writes an
  * output.
  */
-export const AT_OUTPUT = `
+export const LOCATE_OUTPUT = `
 let c = i % g.channels;
 let ox = i / g.channels % g.outWidth;
 let oy = i / g.channels / g.outWidth % g.outHeight;
@@ -30,7 +32,7 @@ let n = i / g.channels / g.outWidth / g.outHeight;`
  * Runs `body` if tap number `tap` of the output (n, oy, ox) is inside the image, with the number of
  * that input as `pixel`.
  */
-export function atTap(
+export function ifTapIsInside(
   { kernel, stride, pad, across = { kernel, stride, pad } }: WindowShape,
   tap: string,
   body: string,
@@ -47,13 +49,13 @@ ${body}
  * For a thread that writes an output, runs `body` for each `tap` and `pixel` of its window that is
  * inside the image.
  */
-export const overInputs = (shape: WindowShape, body: string): string => `
-for (var tap = 0; tap < ${tapsOf(shape)}; tap++) {
-${atTap(shape, 'tap', body)}
+export const loopOverInputs = (shape: WindowShape, body: string): string => `
+for (var tap = 0; tap < ${countTaps(shape)}; tap++) {
+${ifTapIsInside(shape, 'tap', body)}
 }`
 
-/** The same as AT_OUTPUT for the gradient of an input, at (`row`, `column`). */
-export const AT_INPUT = `
+/** The same as LOCATE_OUTPUT for the gradient of an input, at (`row`, `column`). */
+export const LOCATE_INPUT = `
 let c = i % g.channels;
 let column = i / g.channels % g.width;
 let row = i / g.channels / g.width % g.height;
@@ -63,10 +65,10 @@ let n = i / g.channels / g.width / g.height;`
  * For a thread that writes the gradient of an input, runs `body` for each `output` (oy, ox) whose
  * `tap` reads it.
  */
-export function overOutputs(shape: WindowShape, body: string): string {
+export function loopOverOutputs(shape: WindowShape, body: string): string {
   const { stride, pad, across = shape } = shape
   return `
-for (var tap = 0; tap < ${tapsOf(shape)}; tap++) {
+for (var tap = 0; tap < ${countTaps(shape)}; tap++) {
 let top = row + ${pad} - tap / ${across.kernel};
 let left = column + ${across.pad} - tap % ${across.kernel};
 let oy = top / ${stride};

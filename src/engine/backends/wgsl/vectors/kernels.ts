@@ -1,13 +1,13 @@
 /* Compiles the shaders for vectors, and records their dispatches. */
 
-import { type Commands, mostUploadBytes } from '../commands.ts'
-import { WORKGROUP } from '../kernel.ts'
+import { type Commands, MAX_UPLOAD_BYTES } from '../commands.ts'
+import { WORKGROUP_SIZE } from '../kernel.ts'
 import type { Pipeline, Pipelines } from '../pipelines.ts'
 import { FLOATS, INTEGERS, type VectorShader, vectorShaders } from './shaders.ts'
 
 const BLOCK_WORDS = INTEGERS.length + FLOATS.length
 /** The largest number of positions with their values that one dispatch can upload. */
-export const MAX_UPLOADED = (mostUploadBytes - 4 * BLOCK_WORDS) / 8
+export const MAX_UPLOADED_ENTRIES = (MAX_UPLOAD_BYTES - 4 * BLOCK_WORDS) / 8
 
 type Field = Exclude<
   (typeof INTEGERS)[number] | (typeof FLOATS)[number],
@@ -15,20 +15,20 @@ type Field = Exclude<
 >
 
 /** The fields of the uniform block, and the data that the shader finds in `uploads`. */
-type Arguments = Partial<Record<Field, number>> & {
+type ShaderArguments = Partial<Record<Field, number>> & {
   words?: ArrayLike<number>
   values?: ArrayLike<number>
 }
 
-/** Bind groups by the buffers in them, which can be freed. */
-interface Groups {
-  after: WeakMap<GPUBuffer, Groups>
+/** Caches bind groups by their list of buffers. The maps are weak, so that buffers can be freed. */
+interface BindGroupTrie {
+  children: WeakMap<GPUBuffer, BindGroupTrie>
   group?: GPUBindGroup
 }
 
 export class VectorKernels {
-  private readonly scratches = new Map<string, GPUBuffer>()
-  private readonly groups: Groups = { after: new WeakMap() }
+  private readonly scratchBuffers = new Map<string, GPUBuffer>()
+  private readonly bindGroups: BindGroupTrie = { children: new WeakMap() }
 
   private constructor(
     readonly commands: Commands,
@@ -38,8 +38,8 @@ export class VectorKernels {
   /** @throws LabError `backend` */
   static async compile(commands: Commands, pipelines: Pipelines): Promise<VectorKernels> {
     const compiled = Object.entries(vectorShaders).map(async ([name, { code, buffers }]) => {
-      const writes = Array.from({ length: buffers }, (_, at) => at === 0)
-      return [name, await pipelines.of({ name, code, writes, hasDynamicOffset: true })]
+      const writes = Array.from({ length: buffers }, (_, index) => index === 0)
+      return [name, await pipelines.getForShader({ name, code, writes, hasDynamicOffset: true })]
     })
     return new VectorKernels(commands, Object.fromEntries(await Promise.all(compiled)))
   }
@@ -48,12 +48,12 @@ export class VectorKernels {
    * Returns a buffer of at least this many words. All workers share it, so nothing may be awaited
    * between writing and reading it.
    */
-  scratch(name: string, words: number): GPUBuffer {
-    const known = this.scratches.get(name)
-    if (known && known.size >= words * 4) return known
-    if (known) this.commands.destroy(known)
-    const buffer = this.commands.buffer(words * 4, undefined, name)
-    this.scratches.set(name, buffer)
+  getScratch(name: string, words: number): GPUBuffer {
+    const existing = this.scratchBuffers.get(name)
+    if (existing && existing.size >= words * 4) return existing
+    if (existing) this.commands.destroy(existing)
+    const buffer = this.commands.createBuffer(words * 4, undefined, name)
+    this.scratchBuffers.set(name, buffer)
     return buffer
   }
 
@@ -61,48 +61,49 @@ export class VectorKernels {
     shader: VectorShader,
     buffers: readonly GPUBuffer[],
     threads: number,
-    { words = [], values = [], ...given }: Arguments = {},
+    { words = [], values = [], ...otherFields }: ShaderArguments = {},
   ): void {
     // All of them must be in one upload, because a second one might end up in the next submission.
-    const valuesAt = BLOCK_WORDS + words.length
-    const { offset, bytes } = this.commands.reserve(4 * (valuesAt + values.length))
+    const valuesOffset = BLOCK_WORDS + words.length
+    const { offset, bytes } = this.commands.reserveUpload(4 * (valuesOffset + values.length))
     const fields = {
-      ...given,
+      ...otherFields,
       threads,
       words: offset / 4 + BLOCK_WORDS,
-      values: offset / 4 + valuesAt,
+      values: offset / 4 + valuesOffset,
     }
     const asWords = new Uint32Array(bytes.buffer, bytes.byteOffset)
     const asFloats = new Float32Array(bytes.buffer, bytes.byteOffset)
-    for (const [at, name] of INTEGERS.entries()) asWords[at] = fields[name] ?? 0
-    for (const [at, name] of FLOATS.entries()) asFloats[INTEGERS.length + at] = fields[name] ?? 0
+    for (const [index, name] of INTEGERS.entries()) asWords[index] = fields[name] ?? 0
+    for (const [index, name] of FLOATS.entries())
+      asFloats[INTEGERS.length + index] = fields[name] ?? 0
     asWords.set(words, BLOCK_WORDS)
-    asFloats.set(values, valuesAt)
-    const groups = Math.ceil(threads / WORKGROUP)
+    asFloats.set(values, valuesOffset)
+    const workgroupCount = Math.ceil(threads / WORKGROUP_SIZE)
     const grid: [number, number] =
-      groups <= 65_535 ? [groups, 1] : [32_768, Math.ceil(groups / 32_768)]
+      workgroupCount <= 65_535 ? [workgroupCount, 1] : [32_768, Math.ceil(workgroupCount / 32_768)]
     const { pipeline, layout } = this.pipelines[shader]
-    this.commands.dispatch(pipeline, this.groupOf(buffers, layout), grid, [offset])
+    this.commands.dispatch(pipeline, this.getBindGroup(buffers, layout), grid, [offset])
   }
 
   /** Shaders with the same number of buffers have the same layout. */
-  private groupOf(buffers: readonly GPUBuffer[], layout: GPUBindGroupLayout): GPUBindGroup {
-    let groups = this.groups
+  private getBindGroup(buffers: readonly GPUBuffer[], layout: GPUBindGroupLayout): GPUBindGroup {
+    let node = this.bindGroups
     for (const buffer of buffers) {
-      const next = groups.after.get(buffer) ?? { after: new WeakMap() }
-      groups.after.set(buffer, next)
-      groups = next
+      const next = node.children.get(buffer) ?? { children: new WeakMap() }
+      node.children.set(buffer, next)
+      node = next
     }
-    if (!groups.group) {
+    if (!node.group) {
       const resources = [
         { buffer: this.commands.uploads, size: 4 * BLOCK_WORDS },
         ...buffers.map((buffer) => ({ buffer })),
       ]
-      groups.group = this.commands.device.createBindGroup({
+      node.group = this.commands.device.createBindGroup({
         layout,
         entries: resources.map((resource, binding) => ({ binding, resource })),
       })
     }
-    return groups.group
+    return node.group
   }
 }

@@ -11,7 +11,7 @@ import { buildModel, innerMatrices } from '../../../models/index.ts'
 import { initialParameters } from '../../../models/initialize.ts'
 import { chooseBackend } from '../../choose.ts'
 import { openBackend } from '../../index.ts'
-import { plainVectors } from '../../plain/vector.ts'
+import { createPlainVectorSpace } from '../../plain/vector.ts'
 import type { Backend } from '../../types.ts'
 
 let backend: Backend
@@ -36,7 +36,7 @@ function compressed(settings: object, values: ArrayLike<number>) {
     worker: 0,
   })
   return Promise.all(
-    [vectorOf(values), vectorOf(values, plainVectors(values.length))].map((v) =>
+    [vectorOf(values), vectorOf(values, createPlainVectorSpace(values.length))].map((v) =>
       compressor.compress(v, 3),
     ),
   )
@@ -80,7 +80,7 @@ it.each([16, 8, 4, 2, 1] as const)(
     ]) {
       const [found, expected] = [
         await compress(vectorOf(values), 0),
-        await compress(vectorOf(values, plainVectors(values.length)), 0),
+        await compress(vectorOf(values, createPlainVectorSpace(values.length)), 0),
       ]
       expect(relativeError(decode(found), decode(expected))).toBeLessThan(2e-3)
       expect(

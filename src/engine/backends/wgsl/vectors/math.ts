@@ -6,28 +6,28 @@
 import type { Message } from '../../../base/message.ts'
 import { NEWTON_SCHULZ } from '../../../base/orthogonal.ts'
 import type { Entries, GpuMath, Matrix, Sampling, Vector } from '../../../base/vector.ts'
-import type { Place } from '../commands.ts'
+import type { BufferPosition } from '../commands.ts'
 import type { VectorKernels } from './kernels.ts'
-import { DIGIT_BITS, DIGITS, FOLDED, TILE } from './shaders.ts'
+import { DIGIT_BITS, DIGITS, FOLD_WIDTH, TILE } from './shaders.ts'
 
 /**
  * The most multiply-adds of matrix products in one dispatch, so that `Commands` can keep
  * submissions short.
  */
-const MAX_PRODUCTS = 2e9
+const MAX_MULTIPLY_ADDS = 2e9
 /**
  * Each thread counts the digits of this many values, and only then adds to the counts that all
  * share.
  */
-const COUNTED = 64
+const VALUES_PER_THREAD = 64
 
 /** Where a matrix is: its offset, and the distances between its rows and between its columns. */
-type Layout = [offset: number, row: number, column: number]
+type MatrixLayout = [offset: number, row: number, column: number]
 
-/** As in the shader `products`. */
-interface Product {
+/** One of the products that the shader `products` computes: out = factor (a p q + b q). */
+interface MatrixProduct {
   sizes: [n: number, m: number, depth: number]
-  layouts: [out: Layout, p: Layout, q: Layout]
+  layouts: [out: MatrixLayout, p: MatrixLayout, q: MatrixLayout]
   factor?: number
 }
 
@@ -40,66 +40,77 @@ export class BufferMath implements GpuMath {
   ) {}
 
   clip(maxNorm: number): void {
-    this.kernels.run('clip', [this.buffer, this.totals()], Math.ceil(this.size / 4), { a: maxNorm })
+    this.kernels.run('clip', [this.buffer, this.computeStatistics()], Math.ceil(this.size / 4), {
+      a: maxNorm,
+    })
   }
 
   addClippedTo(sum: Vector, maxNorm: number): void {
     this.kernels.run(
       'addClipped',
-      [(sum as Vector & Place).buffer, this.buffer, this.totals()],
+      [(sum as Vector & BufferPosition).buffer, this.buffer, this.computeStatistics()],
       Math.ceil(this.size / 4),
       { a: maxNorm },
     )
   }
 
-  normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void {
+  normalize(matrices: readonly Matrix[], getNorm: (matrix: Matrix) => number): void {
     if (matrices.length === 0) return
     const sorted = matrices.toSorted((a, b) => a.offset - b.offset)
     const words = sorted.flatMap(({ offset, rows, columns }) => [offset, rows * columns])
-    const buffers = [this.buffer, this.totals(words), this.kernels.commands.uploads]
+    const buffers = [this.buffer, this.computeStatistics(words), this.kernels.commands.uploads]
     this.kernels.run('normalize', buffers, this.size, {
       words,
-      values: sorted.map(normOf),
+      values: sorted.map(getNorm),
       count: sorted.length,
     })
   }
 
   /**
-   * The iteration is done with X itself, because float32 is too coarse for the CPU's shortcut,
-   * which uses X X' alone.
+   * The Newton-Schulz iteration X <- a X + (b A + c A^2) X, with the Gram matrix A = X X'. It
+   * updates X in every step, because float32 is too coarse to iterate on A alone, as the CPU does
+   * in float64.
    */
   orthogonalize(
     matrices: readonly Matrix[],
-    factorOf: (matrix: Matrix) => number,
+    getFactor: (matrix: Matrix) => number,
     iterations: number,
   ): void {
     const { kernels, buffer, size } = this
     const [a, b, c] = NEWTON_SCHULZ
-    let squares = 0
+    let gramFloats = 0
     // A tall matrix is read as its transpose, so that X X' is the smaller square.
-    const all = matrices.map((matrix) => {
+    const matrixLayouts = matrices.map((matrix) => {
       const { offset, rows, columns } = matrix
       const [n, m] = [Math.min(rows, columns), Math.max(rows, columns)]
-      const x: Layout = rows <= columns ? [offset, columns, 1] : [offset, 1, columns]
-      const square: Layout = [squares, n, 1]
-      squares += n * n
-      return { n, m, x, square, factor: factorOf(matrix) }
+      const x: MatrixLayout = rows <= columns ? [offset, columns, 1] : [offset, 1, columns]
+      const gramLayout: MatrixLayout = [gramFloats, n, 1]
+      gramFloats += n * n
+      return { n, m, x, gramLayout, factor: getFactor(matrix) }
     })
-    const grams = all.map(
-      ({ n, m, x, square }): Product => ({
+    const grams = matrixLayouts.map(
+      ({ n, m, x, gramLayout }): MatrixProduct => ({
         sizes: [n, n, m],
-        layouts: [square, x, [x[0], x[2], x[1]]],
+        layouts: [gramLayout, x, [x[0], x[2], x[1]]],
       }),
     )
-    const polynomials = all.map(
-      ({ n, square }): Product => ({ sizes: [n, n, n], layouts: [square, square, square] }),
+    const polynomials = matrixLayouts.map(
+      ({ n, gramLayout }): MatrixProduct => ({
+        sizes: [n, n, n],
+        layouts: [gramLayout, gramLayout, gramLayout],
+      }),
     )
-    const steps = all.map(
-      ({ n, m, x, square }): Product => ({ sizes: [n, m, n], layouts: [x, square, x] }),
+    const updates = matrixLayouts.map(
+      ({ n, m, x, gramLayout }): MatrixProduct => ({
+        sizes: [n, m, n],
+        layouts: [x, gramLayout, x],
+      }),
     )
-    const lastSteps = steps.map((step, k) => ({ ...step, factor: all[k].factor }))
-    const [gram, polynomial] = ['gram', 'polynomial'].map((name) => kernels.scratch(name, squares))
-    const iterates = ['even iterate', 'odd iterate'].map((name) => kernels.scratch(name, size))
+    const lastUpdates = updates.map((update, k) => ({ ...update, factor: matrixLayouts[k].factor }))
+    const [gram, polynomial] = ['gram', 'polynomial'].map((name) =>
+      kernels.getScratch(name, gramFloats),
+    )
+    const iterates = ['even iterate', 'odd iterate'].map((name) => kernels.getScratch(name, size))
     this.normalize(matrices, () => 1)
     kernels.commands.copy({ buffer }, { buffer: iterates[0] }, size * 4)
     kernels.commands.clear(buffer)
@@ -107,40 +118,52 @@ export class BufferMath implements GpuMath {
       const x = iterates[i % 2]
       this.multiply([gram, x, x], grams, 1, 0)
       this.multiply([polynomial, gram, gram], polynomials, c, b)
-      if (i < iterations - 1) this.multiply([iterates[(i + 1) % 2], polynomial, x], steps, 1, a)
-      else this.multiply([buffer, polynomial, x], lastSteps, 1, a)
+      if (i < iterations - 1) this.multiply([iterates[(i + 1) % 2], polynomial, x], updates, 1, a)
+      else this.multiply([buffer, polynomial, x], lastUpdates, 1, a)
     }
   }
 
+  /**
+   * Top-k by radix selection: finds the magnitude with this rank four bits at a time, and then the
+   * entries that reach it.
+   */
   reachingRank(
     rank: number,
-    most: number,
-    among: Sampling = { start: 0, stride: 1, count: this.size },
+    maxCount: number,
+    sampling: Sampling = { start: 0, stride: 1, count: this.size },
   ): Promise<Entries | null> {
     const { kernels, buffer, size } = this
-    const found = kernels.scratch('threshold', 2 + DIGITS)
-    kernels.commands.clear(found)
+    const selectionState = kernels.getScratch('threshold', 2 + DIGITS)
+    kernels.commands.clear(selectionState)
     for (let shift = 32 - DIGIT_BITS; shift >= 0; shift -= DIGIT_BITS) {
-      kernels.run('countDigits', [found, buffer], Math.ceil(among.count / COUNTED), {
-        ...among,
-        size,
-        shift,
-      })
-      kernels.run('chooseDigit', [found], 1, { shift, rank })
+      kernels.run(
+        'countDigits',
+        [selectionState, buffer],
+        Math.ceil(sampling.count / VALUES_PER_THREAD),
+        {
+          ...sampling,
+          size,
+          shift,
+        },
+      )
+      kernels.run('chooseDigit', [selectionState], 1, { shift, rank })
     }
-    return this.reaching(found, most)
+    return this.reaching(selectionState, maxCount)
   }
 
-  /** Does `Vector.reaching` with the threshold that is the first word of a buffer. */
-  async reaching(threshold: GPUBuffer, most: number): Promise<Entries | null> {
+  /**
+   * Resolves with the entries whose magnitude is at least the threshold in the first word of a
+   * buffer, or with null if there are more than `maxCount`.
+   */
+  async reaching(threshold: GPUBuffer, maxCount: number): Promise<Entries | null> {
     const { kernels } = this
-    const words = 1 + 2 * most
-    const out = kernels.scratch('result', words)
+    const words = 1 + 2 * maxCount
+    const out = kernels.getScratch('result', words)
     kernels.commands.clear(out)
-    kernels.run('reaching', [out, this.buffer, threshold], this.size, { count: most })
+    kernels.run('reaching', [out, this.buffer, threshold], this.size, { count: maxCount })
     const entries = new Uint32Array(await kernels.commands.read({ buffer: out }, words * 4))
     const [count] = entries
-    if (count > most) return null
+    if (count > maxCount) return null
     const asFloats = new Float32Array(entries.buffer)
     const order = Uint32Array.from({ length: count }, (_, i) => i).sort(
       (a, b) => entries[1 + 2 * a] - entries[1 + 2 * b],
@@ -155,18 +178,15 @@ export class BufferMath implements GpuMath {
     const { kernels, buffer, size } = this
     const bytes = kind === 'byte' ? size : Math.ceil(size / 8)
     const words = Math.ceil(bytes / 4)
-    const [out, totals] = [kernels.scratch('result', words), this.totals()]
+    const [out, totals] = [kernels.getScratch('result', words), this.computeStatistics()]
     kernels.run(kind, kind === 'byte' ? [out, buffer, totals] : [out, buffer], words, { size })
     const [codes, statistics] = await Promise.all([
       kernels.commands.read({ buffer: out }, bytes),
       kernels.commands.read({ buffer: totals }, 16),
     ])
     const [, magnitudes, largest, isNotFinite] = new Float32Array(statistics)
-    const scale = isNotFinite
-      ? Number.NaN
-      : kind === 'byte'
-        ? largest
-        : Math.fround(magnitudes / size)
+    const finiteScale = kind === 'byte' ? largest : Math.fround(magnitudes / size)
+    const scale = isNotFinite ? Number.NaN : finiteScale
     return kind === 'byte'
       ? { kind, size, scale, codes: new Int8Array(codes) }
       : { kind, size, scale, bits: new Uint8Array(codes) }
@@ -184,25 +204,25 @@ export class BufferMath implements GpuMath {
   /**
    * Returns a buffer with the `statistics` of each segment. @param segments offset and size of each
    */
-  private totals(segments = [0, this.size]): GPUBuffer {
+  private computeStatistics(segments = [0, this.size]): GPUBuffer {
     const { kernels } = this
     const count = segments.length / 2
-    const parts = kernels.scratch('statistics', 4 * count * FOLDED * FOLDED)
-    const folded = kernels.scratch('folded statistics', 4 * count * FOLDED)
+    const parts = kernels.getScratch('statistics', 4 * count * FOLD_WIDTH * FOLD_WIDTH)
+    const folded = kernels.getScratch('folded statistics', 4 * count * FOLD_WIDTH)
     kernels.run(
       'statistics',
       [parts, this.buffer, kernels.commands.uploads],
-      count * FOLDED * FOLDED,
+      count * FOLD_WIDTH * FOLD_WIDTH,
       { words: segments },
     )
-    kernels.run('fold', [folded, parts], count * FOLDED, { count: FOLDED })
-    kernels.run('fold', [parts, folded], count, { count: FOLDED })
+    kernels.run('fold', [folded, parts], count * FOLD_WIDTH, { count: FOLD_WIDTH })
+    kernels.run('fold', [parts, folded], count, { count: FOLD_WIDTH })
     return parts
   }
 
   private multiply(
     buffers: [out: GPUBuffer, p: GPUBuffer, q: GPUBuffer],
-    products: readonly Product[],
+    products: readonly MatrixProduct[],
     a: number,
     b: number,
   ): void {
@@ -213,20 +233,23 @@ export class BufferMath implements GpuMath {
       threads += Math.ceil(sizes[0] / TILE) * Math.ceil(sizes[1] / TILE)
       return row
     })
-    const given = {
+    const shaderArguments = {
       a,
       b,
       words,
       values: products.map(({ factor = 1 }) => factor),
       count: products.length,
     }
-    const atOnce = Math.ceil(
-      MAX_PRODUCTS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])),
+    const threadsPerDispatch = Math.ceil(
+      MAX_MULTIPLY_ADDS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])),
     )
-    for (let first = 0; first < threads; first += atOnce) {
-      const now = Math.min(atOnce, threads - first)
-      this.kernels.run('products', [...buffers, commands.uploads], now, { ...given, first })
-      commands.count((2 * MAX_PRODUCTS * now) / atOnce)
+    for (let first = 0; first < threads; first += threadsPerDispatch) {
+      const threadCount = Math.min(threadsPerDispatch, threads - first)
+      this.kernels.run('products', [...buffers, commands.uploads], threadCount, {
+        ...shaderArguments,
+        first,
+      })
+      commands.countFlops((2 * MAX_MULTIPLY_ADDS * threadCount) / threadsPerDispatch)
     }
   }
 }

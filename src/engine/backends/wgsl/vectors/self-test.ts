@@ -10,7 +10,7 @@ import type { Matrix, Vector } from '../../../base/vector.ts'
 import { createCompressor } from '../../../compression/index.ts'
 import { quantizer } from '../../../compression/quantizer.ts'
 import { largestEntries } from '../../../compression/select.ts'
-import { plainVectors } from '../../plain/vector.ts'
+import { createPlainVectorSpace } from '../../plain/vector.ts'
 import type { VectorKernels } from './kernels.ts'
 import { GpuVector } from './vector.ts'
 
@@ -25,12 +25,12 @@ const matrices: Matrix[] = [
 
 type Check = (v: Vector, w: Vector, zeros: Vector) => Promise<Float32Array>
 
-const sparse = (values: Float32Array): Message => ({
+const toSparseMessage = (values: Float32Array): Message => ({
   kind: 'sparse',
   size: SIZE,
   ...largestEntries(values, 300),
 })
-const quantized = async (id: 'byte' | 'sign', v: Vector) =>
+const quantizeAndDecode = async (id: 'byte' | 'sign', v: Vector) =>
   decode(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
 
 const checks: Record<string, Check> = {
@@ -39,15 +39,15 @@ const checks: Record<string, Check> = {
   'Adam’s step': (v, w, zeros) => v.addRatio(0.7, w, zeros.addSquare(0.6, w), 0.1).read(),
   'a dense message': async (v, w) =>
     v.addMessage(0.7, { kind: 'dense', size: SIZE, values: await w.read() }).read(),
-  'a sparse message': async (v, w) => v.addMessage(0.7, sparse(await w.read())).read(),
-  'zeroing a message': async (v, w) => v.zeroAt(sparse(await w.read())).read(),
+  'a sparse message': async (v, w) => v.addMessage(0.7, toSparseMessage(await w.read())).read(),
+  'zeroing a message': async (v, w) => v.zeroAt(toSparseMessage(await w.read())).read(),
   sample: (v) => v.sample(1_500, 7, 200),
   sketch(v, _, zeros) {
     v.sketchInto?.(zeros, 128, 7)
     return zeros.read()
   },
-  '8-bit quantization': (v) => quantized('byte', v),
-  '1-bit quantization': (v) => quantized('sign', v),
+  '8-bit quantization': (v) => quantizeAndDecode('byte', v),
+  '1-bit quantization': (v) => quantizeAndDecode('sign', v),
   ...Object.fromEntries(
     ([16, 8, 4, 2, 1] as const).map((bits): [string, Check] => [
       `a message with ${bits}-bit values`,
@@ -82,18 +82,18 @@ const checks: Record<string, Check> = {
 }
 
 /** Resolves with what is wrong, or with null. */
-export async function faultOfVectors(kernels: VectorKernels): Promise<string | null> {
+export async function findVectorFault(kernels: VectorKernels): Promise<string | null> {
   const random = randomStream(0, 'self-test')
   const inputs = [0, 1].map(() => Float32Array.from({ length: SIZE }, () => random.uniform() - 0.5))
-  const resultOf = (check: Check, zeros: () => Vector) => {
+  const runCheck = (check: Check, zeros: () => Vector) => {
     const vectors = [zeros(), zeros(), zeros()] as const
     for (const [k, values] of inputs.entries()) vectors[k].write(values)
     return check(...vectors).finally(() => vectors.forEach((vector) => vector.dispose()))
   }
   const faults = Object.entries(checks).map(async ([name, check]) => {
     const error = relativeError(
-      await resultOf(check, () => new GpuVector(SIZE, kernels)),
-      await resultOf(check, plainVectors(SIZE).zeros),
+      await runCheck(check, () => new GpuVector(SIZE, kernels)),
+      await runCheck(check, createPlainVectorSpace(SIZE).zeros),
     )
     return error <= TOLERANCE
       ? null

@@ -7,7 +7,7 @@
 import { GROUP } from '../../../base/codes.ts'
 import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
-import { lines, WORKGROUP } from '../kernel.ts'
+import { repeatLines, WORKGROUP_SIZE } from '../kernel.ts'
 
 /**
  * The uniform block. `first` is the first thread; `words` and `values` say where the dispatch's own
@@ -28,9 +28,10 @@ export const INTEGERS = [
 export const FLOATS = ['a', 'b'] as const
 
 /**
- * `fold` combines this many statistics into one, and `statistics` leaves FOLDED^2 for each segment.
+ * Sums over a vector are a tree reduction. The shader `statistics` leaves FOLD_WIDTH^2 partial
+ * results for each segment, and each pass of `fold` combines this many into one.
  */
-export const FOLDED = 32
+export const FOLD_WIDTH = 32
 /** A thread of `products` computes TILE x TILE values. */
 export const TILE = 4
 /** Radix selection finds this many bits of the threshold in each pass. */
@@ -38,85 +39,88 @@ export const DIGIT_BITS = 4
 export const DIGITS = 1 << DIGIT_BITS
 
 /** @param buffers element types by name, in binding order. Only the first buffer is written. */
-const shader = (buffers: Record<string, string>, body: string) => ({
+const defineShader = (buffers: Record<string, string>, body: string) => ({
   buffers: Object.keys(buffers).length,
   code: `struct Block { ${[...INTEGERS.map((name) => `${name}: u32`), ...FLOATS.map((name) => `${name}: f32`)].join(', ')} }
 @group(0) @binding(0) var<uniform> g: Block;
 ${Object.entries(buffers)
   .map(
-    ([name, type], at) =>
-      `@group(0) @binding(${at + 1}) var<storage, ${at === 0 ? 'read_write' : 'read'}> ${name}: array<${type}>;`,
+    ([name, type], binding) =>
+      `@group(0) @binding(${binding + 1}) var<storage, ${binding === 0 ? 'read_write' : 'read'}> ${name}: array<${type}>;`,
   )
   .join('\n')}
-@compute @workgroup_size(${WORKGROUP}) fn main(@builtin(global_invocation_id) id: vec3u, @builtin(num_workgroups) grid: vec3u) {
-let i = g.first + id.x + id.y * grid.x * ${WORKGROUP}u;
+@compute @workgroup_size(${WORKGROUP_SIZE}) fn main(@builtin(global_invocation_id) id: vec3u, @builtin(num_workgroups) grid: vec3u) {
+let i = g.first + id.x + id.y * grid.x * ${WORKGROUP_SIZE}u;
 if (i >= g.first + g.threads) { return; }
 ${body}
 }`,
 })
 
 /**
- * Finds the last `row` of the uploaded table of `g.count` rows that begins with at most i, and
- * names its words.
+ * Returns WGSL that finds a thread's `row` in an uploaded table of `g.count` rows by binary search.
+ * That is the last row whose first word is at most `i`. The row's words get these names.
  */
-const rowOf = (...names: string[]) => `var row = 0u;
+const findTableRow = (...names: string[]) => `var row = 0u;
 for (var end = g.count; end - row > 1u;) {
   let middle = (row + end) / 2u;
   if (uploads[g.words + middle * ${names.length}u] <= i) { row = middle; } else { end = middle; }
 }
-${lines(names.length, (k) => `let ${names[k]} = uploads[g.words + row * ${names.length}u + ${k}u];`)}`
+${repeatLines(names.length, (k) => `let ${names[k]} = uploads[g.words + row * ${names.length}u + ${k}u];`)}`
 
 /** Metal's fast math assumes that no float is NaN or infinite, so only the bits can tell. */
 const INFINITY = '0x7f800000u'
 /** The bits of a magnitude, which are ordered as magnitudes are. NaN counts as zero. */
-const keyOf = (bits: string) =>
+const magnitudeKey = (bits: string) =>
   `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x7fffffffu) > ${INFINITY})`
 const normIfFinite = `if (totals[0].w != 0u || totals[0].x >= ${INFINITY}) { return; }
 let norm = sqrt(bitcast<f32>(totals[0].x));`
-const tileOf = (value: (k: number) => string) =>
+const buildTileVector = (value: (k: number) => string) =>
   `vec4f(${Array.from({ length: TILE }, (_, k) => value(k)).join(', ')})`
-/** Declares a variable with `mixBits` of a value. */
-const mixed = (h: string, value: string) =>
-  `var ${h} = ${value}; ${h} = (${h} ^ (${h} >> 16u)) * 0x85ebca6bu; ${h} = (${h} ^ (${h} >> 13u)) * 0xc2b2ae35u; ${h} ^= ${h} >> 16u;`
-const QUADS = SKETCH_SIZE / 4
+/**
+ * Returns WGSL that declares a variable with the hash of a value, as `mixBits` computes it on the
+ * CPU.
+ */
+const declareHash = (variable: string, value: string) =>
+  `var ${variable} = ${value}; ${variable} = (${variable} ^ (${variable} >> 16u)) * 0x85ebca6bu; ${variable} = (${variable} ^ (${variable} >> 13u)) * 0xc2b2ae35u; ${variable} ^= ${variable} >> 16u;`
+const SKETCH_VECTORS = SKETCH_SIZE / 4
 
 export const vectorShaders = {
-  scale: shader({ v: 'vec4f' }, 'v[i] = g.a * v[i];'),
-  scalePart: shader({ v: 'f32' }, 'v[g.start + i] = g.a * v[g.start + i];'),
-  add: shader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * w[i];'),
-  addSquare: shader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * (w[i] * w[i]);'),
-  addRatio: shader(
+  scale: defineShader({ v: 'vec4f' }, 'v[i] = g.a * v[i];'),
+  scalePart: defineShader({ v: 'f32' }, 'v[g.start + i] = g.a * v[g.start + i];'),
+  add: defineShader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * w[i];'),
+  addSquare: defineShader({ v: 'vec4f', w: 'vec4f' }, 'v[i] = v[i] + g.a * (w[i] * w[i]);'),
+  addRatio: defineShader(
     { v: 'vec4f', u: 'vec4f', w: 'vec4f' },
     'v[i] = v[i] + g.a * (u[i] / (sqrt(w[i]) + g.b));',
   ),
-  addUploaded: shader(
+  addUploaded: defineShader(
     { v: 'f32', uploads: 'f32' },
     'v[g.start + i] = v[g.start + i] + g.a * uploads[g.values + i];',
   ),
-  scatterUploaded: shader(
+  scatterUploaded: defineShader(
     { v: 'f32', uploads: 'u32' },
     'let at = uploads[g.words + i]; v[at] = v[at] + g.a * bitcast<f32>(uploads[g.values + i]);',
   ),
-  zeroUploaded: shader({ v: 'f32', uploads: 'u32' }, 'v[uploads[g.words + i]] = 0.0;'),
-  sample: shader({ out: 'f32', v: 'f32' }, 'out[i] = v[(g.start + i * g.stride) % g.size];'),
+  zeroUploaded: defineShader({ v: 'f32', uploads: 'u32' }, 'v[uploads[g.words + i]] = 0.0;'),
+  sample: defineShader({ out: 'f32', v: 'f32' }, 'out[i] = v[(g.start + i * g.stride) % g.size];'),
 
   /**
    * Writes `g.count` sketches (base/sketch.ts), each of some of the rows. `g.shift` is the seed.
    */
-  sketchRows: shader(
+  sketchRows: defineShader(
     { out: 'vec4f', v: 'vec4f' },
     `var sum = vec4f();
-for (var row = i / ${QUADS}u; row * ${SKETCH_SIZE}u < g.size; row += g.count) {
-  ${mixed('ofRow', 'g.shift + row')}
-  let quad = row * ${QUADS}u + (i - ofRow) % ${QUADS}u;
+for (var row = i / ${SKETCH_VECTORS}u; row * ${SKETCH_SIZE}u < g.size; row += g.count) {
+  ${declareHash('ofRow', 'g.shift + row')}
+  let quad = row * ${SKETCH_VECTORS}u + (i - ofRow) % ${SKETCH_VECTORS}u;
   if (4u * quad >= g.size) { continue; }
-  ${mixed('signs', 'ofRow + quad')}
+  ${declareHash('signs', 'ofRow + quad')}
   let four = select(v[quad], -v[quad], (vec4u(signs) & vec4u(1, 2, 4, 8)) != vec4u());
   sum += select(four, vec4f(), 4u * quad + vec4u(0, 1, 2, 3) >= vec4u(g.size));
 }
 out[i] = sum;`,
   ),
-  addSketches: shader(
+  addSketches: defineShader(
     { out: 'f32', parts: 'f32' },
     `var sum = 0.0;
 for (var k = 0u; k < g.count; k++) { sum += parts[k * ${SKETCH_SIZE}u + i]; }
@@ -127,18 +131,18 @@ out[g.start + i] = sum;`,
    * Writes, for a part of each segment (offset, size): the sum of squares, the sum of magnitudes,
    * the largest one, and 1 if a value is not finite.
    */
-  statistics: shader(
+  statistics: defineShader(
     { out: 'vec4f', v: 'u32', uploads: 'u32' },
-    `let at = g.words + i / ${FOLDED * FOLDED}u * 2u;
+    `let at = g.words + i / ${FOLD_WIDTH * FOLD_WIDTH}u * 2u;
 var all = vec4f();
-for (var k = i % ${FOLDED * FOLDED}u; k < uploads[at + 1u]; k += ${FOLDED * FOLDED}u) {
+for (var k = i % ${FOLD_WIDTH * FOLD_WIDTH}u; k < uploads[at + 1u]; k += ${FOLD_WIDTH * FOLD_WIDTH}u) {
   let bits = v[uploads[at] + k] & 0x7fffffffu;
   let x = bitcast<f32>(bits);
   all = vec4f(all.xy + vec2f(x * x, x), max(all.zw, vec2f(x, f32(bits >= ${INFINITY}))));
 }
 out[i] = all;`,
   ),
-  fold: shader(
+  fold: defineShader(
     { out: 'vec4f', parts: 'vec4f' },
     `var all = vec4f();
 for (var k = 0u; k < g.count; k++) {
@@ -147,39 +151,39 @@ for (var k = 0u; k < g.count; k++) {
 }
 out[i] = all;`,
   ),
-  clip: shader(
+  clip: defineShader(
     { v: 'vec4f', totals: 'vec4u' },
     `${normIfFinite}\nif (norm > g.a) { v[i] = g.a / norm * v[i]; }`,
   ),
-  addClipped: shader(
+  addClipped: defineShader(
     { v: 'vec4f', w: 'vec4f', totals: 'vec4u' },
     `${normIfFinite}\nv[i] = v[i] + g.a / max(norm, g.a) * w[i];`,
   ),
-  normalize: shader(
+  normalize: defineShader(
     { v: 'f32', totals: 'vec4f', uploads: 'u32' },
-    `${rowOf('offset', 'size')}
+    `${findTableRow('offset', 'size')}
 if (i >= offset && i - offset < size && totals[row].x > 0.0) { v[i] = bitcast<f32>(uploads[g.values + row]) / sqrt(totals[row].x) * v[i]; }`,
   ),
   /**
    * out = factor (a p q + b q) for many matrices at once, with p [n, depth] and q [depth, m]. Each
    * has an offset and two strides.
    */
-  products: shader(
+  products: defineShader(
     { out: 'f32', p: 'f32', q: 'f32', uploads: 'u32' },
-    `${rowOf('firstThread', 'n', 'm', 'depth', ...['out', 'p', 'q'].flatMap((of) => [`${of}At`, `${of}Row`, `${of}Column`]))}
+    `${findTableRow('firstThread', 'n', 'm', 'depth', ...['out', 'p', 'q'].flatMap((matrix) => [`${matrix}At`, `${matrix}Row`, `${matrix}Column`]))}
 let tiles = (m + ${TILE - 1}u) / ${TILE}u;
 let rows = (i - firstThread) / tiles * ${TILE}u + vec4u(0, 1, 2, 3);
 let columns = (i - firstThread) % tiles * ${TILE}u + vec4u(0, 1, 2, 3);
 let ofP = pAt + min(rows, vec4u(n - 1u)) * pRow;
 let ofQ = qAt + min(columns, vec4u(m - 1u)) * qColumn;
-${lines(TILE, (r) => `var sum${r} = vec4f();`)}
+${repeatLines(TILE, (r) => `var sum${r} = vec4f();`)}
 for (var k = 0u; k < depth; k++) {
-  let right = ${tileOf((c) => `q[ofQ[${c}] + k * qRow]`)};
-  ${lines(TILE, (r) => `sum${r} += p[ofP[${r}] + k * pColumn] * right;`)}
+  let right = ${buildTileVector((c) => `q[ofQ[${c}] + k * qRow]`)};
+  ${repeatLines(TILE, (r) => `sum${r} += p[ofP[${r}] + k * pColumn] * right;`)}
 }
 let factor = bitcast<f32>(uploads[g.values + row]);
 for (var c = 0u; c < min(${TILE}u, m - columns.x); c++) {
-  ${lines(TILE, (r) => `if (rows[${r}] < n) { out[outAt + rows[${r}] * outRow + columns[c] * outColumn] = factor * (g.a * sum${r}[c] + g.b * q[ofQ[c] + rows[${r}] * qRow]); }`)}
+  ${repeatLines(TILE, (r) => `if (rows[${r}] < n) { out[outAt + rows[${r}] * outRow + columns[c] * outColumn] = factor * (g.a * sum${r}[c] + g.b * q[ofQ[c] + rows[${r}] * qRow]); }`)}
 }`,
   ),
 
@@ -187,18 +191,18 @@ for (var c = 0u; c < min(${TILE}u, m - columns.x); c++) {
    * Radix selection. `found` has the threshold's known bits, the number of magnitudes above them,
    * and a count for each value of the next digit.
    */
-  countDigits: shader(
+  countDigits: defineShader(
     { found: 'atomic<u32>', v: 'u32' },
     `let known = atomicLoad(&found[0]) >> g.shift;
 var counts = array<u32, ${DIGITS}>();
 for (var k = i; k < g.count; k += g.threads) {
   let bits = v[(g.start + k * g.stride) % g.size];
-  let digit = (${keyOf('bits')} >> g.shift) ^ known;
+  let digit = (${magnitudeKey('bits')} >> g.shift) ^ known;
   if (digit < ${DIGITS}u) { counts[digit]++; }
 }
 for (var digit = 0u; digit < ${DIGITS}u; digit++) { if (counts[digit] > 0u) { atomicAdd(&found[2u + digit], counts[digit]); } }`,
   ),
-  chooseDigit: shader(
+  chooseDigit: defineShader(
     { found: 'u32' },
     `var digit = ${DIGITS - 1}u;
 for (; digit > 0u && found[1] + found[2u + digit] < g.rank; digit--) { found[1] += found[2u + digit]; }
@@ -209,9 +213,9 @@ for (var k = 0u; k < ${DIGITS}u; k++) { found[2u + k] = 0u; }`,
    * Writes the number of entries that reach the threshold, followed by pairs of position and value
    * in the order in which threads finish.
    */
-  reaching: shader(
+  reaching: defineShader(
     { out: 'atomic<u32>', v: 'u32', found: 'u32' },
-    `if (${keyOf('v[i]')} < max(found[0], 1u)) { return; }
+    `if (${magnitudeKey('v[i]')} < max(found[0], 1u)) { return; }
 let place = atomicAdd(&out[0], 1u);
 if (place < g.count) { atomicStore(&out[1u + 2u * place], i); atomicStore(&out[2u + 2u * place], v[i]); }`,
   ),
@@ -220,7 +224,7 @@ if (place < g.count) { atomicStore(&out[1u + 2u * place], i); atomicStore(&out[2
    * Quantizes a group to `g.count` bits a value. Each header gets a whole word, and the codes
    * follow from word `g.start` on.
    */
-  quantize: shader(
+  quantize: defineShader(
     { out: 'u32', v: 'u32' },
     `let first = i * ${GROUP}u;
 let end = min(first + ${GROUP}u, g.size);
@@ -255,7 +259,7 @@ for (var k = first; k < end; k += each) {
 }`,
   ),
   /** Adds the values of a message with `g.count` bits each, whose codes begin at bit `g.start`. */
-  addCodes: shader(
+  addCodes: defineShader(
     { v: 'f32', codes: 'u32' },
     `let at = g.start + i * g.count;
 let code = bitcast<i32>(codes[at / 32u] << (32u - g.count - at % 32u)) >> (32u - g.count);
@@ -265,11 +269,11 @@ let withSign = ((header >> (level % 2u * 16u)) << 16u) ^ (bitcast<u32>(code) << 
 v[i] = v[i] + g.a * select(bitcast<f32>(withSign), bitcast<f32>(header) * f32(code) / max(g.b, 1.0), g.count > 2u);`,
   ),
 
-  byte: shader(
+  byte: defineShader(
     { out: 'u32', v: 'vec4f', totals: 'vec4f' },
     'out[i] = select(0u, pack4x8snorm(v[i] / totals[0].z), totals[0].z > 0.0);',
   ),
-  sign: shader(
+  sign: defineShader(
     { out: 'u32', v: 'f32' },
     `var bits = 0u;
 for (var k = 0u; k < min(32u, g.size - 32u * i); k++) { bits |= u32(v[32u * i + k] >= 0.0) << k; }

@@ -13,7 +13,7 @@ import {
 } from '../../../base/message.ts'
 import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import type { Entries, Vector } from '../../../base/vector.ts'
-import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
+import { MAX_UPLOADED_ENTRIES, type VectorKernels } from './kernels.ts'
 import { BufferMath } from './math.ts'
 import type { VectorShader } from './shaders.ts'
 
@@ -26,12 +26,12 @@ export class GpuVector implements Vector {
     readonly size: number,
     private readonly kernels: VectorKernels,
   ) {
-    this.buffer = kernels.commands.buffer(size * 4, undefined, 'vector')
+    this.buffer = kernels.commands.createBuffer(size * 4, undefined, 'vector')
     this.gpu = new BufferMath(this.buffer, size, kernels, () => new GpuVector(size, kernels))
   }
 
   scale(a: number): this {
-    return this.pointwise('scale', [], a)
+    return this.runPointwise('scale', [], a)
   }
 
   scalePart(a: number, start: number, count: number): this {
@@ -40,24 +40,24 @@ export class GpuVector implements Vector {
   }
 
   add(a: number, w: Vector): this {
-    return w === this ? this.scale(1 + a) : this.pointwise('add', [w], a)
+    return w === this ? this.scale(1 + a) : this.runPointwise('add', [w], a)
   }
 
   addSquare(a: number, w: Vector): this {
-    return this.pointwise('addSquare', [w], a)
+    return this.runPointwise('addSquare', [w], a)
   }
 
   addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
-    return this.pointwise('addRatio', [u, w], a, epsilon)
+    return this.runPointwise('addRatio', [u, w], a, epsilon)
   }
 
   addMessage(a: number, m: Message): this {
-    const words = this.positionsOf(m)
+    const words = this.listPositions(m)
     if (isCoded(m)) return this.addCodes(a, m)
     if (m.kind === 'dense' && m.terms)
       return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
     const values = 'values' in m ? m.values : decode(m)
-    return this.withUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, {
+    return this.runWithUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, {
       a,
       words,
       values,
@@ -68,28 +68,30 @@ export class GpuVector implements Vector {
     const { kernels, size } = this
     const groups = Math.ceil(size / GROUP)
     const bytes = 4 * groups + Math.ceil((size * bits) / 8)
-    const out = kernels.scratch('result', Math.ceil(bytes / 4))
+    const out = kernels.getScratch('result', Math.ceil(bytes / 4))
     kernels.run('quantize', [out, this.buffer], groups, {
       size,
       count: bits,
       start: groups,
       b: largestCode(bits),
     })
-    const read = await kernels.commands.read({ buffer: out }, bytes)
-    if (bits > 1) return new Uint8Array(read)
-    // These headers have half a word. They move up to the codes.
-    const halves = new Uint16Array(read, 0, 2 * groups)
-    for (let group = groups - 1; group >= 0; group--) halves[groups + group] = halves[2 * group]
-    return new Uint8Array(read, 2 * groups)
+    const packed = await kernels.commands.read({ buffer: out }, bytes)
+    if (bits > 1) return new Uint8Array(packed)
+    // With 1 bit, a group's header has only half a word on the wire. So the headers are packed, up
+    // against the codes.
+    const headerHalves = new Uint16Array(packed, 0, 2 * groups)
+    for (let group = groups - 1; group >= 0; group--)
+      headerHalves[groups + group] = headerHalves[2 * group]
+    return new Uint8Array(packed, 2 * groups)
   }
 
   zeroAt(m: Message): this {
-    const words = this.positionsOf(m)
-    return words ? this.withUploads('zeroUploaded', words.length, { words }) : this.zero()
+    const words = this.listPositions(m)
+    return words ? this.runWithUploads('zeroUploaded', words.length, { words }) : this.zero()
   }
 
   set(w: Vector): this {
-    const buffer = this.other(w)
+    const buffer = this.requireSameSize(w)
     if (buffer !== this.buffer) this.kernels.commands.copy({ buffer }, this, this.size * 4)
     return this
   }
@@ -109,7 +111,7 @@ export class GpuVector implements Vector {
   }
 
   async sample(start: number, stride: number, count: number): Promise<Float32Array> {
-    const out = this.kernels.scratch('result', count)
+    const out = this.kernels.getScratch('result', count)
     this.kernels.run('sample', [out, this.buffer], count, { start, stride, size: this.size })
     return new Float32Array(await this.kernels.commands.read({ buffer: out }, count * 4))
   }
@@ -117,7 +119,7 @@ export class GpuVector implements Vector {
   sketchInto(out: Vector, start: number, seed: number): void {
     const { kernels, size } = this
     const count = Math.ceil(Math.sqrt(size / SKETCH_SIZE))
-    const parts = kernels.scratch('sketches', count * SKETCH_SIZE)
+    const parts = kernels.getScratch('sketches', count * SKETCH_SIZE)
     kernels.run('sketchRows', [parts, this.buffer], (count * SKETCH_SIZE) / 4, {
       size,
       count,
@@ -126,10 +128,10 @@ export class GpuVector implements Vector {
     kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, { start, count })
   }
 
-  reaching(threshold: number, most: number): Promise<Entries | null> {
-    const buffer = this.kernels.scratch('threshold', 1)
+  reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+    const buffer = this.kernels.getScratch('threshold', 1)
     this.kernels.commands.write(Float32Array.of(Math.max(0, threshold)), { buffer })
-    return this.gpu.reaching(buffer, most)
+    return this.gpu.reaching(buffer, maxCount)
   }
 
   read(): Promise<Float32Array> {
@@ -147,7 +149,7 @@ export class GpuVector implements Vector {
   }
 
   private addCodes(a: number, { size, bits, codes }: Coded): this {
-    const buffer = this.kernels.scratch('codes', Math.ceil(codes.length / 4))
+    const buffer = this.kernels.getScratch('codes', Math.ceil(codes.length / 4))
     this.kernels.commands.write(codes, { buffer })
     this.kernels.run('addCodes', [this.buffer, buffer], size, {
       a,
@@ -158,23 +160,23 @@ export class GpuVector implements Vector {
     return this
   }
 
-  private pointwise(shader: VectorShader, others: Vector[], a: number, b?: number): this {
+  private runPointwise(shader: VectorShader, operands: Vector[], a: number, b?: number): this {
     this.kernels.run(
       shader,
-      [this.buffer, ...others.map((w) => this.other(w))],
+      [this.buffer, ...operands.map((w) => this.requireSameSize(w))],
       Math.ceil(this.size / 4),
       { a, b },
     )
     return this
   }
 
-  private withUploads(
+  private runWithUploads(
     shader: VectorShader,
     count: number,
     { a, words, values }: { a?: number; words?: Uint32Array; values?: Float32Array },
   ): this {
-    for (let start = 0; start < count; start += MAX_UPLOADED) {
-      const end = Math.min(count, start + MAX_UPLOADED)
+    for (let start = 0; start < count; start += MAX_UPLOADED_ENTRIES) {
+      const end = Math.min(count, start + MAX_UPLOADED_ENTRIES)
       const part = {
         a,
         start,
@@ -187,13 +189,14 @@ export class GpuVector implements Vector {
   }
 
   /** Returns undefined for a message that has a value at every position. */
-  private positionsOf(m: Message): Uint32Array | undefined {
+  private listPositions(m: Message): Uint32Array | undefined {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    return m.kind === 'sparse' ? m.indices : m.kind === 'blocks' ? positionsIn(m.edges) : undefined
+    if (m.kind === 'sparse') return m.indices
+    return m.kind === 'blocks' ? positionsIn(m.edges) : undefined
   }
 
-  private other(w: Vector): GPUBuffer {
+  private requireSameSize(w: Vector): GPUBuffer {
     if (w.size !== this.size)
       throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
     return (w as GpuVector).buffer

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
 import { roughly, useEstimate, useLab } from '../../../../app/api/lab.ts'
-import { type RunConfig, speedKeyOf } from '../../../../engine/index.ts'
+import { getSpeedKey, type RunConfig } from '../../../../engine/index.ts'
 import { useComparison } from './store.ts'
 
 /**
@@ -24,7 +24,7 @@ interface Props {
 export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
   const { pace, secondsOf, hasOtherDevices } = useEstimate(runs[0], simulated)
   const { spent, perStep } = useRunUnderWay()
-  const others = runs.filter((run) => speedKeyOf(run) !== speedKeyOf(runs[0]))
+  const others = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
   const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
   // Nothing is measured beside a run, so a queue that was started at once has only its own pace.
   const timeOf = (run: RunConfig) =>

@@ -6,10 +6,10 @@
 import {
   type BackendName,
   buildModel,
-  type CompiledName,
+  type CompiledBackendName,
   chooseBackend,
-  compiledNames,
-  labLoop,
+  compiledBackendNames,
+  createTrainingLoop,
   type Model,
   type ModelName,
   medianOf,
@@ -24,7 +24,7 @@ import { batchOf, type StoredBatch } from '../../device/device-speed.ts'
 
 /** The lab's own engines, and those of other libraries. */
 export const engineNames = [
-  ...compiledNames,
+  ...compiledBackendNames,
   'tfjs-webgpu',
   'jax-js-webgpu',
   'tfjs-wasm',
@@ -55,7 +55,7 @@ export async function openLoop(
       return (await import('./jax-loop.ts')).jaxLoop('wasm', model, normalized)
     default: {
       const backend = await openBackend(await chooseBackend(deviceOf(engine)))
-      return labLoop(backend, model, engine === deviceOf(engine) ? batch : normalized)
+      return createTrainingLoop(backend, model, engine === deviceOf(engine) ? batch : normalized)
     }
   }
 }
@@ -97,7 +97,7 @@ export interface BenchPort {
    * Measures the kernels in a training step, each for about `seconds`. @throws LabError `backend`
    */
   profile(
-    engine: CompiledName,
+    engine: CompiledBackendName,
     model: ModelName,
     batch: number,
     seconds: number,

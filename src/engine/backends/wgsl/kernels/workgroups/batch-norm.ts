@@ -1,18 +1,24 @@
+/*
+ * WGSL for BatchNorm on hardware (../../kernel.ts explains the names in shaders). As in
+ * ../batch-norm.ts, threads first sum chunks of positions, but a whole workgroup then combines the
+ * chunks of one channel.
+ */
+
 import type { OperationOf } from '../../../../plan/operations.ts'
 import type { Kernel } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
-import { batchMoments, batchProducts } from '../batch-norm.ts'
+import { describeBatchMoments, describeBatchProducts } from '../batch-norm.ts'
 import {
   channelMoments,
   channelProducts,
-  chunkingOf,
+  divideIntoChunks,
   normalize,
   normGradient,
 } from '../channel-norm.ts'
-import { totalsOf } from './reduce.ts'
+import { describeWorkgroupSums } from './reduce.ts'
 
 /** number of positions that one thread adds up: few, because a workgroup combines the sums */
-const CHUNK = 16
+const CHUNK_SIZE = 16
 
 /**
  * Does the same as the kernels for software (../batch-norm.ts), but a workgroup combines the
@@ -21,10 +27,10 @@ const CHUNK = 16
 export function batchNorm(operation: OperationOf<'batch-norm'>, tiles: Tiles): Kernel[] | null {
   const { shape, from } = operation
   if (from === 'running') return null
-  const chunking = chunkingOf(shape, CHUNK)
-  const { kernel, begin, end } = batchMoments(operation, chunking)
+  const chunking = divideIntoChunks(shape, CHUNK_SIZE)
+  const { kernel, begin, end } = describeBatchMoments(operation, chunking)
   const { lanes } = tiles
-  const { workgroup, total } = totalsOf(['mean', 'squares'], lanes, tiles)
+  const { workgroup, sumOverWorkgroup } = describeWorkgroupSums(['mean', 'squares'], lanes, tiles)
   return [
     channelMoments(operation, chunking),
     {
@@ -40,14 +46,14 @@ for (var k = lane; k < g.blocks; k += ${lanes}) {
   let count = f32(min(g.chunk, g.positions - k % g.chunks * g.chunk));
   part += load_partial(k * 2 * g.channels + i) * (count / total);
 }
-${total('mean', 'part')}
+${sumOverWorkgroup('mean', 'part')}
 part = 0.0;
 for (var k = lane; k < g.blocks; k += ${lanes}) {
   let count = f32(min(g.chunk, g.positions - k % g.chunks * g.chunk));
   let d = load_partial(k * 2 * g.channels + i) - mean;
   part += load_partial((k * 2 + 1) * g.channels + i) + count * d * d;
 }
-${total('squares', 'part')}
+${sumOverWorkgroup('squares', 'part')}
 if (lane == 0) {${end}
 }`,
     },
@@ -60,10 +66,10 @@ export function batchNormGradient(
   tiles: Tiles,
 ): Kernel[] {
   const { shape } = operation
-  const chunking = chunkingOf(shape, CHUNK)
-  const { kernel, end } = batchProducts(operation, chunking)
+  const chunking = divideIntoChunks(shape, CHUNK_SIZE)
+  const { kernel, end } = describeBatchProducts(operation, chunking)
   const { lanes } = tiles
-  const { workgroup, total } = totalsOf(['sum', 'products'], lanes, tiles)
+  const { workgroup, sumOverWorkgroup } = describeWorkgroupSums(['sum', 'products'], lanes, tiles)
   return [
     channelProducts(operation, chunking, 1, shape.channels),
     {
@@ -77,8 +83,8 @@ var part = vec2f();
 for (var k = lane; k < g.blocks; k += ${lanes}) {
   part += vec2f(load_partial(k * 2 * g.channels + i), load_partial((k * 2 + 1) * g.channels + i));
 }
-${total('sum', 'part.x')}
-${total('products', 'part.y')}
+${sumOverWorkgroup('sum', 'part.x')}
+${sumOverWorkgroup('products', 'part.y')}
 if (lane == 0) {${end}
 }`,
     },

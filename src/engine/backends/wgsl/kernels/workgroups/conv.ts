@@ -1,30 +1,35 @@
 /*
- * Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and
- * share them.
+ * WGSL for convolutions on hardware, as an implicit GEMM (../../kernel.ts explains the names in
+ * shaders). The result is a matrix with a row for each pixel and a column for each vector of four
+ * channels. A workgroup computes one tile of it, and its lanes form a grid of `down` x `across`.
+ * The sum over taps and input channels has *steps* of 16 channels of one tap.
+ *
+ * In the shader, a0, a1, ... and b0, b1, ... are the inputs and weights that a lane prefetches for
+ * the next step, and sum2_1 is the accumulator of its pixel 2 and vector 1.
  */
 
 import {
   type ConvShape,
-  convFlops,
-  isPlain,
+  countConvFlops,
+  isPlainConv,
   type OperationOf,
   type Region,
 } from '../../../../plan/operations.ts'
-import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
+import { arrayType, chooseVectorWidth, type Kernel, repeatLines } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
-import { geluOf, geluSlope } from '../pointwise.ts'
+import { geluExpression, geluSlopeExpression } from '../pointwise.ts'
 
 const LANES = 64
 /**
  * number of channels that are summed up in one step, and of the vectors of four that contain them
  */
-const DEPTH = 16
-const VECTORS = DEPTH / 4
+const STEP_CHANNELS = 16
+const STEP_VECTORS = STEP_CHANNELS / 4
 /**
  * Each row of the shared tiles is one vector longer than its content, so that neighboring lanes
  * read from different banks.
  */
-const ROW = VECTORS + 1
+const PADDED_ROW = STEP_VECTORS + 1
 /** with fewer workgroups, a large GPU is not busy */
 const ENOUGH_WORKGROUPS = 512
 
@@ -43,7 +48,7 @@ interface WorkgroupTile {
  * A convolution, or the gradient of its input. Output pixel (y, x) takes tap (ky, kx) from input
  * pixel (y stride, x stride) + direction ((ky, kx) - pad).
  */
-interface Product {
+interface GemmOperands {
   name: string
   shape: ConvShape
   input: Region
@@ -56,7 +61,7 @@ interface Product {
   /** where to write the GELU of the output */
   gelu?: Region
   /** the input of a GELU, whose slope there multiplies the output */
-  geluAt?: Region
+  geluInput?: Region
 }
 
 /** Computes y = x * weight [+ bias] [+ addend], and the GELU of y if there is one. */
@@ -65,10 +70,10 @@ export function conv(
   tiles: Tiles,
   gelu?: OperationOf<'gelu'>,
 ): Kernel[] | null {
-  const common = { shape, weight: weight.offset, bias: bias ? bias.offset : null }
+  const commonOperands = { shape, weight: weight.offset, bias: bias ? bias.offset : null }
   const name = gelu ? 'conv, gelu' : 'conv'
-  return product(
-    { ...common, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y },
+  return generateImplicitGemm(
+    { ...commonOperands, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y },
     tiles,
   )
 }
@@ -83,10 +88,18 @@ export function convInputGradient(
   gelu?: OperationOf<'gelu-gradient'>,
 ): Kernel[] | null {
   if (shape.stride > 1) return null
-  const common = { shape, weight: weight.offset, bias: null }
+  const commonOperands = { shape, weight: weight.offset, bias: null }
   const name = gelu ? 'conv input gradient, gelu gradient' : 'conv input gradient'
-  return product(
-    { ...common, name, input: dy, output: gelu?.dx ?? dx, addend, direction: -1, geluAt: gelu?.x },
+  return generateImplicitGemm(
+    {
+      ...commonOperands,
+      name,
+      input: dy,
+      output: gelu?.dx ?? dx,
+      addend,
+      direction: -1,
+      geluInput: gelu?.x,
+    },
     tiles,
   )
 }
@@ -96,70 +109,76 @@ export function convInputGradient(
  * all taps. That im2col matrix is never stored (implicit GEMM): a workgroup loads a few channels of
  * one tap at a time into shared memory, and loads the next ones while it computes.
  */
-function product(
-  { name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product,
+function generateImplicitGemm(
+  { name, shape, input, output, weight, bias, addend, direction, gelu, geluInput }: GemmOperands,
   tiles: Tiles,
 ): Kernel[] | null {
   const { batch, kernel, stride, pad } = shape
-  const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
-  const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
+  const outputSize = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
+  const [source, target] = direction === 1 ? [shape, outputSize] : [outputSize, shape]
   if (
-    !isPlain(shape) ||
-    from.channels % DEPTH !== 0 ||
-    to.channels % DEPTH !== 0 ||
-    widthFor(weight, bias ?? 0) === 1
+    !isPlainConv(shape) ||
+    source.channels % STEP_CHANNELS !== 0 ||
+    target.channels % STEP_CHANNELS !== 0 ||
+    chooseVectorWidth(weight, bias ?? 0) === 1
   )
     return null
-  const rows = batch * to.height * to.width
-  const tile = tileFor(rows, to.channels, tiles.productPixels)
+  const rows = batch * target.height * target.width
+  const tile = chooseTile(rows, target.channels, tiles.maxGemmPixels)
   const { down, across, pixels, vectors } = tile
-  const [high, wide] = [down * pixels, across * vectors]
-  const chunks = from.channels / DEPTH
-  const steps = kernel * kernel * chunks
-  const [loaded, weights] = [(high * VECTORS) / LANES, (wide * DEPTH) / LANES]
-  const straight = kernel === 1 && stride === 1 && pad === 0
-  const each = (line: (p: number, v: number) => string) =>
-    lines(pixels, (p) => lines(vectors, (v) => line(p, v)))
+  const [tileRows, tileVectors] = [down * pixels, across * vectors]
+  const stepsPerTap = source.channels / STEP_CHANNELS
+  const steps = kernel * kernel * stepsPerTap
+  const [inputsPerLane, weightsPerLane] = [
+    (tileRows * STEP_VECTORS) / LANES,
+    (tileVectors * STEP_CHANNELS) / LANES,
+  ]
+  const isPointwise = kernel === 1 && stride === 1 && pad === 0
+  const forEachAccumulator = (line: (p: number, v: number) => string) =>
+    repeatLines(pixels, (p) => repeatLines(vectors, (v) => line(p, v)))
 
+  let weightStep = `step * ${STEP_CHANNELS} * g.outChannels`
+  if (direction === -1)
+    weightStep = isPointwise ? 'chunk' : 'tap * g.outChannels * 4 * g.channels + chunk'
   /**
-   * Loads the values of a step into registers. Where the first step's are is computed before the
-   * loop, because compilers would compute it each time.
+   * Returns WGSL that loads the values of a step into registers. Their addresses in the first step
+   * are computed before the loop, because compilers would compute them in every round.
    */
-  const fetch = (step: string) => `{
+  const prefetch = (step: string) => `{
 let step = ${step};
 ${
-  straight
-    ? `let chunk = step * ${VECTORS};`
-    : `let chunk = step % ${chunks} * ${VECTORS};
-let tap = step / ${chunks};
+  isPointwise
+    ? `let chunk = step * ${STEP_VECTORS};`
+    : `let chunk = step % ${stepsPerTap} * ${STEP_VECTORS};
+let tap = step / ${stepsPerTap};
 let dy = ${direction} * (tap / ${kernel} - ${pad});
 let dx = ${direction} * (tap % ${kernel} - ${pad});`
 }
-${lines(loaded, (j) =>
-  straight
+${repeatLines(inputsPerLane, (j) =>
+  isPointwise
     ? `a${j} = load_input(at${j} + chunk);`
     : `{
   let inside = top${j} + dy >= 0 && top${j} + dy < g.height && left${j} + dx >= 0 && left${j} + dx < g.width;
   a${j} = select(vec4f(), load_input(select(0, at${j} + (dy * g.width + dx) * g.channels + chunk, inside)), inside);
 }`,
 )}
-let onward = ${direction === 1 ? `step * ${DEPTH} * g.outChannels` : straight ? 'chunk' : 'tap * g.outChannels * 4 * g.channels + chunk'};
-${lines(weights, (j) => `b${j} = load_w(from${j} + onward);`)}
+let weightStep = ${weightStep};
+${repeatLines(weightsPerLane, (j) => `b${j} = load_w(from${j} + weightStep);`)}
 }`
-  const firstWeight = (j: number) => {
-    const place = `(lane + ${j * LANES})`
+  const locateFirstWeight = (j: number) => {
+    const loadIndex = `(lane + ${j * LANES})`
     return direction === 1
-      ? `let from${j} = g.weight + ${place} / ${wide} * g.outChannels + first + ${place} % ${wide};`
-      : `let from${j} = g.weight + (first * 4 + ${place} / ${VECTORS}) * g.channels + ${place} % ${VECTORS};`
+      ? `let from${j} = g.weight + ${loadIndex} / ${tileVectors} * g.outChannels + first + ${loadIndex} % ${tileVectors};`
+      : `let from${j} = g.weight + (first * 4 + ${loadIndex} / ${STEP_VECTORS}) * g.channels + ${loadIndex} % ${STEP_VECTORS};`
   }
-  // The four output channels of a lane are in rows that are `wide` apart, so that neighboring lanes
+  // The four output channels of a lane are in rows that are `tileVectors` apart, so that neighboring lanes
   // read neighboring rows.
-  const ownWeights =
+  const sharedWeightIndex =
     direction === 1
       ? 'lane'
-      : `(lane / ${VECTORS} % 4 * ${wide} + lane / ${4 * VECTORS}) * ${ROW} + lane % ${VECTORS}`
-  const keepWeights = (j: number) =>
-    `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / VECTORS) * ROW)}] = b${j};`
+      : `(lane / ${STEP_VECTORS} % 4 * ${tileVectors} + lane / ${4 * STEP_VECTORS}) * ${PADDED_ROW} + lane % ${STEP_VECTORS}`
+  const storeSharedWeights = (j: number) =>
+    `weights[ownWeights + ${j * (direction === 1 ? LANES : (LANES / 4 / STEP_VECTORS) * PADDED_ROW)}] = b${j};`
   /**
    * Reads the weights of four input channels for all output vectors of a lane: w<k>_<v> belongs to
    * the k-th channel.
@@ -167,18 +186,21 @@ ${lines(weights, (j) => `b${j} = load_w(from${j} + onward);`)}
   const readWeights = (q: number, v: number) => {
     const column = `across + ${v * across}`
     if (direction === 1)
-      return lines(4, (k) => `let w${k}_${v} = weights[${(q * 4 + k) * wide} + ${column}];`)
-    return `${lines(4, (c) => `let t${c}_${v} = weights[(${c * wide} + ${column}) * ${ROW} + ${q}];`)}
-${lines(4, (k) => `let w${k}_${v} = vec4f(${[0, 1, 2, 3].map((c) => `t${c}_${v}.${'xyzw'[k]}`).join(', ')});`)}`
+      return repeatLines(
+        4,
+        (k) => `let w${k}_${v} = weights[${(q * 4 + k) * tileVectors} + ${column}];`,
+      )
+    return `${repeatLines(4, (c) => `let t${c}_${v} = weights[(${c * tileVectors} + ${column}) * ${PADDED_ROW} + ${q}];`)}
+${repeatLines(4, (k) => `let w${k}_${v} = vec4f(${[0, 1, 2, 3].map((c) => `t${c}_${v}.${'xyzw'[k]}`).join(', ')});`)}`
   }
 
   const store = (p: number, v: number) => {
     const at = `to + ${v * across}`
     return `{
 let value = sum${p}_${v}${addend ? ` + load_addend(${at})` : ''};
-${geluAt ? `let x = load_geluAt(${at});` : ''}
-store_output(${at}, value${geluAt ? ` * ${geluSlope('x')}` : ''});
-${gelu ? `store_gelu(${at}, ${geluOf('value')});` : ''}
+${geluInput ? `let x = load_geluInput(${at});` : ''}
+store_output(${at}, value${geluInput ? ` * ${geluSlopeExpression('x')}` : ''});
+${gelu ? `store_gelu(${at}, ${geluExpression('value')});` : ''}
 }`
   }
 
@@ -186,78 +208,81 @@ ${gelu ? `store_gelu(${at}, ${geluOf('value')});` : ''}
     {
       name,
       buffers: {
-        input: { at: input, as: 'vec4f' },
-        w: { at: 'parameters', as: 'vec4f' },
-        ...(addend && { addend: { at: addend, as: 'vec4f' as const } }),
-        ...(geluAt && { geluAt: { at: geluAt, as: 'vec4f' as const } }),
-        output: { at: output, as: 'vec4f', writes: true },
-        ...(gelu && { gelu: { at: gelu, as: 'vec4f' as const, writes: true as const } }),
+        input: { memory: input, type: 'vec4f' },
+        w: { memory: 'parameters', type: 'vec4f' },
+        ...(addend && { addend: { memory: addend, type: 'vec4f' as const } }),
+        ...(geluInput && { geluInput: { memory: geluInput, type: 'vec4f' as const } }),
+        output: { memory: output, type: 'vec4f', writes: true },
+        ...(gelu && { gelu: { memory: gelu, type: 'vec4f' as const, writes: true as const } }),
       },
       integers: {
-        height: from.height,
-        width: from.width,
-        channels: from.channels / 4,
-        outHeight: to.height,
-        outWidth: to.width,
-        outChannels: to.channels / 4,
+        height: source.height,
+        width: source.width,
+        channels: source.channels / 4,
+        outHeight: target.height,
+        outWidth: target.width,
+        outChannels: target.channels / 4,
         rows,
         steps,
         weight: weight / 4,
         bias: (bias ?? 0) / 4,
       },
-      threads: Math.ceil(rows / high) * (to.channels / 4 / wide) * LANES,
+      threads: Math.ceil(rows / tileRows) * (target.channels / 4 / tileVectors) * LANES,
       workgroup: {
         size: LANES,
         shared: {
-          inputs: arrayOf('vec4f', high * ROW),
-          weights: arrayOf('vec4f', direction === 1 ? DEPTH * wide : 4 * wide * ROW),
+          inputs: arrayType('vec4f', tileRows * PADDED_ROW),
+          weights: arrayType(
+            'vec4f',
+            direction === 1 ? STEP_CHANNELS * tileVectors : 4 * tileVectors * PADDED_ROW,
+          ),
         },
       },
       loops: [steps],
-      flops: convFlops(shape),
+      flops: countConvFlops(shape),
       body: `
-let blocks = g.outChannels / ${wide};
-let first = group % blocks * ${wide};
-let begin = group / blocks * ${high};
+let blocks = g.outChannels / ${tileVectors};
+let first = group % blocks * ${tileVectors};
+let begin = group / blocks * ${tileRows};
 let across = lane % ${across};
 let down = lane / ${across};
-${lines(loaded, (j) => {
-  const pixel = `let pixel${j} = min(begin + (lane + ${j * LANES}) / ${VECTORS}, g.rows - 1);`
-  if (straight) return `${pixel}\nlet at${j} = pixel${j} * g.channels + lane % ${VECTORS};`
+${repeatLines(inputsPerLane, (j) => {
+  const pixel = `let pixel${j} = min(begin + (lane + ${j * LANES}) / ${STEP_VECTORS}, g.rows - 1);`
+  if (isPointwise) return `${pixel}\nlet at${j} = pixel${j} * g.channels + lane % ${STEP_VECTORS};`
   return `${pixel}
 let top${j} = pixel${j} / g.outWidth % g.outHeight * ${stride};
 let left${j} = pixel${j} % g.outWidth * ${stride};
-let at${j} = ((pixel${j} / g.outWidth / g.outHeight * g.height + top${j}) * g.width + left${j}) * g.channels + lane % ${VECTORS};`
+let at${j} = ((pixel${j} / g.outWidth / g.outHeight * g.height + top${j}) * g.width + left${j}) * g.channels + lane % ${STEP_VECTORS};`
 })}
-${lines(loaded, (j) => `var a${j}: vec4f;`)}
-${lines(weights, (j) => `var b${j}: vec4f;\n${firstWeight(j)}`)}
-let ownInput = lane / ${VECTORS} * ${ROW} + lane % ${VECTORS};
-let ownWeights = ${ownWeights};
-${each((p, v) => `var sum${p}_${v} = ${bias === null ? 'vec4f()' : `load_w(g.bias + first + across + ${v * across})`};`)}
-${fetch('0')}
+${repeatLines(inputsPerLane, (j) => `var a${j}: vec4f;`)}
+${repeatLines(weightsPerLane, (j) => `var b${j}: vec4f;\n${locateFirstWeight(j)}`)}
+let ownInput = lane / ${STEP_VECTORS} * ${PADDED_ROW} + lane % ${STEP_VECTORS};
+let ownWeights = ${sharedWeightIndex};
+${forEachAccumulator((p, v) => `var sum${p}_${v} = ${bias === null ? 'vec4f()' : `load_w(g.bias + first + across + ${v * across})`};`)}
+${prefetch('0')}
 for (var done = 0; done < g.steps; done++) {
 workgroupBarrier();
-${lines(loaded, (j) => `inputs[ownInput + ${j * (LANES / VECTORS) * ROW}] = a${j};`)}
-${lines(weights, keepWeights)}
+${repeatLines(inputsPerLane, (j) => `inputs[ownInput + ${j * (LANES / STEP_VECTORS) * PADDED_ROW}] = a${j};`)}
+${repeatLines(weightsPerLane, storeSharedWeights)}
 workgroupBarrier();
-${fetch('min(done + 1, g.steps - 1)')}
-${lines(
-  VECTORS,
+${prefetch('min(done + 1, g.steps - 1)')}
+${repeatLines(
+  STEP_VECTORS,
   (q) => `{
-${lines(vectors, (v) => readWeights(q, v))}
-${lines(
+${repeatLines(vectors, (v) => readWeights(q, v))}
+${repeatLines(
   pixels,
-  (p) => `let x${p} = inputs[(down + ${p * down}) * ${ROW} + ${q}];
-${lines(vectors, (v) => lines(4, (k) => `sum${p}_${v} += x${p}.${'xyzw'[k]} * w${k}_${v};`))}`,
+  (p) => `let x${p} = inputs[(down + ${p * down}) * ${PADDED_ROW} + ${q}];
+${repeatLines(vectors, (v) => repeatLines(4, (k) => `sum${p}_${v} += x${p}.${'xyzw'[k]} * w${k}_${v};`))}`,
 )}
 }`,
 )}
 }
-${lines(
+${repeatLines(
   pixels,
   (p) => `if (begin + down + ${p * down} < g.rows) {
 let to = (begin + down + ${p * down}) * g.outChannels + first + across;
-${lines(vectors, (v) => store(p, v))}
+${repeatLines(vectors, (v) => store(p, v))}
 }`,
 )}`,
     },
@@ -268,14 +293,15 @@ ${lines(vectors, (v) => store(p, v))}
  * Large tiles need fewer loads for the same product. Small ones keep a GPU busy if there is little
  * to compute.
  */
-function tileFor(rows: number, channels: number, mostPixels: number): WorkgroupTile {
-  const wide = [16, 8, 4].find((vectors) => (channels / 4) % vectors === 0) as number
-  const vectors = wide === 16 ? 2 : 1
-  const across = wide / vectors
+function chooseTile(rows: number, channels: number, maxPixels: number): WorkgroupTile {
+  const tileVectors = [16, 8, 4].find((vectors) => (channels / 4) % vectors === 0) as number
+  const vectors = tileVectors === 16 ? 2 : 1
+  const across = tileVectors / vectors
   const down = LANES / across
   const pixels =
-    [mostPixels, 4].find(
-      (pixels) => Math.ceil(rows / down / pixels) * (channels / 4 / wide) >= ENOUGH_WORKGROUPS,
+    [maxPixels, 4].find(
+      (pixels) =>
+        Math.ceil(rows / down / pixels) * (channels / 4 / tileVectors) >= ENOUGH_WORKGROUPS,
     ) ?? 2
   return { down, across, pixels, vectors }
 }

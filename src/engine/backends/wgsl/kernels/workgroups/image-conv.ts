@@ -1,22 +1,30 @@
 /*
- * A convolution that can go on computing with its own result, because one group of threads has the
- * whole image. This saves writing the result and reading it again.
+ * WGSL for a convolution whose workgroup computes a few channels of a whole image, so that
+ * GroupNorm can go on with the result in registers (../../kernel.ts explains the names in shaders).
+ * Each lane computes a column of 8 pixels, and such 8 rows are a *band*. The input is staged in
+ * shared memory in *chunks* of a few channels, as [row within its band, cell], where a *cell* is a
+ * band and a padded column.
+ *
+ * In the shader, a0, a1, ... and b0, b1, ... are the pixels and weights that a lane prefetches for
+ * the next chunk.
  */
 
-import { type ConvShape, convFlops, isPlain, type Region } from '../../../../plan/operations.ts'
-import { arrayOf, type Kernel, lines } from '../../kernel.ts'
+import {
+  type ConvShape,
+  countConvFlops,
+  isPlainConv,
+  type Region,
+} from '../../../../plan/operations.ts'
+import { arrayType, type Kernel, repeatLines } from '../../kernel.ts'
 
-/**
- * number of neighboring pixels in a column that a lane computes; the rows that they are in are a
- * band
- */
-const PIXELS = 8
+/** The number of neighboring pixels in a column that a lane computes. */
+const PIXELS_PER_LANE = 8
 const MIN_LANES = 64
 /**
  * Shared memory for pixels and weights. Every device has 16,384 bytes, and the normalization needs
  * the rest.
  */
-const MAX_BYTES = 12_000
+const MAX_SHARED_BYTES = 12_000
 
 /** What a workgroup convolves: one image, for which it computes a few vectors of four channels. */
 export interface ImageConv {
@@ -39,57 +47,78 @@ export interface ImageConv {
 export function convolveImage(
   { shape, input, weight, direction }: ImageConv,
   vectors: number,
-  name: string,
-  mostLanes: number,
+  resultName: string,
+  maxLanes: number,
 ) {
   const { kernel, pad } = shape
-  const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
-  const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
-  const lanes = (to.height / PIXELS) * to.width * vectors
-  const even =
-    shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
+  const outputSize = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
+  const [source, target] = direction === 1 ? [shape, outputSize] : [outputSize, shape]
+  const lanes = (target.height / PIXELS_PER_LANE) * target.width * vectors
+  const isDividedByStride =
+    shape.height === outputSize.height * shape.stride &&
+    shape.width === outputSize.width * shape.stride
   // Kernels of 1x1 and 3x3 that keep or halve the size of the image.
-  if (!isPlain(shape) || !even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
-  if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > mostLanes) return null
+  if (
+    !isPlainConv(shape) ||
+    !isDividedByStride ||
+    kernel !== 2 * pad + 1 ||
+    pad > 1 ||
+    shape.stride > 2
+  )
+    return null
+  if (target.height % PIXELS_PER_LANE !== 0 || lanes % MIN_LANES !== 0 || lanes > maxLanes)
+    return null
 
   // A 1x1 kernel never sees the pixels that its stride skips, so they are not loaded.
-  const skip = direction === 1 && kernel === 1 ? shape.stride : 1
-  const [stride, height, width] = [shape.stride / skip, from.height / skip, from.width / skip]
-  const wide = width + 2
-  const bytesOfChannel = 4 * height * wide + 16 * kernel * kernel * vectors
-  const depth = [4, 2, 1].find(
-    (depth) => from.channels % depth === 0 && depth * bytesOfChannel <= MAX_BYTES,
+  const loadStride = direction === 1 && kernel === 1 ? shape.stride : 1
+  const [stride, height, width] = [
+    shape.stride / loadStride,
+    source.height / loadStride,
+    source.width / loadStride,
+  ]
+  const paddedWidth = width + 2
+  const bytesPerChannel = 4 * height * paddedWidth + 16 * kernel * kernel * vectors
+  const chunkChannels = [4, 2, 1].find(
+    (chunkChannels) =>
+      source.channels % chunkChannels === 0 && chunkChannels * bytesPerChannel <= MAX_SHARED_BYTES,
   )
-  if (!depth) return null
-  const as = depth === 1 ? 'f32' : (`vec${depth}f` as 'vec2f' | 'vec4f')
-  const chunks = from.channels / depth
+  if (!chunkChannels) return null
+  const type = chunkChannels === 1 ? 'f32' : (`vec${chunkChannels}f` as 'vec2f' | 'vec4f')
+  const chunks = source.channels / chunkChannels
   /** number of rows of the input for each band of the result */
-  const band = direction === 1 ? PIXELS * stride : PIXELS / stride
-  const cells = (height / band) * wide
-  const [pixels, weights] = [height * width, kernel * kernel * depth * vectors]
+  const bandRows = direction === 1 ? PIXELS_PER_LANE * stride : PIXELS_PER_LANE / stride
+  const cells = (height / bandRows) * paddedWidth
+  const [pixels, weights] = [height * width, kernel * kernel * chunkChannels * vectors]
 
   /**
    * the products of one column of the kernel, each with the row of the input that it takes, counted
    * from the band's first
    */
-  const products = Array.from({ length: kernel * PIXELS }, (_, i) => {
-    const [ky, p] = [Math.floor(i / PIXELS), i % PIXELS]
+  const products = Array.from({ length: kernel * PIXELS_PER_LANE }, (_, i) => {
+    const [ky, p] = [Math.floor(i / PIXELS_PER_LANE), i % PIXELS_PER_LANE]
     return { ky, p, row: direction === 1 ? p * stride + ky - pad : (p + pad - ky) / stride }
   }).filter(({ row }) => Number.isInteger(row))
   const rows = [...new Set(products.map(({ row }) => row))].sort((a, b) => a - b)
   // Above the first band and below the last one, a lane reads the zero at the end of a row.
-  const cellOf = (row: number) =>
-    row < 0 ? `max(cell - ${wide}, 0)` : row < band ? 'cell' : `min(cell + ${wide}, ${cells - 1})`
-  const part = (value: string, k: number) => (depth === 1 ? value : `${value}.${'xyzw'[k]}`)
+  const locateCell = (row: number) => {
+    if (row < 0) return `max(cell - ${paddedWidth}, 0)`
+    return row < bandRows ? 'cell' : `min(cell + ${paddedWidth}, ${cells - 1})`
+  }
+  const selectChannel = (value: string, k: number) =>
+    chunkChannels === 1 ? value : `${value}.${'xyzw'[k]}`
 
   /**
    * Divides `count` items among the lanes.
-   * @param checked whether lanes without an item skip their line
+   * @param isGuarded whether lanes without an item skip their line
    */
-  const share = (count: number, line: (j: number, index: string) => string, checked = true) =>
-    lines(Math.ceil(count / lanes), (j) => {
+  const distributeOverLanes = (
+    count: number,
+    line: (j: number, index: string) => string,
+    isGuarded = true,
+  ) =>
+    repeatLines(Math.ceil(count / lanes), (j) => {
       const index = `(lane + ${j * lanes})`
-      return !checked || (j + 1) * lanes <= count
+      return !isGuarded || (j + 1) * lanes <= count
         ? line(j, index)
         : `if (${index} < ${count}) {\n${line(j, index)}\n}`
     })
@@ -97,77 +126,78 @@ export function convolveImage(
    * Declares a pixel that the lane loads: its value, where that comes from, and where it goes in
    * shared memory.
    */
-  const ownPixel = (j: number, index: string) => {
+  const declarePixel = (j: number, index: string) => {
     const [row, column] = [`${index} / ${width}`, `${index} % ${width}`]
-    return `var a${j}: ${as};
-let pixel${j} = ((n * ${from.height} + ${row} * ${skip}) * ${from.width} + ${column} * ${skip}) * ${chunks};
-let pixelTo${j} = vec2i(${row} % ${band}, ${row} / ${band} * ${wide} + ${column} + 1);`
+    return `var a${j}: ${type};
+let pixel${j} = ((n * ${source.height} + ${row} * ${loadStride}) * ${source.width} + ${column} * ${loadStride}) * ${chunks};
+let pixelTo${j} = vec2i(${row} % ${bandRows}, ${row} / ${bandRows} * ${paddedWidth} + ${column} + 1);`
   }
   /**
    * Does the same for the weights of a vector, at one tap and one of the first channels of the
    * input.
    */
-  const ownWeight = (j: number, index: string) => {
+  const declareWeight = (j: number, index: string) => {
     const [tap, inner, outer] = [
-      `${index} / ${depth * vectors}`,
-      `${index} / ${vectors} % ${depth}`,
+      `${index} / ${chunkChannels * vectors}`,
+      `${index} / ${vectors} % ${chunkChannels}`,
       `(begin + ${index} % ${vectors} * 4)`,
     ]
     const [row, column] = direction === 1 ? [inner, outer] : [outer, inner]
     return `var b${j}: vec4f;
 let weight${j} = g.weight + (${tap} * ${shape.channels} + ${row}) * ${shape.outChannels} + ${column};
-let weightTo${j} = vec2i(${tap} / ${kernel} * ${depth} + ${inner}, ${tap} % ${kernel} * ${vectors} + ${index} % ${vectors});`
+let weightTo${j} = vec2i(${tap} / ${kernel} * ${chunkChannels} + ${inner}, ${tap} % ${kernel} * ${vectors} + ${index} % ${vectors});`
   }
-  const [nextInner, nextOuter] = direction === 1 ? [shape.outChannels, 1] : [1, shape.outChannels]
-  const fetch = (chunk: string) => `{
+  const [innerStride, outerStride] =
+    direction === 1 ? [shape.outChannels, 1] : [1, shape.outChannels]
+  const prefetch = (chunk: string) => `{
 let chunk = ${chunk};
-${share(pixels, (j) => `a${j} = load_input(pixel${j} + chunk);`)}
-${share(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `load_parameters(weight${j} + chunk * ${depth * nextInner} + ${c * nextOuter})`).join(', ')});`)}
+${distributeOverLanes(pixels, (j) => `a${j} = load_input(pixel${j} + chunk);`)}
+${distributeOverLanes(weights, (j) => `b${j} = vec4f(${[0, 1, 2, 3].map((c) => `load_parameters(weight${j} + chunk * ${chunkChannels * innerStride} + ${c * outerStride})`).join(', ')});`)}
 }`
   // With a stride, a pixel gets its gradient through every second column of the kernel.
-  const [firstColumn, nextColumn] =
+  const [firstColumn, columnStep] =
     direction === 1 ? ['0', 1] : [`(column + ${pad}) % ${stride}`, stride]
 
   return {
     lanes,
-    held: PIXELS,
-    first: `lane / ${vectors * to.width} * ${PIXELS * to.width} + lane / ${vectors} % ${to.width}`,
-    apart: to.width,
+    held: PIXELS_PER_LANE,
+    first: `lane / ${vectors * target.width} * ${PIXELS_PER_LANE * target.width} + lane / ${vectors} % ${target.width}`,
+    positionStride: target.width,
     buffers: {
-      input: { at: input, as },
-      parameters: { at: 'parameters', as: 'f32' },
+      input: { memory: input, type },
+      parameters: { memory: 'parameters', type: 'f32' },
     } satisfies Kernel['buffers'],
     // If the kernel's width were a constant, compilers would unroll the loop to three times the
     // code, for which some need seconds.
     integers: { weight, chunks, kernel },
     shared: {
-      image: arrayOf(as, band, cells),
-      weights: arrayOf('vec4f', kernel * depth, kernel * vectors),
+      image: arrayType(type, bandRows, cells),
+      weights: arrayType('vec4f', kernel * chunkChannels, kernel * vectors),
     },
-    flops: convFlops(shape),
-    loops: [chunks, Math.ceil(kernel / nextColumn)],
+    flops: countConvFlops(shape),
+    loops: [chunks, Math.ceil(kernel / columnStep)],
     body: `
 let begin = (vector - lane % ${vectors}) * 4;
 // Compilers would compute these positions in each round. WGSL fills shared memory with zeros at the start.
-let column = lane / ${vectors} % ${to.width};
-let corner = lane / ${vectors * to.width} * ${wide} + 1;
-${share(pixels, ownPixel, false)}
-${share(weights, ownWeight, false)}
-${lines(PIXELS, (p) => `var ${name}${p} = vec4f();`)}
-${fetch('0')}
+let column = lane / ${vectors} % ${target.width};
+let corner = lane / ${vectors * target.width} * ${paddedWidth} + 1;
+${distributeOverLanes(pixels, declarePixel, false)}
+${distributeOverLanes(weights, declareWeight, false)}
+${repeatLines(PIXELS_PER_LANE, (p) => `var ${resultName}${p} = vec4f();`)}
+${prefetch('0')}
 for (var done = 0; done < g.chunks; done++) {
 workgroupBarrier();
-${share(pixels, (j) => `image[pixelTo${j}.x][pixelTo${j}.y] = a${j};`)}
-${share(weights, (j) => `weights[weightTo${j}.x][weightTo${j}.y] = b${j};`)}
+${distributeOverLanes(pixels, (j) => `image[pixelTo${j}.x][pixelTo${j}.y] = a${j};`)}
+${distributeOverLanes(weights, (j) => `weights[weightTo${j}.x][weightTo${j}.y] = b${j};`)}
 workgroupBarrier();
-${fetch('min(done + 1, g.chunks - 1)')}
-for (var kx = ${firstColumn}; kx < g.kernel; kx += ${nextColumn}) {
+${prefetch('min(done + 1, g.chunks - 1)')}
+for (var kx = ${firstColumn}; kx < g.kernel; kx += ${columnStep}) {
 let cell = corner + ${direction === 1 ? `column * ${stride} + kx - ${pad}` : `((column + ${pad} - kx) >> ${stride - 1})`};
-${rows.map((row) => `let v${row + 1} = image[${(row + band) % band}][${cellOf(row)}];`).join('\n')}
-${lines(kernel * depth, (w) => {
-  const sums = products.filter(({ ky }) => ky === Math.floor(w / depth))
+${rows.map((row) => `let v${row + 1} = image[${(row + bandRows) % bandRows}][${locateCell(row)}];`).join('\n')}
+${repeatLines(kernel * chunkChannels, (w) => {
+  const sums = products.filter(({ ky }) => ky === Math.floor(w / chunkChannels))
   return `let w${w} = weights[${w}][kx * ${vectors} + lane % ${vectors}];
-${sums.map(({ p, row }) => `${name}${p} += ${part(`v${row + 1}`, w % depth)} * w${w};`).join('\n')}`
+${sums.map(({ p, row }) => `${resultName}${p} += ${selectChannel(`v${row + 1}`, w % chunkChannels)} * w${w};`).join('\n')}`
 })}
 }
 }`,

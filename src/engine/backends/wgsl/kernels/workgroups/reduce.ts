@@ -1,39 +1,47 @@
-import { arrayOf } from '../../kernel.ts'
+/*
+ * WGSL for a sum over all lanes (threads) of a workgroup, through shared memory or with subgroup
+ * operations.
+ */
+
+import { arrayType } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 
 /**
  * Number of lanes that add up an array with a value from each lane of a workgroup. There are so few
  * that every lane can then read all of their results.
  */
-export const ROWS = 16
+export const REDUCING_LANES = 16
 
 /** Returns WGSL for the sum of every sixteenth element of an array, from `lane` on. */
-export const addRows = (array: string, lanes: number) =>
-  Array.from({ length: lanes / ROWS }, (_, k) => `${array}[lane + ${k * ROWS}]`).join(' + ')
+export const sumStrided = (array: string, lanes: number) =>
+  Array.from(
+    { length: lanes / REDUCING_LANES },
+    (_, k) => `${array}[lane + ${k * REDUCING_LANES}]`,
+  ).join(' + ')
 
 /**
- * Sums over a workgroup: `total` returns WGSL that sets one of the names to the sum of `value`, in
- * every lane.
+ * Returns the shared memory that sums over a workgroup need, and `sumOverWorkgroup`, whose WGSL
+ * sets one of the names to the sum of `value` in every lane.
  */
-export function totalsOf<Name extends string>(
+export function describeWorkgroupSums<Name extends string>(
   names: Name[],
   lanes: number,
   { subgroupSize }: Pick<Tiles, 'subgroupSize'>,
 ) {
-  const all = (array: string, count: number) =>
+  const sumElements = (array: string, count: number) =>
     Array.from({ length: count }, (_, r) => `${array}[${r}]`).join(' + ')
   if (subgroupSize === 0)
     return {
       workgroup: {
         size: lanes,
-        shared: { sums: arrayOf('f32', lanes), rows: arrayOf('f32', ROWS) },
+        shared: { sums: arrayType('f32', lanes), rows: arrayType('f32', REDUCING_LANES) },
       },
-      total: (name: Name, value: string) => `
+      sumOverWorkgroup: (name: Name, value: string) => `
 sums[lane] = ${value};
 workgroupBarrier();
-if (lane < ${ROWS}) { rows[lane] = ${addRows('sums', lanes)}; }
+if (lane < ${REDUCING_LANES}) { rows[lane] = ${sumStrided('sums', lanes)}; }
 workgroupBarrier();
-let ${name} = ${all('rows', ROWS)};`,
+let ${name} = ${sumElements('rows', REDUCING_LANES)};`,
     }
   // WGSL does not promise that a subgroup consists of neighboring lanes, so the self-test decides.
   // Larger subgroups leave zeros in the array.
@@ -41,13 +49,13 @@ let ${name} = ${all('rows', ROWS)};`,
   return {
     workgroup: {
       size: lanes,
-      shared: Object.fromEntries(names.map((name) => [`${name}Parts`, arrayOf('f32', count)])),
+      shared: Object.fromEntries(names.map((name) => [`${name}Parts`, arrayType('f32', count)])),
       hasSubgroups: true,
     },
-    total: (name: Name, value: string) => `
+    sumOverWorkgroup: (name: Name, value: string) => `
 let ${name}Part = subgroupAdd(${value});
 if (index % subgroupSize == 0u) { ${name}Parts[index / subgroupSize] = ${name}Part; }
 workgroupBarrier();
-let ${name} = ${all(`${name}Parts`, count)};`,
+let ${name} = ${sumElements(`${name}Parts`, count)};`,
   }
 }

@@ -1,70 +1,74 @@
+/*
+ * A *slice* is one workgroup's partial sum of a parameter's gradient, so that many workgroups can
+ * compute one gradient (split-K). A single dispatch at the end of the step adds up the slices of
+ * all parameters, always in the same order.
+ */
+
 import type { Parameter } from '../../../../models/types.ts'
 import type { Region } from '../../../../plan/operations.ts'
-import { arrayOf, type Kernel } from '../../kernel.ts'
+import { arrayType, type Kernel } from '../../kernel.ts'
 
 /**
  * In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each.
  */
 const COLUMNS = 32
-const FLOATS = COLUMNS * 4
+const FLOATS_PER_WORKGROUP = COLUMNS * 4
 /** number of integers in a workgroup's entry in the table */
-const ENTRY = 5
+const ENTRY_INTEGERS = 5
 
 /**
- * Gradients that kernels write in slices, so that many workgroups can compute one gradient. A
- * single dispatch at the end of the step adds up the slices of all parameters, always in the same
- * order. Their buffer lasts for the whole step, so kernels can also leave notes there for later
- * ones.
+ * Lays out the buffer of all slices. It lasts for the whole step, so a forward kernel can also
+ * leave a ReLU's mask there for the backward pass.
  */
-export class Slices {
+export class GradientSlices {
   private floats = 0
   private readonly entries: number[] = []
   private rounds = 0
   /** number of floats that the final sum reads */
-  private summed = 0
-  private readonly notes = new Map<Region, number>()
+  private sliceFloats = 0
+  private readonly reluMaskOffsets = new Map<Region, number>()
   /** number of lanes that share a vector */
-  private readonly rows: number
+  private readonly lanesPerVector: number
 
   constructor(lanes: number) {
-    this.rows = lanes / COLUMNS
+    this.lanesPerVector = lanes / COLUMNS
   }
 
   /**
-   * Reserves room for `count` slices of a parameter's gradient. The first slice begins at `at`, and
-   * the next ones follow every `stride` floats.
+   * Reserves room for `count` slices of a parameter's gradient. The first slice begins at `start`,
+   * and the next ones follow every `stride` floats.
    */
-  reserve({ offset, size }: Parameter, count: number): { at: number; stride: number } {
-    const at = this.floats
+  reserve({ offset, size }: Parameter, count: number): { start: number; stride: number } {
+    const start = this.floats
     const stride = Math.ceil(size / 4) * 4
     this.floats += count * stride
-    this.summed += count * stride
-    for (let done = 0; done < size; done += FLOATS) {
+    this.sliceFloats += count * stride
+    for (let summedFloats = 0; summedFloats < size; summedFloats += FLOATS_PER_WORKGROUP) {
       this.entries.push(
-        (at + done) / 4,
+        (start + summedFloats) / 4,
         stride / 4,
         count,
-        offset + done,
-        Math.min(FLOATS, size - done),
+        offset + summedFloats,
+        Math.min(FLOATS_PER_WORKGROUP, size - summedFloats),
       )
-      this.rounds += Math.ceil(count / this.rows)
+      this.rounds += Math.ceil(count / this.lanesPerVector)
     }
-    return { at, stride }
+    return { start, stride }
   }
 
   /**
-   * Reserves room for a note about a region, and returns where it begins.
+   * Reserves room for the mask of the ReLU that has written a region, and returns where it begins.
    * @param floats a multiple of 4
    */
-  reserveNote(about: Region, floats: number): number {
-    this.notes.set(about, this.floats)
+  reserveReluMask(region: Region, floats: number): number {
+    this.reluMaskOffsets.set(region, this.floats)
     this.floats += floats
     return this.floats - floats
   }
 
-  /** Returns where the note about a region begins, or null if no kernel leaves one. */
-  noteAbout(region: Region): number | null {
-    return this.notes.get(region) ?? null
+  /** Returns where a region's ReLU mask begins, or null if no kernel writes one. */
+  findReluMask(region: Region): number | null {
+    return this.reluMaskOffsets.get(region) ?? null
   }
 
   /**
@@ -80,24 +84,29 @@ export class Slices {
   }
 
   /** Returns the final sum, which is empty if no kernel has left slices. */
-  sum(): Kernel[] {
-    const { rows } = this
-    const groups = this.entries.length / ENTRY
+  generateFinalSum(): Kernel[] {
+    const { lanesPerVector: rows } = this
+    const groups = this.entries.length / ENTRY_INTEGERS
     if (groups === 0) return []
     return [
       {
         name: 'sum of slices',
         buffers: {
-          slices: { at: 'slices', as: 'vec4f', floats: this.summed },
-          sums: { at: 'sums', as: 'i32' },
-          gradient: { at: 'gradient', as: 'f32', writes: true, floats: groups * FLOATS },
+          slices: { memory: 'slices', type: 'vec4f', floats: this.sliceFloats },
+          sums: { memory: 'sums', type: 'i32' },
+          gradient: {
+            memory: 'gradient',
+            type: 'f32',
+            writes: true,
+            floats: groups * FLOATS_PER_WORKGROUP,
+          },
         },
         integers: {},
         threads: groups * COLUMNS * rows,
-        workgroup: { size: COLUMNS * rows, shared: { rows: arrayOf('vec4f', COLUMNS * rows) } },
+        workgroup: { size: COLUMNS * rows, shared: { rows: arrayType('vec4f', COLUMNS * rows) } },
         loops: [this.rounds / groups],
         body: `
-let entry = group * ${ENTRY};
+let entry = group * ${ENTRY_INTEGERS};
 let column = lane % ${COLUMNS};
 let left = load_sums(entry + 4) - column * 4;
 var sum = vec4f();

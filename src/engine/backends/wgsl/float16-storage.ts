@@ -4,7 +4,7 @@
  * once, and reads and writes through functions that this file writes for either type.
  */
 
-import { type Operation, type Region, regionsOf } from '../../plan/operations.ts'
+import { listRegions, type Operation, type Region } from '../../plan/operations.ts'
 import type { Binding, ElementType, Kernel } from './kernel.ts'
 
 /**
@@ -21,16 +21,16 @@ const GRADIENT_SCALE = 2 ** 8
  * @returns the loss scale, by which gradients of activations are multiplied; a power of two, which
  * changes no bits of a float32
  */
-export function storeAsHalves(operations: Operation[]): number {
-  const exact = new Set(operations.flatMap(exactRegions))
-  for (const region of operations.flatMap(regionsOf)) region.half = !exact.has(region)
+export function markFloat16Regions(operations: Operation[]): number {
+  const float32Regions = new Set(operations.flatMap(listFloat32Regions))
+  for (const region of operations.flatMap(listRegions)) region.half = !float32Regions.has(region)
   const loss = operations.find((operation) => 'dLogits' in operation)
   return loss ? GRADIENT_SCALE * 2 ** (32 - Math.clz32(loss.rows - 1)) : 1
 }
 
-function exactRegions(operation: Operation): Region[] {
+function listFloat32Regions(operation: Operation): Region[] {
   if (operation.op === 'images' || operation.op === 'tied-gradient' || 'dLogits' in operation)
-    return regionsOf(operation)
+    return listRegions(operation)
   if ('statistics' in operation) return [operation.statistics]
   return 'logSums' in operation ? [operation.logSums] : []
 }
@@ -42,49 +42,62 @@ function exactRegions(operation: Operation): Region[] {
 export function scaleLoss(kernel: Kernel, operation: Operation | null, lossScale: number): Kernel {
   if (operation?.op === 'tied-gradient') return kernel
   const dLogits = operation && 'dLogits' in operation ? operation.dLogits : null
-  const scaled = (binding: Binding): Binding => {
-    if (binding.at === 'gradient') return { ...binding, factor: 1 / lossScale }
-    return binding.at === dLogits ? { ...binding, factor: lossScale } : binding
+  const scaleBinding = (binding: Binding): Binding => {
+    if (binding.memory === 'gradient') return { ...binding, factor: 1 / lossScale }
+    return binding.memory === dLogits ? { ...binding, factor: lossScale } : binding
   }
   return {
     ...kernel,
     buffers: Object.fromEntries(
-      Object.entries(kernel.buffers).map(([name, binding]) => [name, scaled(binding)]),
+      Object.entries(kernel.buffers).map(([name, binding]) => [name, scaleBinding(binding)]),
     ),
   }
 }
 
-const halves: Partial<Record<ElementType, string>> = { f32: 'f16', vec2f: 'vec2h', vec4f: 'vec4h' }
+const float16Types: Partial<Record<ElementType, string>> = {
+  f32: 'f16',
+  vec2f: 'vec2h',
+  vec4f: 'vec4h',
+}
 
 /** Returns the type that a buffer's elements have in memory. */
-export const storedType = ({ at, as }: Binding): string =>
-  isHalf(at) ? (halves[as] as string) : as
+export const getStoredType = ({ memory, type }: Binding): string =>
+  isFloat16(memory) ? (float16Types[type] as string) : type
 
-export const isHalf = (at: Binding['at']): boolean => typeof at === 'object' && at.half === true
+export const isFloat16 = (memory: Binding['memory']): boolean =>
+  typeof memory === 'object' && memory.half === true
 
-const bytesOf: Record<ElementType, number> = { f32: 4, vec2f: 8, vec4f: 16, u32: 4, i32: 4 }
+const bytesByType: Record<ElementType, number> = { f32: 4, vec2f: 8, vec4f: 16, u32: 4, i32: 4 }
 
 /** Returns the size of a buffer's elements in memory. */
-export const elementBytes = ({ at, as }: Binding): number => bytesOf[as] / (isHalf(at) ? 2 : 1)
+export const getElementBytes = ({ memory, type }: Binding): number =>
+  bytesByType[type] / (isFloat16(memory) ? 2 : 1)
 
 /**
  * Returns WGSL for the functions by which a kernel's body reads and writes a buffer, as far as it
  * uses them. A loaded float16 is multiplied by one, which compilers cannot know. Otherwise AMD's
  * converts it again in each multiplication that uses it, which takes twice as long.
- * @param several whether the dispatch computes several networks
+ * @param hasSeveralNetworks whether the dispatch computes several networks
  */
-export function accessTo(name: string, binding: Binding, body: string, several: boolean): string[] {
-  const { as, factor = 1, gate } = binding
-  const stored = storedType(binding)
-  const element = `${name}[${several ? `network * g.apart_${name} + ` : ''}at]`
-  const loaded = isHalf(binding.at) ? `${as}(${element}) * f32(min(g.threads, 1))` : element
+export function generateAccessors(
+  name: string,
+  binding: Binding,
+  body: string,
+  hasSeveralNetworks: boolean,
+): string[] {
+  const { type, factor = 1, gate } = binding
+  const storedType = getStoredType(binding)
+  const element = `${name}[${hasSeveralNetworks ? `network * g.apart_${name} + ` : ''}at]`
+  const loaded = isFloat16(binding.memory)
+    ? `${type}(${element}) * f32(min(g.threads, 1))`
+    : element
   const value = factor === 1 ? 'value' : `value * ${factor}`
-  const gated = gate ? `select(${as}(), ${value}, ${gate} > ${as}())` : value
+  const gated = gate ? `select(${type}(), ${value}, ${gate} > ${type}())` : value
   const [load, store] = [`load_${name}`, `store_${name}`]
   return [
-    ...(body.includes(`${load}(`) ? [`fn ${load}(at: i32) -> ${as} { return ${loaded}; }`] : []),
+    ...(body.includes(`${load}(`) ? [`fn ${load}(at: i32) -> ${type} { return ${loaded}; }`] : []),
     ...(body.includes(`${store}(`)
-      ? [`fn ${store}(at: i32, value: ${as}) { ${element} = ${stored}(${gated}); }`]
+      ? [`fn ${store}(at: i32, value: ${type}) { ${element} = ${storedType}(${gated}); }`]
       : []),
   ]
 }

@@ -9,7 +9,7 @@ export const asEvaluationArray = (values: Float32Array): RoundArray => ({
 })
 
 /** Evaluations may send this share of the training bytes. */
-const MAX_SHARE = 0.1
+const MAX_EVALUATION_TRAFFIC_SHARE = 0.1
 /** Bytes that each worker sends for every value of a mean (p2p/exchange/slices.ts). */
 function estimateBytesPerValue(workers: number): number {
   let hops = 4
@@ -40,29 +40,31 @@ export async function averageWhatDiffers(
       FINGERPRINT_BYTES,
     ),
   ])
-  const shared = Float32Array.from([
+  const sharedNumbers = Float32Array.from([
     ...fingerprints,
     ...fingerprints.map((byte) => byte * byte),
     sent?.payload ?? 0,
     sent?.control ?? 0,
   ])
-  await communicator.average([asEvaluationArray(shared)])
+  await communicator.average([asEvaluationArray(sharedNumbers)])
   // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them
   // exactly.
-  const sums = Array.from(shared, (mean) => Math.round(mean * size))
+  const sums = Array.from(sharedNumbers, (mean) => Math.round(mean * size))
   const isSame = fingerprints.map(
     (_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i],
   )
-  const different = arrays.filter(
+  const differingArrays = arrays.filter(
     (_, a) => !isSame.slice(a * FINGERPRINT_BYTES, (a + 1) * FINGERPRINT_BYTES).every(Boolean),
   )
-  if (different.length === 0) return true
-  const [payload, control] = shared.subarray(2 * fingerprints.length)
+  if (differingArrays.length === 0) return true
+  const [payload, control] = sharedNumbers.subarray(2 * fingerprints.length)
   // The last evaluation always sends its models, so its bytes are counted in advance: hence the
   // factor 2.
   const expectedBytes =
-    2 * estimateBytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
-  if (sent && control + expectedBytes > MAX_SHARE * payload) return false
-  await communicator.average(different)
+    2 *
+    estimateBytesPerValue(size) *
+    differingArrays.reduce((sum, { values }) => sum + values.length, 0)
+  if (sent && control + expectedBytes > MAX_EVALUATION_TRAFFIC_SHARE * payload) return false
+  await communicator.average(differingArrays)
   return true
 }

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
 import { compilePlan } from '../../plan/compile.ts'
-import { regionsOf } from '../../plan/operations.ts'
-import { shaderOf } from './kernel.ts'
-import { kernelsOf } from './kernels/index.ts'
-import { storeAsHalves } from './storage.ts'
+import { listRegions } from '../../plan/operations.ts'
+import { markFloat16Regions } from './float16-storage.ts'
+import { generateShader } from './kernel.ts'
+import { generateKernels } from './kernels/index.ts'
 import { hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
 
 describe('a plan with 16-bit floats', () => {
@@ -15,8 +15,8 @@ describe('a plan with 16-bit floats', () => {
       4,
       'gradient',
     )
-    storeAsHalves(operations)
-    const regions = [...new Set(operations.flatMap(regionsOf))]
+    markFloat16Regions(operations)
+    const regions = [...new Set(operations.flatMap(listRegions))]
     const exact = regions
       .filter(({ half }) => !half)
       .map(({ name }) => name.replace(/^block\d\./, ''))
@@ -37,9 +37,9 @@ describe('a plan with 16-bit floats', () => {
   it('multiplies gradients by a power of two that grows with the number of predictions, and divides those of weights by it', () => {
     const factorsOf = (batch: number, tiles: Tiles) => {
       const { operations } = compilePlan(buildModel('cnn', shapes10.manifest), batch, 'gradient')
-      const lossScale = storeAsHalves(operations)
-      const shaders = kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) =>
-        shaderOf(kernel),
+      const lossScale = markFloat16Regions(operations)
+      const shaders = generateKernels(operations, tiles, lossScale).work.map(({ kernel }) =>
+        generateShader(kernel),
       )
       const factors = shaders.flatMap((code) => [
         ...code.matchAll(/(\w+)\[at\] = \w+\(value \* ([\d.e-]+)\)/g),
