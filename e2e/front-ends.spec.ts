@@ -3,7 +3,7 @@ import { expect, type Page } from '@playwright/test'
 import { simulate } from '../src/cli/library.ts'
 import { openCluster } from '../src/cli/tabs/open-cluster.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
-import { asFlag } from '../src/library/index.ts'
+import { toFlag } from '../src/library/index.ts'
 import { runLab } from './command-line.ts'
 import { Tab, test } from './lab-fixture.ts'
 
@@ -39,7 +39,7 @@ test('the same choices are one configuration, one model and one note on all eigh
   const file = (name: string) => test.info().outputPath(name)
   const lab = async (...args: string[]) =>
     JSON.parse((await runLab('simulate', ...args, '--json', '--out', file('runs'))).output)
-  const flags = Object.entries(chosen).map(([name, value]) => `${asFlag(name)}=${value}`)
+  const flags = Object.entries(chosen).map(([name, value]) => `${toFlag(name)}=${value}`)
   const { config, origins, notes } = await lab(...flags, '--dry-run')
   expect(config).toMatchObject({
     model: 'resnet20-bn',

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { promisify } from 'node:util'
 import { expect, test } from '@playwright/test'
 import { startServer } from '../src/cli/server/server.ts'
-import { examplesIn, printed } from '../src/library/examples.fixture.ts'
+import { expectedExampleOutputs, listLibraryExamples } from '../src/library/examples.fixture.ts'
 import { root } from './command-line.ts'
 import { quickRun, Tab } from './lab-fixture.ts'
 import { FAR_HOST, openClass, visit } from './people.ts'
@@ -39,8 +39,8 @@ test('the examples of the manual print the same in Node and in a page of another
 }) => {
   const imports = JSON.stringify({ imports: { tabswarm: `${lab.url}library/tabswarm.js` } })
   await page.goto(addressOf(`<script type="importmap">${imports}</script>`))
-  const examples = examplesIn('js', lab.url)
-  expect(examples).toHaveLength(printed.length)
+  const examples = listLibraryExamples('js', lab.url)
+  expect(examples).toHaveLength(expectedExampleOutputs.length)
   for (const [i, code] of examples.entries()) {
     // The program must also end by itself.
     const { stdout, stderr } = await promisify(execFile)(
@@ -51,7 +51,7 @@ test('the examples of the manual print the same in Node and in a page of another
         timeout: 200_000,
       },
     )
-    expect(stdout.trim(), stderr).toMatch(printed[i])
+    expect(stdout.trim(), stderr).toMatch(expectedExampleOutputs[i])
     const inPage = await page.evaluate(async (code) => {
       const lines: string[] = []
       console.log = (line) => lines.push(line)
@@ -67,7 +67,7 @@ test('a page of 30 lines on another site joins a class, and ends with the model 
   browser,
   page,
 }) => {
-  const [html] = examplesIn('html', lab.url)
+  const [html] = listLibraryExamples('html', lab.url)
   expect(html.trim().split('\n').length).toBeLessThanOrEqual(30)
   const teacher = new Tab(await visit(browser, `http://${FAR_HOST}:${new URL(lab.url).port}/`))
   const code = await openClass(teacher.page)

@@ -1,7 +1,7 @@
 import type { Page } from '@playwright/test'
 import { simulate } from '../src/cli/library.ts'
 import { type MetricEvent, parseRunConfig } from '../src/engine/index.ts'
-import { asFlag } from '../src/library/index.ts'
+import { toFlag } from '../src/library/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
@@ -180,7 +180,7 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   await first.waitForPhase('finished')
 
   const flags = Object.entries({ ...chosen, workers: 5 }).map(
-    ([name, value]) => `${asFlag(name)}=${value}`,
+    ([name, value]) => `${toFlag(name)}=${value}`,
   )
   const { config, parametersSha256 } = JSON.parse(
     (await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output,

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify, stripVTControlCharacters } from 'node:util'
 import { expect, test } from '@playwright/test'
-import { asFlag } from '../src/library/index.ts'
+import { toFlag } from '../src/library/index.ts'
 import { root, runLab } from './command-line.ts'
 
 const readme = readFileSync(path.join(root, 'README.md'), 'utf8')
@@ -23,7 +23,7 @@ const shortened = {
   calibrationImages: 8,
   evaluateEvery: 0,
 }
-const shortFlags = Object.entries(shortened).map(([name, value]) => `${asFlag(name)} ${value}`)
+const shortFlags = Object.entries(shortened).map(([name, value]) => `${toFlag(name)} ${value}`)
 /** A folder that does not exist keeps the lab from every download of a data set. */
 const env = { ...process.env, TABSWARM_DATASETS: path.join(root, 'no-such-folder') }
 const run = async (command: string) => (await promisify(exec)(command, { cwd: root, env })).stdout

@@ -10,7 +10,7 @@ import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { labScript } from '../../src/cli/system/paths.ts'
-import { csvOf } from '../../src/library/index.ts'
+import { formatCsv } from '../../src/library/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
 const COMMON =
@@ -66,4 +66,4 @@ for (const flags of RUNS) {
   rows.push([`lab simulate ${COMMON} ${flags}`, ...gigabytes, cpus()[0].model.trim()])
   process.stderr.write(`${flags}: ${gigabytes.join(', ')}\n`)
 }
-await writeFile(file, csvOf(rows, { lineEnd: '\n' }))
+await writeFile(file, formatCsv(rows, { lineEnd: '\n' }))

@@ -19,7 +19,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { labScript } from '../../src/cli/system/paths.ts'
 import { parseRunConfig, type RunConfigInput, toStoredConfig } from '../../src/engine/index.ts'
-import { csvOf } from '../../src/library/index.ts'
+import { formatCsv } from '../../src/library/index.ts'
 import { beginTable, machine, readFlags } from '../support/harness.mts'
 import { writeTask } from '../support/pytorch-task.mts'
 
@@ -117,7 +117,7 @@ for (const task of chosenTasks) {
             accuracy.toFixed(3),
           ])
           printRow(...rows[rows.length - 1])
-          if (flags.out) await writeFile(flags.out, csvOf([header, ...rows], { lineEnd: '\n' }))
+          if (flags.out) await writeFile(flags.out, formatCsv([header, ...rows], { lineEnd: '\n' }))
         }
   } finally {
     await rm(folder, { recursive: true })

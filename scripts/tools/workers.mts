@@ -11,7 +11,12 @@ import type { SimulationResult } from '../../src/cluster/index.ts'
 import { meanOf, readPastConfig } from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
-import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library/index.ts'
+import {
+  buildRepeatCommand,
+  formatCsv,
+  formatMarkdownTable,
+  formatRepeatCommand,
+} from '../../src/library/index.ts'
 import { megabytes, percent } from './headlines/main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
@@ -43,7 +48,7 @@ export function workersTable(): string {
     'accuracy',
     'upload per worker',
   ]
-  return markdownTable(header, rows, { isAligned: false })
+  return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
 /** ResNet20's short run on shards that it was not tuned on. */
@@ -59,7 +64,7 @@ export function seedsTable(): string {
       megabytes([Number(run.mostBytes)]),
     ])
   const header = ['workers', 'seed', 'effective classes', 'accuracy', 'upload per worker']
-  return markdownTable(header, rows, { isAligned: false })
+  return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
 /** Three panels side by side. scripts/bench/workers.mts gives the times. */
@@ -117,7 +122,7 @@ function rowOf(group: string, name: string, summary: SimulationResult['summary']
     mostBytes: Math.max(...summary.workers.map(({ sentBytes }) => Number(sentBytes?.payload))),
     simulatedSeconds: summary.simulatedTime?.totalSeconds.toFixed(0) ?? '',
     parametersSha256: summary.parametersSha256,
-    command: commandOf(repetitionOf({ config }), 'lab'),
+    command: formatRepeatCommand(buildRepeatCommand({ config }), 'lab'),
   }
 }
 
@@ -133,6 +138,8 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   ]
   writeFileSync(
     file,
-    csvOf([Object.keys(latest[0]), ...latest.map((run) => Object.values(run))], { lineEnd: '\n' }),
+    formatCsv([Object.keys(latest[0]), ...latest.map((run) => Object.values(run))], {
+      lineEnd: '\n',
+    }),
   )
 }

@@ -13,14 +13,14 @@ import {
   resolveConfig,
 } from '../engine/index.ts'
 import {
-  allFields,
+  buildRepeatCommand,
   checkDraft,
-  commandOf,
   type Draft,
   type FieldSpec,
-  isAsked,
+  flattenVariantFields,
+  formatRepeatCommand,
+  isFieldShown,
   type PastRun,
-  repetitionOf,
   runFields,
   toDraft,
 } from '../library/index.ts'
@@ -93,9 +93,14 @@ function valueFor(field: FieldSpec): fc.Arbitrary<string | boolean> {
  * together.
  */
 const configs = fc
-  .record(Object.fromEntries(allFields(runFields).map((field) => [field.path, valueFor(field)])), {
-    requiredKeys: ['algorithm.id', 'dataset'],
-  })
+  .record(
+    Object.fromEntries(
+      flattenVariantFields(runFields).map((field) => [field.path, valueFor(field)]),
+    ),
+    {
+      requiredKeys: ['algorithm.id', 'dataset'],
+    },
+  )
   .map((typed) => {
     let draft: Draft = typed as Draft
     for (;;) {
@@ -108,18 +113,20 @@ const configs = fc
   })
 
 const copied = (config: RunConfig, ...backends: ({ name: 'wgsl' | 'simd' } | null)[]) =>
-  commandOf(repetitionOf({ config, backends }), 'lab')
+  formatRepeatCommand(buildRepeatCommand({ config, backends }), 'lab')
 
 /** The settings that matter in a simulation, where `auto` takes `simd`. */
 function effective(config: RunConfig): Draft {
   const draft = toDraft({ ...config, backend: config.backend === 'simd' ? 'auto' : config.backend })
-  return Object.fromEntries(Object.entries(draft).filter(([path]) => isAsked(path, draft, true)))
+  return Object.fromEntries(
+    Object.entries(draft).filter(([path]) => isFieldShown(path, draft, true)),
+  )
 }
 
 it('a copied command means the same run, in every shell', async () => {
   const runs = fc.sample(configs, { numRuns: 25, seed: 7 })
   const commands = runs.map((config) =>
-    commandOf(repetitionOf({ config }, { evaluations: true }), 'lab'),
+    formatRepeatCommand(buildRepeatCommand({ config }, { evaluations: true }), 'lab'),
   )
   const inBash = wordsInBash(commands)
   for (const [i, config] of runs.entries()) {
@@ -209,13 +216,15 @@ it('leaves out only what the model does not depend on', async () => {
 
 it('says what a command alone cannot repeat', () => {
   const noteOn = (input: object, run: Omit<PastRun, 'config'> = {}) =>
-    repetitionOf({ config: parseRunConfig(input), ...run }).note
+    buildRepeatCommand({ config: parseRunConfig(input), ...run }).note
   expect(noteOn({})).toBeNull()
   expect(noteOn({ dataset: 'own', classNames: ['cat', 'dog'] })).toMatch(
     /none of the images.* PATH/,
   )
   expect(
-    commandOf(repetitionOf({ config: parseRunConfig({}), from: 'my model.safetensors' })),
+    formatRepeatCommand(
+      buildRepeatCommand({ config: parseRunConfig({}), from: 'my model.safetensors' }),
+    ),
   ).toBe("node scripts/lab.mjs simulate --from='my model.safetensors'")
   expect(noteOn({}, { from: 'model.safetensors' })).toMatch(
     /began with the trained model model.safetensors/,
@@ -223,7 +232,7 @@ it('says what a command alone cannot repeat', () => {
   expect(noteOn({}, { seats: [{ lost: false }, { lost: true }] })).toMatch(/A worker left/)
   expect(noteOn({}, { backends: [{ name: 'simd' }, { name: 'wgsl' }] })).toMatch(/simd, wgsl/)
   const config = { ...parseRunConfig({}), alpha: 1e-9 }
-  expect(repetitionOf({ config })).toEqual({
+  expect(buildRepeatCommand({ config })).toEqual({
     words: ['simulate', '--alpha', '1e-9'],
     note: expect.stringMatching(/refuses .* --alpha: got /),
   })

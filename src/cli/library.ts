@@ -3,7 +3,7 @@
  */
 
 import { availableParallelism } from 'node:os'
-import { libraryIn } from '../library/api/library.ts'
+import { createLibrary } from '../library/api/library.ts'
 import { ensureBackbone } from './datasets/backbone.ts'
 import { startTrainingThread } from './worker/start-training-thread.ts'
 
@@ -11,7 +11,7 @@ import { startTrainingThread } from './worker/start-training-thread.ts'
 let rooms = 0
 let takeGlobalsBack = () => {}
 
-export const { simulate, join, loadModel } = libraryIn({
+export const { simulate, join, loadModel } = createLibrary({
   cores: availableParallelism(),
   lab: null,
   loadBackbone: () => ensureBackbone(),

@@ -1,51 +1,52 @@
+/*
+ * A member of a room that has no user interface: `lab worker`, or a program that uses the library.
+ * A room is a group of tabs that train together, and its host is the tab that coordinates them.
+ */
+
 import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { Insight, LearningClients } from '../engine/index.ts'
 import {
   ANNOUNCE_EVERY_MS,
-  announce,
   createPeerjsSignaling,
+  postPresence,
   type TabStorage,
 } from '../p2p/index.ts'
-import type { JoinedRoom } from './room-link.ts'
+import type { RoomAddress } from './room-link.ts'
 
 /**
  * How long this worker stays host before it hands the role to a page. The previous host may only be
  * reloading its page.
  */
-const HOST_FOR_MS = 15_000
+const HOST_HANDOVER_DELAY_MS = 15_000
 
 export interface HeadlessWorkerOptions {
   extras: readonly RoomExtra[]
-  invitation: JoinedRoom
+  invitation: RoomAddress
   name: string
   storage?: TabStorage
-  /** as in the options of a room */
+  /** The largest number of connections that are being set up at once. */
   maxDialing?: number
-  /** Sends a command to this tab's training worker. */
+  /** Sends a command to this tab's training thread. */
   post(command: WorkerCommand, transfer?: Transferable[]): void
 }
 
-/**
- * A tab without the lab's page: `lab worker`, or a program that uses the library. Other tabs in its
- * room treat it like any other tab.
- */
+/** Other tabs in the room treat this like any other tab. */
 export class HeadlessWorker {
   readonly tab: Tab
-  /** progress of the current run */
+  /** The progress of the current run. */
   progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
-  /** how far the clients of a long round have come */
+  /** With client sampling, the progress within a long round. */
   clients: LearningClients | null = null
-  /** those of the last evaluation, if this worker keeps them */
+  /** The models of the last evaluation, if this worker keeps them. */
   models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null
   private announcedAtMs = Number.NEGATIVE_INFINITY
-  private readonly invitation: JoinedRoom
+  private readonly invitation: RoomAddress
 
   constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
     this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
-    // Only browsers limit how many connections a page can open in its life, so elsewhere signaling
-    // never wears out.
+    // Only browsers limit how many WebRTC connections a page can open in its life.
     const peerjs = createPeerjsSignaling(server, iceServers)
     const signaling =
       typeof document === 'undefined' ? { ...peerjs, isNearConnectionLimit: false } : peerjs
@@ -57,8 +58,8 @@ export class HeadlessWorker {
     this.tab.coordinator.updateAbout({ headless: true })
   }
 
-  /** Handles an event of the training worker. */
-  take(event: WorkerEvent): void {
+  /** Handles an event of the training thread. */
+  handleWorkerEvent(event: WorkerEvent): void {
     switch (event.type) {
       case 'insight':
         if (event.insight.type === 'models') this.models = event.insight
@@ -67,20 +68,20 @@ export class HeadlessWorker {
       case 'cores':
         return
       case 'tick':
-        this.makeRoomForPeople()
-        this.tellNewcomers()
+        this.handHostRoleToPage()
+        this.announcePresence()
         break
       case 'ready':
         this.progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
         this.clients = null
         break
       case 'metrics':
-        for (const one of event.events)
-          if (one.type === 'step')
+        for (const metric of event.events)
+          if (metric.type === 'step')
             this.progress = {
-              step: one.step,
-              loss: one.loss,
-              sentBytes: one.payloadBytes + one.framingBytes,
+              step: metric.step,
+              loss: metric.loss,
+              sentBytes: metric.payloadBytes + metric.framingBytes,
             }
         break
     }
@@ -88,28 +89,33 @@ export class HeadlessWorker {
   }
 
   /**
-   * A link without a room leads to the lobby. People who open that address on other computers are
-   * told that workers wait there.
+   * A link that names no room leads to the default room. This tells the server that workers wait
+   * there, so that it can suggest that room to people who open the lab on other computers.
    */
-  private tellNewcomers(): void {
+  private announcePresence(): void {
     const { announcedAt, room } = this.invitation
     if (!announcedAt || performance.now() - this.announcedAtMs < ANNOUNCE_EVERY_MS) return
     this.announcedAtMs = performance.now()
-    void announce(announcedAt, { tab: this.tab.room.selfId, browser: null, room, doing: 'waiting' })
+    void postPresence(announcedAt, {
+      tab: this.tab.room.selfId,
+      browser: null,
+      room,
+      doing: 'waiting',
+    })
   }
 
   /**
    * Hands the role of host to a page, because only people at a screen can lock the room and remove
    * tabs.
    */
-  private makeRoomForPeople(): void {
+  private handHostRoleToPage(): void {
     const { room, coordinator } = this.tab
     if (!room.isHost) {
       this.hostSinceMs = null
       return
     }
     this.hostSinceMs ??= performance.now()
-    if (performance.now() - this.hostSinceMs < HOST_FOR_MS) return
+    if (performance.now() - this.hostSinceMs < HOST_HANDOVER_DELAY_MS) return
     const { tabs } = coordinator.getState()
     const page = room
       .getState()

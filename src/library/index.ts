@@ -1,86 +1,90 @@
 /*
- * What the page and the command line share. `api` builds `import { simulate, join } from
- * 'tabswarm'` on it.
+ * The code that the page and the command line share. The folder `api` builds the public library on
+ * top of it.
  */
 
 export { createArgumentError } from './argument-error.ts'
 export {
-  csvOf,
-  eventTable,
-  forPasting,
-  forSpreadsheets,
-  type SheetForm,
-  sheetForms,
-  toCsv,
-  usualSheetForm,
-  workerTable,
+  buildEventTable,
+  buildWorkerTable,
+  formatCsv,
+  formatEventsCsv,
+  formatSpreadsheetCsv,
+  formatTableForPasting,
+  guessSpreadsheetFormat,
+  type SpreadsheetFormat,
+  spreadsheetFormats,
 } from './export/csv.ts'
-export { markdownTable } from './export/markdown.ts'
-export { EVENT_FILE, eventFolders, eventRecords } from './export/tensorboard.ts'
-export { type AxisTicks, niceTicks, placeOn } from './export/ticks.ts'
-export { traceOf } from './export/trace.ts'
+export { formatMarkdownTable } from './export/markdown.ts'
 export {
-  commandOf,
-  datasetFlagOf,
-  IN_CHECKOUT,
+  generateTensorboardRecords,
+  nameTensorboardFolders,
+  TENSORBOARD_EVENT_FILE,
+} from './export/tensorboard.ts'
+export { type AxisTicks, chooseAxisTicks, toAxisFraction } from './export/ticks.ts'
+export { generatePerfettoTrace } from './export/trace.ts'
+export {
+  buildRepeatCommand,
+  CHECKOUT_COMMAND,
+  formatDatasetFlagValue,
+  formatRepeatCommand,
+  formatRepeatSweep,
+  formatSweepFile,
   type PastRun,
-  repetitionOf,
-  sweepOf,
-  sweepText,
-  withOnnxFile,
+  replaceGraphWithOnnxFile,
 } from './form/command.ts'
 export type { DatasetStatus, DatasetStatuses } from './form/dataset-status.ts'
 export {
-  activeFields,
-  askedFields,
   type CheckedDraft,
-  changed,
   checkDraft,
-  chosenIn,
   type Draft,
-  fieldValue,
   findMinimalDraft,
-  isAsked,
+  getFieldValue,
+  isFieldShown,
+  listActiveFields,
+  listShownFields,
+  parseDraftChoices,
   readDraftVersion,
+  removeDraftFields,
   resolveDraft,
   resolveDraftConfig,
+  setDraftField,
   toDraft,
-  without,
 } from './form/draft.ts'
 export {
-  algorithmFields,
-  allFields,
-  asFlag,
   type FieldSpec,
-  fieldAt,
-  fieldsOf,
-  flagOf,
-  isHyperparameter,
-  nameOf,
+  fieldByPath,
+  flattenVariantFields,
+  formatFlagUsage,
+  getFieldFlag,
+  getFieldsByAlgorithm,
+  getScriptDefault,
+  getStoredFieldName,
+  isAlgorithmHyperparameter,
+  listSchemaFields,
   recipeField,
   runFields,
-  scriptDefault,
-  usageOf,
+  toFlag,
 } from './form/fields.ts'
-export { fileSettings, isFileContent, isTooLongToQuote } from './form/file-settings.ts'
+export { fileSettings, isFileContentSetting, isTooLongToInline } from './form/file-settings.ts'
 export {
-  fieldAdvice,
-  fieldNote,
-  issueText,
-  numberIn,
-  numberNote,
-  withNumbers,
+  explainAmbiguousNumber,
+  formatFieldAdvice,
+  formatFieldIssue,
+  formatFieldNote,
+  parseFieldNumber,
+  parseNumbersInSettings,
 } from './form/issue-text.ts'
-export { lengthIn, lengthsOf, type RunLength, withLength } from './form/length.ts'
+export { findRunLength, getEpochsByRunLength, type RunLength, setRunLength } from './form/length.ts'
 export { HeadlessWorker } from './headless-worker.ts'
-export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'
+export { EXPECTED_ROOM_LINK, parseLabUrl, parseRoomLink, type RoomAddress } from './room-link.ts'
 export {
-  apart as ruleApart,
-  inOneLine as ruleInOneLine,
-  labelAmong as ruleLabel,
-  nameIn as nameOfRule,
-  numbersIn as numbersInRule,
-  withName as withRuleName,
-  withNumber,
-} from './rules/lines.ts'
-export { runOf, unlessAborted } from './run.ts'
+  describeRuleDifferences,
+  formatRuleInOneLine,
+  labelRule,
+  listRuleNumbers,
+  readRuleName,
+  setRuleName,
+  setRuleNumber,
+} from './rules/rule-text.ts'
+export { createRunHandle, raceWithAbort } from './run.ts'

@@ -1,62 +1,79 @@
+/*
+ * Parses links to rooms. A room is a group of tabs that train together. They find each other
+ * through a signaling server, which is either part of the lab's own server or a public one.
+ */
+
 import { ConfigError, type ConfigIssue } from '../engine/index.ts'
 import {
-  connectionOf,
   DEFAULT_ROOM,
   type LabSettings,
-  readRoomPlace,
+  readRoomFromFragment,
+  resolveConnection,
   type SignalingServer,
 } from '../p2p/index.ts'
 import { createArgumentError } from './argument-error.ts'
 
 /** The room that a link leads to, and how to reach it. */
-export interface JoinedRoom {
+export interface RoomAddress {
   room: string
   secret: string
   server: SignalingServer
   iceServers: RTCIceServer[]
   datasetsUrl: string
-  /** The pages whose server tells newcomers of this room; absent if it does not. */
+  /**
+   * The lab's URL, if its server is to be told of this room so that it can suggest it to other
+   * visitors.
+   */
   announcedAt?: string
 }
 
-export const LINK_EXPECTED = 'expected a link from “Copy link” in the dashboard'
+export const EXPECTED_ROOM_LINK = 'expected a link from “Copy link” in the dashboard'
 
 /**
- * Reads a link to a room.
- * @param settings those of the lab that it leads to
- * @param field names the link in errors
+ * Parses a link to a room.
+ * @param settings the settings of the lab that the link leads to
+ * @param field the name of the link in errors
  * @throws ConfigError if it leads to no room
  */
-export function roomAt(page: URL, settings: LabSettings, field: string): JoinedRoom {
-  const { server, own, iceServers, problems: wrong } = connectionOf(page, settings)
-  const problems: ConfigIssue[] = [...wrong]
-  const { room, secret } = readRoomPlace(new URLSearchParams(page.hash.slice(1)), problems)
+export function parseRoomLink(link: URL, settings: LabSettings, field: string): RoomAddress {
+  const {
+    server,
+    own: hasOwnSignaling,
+    iceServers,
+    problems: connectionProblems,
+  } = resolveConnection(link, settings)
+  const problems: ConfigIssue[] = [...connectionProblems]
+  const { room, secret } = readRoomFromFragment(new URLSearchParams(link.hash.slice(1)), problems)
   if (problems.length > 0)
     throw new ConfigError(
       problems.map((problem) =>
         problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` },
       ),
     )
-  // On a public signaling server, each browser has its own lobby, whose name is only in the link.
-  if (!own && room === DEFAULT_ROOM && secret === '')
+  // On a public signaling server, each browser has its own default room, whose name is only in the
+  // link.
+  if (!hasOwnSignaling && room === DEFAULT_ROOM && secret === '')
     throw new ConfigError([
       {
         field,
-        message: `got a link without a room, and strangers use the same signaling server; ${LINK_EXPECTED}`,
+        message: `got a link without a room, and strangers use the same signaling server; ${EXPECTED_ROOM_LINK}`,
       },
     ])
   return {
     room,
-    secret: secret || (own && settings.secret) || '',
+    secret: secret || (hasOwnSignaling && settings.secret) || '',
     server: { ...server, key: 'peerjs' },
     iceServers,
-    datasetsUrl: new URL('datasets/', page).href,
-    ...(own && secret === '' && room === DEFAULT_ROOM && { announcedAt: page.href }),
+    datasetsUrl: new URL('datasets/', link).href,
+    ...(hasOwnSignaling && secret === '' && room === DEFAULT_ROOM && { announcedAt: link.href }),
   }
 }
 
-/** Checks the option `lab`. @throws ConfigError */
-export function labAddress(lab: string | URL): URL {
+/**
+ * Parses the option `lab`.
+ * @throws ConfigError
+ */
+export function parseLabUrl(lab: string | URL): URL {
   const address = URL.canParse(lab) ? new URL(lab) : null
   if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
   throw createArgumentError(

@@ -1,58 +1,65 @@
+/*
+ * The object that the library's `simulate` and `train` return: a promise of the result, which is
+ * also an async iterable of the run's events.
+ */
+
 import { logIgnored } from '../engine/index.ts'
 import type { RunEvent } from './tabswarm.d.ts'
 
 /**
- * Makes a run of some work, which begins at once. Events are kept only while a loop waits for them.
- * @param work ends with the signal's reason, which also fires when a loop is left early
+ * Starts the work, and returns its handle. Events are buffered only while a `for await` loop reads
+ * them.
+ * @param work must reject with the signal's reason when that aborts, which also happens if a loop
+ * is left early
  */
-export function runOf<Result>(
-  work: (tell: (event: RunEvent) => void, signal: AbortSignal) => Promise<Result>,
-  given?: AbortSignal,
+export function createRunHandle<Result>(
+  work: (emit: (event: RunEvent) => void, signal: AbortSignal) => Promise<Result>,
+  callerSignal?: AbortSignal,
 ): Promise<Result> & AsyncIterable<RunEvent> {
-  const ending = new AbortController()
-  const abort = () => ending.abort(given?.reason)
-  if (given?.aborted) abort()
-  given?.addEventListener('abort', abort)
-  const loops = new Set<{ events: RunEvent[]; wake(): void }>()
+  const abortController = new AbortController()
+  const abort = () => abortController.abort(callerSignal?.reason)
+  if (callerSignal?.aborted) abort()
+  callerSignal?.addEventListener('abort', abort)
+  const consumers = new Set<{ events: RunEvent[]; wake(): void }>()
   let isOver = false
-  const tell = (event: RunEvent) => {
-    for (const loop of loops) {
-      loop.events.push(event)
-      loop.wake()
+  const emit = (event: RunEvent) => {
+    for (const consumer of consumers) {
+      consumer.events.push(event)
+      consumer.wake()
     }
   }
-  // The caller gets to begin its loop before the first event.
+  // The work starts in a microtask, so that the caller can begin its loop before the first event.
   const result = Promise.resolve()
     .then(() => {
-      ending.signal.throwIfAborted()
-      return work(tell, ending.signal)
+      abortController.signal.throwIfAborted()
+      return work(emit, abortController.signal)
     })
     .finally(() => {
       isOver = true
-      given?.removeEventListener('abort', abort)
-      for (const { wake } of loops) wake()
+      callerSignal?.removeEventListener('abort', abort)
+      for (const { wake } of consumers) wake()
     })
 
-  async function* events(): AsyncGenerator<RunEvent> {
-    // The loop throws what goes wrong, so nobody has to await the result as well.
+  async function* iterateEvents(): AsyncGenerator<RunEvent> {
+    // The loop rethrows any error, so the caller need not await the result as well.
     result.catch(logIgnored('run', 'the run'))
-    const loop = { events: [] as RunEvent[], wake() {} }
-    loops.add(loop)
+    const consumer = { events: [] as RunEvent[], wake() {} }
+    consumers.add(consumer)
     try {
-      while (!isOver || loop.events.length > 0)
-        if (loop.events.length > 0) yield* loop.events.splice(0)
-        else await new Promise<void>((resolve) => (loop.wake = resolve))
+      while (!isOver || consumer.events.length > 0)
+        if (consumer.events.length > 0) yield* consumer.events.splice(0)
+        else await new Promise<void>((resolve) => (consumer.wake = resolve))
       await result
     } finally {
-      loops.delete(loop)
-      ending.abort(new DOMException('the loop over this run was left', 'AbortError'))
+      consumers.delete(consumer)
+      abortController.abort(new DOMException('the loop over this run was left', 'AbortError'))
     }
   }
-  return Object.assign(result, { [Symbol.asyncIterator]: events })
+  return Object.assign(result, { [Symbol.asyncIterator]: iterateEvents })
 }
 
 /** Rejects with the signal's reason as soon as it fires, and otherwise settles like the promise. */
-export function unlessAborted<Value>(
+export function raceWithAbort<Value>(
   promise: Promise<Value>,
   signal?: AbortSignal,
 ): Promise<Value> {

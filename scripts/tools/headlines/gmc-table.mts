@@ -9,7 +9,7 @@ import {
 import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import { figureOf, methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { storedSweep } from './main-models.mts'
 
 const named = (sweep: string) =>
@@ -52,7 +52,7 @@ export function gmcTable(): string {
     'RCC',
     'unicast RCC',
   ]
-  return markdownTable(header, rows, { isAligned: false })
+  return formatMarkdownTable(header, rows, { isAligned: false })
 }
 
 export const gmcCurves = (epochs: keyof typeof byEpochs): string =>

@@ -13,7 +13,7 @@ import {
   type Settings,
 } from '../../../src/extras/experiments/figures/methods.ts'
 import { readSweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 
 export const storedSweep = (name: string) =>
   readSweepSummary(readFileSync(path.join(projectFolder, `docs/results/${name}.json`), 'utf8'))
@@ -74,7 +74,7 @@ export function algorithmTable(): string {
       megabytes(runs.map(({ sentBytes }) => Number(sentBytes?.payload) / WORKERS)),
     ]
   })
-  return markdownTable(
+  return formatMarkdownTable(
     ['algorithm', 'ResNet20, α 0.1', 'ResNet20, IID', 'ViT, α 0.1', 'upload per worker, ResNet20'],
     rows,
     { isAligned: false },

@@ -13,7 +13,7 @@ import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import { isRow } from '../../../src/extras/experiments/sweep/rows.ts'
 import { estimateText } from '../../../src/extras/experiments/sweep/table.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 import {
   type EvaluatedExperiment,
   gmcExperiments,
@@ -27,7 +27,7 @@ import { findRow, planCompressionRaces, planSpeedupRaces } from './paper-races.m
 import { verdicts } from './paper-verdicts.mts'
 
 const formatTable = (header: string[], rows: string[][]) =>
-  markdownTable(header, rows, { isAligned: false })
+  formatMarkdownTable(header, rows, { isAligned: false })
 
 const roundNumber = (_: string, value: unknown) =>
   typeof value === 'number' ? Number(value.toPrecision(6)) : value

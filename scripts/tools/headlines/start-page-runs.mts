@@ -6,7 +6,7 @@
 
 import { mainJobTexts } from '../../../src/app/front/texts.ts'
 import { meanOf } from '../../../src/engine/index.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { readRuns } from '../workers.mts'
 import { megabytes, percent, percentWithSeeds } from './main-models.mts'
 
@@ -43,7 +43,7 @@ const findRun = (algorithm: string, length: 'short' | 'full', dataset = 'cifar10
 const formatAccuracy = (fraction?: string) => (fraction ? percent([Number(fraction)]) : '-')
 const formatUpload = (bytes?: string) => (bytes ? megabytes([Number(bytes)]) : '-')
 const formatTable = (header: string[], rows: string[][]) =>
-  markdownTable(header, rows, { isAligned: false })
+  formatMarkdownTable(header, rows, { isAligned: false })
 
 /** Means over the seeds, as JSON for the page. */
 export function measuredRuns(): string {

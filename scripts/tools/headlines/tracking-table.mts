@@ -1,7 +1,7 @@
 /* The manual's table of GT-DSUM with and without gradient tracking. headlines.mts writes it. */
 
 import { methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { accuracyOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {
@@ -11,5 +11,5 @@ export function trackingTable(): string {
     return [[tracking, String(config.learningRate), accuracyOf(runs), accuracyOf(runs, 'mean')]]
   })
   const header = ['tracking', 'learning rate', 'averaged model', 'local models']
-  return markdownTable(header, rows, { isAligned: false })
+  return formatMarkdownTable(header, rows, { isAligned: false })
 }

@@ -3,19 +3,19 @@
 import { helpOf } from '../../../src/cli/flags/flag-help.ts'
 import { findStandardName, privacySwitches, toStandardValue } from '../../../src/engine/index.ts'
 import {
-  allFields,
   type FieldSpec,
-  nameOf,
+  flattenVariantFields,
+  getStoredFieldName,
   recipeField,
   runFields,
 } from '../../../src/library/index.ts'
 
 export function settingsTypes(): string {
-  const fields = [recipeField, ...allFields(runFields)].filter(
+  const fields = [recipeField, ...flattenVariantFields(runFields)].filter(
     (field, i, all) => all.findIndex(({ path }) => path === field.path) === i,
   )
   const members = fields.flatMap((field) => {
-    const [stored, standard] = [nameOf(field), findStandardName(field.path)]
+    const [stored, standard] = [getStoredFieldName(field), findStandardName(field.path)]
     const current = member(standard ?? stored, typeOf(field), helpOf(field))
     return standard
       ? [current, member(stored, typeOf(field), `The older name of \`${standard}\``)]

@@ -16,7 +16,7 @@ import {
   WRONG_VALUE,
 } from '../../../src/engine/index.ts'
 import { WHY_NO_CLIENTS } from '../../../src/engine/modalities/index.ts'
-import { markdownTable } from '../../../src/library/index.ts'
+import { formatMarkdownTable } from '../../../src/library/index.ts'
 
 const all: Modality[] = Object.values(modalities)
 
@@ -98,7 +98,7 @@ export function supportSection(): string {
     )
   }
   const table = (header: string[], rows: string[][]) =>
-    markdownTable(header, rows, { isAligned: false })
+    formatMarkdownTable(header, rows, { isAligned: false })
   const pairs = names
     .slice(1)
     .map((a, i) => [a, ...names.slice(0, -1).map((b, j) => (j > i ? '' : pair(a, b)))])

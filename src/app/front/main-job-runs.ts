@@ -2,10 +2,10 @@
 
 import {
   type Draft,
-  lengthsOf,
+  getEpochsByRunLength,
   type RunLength,
   resolveDraftConfig,
-  withLength,
+  setRunLength,
 } from '../../library/index.ts'
 import measuredRuns from './measured-runs.json'
 import type { mainJobTexts } from './texts.ts'
@@ -41,8 +41,8 @@ export function draftMainJob({ recipe, algorithm, length, dataset, alpha }: Main
   // There are few shapes, so a tenth of the epochs that were chosen for CIFAR-10 would be over
   // before anything is learned.
   if (draft.dataset === 'shapes10' && length === 'short')
-    return { ...draft, epochs: String(lengthsOf(draft).fullEpochs / 2) }
-  return withLength(draft, length)
+    return { ...draft, epochs: String(getEpochsByRunLength(draft).fullEpochs / 2) }
+  return setRunLength(draft, length)
 }
 
 /**

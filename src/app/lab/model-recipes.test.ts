@@ -8,14 +8,14 @@ import {
   resolveStored,
 } from '../../engine/index.ts'
 import {
-  changed,
   checkDraft,
   type Draft,
   findMinimalDraft,
-  lengthIn,
+  findRunLength,
   resolveDraftConfig,
+  setDraftField,
+  setRunLength,
   toDraft,
-  withLength,
 } from '../../library/index.ts'
 import { parseUrl, writeUrl } from './url-state.ts'
 
@@ -23,7 +23,7 @@ import { parseUrl, writeUrl } from './url-state.ts'
 
 const configOf = (draft: Draft) => checkDraft(draft).config
 const clicked = (draft: Draft, ...choices: [path: string, value: string][]) =>
-  choices.reduce((before, [path, value]) => changed(before, path, value), draft)
+  choices.reduce((before, [path, value]) => setDraftField(before, path, value), draft)
 const onCifar = (settings: object) => parseRunConfig({ dataset: 'cifar10', ...settings })
 const linkTo = (draft: Draft) =>
   writeUrl(new URL('https://lab.test/'), {
@@ -72,12 +72,12 @@ it('what somebody has typed stays, and the rest follows model and algorithm', ()
 
 it('a run is short or full, also after another model is chosen', () => {
   const short = { dataset: 'cifar10', model: 'vit' }
-  const full = changed(withLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
+  const full = setDraftField(setRunLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
   expect(
-    [short, full, { ...short, steps: '7' }, findMinimalDraft(onCifar(short))].map(lengthIn),
+    [short, full, { ...short, steps: '7' }, findMinimalDraft(onCifar(short))].map(findRunLength),
   ).toEqual(['short', 'full', null, 'short'])
   expect(configOf(full)).toEqual(onCifar({ model: 'resnet20-bn', epochs: 10 }))
-  expect(configOf(withLength(full, 'short'))).toEqual(onCifar({ model: 'resnet20-bn' }))
+  expect(configOf(setRunLength(full, 'short'))).toEqual(onCifar({ model: 'resnet20-bn' }))
 })
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
@@ -146,8 +146,8 @@ it.each(recipeNames)(
 
 it('a named recipe is a full run, and a tenth of it a short one', () => {
   const full = { recipe: 'cifar10-vit' }
-  const short = withLength(full, 'short')
-  expect([full, short].map(lengthIn)).toEqual(['full', 'short'])
+  const short = setRunLength(full, 'short')
+  expect([full, short].map(findRunLength)).toEqual(['full', 'short'])
   expect(resolveDraftConfig(short).epochs).toBe(resolveDraftConfig(full).epochs / 10)
 })
 

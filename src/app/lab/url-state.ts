@@ -24,24 +24,24 @@ import {
   withoutSteps,
 } from '../../engine/index.ts'
 import {
-  activeFields,
-  chosenIn,
   type Draft,
-  fieldAt,
-  isFileContent,
-  isTooLongToQuote,
+  fieldByPath,
+  isFileContentSetting,
+  isTooLongToInline,
+  listActiveFields,
+  parseDraftChoices,
   recipeField,
+  removeDraftFields,
   resolveDraft,
   resolveDraftConfig,
   toDraft,
-  without,
 } from '../../library/index.ts'
 import {
   connectionParameters,
   DEFAULT_ROOM,
-  mendedLink,
-  readRoomPlace,
-  withoutTail,
+  readRoomFromFragment,
+  removeTrailingPunctuation,
+  repairLink,
 } from '../../p2p/index.ts'
 import { parseLessonPosition, writeLessonPosition } from './lessons/address.ts'
 import { listTrialDrafts } from './lessons/position.ts'
@@ -97,7 +97,7 @@ const ONLY_SIMULATED = new Set(['workers'])
  * had to be left out.
  */
 export function parseUrl(link: URL): UrlState {
-  const address = mendedLink(link)
+  const address = repairLink(link)
   const problems: ConfigIssue[] = []
   const fragment = new URLSearchParams(address.hash.slice(1))
   // The room belongs into the fragment, which no server gets to see, but people also type it like
@@ -118,17 +118,17 @@ export function parseUrl(link: URL): UrlState {
     lesson && Object.keys(typed).length === 0
       ? { draft: listTrialDrafts(lesson)[0], notes: [] }
       : applyVersionDefaults(address.searchParams, typed, problems)
-  return { draft, simulated, lesson, ...readRoomPlace(fragment, problems), problems, notes }
+  return { draft, simulated, lesson, ...readRoomFromFragment(fragment, problems), problems, notes }
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
-  const names = [...new Set([...fieldAt.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS])]
+  const names = [...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS])]
   const draft: Record<string, string | boolean> = {}
   for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
     if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
     const path = toSettingPath(name)
-    const kind = fieldAt.get(path)?.kind
+    const kind = fieldByPath.get(path)?.kind
     if (!kind)
       problems.push({
         field: name.slice(0, 60),
@@ -145,9 +145,10 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         message: `got ${text.length} characters; allowed: ${MAX_CLASSES} names of ${MAX_CLASS_NAME_LENGTH} characters`,
       })
     else if (kind === 'names') draft[path] = text
-    else if (kind === 'lines' || path === 'layers' || isFileContent(path)) draft[path] = text
+    else if (kind === 'lines' || path === 'layers' || isFileContentSetting(path)) draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
-    else if (kind !== 'switch') draft[path] = toStoredValue(path, withoutTail(text).slice(0, 60))
+    else if (kind !== 'switch')
+      draft[path] = toStoredValue(path, removeTrailingPunctuation(text).slice(0, 60))
     else {
       const on = parseSwitch(path, text, problems)
       if (on !== null) draft[path] = on
@@ -186,14 +187,14 @@ function applyVersionDefaults(
   // Without any settings, the address is not a link to a run.
   if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated'))
     return { draft: typed, notes: [] }
-  const named = query.has(VERSION) ? withoutTail(query.get(VERSION) ?? '') : undefined
+  const named = query.has(VERSION) ? removeTrailingPunctuation(query.get(VERSION) ?? '') : undefined
   try {
     const { version, isAssumed } = parseVersionedChoices({
       recipe: typed.recipe,
       version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
     })
     const validFields = removeBadFields(typed, problems, version)
-    const linkedRun = tryResolveConfig(chosenIn(validFields), { ...inForm, version })
+    const linkedRun = tryResolveConfig(parseDraftChoices(validFields), { ...inForm, version })
     // What its version ignores must not take effect today.
     const usedFields = filterValues(
       validFields,
@@ -223,7 +224,7 @@ function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version:
   const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
   if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
 
-  const changedDefaults = findMinimalChoices(linkedRun.values, inForm, chosenIn(fields))
+  const changedDefaults = findMinimalChoices(linkedRun.values, inForm, parseDraftChoices(fields))
   const formerlyFixed = filterValues(
     linkedRun.values,
     (path) => scaledToday.includes(path) && !scaledThen.includes(path),
@@ -238,7 +239,7 @@ function listScaledSettings({ choices: chosen }: ResolvedSettings, version: numb
 }
 
 function parseSwitch(field: string, text: string, problems: ConfigIssue[]): boolean | null {
-  const word = withoutTail(text)
+  const word = removeTrailingPunctuation(text)
   if (word === 'true' || word === 'false') return word === 'true'
   problems.push({
     field,
@@ -248,13 +249,14 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
 }
 
 function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
-  const bad = tryResolveConfig(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(
-    ({ field }) => field in draft,
-  )
+  const bad = tryResolveConfig(parseDraftChoices(draft), {
+    frontEnd: 'form',
+    version,
+  }).issues.filter(({ field }) => field in draft)
   problems.push(...bad)
   return bad.length === 0
     ? draft
-    : removeBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
+    : removeBadFields(removeDraftFields(draft, ...bad.map(({ field }) => field)), problems, version)
 }
 
 /**
@@ -283,9 +285,9 @@ export function writeUrl(
   if (state.lesson) writeLessonPosition(state.lesson, url.searchParams, fragment)
   const { draft, simulated, lesson } = state
   // The layout of a table says something about its rows, and is worked out anew for each run.
-  const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
+  const paths = [recipeField, ...listActiveFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
-    .filter((path) => path in draft && path !== 'table' && !isTooLongToQuote(path, draft[path]))
+    .filter((path) => path in draft && path !== 'table' && !isTooLongToInline(path, draft[path]))
   // The graph of an imported model is longer than servers allow, and useless without its weights.
   // Whoever opens the link is asked for the file.
   const valueAt = (path: string) =>

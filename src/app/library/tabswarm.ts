@@ -6,7 +6,7 @@
 
 import { fetchBackbone } from '../../cluster/index.ts'
 import { addDebugChannels, logIgnored, messageOf } from '../../engine/index.ts'
-import { libraryIn } from '../../library/api/library.ts'
+import { createLibrary } from '../../library/api/library.ts'
 
 let workerUrl: Promise<string> | null = null
 
@@ -21,7 +21,7 @@ function loadWorker(): Promise<string> {
 /** Without `String`, bundlers would take the folder for a file to copy. */
 const lab = new URL('..', String(import.meta.url))
 
-export const { simulate, join, loadModel } = libraryIn({
+export const { simulate, join, loadModel } = createLibrary({
   cores: navigator.hardwareConcurrency || 1,
   lab,
   loadBackbone: () => fetchBackbone(new URL('datasets/', lab).href),

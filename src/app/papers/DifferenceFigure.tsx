@@ -3,7 +3,7 @@
  * It is a table, so that a screen reader gets the same numbers.
  */
 
-import { niceTicks, placeOn } from '../../library/index.ts'
+import { chooseAxisTicks, toAxisFraction } from '../../library/index.ts'
 import type { Difference, Experiment } from './findings.ts'
 import { formatDifference, formatSigned, paperTexts as words } from './texts.ts'
 
@@ -18,8 +18,8 @@ export function DifferenceFigure({ experiments }: { experiments: readonly Experi
     ...(interval ?? []),
   ])
   const range = { min: Math.min(0, ...values), max: Math.max(0, ...values) }
-  const { domain, ticks } = niceTicks(range, { log: false, count: 4 })
-  const scale: Scale = (points) => `${100 * placeOn(domain, false, points)}%`
+  const { domain, ticks } = chooseAxisTicks(range, { log: false, count: 4 })
+  const scale: Scale = (points) => `${100 * toAxisFraction(domain, false, points)}%`
   const hasPublished = all.some(({ published }) => published !== undefined)
   return (
     <table className="differences">

@@ -9,7 +9,7 @@ import {
   MUON_BOX,
   MUON_SGD_BOX,
 } from '../../engine/index.ts'
-import { type FieldSpec, fieldsOf, markdownTable } from '../../library/index.ts'
+import { type FieldSpec, formatMarkdownTable, listSchemaFields } from '../../library/index.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
 const definitions = algorithms as readonly AlgorithmDefinition[]
@@ -106,7 +106,7 @@ function indexOfAlgorithms(): string {
   ])
   return `Of the ${published.length} published algorithms, ${reconstructed.length} are **reconstructed**: their papers' formulas were not available, and each section says what they follow instead.
 
-${markdownTable(['algorithm', 'id', 'communication', 'reconstructed'], rows, { isAligned: false })}`
+${formatMarkdownTable(['algorithm', 'id', 'communication', 'reconstructed'], rows, { isAligned: false })}`
 }
 
 async function section(
@@ -131,7 +131,7 @@ async function section(
     computedBytes(bytesPerStep),
     await measuredBytes(definition, backend),
   ].map(megabytes)
-  const fields = fieldsOf(definition.hyperparameters)
+  const fields = listSchemaFields(definition.hyperparameters)
   const known = fields.filter((field) => shared.has(keyOf(field)))
   const own = fields.filter((field) => !known.includes(field))
   return [
@@ -212,7 +212,7 @@ function checksOf({ id, equations }: AlgorithmDefinition, hasCases: boolean): st
 const keyOf = (field: FieldSpec) => `${field.path} ${field.help} ${allowedIn(field)}`
 
 function sharedFields(): ReadonlyMap<string, FieldSpec> {
-  const all = definitions.flatMap(({ hyperparameters }) => fieldsOf(hyperparameters))
+  const all = definitions.flatMap(({ hyperparameters }) => listSchemaFields(hyperparameters))
   const count = (key: string) => all.filter((field) => keyOf(field) === key).length
   return new Map(
     all.flatMap((field) => (count(keyOf(field)) > 1 ? [[keyOf(field), field] as const] : [])),
@@ -230,7 +230,7 @@ const allowedIn = (field: FieldSpec) =>
 function updateOf(definition: AlgorithmDefinition): string {
   const usual = definition.hyperparameters.parse({})
   const lines = linesOf(definition, usual)
-  const others = fieldsOf(definition.hyperparameters).flatMap((field) => {
+  const others = listSchemaFields(definition.hyperparameters).flatMap((field) => {
     const options =
       field.kind === 'choice' ? field.options : field.kind === 'switch' ? [!field.initial] : []
     return options.flatMap((option) => {

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { Command } from 'commander'
 import { ConfigError, messageOf } from '../../engine/index.ts'
-import { traceOf } from '../../library/index.ts'
+import { generatePerfettoTrace } from '../../library/index.ts'
 import { eventsIn, metricsFileOf } from '../runs/read-metrics.ts'
 import { ResultsError, writeWhole } from '../runs/results.ts'
 
@@ -23,7 +23,7 @@ export function traceCommand(): Command {
             message: `got ${JSON.stringify(out)}; allowed: another file than the metrics`,
           },
         ])
-      await writeWhole(out, traceOf(eventsIn(file, 'lab trace'))).catch((error) => {
+      await writeWhole(out, generatePerfettoTrace(eventsIn(file, 'lab trace'))).catch((error) => {
         if (error instanceof ConfigError) throw error
         throw new ResultsError(
           `--out got ${JSON.stringify(out)}, which cannot be written (${messageOf(error)})`,

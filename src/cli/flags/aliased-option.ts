@@ -5,7 +5,7 @@
 
 import { type Argument, type Command, Option } from 'commander'
 import { findStandardName, toStandardValue, toStoredValue } from '../../engine/index.ts'
-import { asFlag, nameOf } from '../../library/index.ts'
+import { getStoredFieldName, toFlag } from '../../library/index.ts'
 
 /** An option that also answers to its stored name, if that is another one. */
 export class AliasedOption extends Option {
@@ -16,7 +16,7 @@ export class AliasedOption extends Option {
    * @param usage with the standard flag: `--noise-multiplier <number>`
    */
   constructor(path: string, usage: string, description: string) {
-    const stored = asFlag(nameOf({ path }))
+    const stored = toFlag(getStoredFieldName({ path }))
     // Of two long flags, commander suggests the second after a typing error. Help shows that one
     // first.
     super(findStandardName(path) ? `${stored}, ${usage}` : usage, description)

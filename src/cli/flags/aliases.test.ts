@@ -14,8 +14,14 @@ import { aliases } from '../../engine/settings/versions/aliases.ts'
 import { commandExtras } from '../../extras/commands.ts'
 import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
 import { readSweep } from '../../extras/experiments/sweep/read-sweep.ts'
-import { withNotes, withSettings } from '../../library/api/settings.ts'
-import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../library/index.ts'
+import { planWithSettings, resolveWithNotes } from '../../library/api/settings.ts'
+import {
+  buildRepeatCommand,
+  flattenVariantFields,
+  getStoredFieldName,
+  runFields,
+  toFlag,
+} from '../../library/index.ts'
 import type { StrictSettings } from '../../library/tabswarm.d.ts'
 import { labProgram } from '../program.ts'
 import { addConfigFlags, resolveFlags } from './config-flags.ts'
@@ -32,8 +38,8 @@ const sweep = (content: Written) => planOfSweep(readSweep('sweep.yaml', JSON.str
 
 const readers: Record<string, (settings: Written) => Promise<RunConfig>> = {
   flags: (settings) =>
-    ofFlags(...Object.entries(settings).map(([name, value]) => `${asFlag(name)}=${value}`)),
-  library: async (settings) => (await withSettings(settings, withNotes)).config,
+    ofFlags(...Object.entries(settings).map(([name, value]) => `${toFlag(name)}=${value}`)),
+  library: async (settings) => (await planWithSettings(settings, resolveWithNotes)).config,
   'a config file': async (settings) =>
     resolveStored({ version: CONFIG_VERSION, ...settings }).config,
   'a sweep': async (base) => sweep({ base }).rows[0].choices[0].runs[0].config,
@@ -112,8 +118,8 @@ describe.each(Object.entries(readers))('in %s', (_, read) => {
 })
 
 it('every flag in camel case names its setting, and no alias hides one', () => {
-  const fields = allFields(runFields)
-  for (const field of fields) expect(toSettingPath(nameOf(field))).toBe(field.path)
+  const fields = flattenVariantFields(runFields)
+  for (const field of fields) expect(toSettingPath(getStoredFieldName(field))).toBe(field.path)
   expect(fields.map(({ path }) => path)).toEqual(
     expect.arrayContaining(Object.values(aliases.settings)),
   )
@@ -153,7 +159,9 @@ it('the library names a wrong setting as it was written, and refuses one with tw
 })
 
 it('the command that repeats a run has the standard names', () => {
-  const { words } = repetitionOf({ config: parseRunConfig({ privacy: { id: 'noise', noise: 2 } }) })
+  const { words } = buildRepeatCommand({
+    config: parseRunConfig({ privacy: { id: 'noise', noise: 2 } }),
+  })
   expect(words.join(' ')).toBe('simulate --privacy dp --noise-multiplier 2')
 })
 

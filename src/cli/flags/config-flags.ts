@@ -32,22 +32,22 @@ import {
   tryResolveConfig,
 } from '../../engine/index.ts'
 import {
-  allFields,
-  asFlag,
-  chosenIn,
   type Draft,
-  fieldAt,
+  explainAmbiguousNumber,
+  fieldByPath,
   fileSettings,
-  flagOf,
-  isFileContent,
-  issueText,
-  numberIn,
-  numberNote,
+  flattenVariantFields,
+  formatFieldIssue,
+  formatFlagUsage,
+  getFieldFlag,
+  isFileContentSetting,
+  parseDraftChoices,
+  parseFieldNumber,
+  parseNumbersInSettings,
   recipeField,
   runFields,
   toDraft,
-  usageOf,
-  withNumbers,
+  toFlag,
 } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { AliasedOption, withValueAliases } from './aliased-option.ts'
@@ -70,10 +70,10 @@ export function addConfigFlags(command: Command): Command {
   )
   addDefaultsFlag(command)
   const seen = new Set<string>()
-  for (const field of [recipeField, ...allFields(runFields)]) {
-    if (seen.has(flagOf(field))) continue
-    seen.add(flagOf(field))
-    const option = new AliasedOption(field.path, usageOf(field), helpOf(field))
+  for (const field of [recipeField, ...flattenVariantFields(runFields)]) {
+    if (seen.has(getFieldFlag(field))) continue
+    seen.add(getFieldFlag(field))
+    const option = new AliasedOption(field.path, formatFlagUsage(field), helpOf(field))
       .default(undefined, defaultOf(field))
       .helpGroup(groupOf(field))
     if (field.kind === 'switch') command.addOption(offering(option, ['true', 'false']))
@@ -84,7 +84,7 @@ export function addConfigFlags(command: Command): Command {
     if (field.path === 'privacy.id')
       for (const [name, help] of Object.entries(privacySwitches))
         command.addOption(
-          oneOf(new Option(`${asFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), [
+          oneOf(new Option(`${toFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), [
             'true',
             'false',
           ]),
@@ -106,7 +106,7 @@ export function addDefaultsFlag(command: Command): Command {
   )
 }
 
-const nameOfFlag = (path: string) => flagOf({ path })
+const nameOfFlag = (path: string) => getFieldFlag({ path })
 
 /**
  * Says what the model's recipe has set, and which other defaults have been corrected since the
@@ -176,7 +176,7 @@ export async function withFlags<Plan extends { resolved: ResolvedSettings }>(
           message: `got ${draft.epochs}, but --steps says already how long the run is`,
         },
       ])
-    const planned = await plan(chosenIn(draft), options)
+    const planned = await plan(parseDraftChoices(draft), options)
     if (flags.defaults === undefined && !flags.dryRun) tellDefaults(planned.resolved, options)
     tellFasterBackend(draft.backend)
     tellNumbers(draft, nameOfFlag)
@@ -200,7 +200,7 @@ export const resolveFlags = async (
 /** Says how numbers with two possible meanings were read. */
 function tellNumbers(draft: SettingValues, placeOf: (path: string) => string): void {
   for (const [path, typed] of Object.entries(draft)) {
-    const note = typeof typed === 'string' && numberNote(path, typed)
+    const note = typeof typed === 'string' && explainAmbiguousNumber(path, typed)
     if (note) process.stderr.write(`${placeOf(path)}: ${note}\n`)
   }
 }
@@ -227,24 +227,25 @@ export async function refuseChanges(
   const issues = flags
     .filter(
       ([path, value]) =>
-        value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]),
+        value !== saved[path] &&
+        (parseFieldNumber(path, value) ?? Number.NaN) !== Number(saved[path]),
     )
     .map(([path, value]) => ({
-      field: flagOf({ path }),
+      field: getFieldFlag({ path }),
       message: `got ${shortly(path, value)}, but a run that is resumed keeps its settings; this one has ${shortly(path, saved[path] ?? 'none')}`,
     }))
   if (issues.length > 0) throw new ConfigError(issues)
 }
 
 const shortly = (path: string, value: string | boolean) =>
-  isFileContent(path) ? shortened(String(value || 'none')) : toStandardValue(path, value)
+  isFileContentSetting(path) ? shortened(String(value || 'none')) : toStandardValue(path, value)
 
 function flagsDraft(options: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
-  for (const path of [...fieldAt.keys(), ...Object.keys(privacySwitches)]) {
+  for (const path of [...fieldByPath.keys(), ...Object.keys(privacySwitches)]) {
     // A switch without a value is on.
     const text = options[toCamelCaseName(path)] === true ? 'true' : options[toCamelCaseName(path)]
-    const isSwitch = (fieldAt.get(path)?.kind ?? 'switch') === 'switch'
+    const isSwitch = (fieldByPath.get(path)?.kind ?? 'switch') === 'switch'
     if (typeof text === 'string')
       draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
   }
@@ -254,7 +255,7 @@ function flagsDraft(options: Record<string, unknown>): Draft {
 /** Reads what flags take from files. @throws ConfigError naming the file */
 async function withLines(flags: Draft): Promise<Draft> {
   const read: Record<string, string | boolean> = { ...(await withNamedFiles(flags, nameOfFlag)) }
-  for (const { path } of allFields(runFields).filter(({ kind }) => kind === 'lines')) {
+  for (const { path } of flattenVariantFields(runFields).filter(({ kind }) => kind === 'lines')) {
     const value = flags[path]
     // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which
     // names of files rarely have.
@@ -265,7 +266,7 @@ async function withLines(flags: Draft): Promise<Draft> {
       if (!(error instanceof TextError)) throw error
       throw new ConfigError([
         {
-          field: flagOf({ path }),
+          field: getFieldFlag({ path }),
           message: `got ${quoteValue(value)}, which ${error.message}; allowed: a file with the lines of a rule, or these lines`,
         },
       ])
@@ -283,8 +284,8 @@ const MAX_LINES_BYTES = 100_000
 /** An issue of the schema, with the name of the flag instead of the field's. */
 function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
   return {
-    field: isChoosablePath(path) ? flagOf({ path }) : path,
-    message: issueText(path, message),
+    field: isChoosablePath(path) ? getFieldFlag({ path }) : path,
+    message: formatFieldIssue(path, message),
   }
 }
 
@@ -298,7 +299,7 @@ const MAX_BYTES = 1_000_000
 async function readConfigFile(file: string): Promise<ResolvedSettings> {
   try {
     const written = parseChoices(parseJsonText(await readTextFile(file, MAX_BYTES)))
-    const resolved = resolveStored(withNumbers(written), { frontEnd: 'file' })
+    const resolved = resolveStored(parseNumbersInSettings(written), { frontEnd: 'file' })
     tellNumbers(written, (path) => `${file}: ${path}`)
     return resolved
   } catch (error) {
@@ -306,7 +307,7 @@ async function readConfigFile(file: string): Promise<ResolvedSettings> {
       throw new ConfigError(
         error.issues.map(({ field, message }) => ({
           field: `${file}: ${field}`,
-          message: issueText(field, message),
+          message: formatFieldIssue(field, message),
         })),
       )
     if (!(error instanceof TextError)) throw error
@@ -331,7 +332,7 @@ const defaults = parseRunConfig({})
 export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
   const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
   const ofFiles = filterValues(draft, (path) =>
-    fileSettings.some((file) => path === file.path || path === file.content),
+    fileSettings.some((file) => path === file.path || path === file.contentPath),
   )
   const { values, origins } = tryResolveConfig(ofFiles)
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
@@ -348,6 +349,6 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
     ...resumed,
   }
   const numberOf = (path: 'workers' | 'batchSize') =>
-    numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
+    parseFieldNumber(path, String(given[path] ?? defaults[path])) ?? defaults[path]
   return { given, numberOf }
 }

@@ -1,12 +1,12 @@
 import { describeRange, settingDefinitions } from '../../engine/index.ts'
 import {
-  algorithmFields,
   type FieldSpec,
-  isHyperparameter,
+  formatFlagUsage,
+  getFieldsByAlgorithm,
+  getScriptDefault,
+  isAlgorithmHyperparameter,
   recipeField,
   runFields,
-  scriptDefault,
-  usageOf,
 } from '../../library/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
@@ -16,7 +16,7 @@ const MAX_NAMED = 8
 export function groupOf(field: FieldSpec): string {
   if (field === recipeField) return 'Options:'
   const name = field.path.split('.')[0] as keyof typeof settingDefinitions
-  return isHyperparameter(field)
+  return isAlgorithmHyperparameter(field)
     ? 'Hyperparameters of algorithms:'
     : `${settingDefinitions[name].group}:`
 }
@@ -52,7 +52,9 @@ export function defaultOf(field: FieldSpec): string {
   const others = usersOf(field).filter(
     ([, own]) => own.initial !== field.initial && !isOff(own, field),
   )
-  return [scriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join('; ')
+  return [getScriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join(
+    '; ',
+  )
 }
 
 /** Whether an algorithm goes without what others have, unless somebody asks for it. */
@@ -60,11 +62,11 @@ const isOff = (own: FieldSpec, field: FieldSpec) => own.initial === 0 && field.i
 
 /** The flags of an algorithm's hyperparameters, each with its help. */
 export function hyperparameterHelp(id: string): [usage: string, help: string][] {
-  return (algorithmFields()[id] ?? []).map((field) => {
+  return (getFieldsByAlgorithm()[id] ?? []).map((field) => {
     const choices = field.kind === 'choice' ? field.options.join(', ') : rangeOf(field)
     return [
-      usageOf(field),
-      `${[field.help, choices].filter(Boolean).join('; ')} (default ${scriptDefault(field)})`,
+      formatFlagUsage(field),
+      `${[field.help, choices].filter(Boolean).join('; ')} (default ${getScriptDefault(field)})`,
     ]
   })
 }
@@ -76,7 +78,7 @@ const rangeOf = (field: FieldSpec) => (field.kind === 'number' ? describeRange(f
  * other fields.
  */
 const usersOf = (field: FieldSpec) =>
-  isHyperparameter(field) ? having(field.path, algorithmFields()) : []
+  isAlgorithmHyperparameter(field) ? having(field.path, getFieldsByAlgorithm()) : []
 
 function having(
   path: string,

@@ -8,7 +8,7 @@ import { partitionJson } from '../../extras/experiments/commands/partition-file.
 import { readSweepFile } from '../../extras/experiments/commands/sweep/read.ts'
 import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
 import { preparedBy } from '../../extras/own-data/commands/user-data.fixture.ts'
-import { repetitionOf } from '../../library/index.ts'
+import { buildRepeatCommand } from '../../library/index.ts'
 import { refuseChanges, resolveFlags } from './config-flags.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-named-'))
@@ -85,7 +85,7 @@ describe('--topology FILE', () => {
 
   it('is what the command of a run asks for, if its graph is long', () => {
     const commandFor = (graph: string) =>
-      repetitionOf({ config: resolveConfig({ topology: 'own-graph', graph }).config })
+      buildRepeatCommand({ config: resolveConfig({ topology: 'own-graph', graph }).config })
     expect(commandFor('0 1;1 2')).toEqual({
       words: ['simulate', '--topology', 'own-graph', '--graph=0 1;1 2'],
       note: null,

@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs'
 import { ConfigError, quoteValue, TextError } from '../../engine/index.ts'
-import { type Draft, fieldAt, fileSettings } from '../../library/index.ts'
+import { type Draft, fieldByPath, fileSettings } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { meantInput } from '../system/user-paths.ts'
 
@@ -20,8 +20,15 @@ export async function withNamedFiles(
   placeOf: (path: string) => string,
 ): Promise<Draft> {
   let all = draft
-  for (const { path, option, content, maxBytes, read, expected } of fileSettings) {
-    const [name, field] = [draft[path], fieldAt.get(path)]
+  for (const {
+    path,
+    valueForFile: option,
+    contentPath: content,
+    maxBytes,
+    read,
+    expected,
+  } of fileSettings) {
+    const [name, field] = [draft[path], fieldByPath.get(path)]
     if (typeof name !== 'string' || (field?.kind === 'choice' && field.options.includes(name)))
       continue
     if (!/[./\\]/.test(name) && !existsSync(name)) continue

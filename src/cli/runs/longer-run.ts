@@ -8,7 +8,7 @@ import {
   parseRunConfig,
   type RunConfig,
 } from '../../engine/index.ts'
-import { numberIn } from '../../library/index.ts'
+import { parseFieldNumber } from '../../library/index.ts'
 
 export const lengthFlags = ['steps', 'epochs', 'rounds'] as const
 
@@ -21,7 +21,8 @@ export function withAskedLength(
   config: RunConfig,
 ): RunConfig | null {
   const [name, other] = lengthFlags.filter(
-    (name) => flags[name] !== undefined && numberIn(name, String(flags[name])) !== config[name],
+    (name) =>
+      flags[name] !== undefined && parseFieldNumber(name, String(flags[name])) !== config[name],
   )
   if (!name) return null
   const refuse = (flag: string, why: string) =>
@@ -31,7 +32,7 @@ export function withAskedLength(
     ...config,
     epochs: 0,
     rounds: 0,
-    [name]: numberIn(name, String(flags[name])) ?? flags[name],
+    [name]: parseFieldNumber(name, String(flags[name])) ?? flags[name],
   })
   if (longer.steps >= config.steps) return longer.steps > config.steps ? longer : null
   throw refuse(

@@ -12,8 +12,13 @@ import {
   userDataOf,
   usesBackbone,
 } from '../../engine/index.ts'
-import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
-import { createArgumentError, labAddress, runOf, unlessAborted } from '../../library/index.ts'
+import { planWithSettings, printWarnings, resolveWithNotes } from '../../library/api/settings.ts'
+import {
+  createArgumentError,
+  createRunHandle,
+  parseLabUrl,
+  raceWithAbort,
+} from '../../library/index.ts'
 import type * as promised from '../../library/playwright.d.ts'
 import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
@@ -45,7 +50,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
   const { tabs = DEFAULT_TABS, drawnTabs = 1, signal } = options
   checkCount('tabs', tabs, MAX_WORKERS)
   checkCount('drawnTabs', drawnTabs, tabs)
-  const lab = options.lab === undefined ? undefined : labAddress(options.lab)
+  const lab = options.lab === undefined ? undefined : parseLabUrl(options.lab)
   signal?.throwIfAborted()
   if (!lab && !isPackage) await setUp({ build: true, stream: process.stderr })
   const cluster = await TabCluster.open(browser, {
@@ -71,10 +76,10 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     signal: AbortSignal,
   ): Promise<promised.ClusterResult> {
     cluster.checkOpen()
-    const { config, notes, saved } = await withSettings(settings, (given, options) =>
-      withNotes(forTabs(given, cluster.pages.length), options),
+    const { config, notes, saved } = await planWithSettings(settings, (given, options) =>
+      resolveWithNotes(forTabs(given, cluster.pages.length), options),
     )
-    warnAbout(notes)
+    printWarnings(notes)
     // A lab that is running already has its own data sets.
     if (!lab) await prepareData(config, tell, AbortSignal.any([signal, closed.signal]))
     const { summary, model } = await cluster.train(config, { onEvent: tell, signal }, saved)
@@ -89,9 +94,9 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     },
     train(settings, options = {}) {
       checkOptions(options, ['signal'])
-      return runOf((tell, signal) => {
+      return createRunHandle((tell, signal) => {
         const before = free
-        const result = unlessAborted(before, signal).then(() => train(settings, tell, signal))
+        const result = raceWithAbort(before, signal).then(() => train(settings, tell, signal))
         free = Promise.allSettled([before, result])
         return result
       }, options.signal)

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { BrowserContext, Page } from 'playwright'
 import type { AutomationState } from '../../cluster/index.ts'
 import { messageOf } from '../../engine/index.ts'
-import { unlessAborted } from '../../library/index.ts'
+import { raceWithAbort } from '../../library/index.ts'
 
 const POLL_MS = 50
 const MAX_LINKING_MS = 120_000
@@ -119,7 +119,7 @@ export async function waitForLinks(
     try {
       for (; ; await sleep(POLL_MS)) {
         // A page that hangs would never answer.
-        state = await unlessAborted(stateOf(page), ending)
+        state = await raceWithAbort(stateOf(page), ending)
         if (linkedTabs(state) === count) break
       }
     } catch (error) {

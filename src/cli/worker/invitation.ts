@@ -1,13 +1,18 @@
 import { isIP } from 'node:net'
 import { readSettingsResponse } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
-import { type JoinedRoom, LINK_EXPECTED, roomAt } from '../../library/index.ts'
-import { type LabSettings, LOOPBACK, mendedLink, SETTINGS_FILE } from '../../p2p/index.ts'
+import { EXPECTED_ROOM_LINK, parseRoomLink, type RoomAddress } from '../../library/index.ts'
+import {
+  LAB_SETTINGS_FILE,
+  type LabSettings,
+  LOOPBACK_HOST_PATTERN,
+  repairLink,
+} from '../../p2p/index.ts'
 
 const RETRY_MS = 5_000
 const ANSWER_LIMIT_MS = 15_000
 
-export interface Invitation extends JoinedRoom {
+export interface Invitation extends RoomAddress {
   /** Relays that only browsers can use, if they are the only ones. */
   lostRelays: string[]
 }
@@ -27,10 +32,10 @@ export async function readInvitation(
   const bare = link.replace(/^[\s<("'“„«]+/, '')
   if (!/^https?:/i.test(bare) || !URL.canParse(bare))
     throw new ConfigError([
-      { field: '--join', message: `got ${JSON.stringify(link)}; ${LINK_EXPECTED}` },
+      { field: '--join', message: `got ${JSON.stringify(link)}; ${EXPECTED_ROOM_LINK}` },
     ])
-  const { page, settings } = await visit(mendedLink(new URL(bare)), tell, signal)
-  const room = roomAt(page, settings, '--join')
+  const { page, settings } = await visit(repairLink(new URL(bare)), tell, signal)
+  const room = parseRoomLink(page, settings, '--join')
   return { ...room, ...usableServers(room.iceServers, tell) }
 }
 
@@ -61,7 +66,9 @@ export function usableServers(
   // libdatachannel asks only one STUN server, chosen at random. The lab's own must not take the
   // place of one that makes this worker reachable from other networks.
   const stunServers = iceServers.filter((server) => !isRelay(server))
-  const remoteStunServers = stunServers.filter((server) => !LOOPBACK.test(hostOf(server) ?? ''))
+  const remoteStunServers = stunServers.filter(
+    (server) => !LOOPBACK_HOST_PATTERN.test(hostOf(server) ?? ''),
+  )
   return {
     iceServers: remoteStunServers.length > 0 ? [...remoteStunServers, ...relays] : iceServers,
     lostRelays: relays.length > 0 ? [] : leftOut.filter(isRelay).map(addressOf),
@@ -80,7 +87,7 @@ async function visit(
   for (let isReported = false; ; ) {
     signal.throwIfAborted()
     try {
-      const response = await fetch(new URL(SETTINGS_FILE, page), {
+      const response = await fetch(new URL(LAB_SETTINGS_FILE, page), {
         signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
       })
       // The lab refuses unknown host names, and its answer says which ones it accepts.

@@ -5,7 +5,7 @@ import { hostname } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
-import { HeadlessWorker, type JoinedRoom } from '../../library/index.ts'
+import { HeadlessWorker, type RoomAddress } from '../../library/index.ts'
 import { hasGpu } from './gpu.ts'
 import { folderStorage } from './kept.ts'
 import { providePageGlobals } from './page-globals.ts'
@@ -20,7 +20,7 @@ const MANY = 16
 const GOODBYE_MS = 300
 
 export interface WorkersOptions {
-  invitation: JoinedRoom
+  invitation: RoomAddress
   count: number
   /** The name of each worker. If it is empty, the room chooses one. */
   nameOf(worker: number): string
@@ -68,7 +68,7 @@ export function startWorkers({
       post: (command, transfer = []) => port1.postMessage(command, transfer),
     })
     worker.tab.coordinator.updateAbout({ computer: identifyComputer(invitation.room) })
-    port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.take(data)
+    port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.handleWorkerEvent(data)
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
   })

@@ -1,26 +1,31 @@
 import type { WorkerCommand, WorkerEvent } from '../../cluster/index.ts'
 
-/** A training worker in a thread of its own. */
+/** The handle of a thread that does the training. */
 export interface StartedWorker {
   post(command: WorkerCommand, transfer?: Transferable[]): void
   close(): void
 }
 
-/** What differs between Node, the lab's own pages and those of others. */
+/** What the library needs from its platform: Node, the lab's own pages, or another site's page. */
 export interface Environment {
-  /** @param datasetsUrl empty for the data sets of this computer */
+  /**
+   * Starts a training thread.
+   * @param onError gets a message if the thread fails
+   * @param datasetsUrl where to fetch data sets; empty for those stored on this computer
+   */
   startWorker(
     onEvent: (event: WorkerEvent) => void,
-    onBroken: (message: string) => void,
+    onError: (message: string) => void,
     datasetsUrl: string,
   ): StartedWorker
   cores: number
-  /** the lab that has the data sets, and in which codes of rooms are looked up; null in Node */
+  /** The URL of the lab's server, which serves data sets and resolves room codes; null in Node. */
   lab: URL | null
+  /** Returns the file of the pretrained backbone (DINOv2). */
   loadBackbone(): Promise<Uint8Array>
   /**
-   * Makes WebRTC usable, and returns those of the servers that it can use, and a function for when
-   * it is no longer needed.
+   * Makes WebRTC available. Returns those of the ICE servers that it supports, and a function that
+   * releases it.
    */
   openWebRtc?(iceServers: RTCIceServer[]): Promise<{ iceServers: RTCIceServer[]; close(): void }>
 }

@@ -36,7 +36,7 @@ import { modelRelayOf } from '../../extras/own-data/room/model-relay.ts'
 import { tableSumsOf } from '../../extras/own-data/room/table-sums.ts'
 import { columnChoiceSchema } from '../../extras/own-data/tables/fit.ts'
 import { roomExtras } from '../../extras/room.ts'
-import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../../p2p/index.ts'
+import { LAB_SETTINGS_FILE, MAX_TABS, repairLink, type Schema } from '../../p2p/index.ts'
 import { createArgumentError } from '../argument-error.ts'
 import { HeadlessWorker } from '../headless-worker.ts'
 import { parseRoomLink, type RoomAddress } from '../room-link.ts'
@@ -103,11 +103,11 @@ async function findRoom(
       'the address of the lab in which this code was made. A link needs none',
     )
   const pageUrl = isLink
-    ? mendedLink(new URL(text))
+    ? repairLink(new URL(text))
     : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
   const timeoutSignal = AbortSignal.timeout(JOIN_TIMEOUT_MS)
   const response = await raceWithAbort(
-    fetch(new URL(SETTINGS_FILE, pageUrl), { signal: timeoutSignal }),
+    fetch(new URL(LAB_SETTINGS_FILE, pageUrl), { signal: timeoutSignal }),
     signal,
   ).catch((cause: unknown) => {
     signal?.throwIfAborted()

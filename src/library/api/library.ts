@@ -1,17 +1,16 @@
 /*
- * The library: `import { simulate, join } from
- * 'tabswarm'`. tabswarm.d.ts says what it promises; `cli/library.ts` and `app/library` are its
- * entries.
+ * Builds the library that users get with `import { simulate, join } from 'tabswarm'`. tabswarm.d.ts
+ * declares it; `cli/library.ts` and `app/library` are its entry points for Node and for pages.
  */
 
 import type * as tabswarm from '../tabswarm.d.ts'
 import type { Environment } from './environment.ts'
-import { joinIn } from './join.ts'
-import { modelFrom, readModelFile } from './model.ts'
-import { simulateIn } from './simulate.ts'
+import { joinRoom } from './join.ts'
+import { createPublicModel, readModelFile } from './model.ts'
+import { runSimulation } from './simulate.ts'
 
-export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'ConfigError'> => ({
-  simulate: (settings, options) => simulateIn(environment, settings, options),
-  join: (room, options) => joinIn(environment, room, options),
-  loadModel: (file) => modelFrom(readModelFile(file), environment),
+export const createLibrary = (environment: Environment): Omit<typeof tabswarm, 'ConfigError'> => ({
+  simulate: (settings, options) => runSimulation(environment, settings, options),
+  join: (room, options) => joinRoom(environment, room, options),
+  loadModel: (file) => createPublicModel(readModelFile(file), environment),
 })

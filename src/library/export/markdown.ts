@@ -1,5 +1,5 @@
-/** A table in Markdown, by default padded so that it is readable on a terminal too. */
-export function markdownTable(
+/** Returns a Markdown table, by default padded so that it is readable on a terminal too. */
+export function formatMarkdownTable(
   header: string[],
   cells: string[][],
   { isAligned = true } = {},
@@ -7,10 +7,11 @@ export function markdownTable(
   const widths = header.map((name, i) =>
     isAligned ? Math.max(name.length, ...cells.map((row) => row[i].length)) : 1,
   )
-  const line = (row: string[]) => `| ${row.map((cell, i) => cell.padEnd(widths[i])).join(' | ')} |`
+  const formatRow = (row: string[]) =>
+    `| ${row.map((cell, i) => cell.padEnd(widths[i])).join(' | ')} |`
   return [
-    line(header),
+    formatRow(header),
     `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`,
-    ...cells.map(line),
+    ...cells.map(formatRow),
   ].join('\n')
 }

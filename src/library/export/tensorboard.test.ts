@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { readMetricLine } from '../../cluster/index.ts'
-import { eventFolders, eventRecords } from './tensorboard.ts'
+import { generateTensorboardRecords, nameTensorboardFolders } from './tensorboard.ts'
 
 const events = readFileSync('src/cluster/results/released/41407ff/metrics.jsonl', 'utf8')
   .trim()
@@ -11,7 +11,8 @@ const events = readFileSync('src/cluster/results/released/41407ff/metrics.jsonl'
 
 it('begins with the record that TensorBoard’s own writer makes, and has the averaged model once for each evaluation', async () => {
   const records: Buffer[] = []
-  for await (const record of eventRecords(events, 1)) records.push(Buffer.from(record))
+  for await (const record of generateTensorboardRecords(events, 1))
+    records.push(Buffer.from(record))
   expect(records[0].toString('hex')).toBe(
     '1800000000000000a37f4b2209000000000000f03f1a0d627261696e2e4576656e743a3286bf577a',
   )
@@ -27,8 +28,8 @@ it('begins with the record that TensorBoard’s own writer makes, and has the av
   expect(written).not.toEqual([])
 })
 
-it('gives runs folders that stay apart, and inside the export', () => {
-  expect(eventFolders(['GMC+', 'gmc+', '../a/b', '..', 'α 0.1'])).toEqual([
+it('gives runs distinct folder names that cannot escape the export folder', () => {
+  expect(nameTensorboardFolders(['GMC+', 'gmc+', '../a/b', '..', 'α 0.1'])).toEqual([
     'GMC+',
     'gmc+ (2)',
     'a b',

@@ -1,6 +1,7 @@
 /*
- * A run's timeline in the Trace Event Format, which Perfetto opens: a track for each worker, with
- * the phases of each step.
+ * Writes a run's timeline in the Trace Event Format, which Perfetto opens: a track for each worker,
+ * with the phases of each step. In that format, `ts` and `dur` are microseconds, `ph: 'X'` is a
+ * slice, and `ph: 'M'` is metadata.
  */
 
 import type { MetricEvent, StepEvent } from '../../engine/index.ts'
@@ -8,10 +9,10 @@ import type { MetricEvent, StepEvent } from '../../engine/index.ts'
 type Phase = [name: string, ms: number]
 
 /**
- * Events have the total of each phase, so a step with several exchanges looks like one with a
- * single one. Earlier releases measured fewer phases.
+ * Returns the phases of a step. Events have only the total of each phase, so a step with several
+ * exchanges looks like a step with one. Earlier releases measured fewer phases.
  */
-function phasesOf({
+function listStepPhases({
   computeMs,
   exchangeMs,
   encodeMs,
@@ -21,7 +22,9 @@ function phasesOf({
   mixMs,
 }: StepEvent): Phase[] {
   if (Number.isNaN(encodeMs)) return Object.entries({ compute: computeMs, exchange: exchangeMs })
-  const [decode, mix] = [decodeMs || 0, mixMs || 0]
+  // `encodeMs` includes these two, which are NaN if they were not measured.
+  const decode = decodeMs || 0
+  const mix = mixMs || 0
   return Object.entries({
     compute: computeMs,
     encode: encodeMs - decode - mix,
@@ -36,36 +39,37 @@ function phasesOf({
  * Yields the JSON in pieces, so that a run of any length fits. Each worker's events must be in
  * order.
  */
-export async function* traceOf(
+export async function* generatePerfettoTrace(
   events: Iterable<MetricEvent> | AsyncIterable<MetricEvent>,
 ): AsyncGenerator<string> {
-  /** by rank: where its track ends, in microseconds */
-  const ends = new Map<number, number>()
+  const trackEndUsByRank = new Map<number, number>()
   yield '{"traceEvents":[\n{"ph":"M","pid":1,"name":"process_name","args":{"name":"Tabswarm"}}'
   for await (const event of events) {
     if ((event.type !== 'step' && event.type !== 'evaluation') || !Number.isFinite(event.seconds))
       continue
     const { rank, step, seconds } = event
     const track = { pid: 1, tid: rank + 2 }
-    const entries: object[] = ends.has(rank)
+    const entries: object[] = trackEndUsByRank.has(rank)
       ? []
       : [{ ph: 'M', ...track, name: 'thread_name', args: { name: `worker ${rank}` } }]
-    const free = ends.get(rank) ?? 0
-    const all: Phase[] =
-      event.type === 'step' ? phasesOf(event) : [['evaluate', 1e3 * seconds - free / 1e3]]
-    const phases = all
+    const trackEndUs = trackEndUsByRank.get(rank) ?? 0
+    const phasesMs: Phase[] =
+      event.type === 'step'
+        ? listStepPhases(event)
+        : [['evaluate', 1e3 * seconds - trackEndUs / 1e3]]
+    const phases = phasesMs
       .map(([name, ms]) => ({ name, dur: Math.round(1e3 * ms) }))
       .filter(({ dur }) => dur > 0)
     // Slices of a track must not overlap.
     let ts = Math.max(
-      free,
+      trackEndUs,
       Math.round(1e6 * seconds) - phases.reduce((sum, { dur }) => sum + dur, 0),
     )
     for (const { name, dur } of phases) {
       entries.push({ ph: 'X', ...track, name, ts, dur, args: { step } })
       ts += dur
     }
-    ends.set(rank, ts)
+    trackEndUsByRank.set(rank, ts)
     yield entries.map((entry) => `,\n${JSON.stringify(entry)}`).join('')
   }
   yield '\n]}\n'

@@ -1,3 +1,9 @@
+/*
+ * Writes the command that repeats a run, with the fewest flags that give the same model. It can be
+ * pasted into bash, zsh and PowerShell. The dashboard, the page of a sweep and notebooks all take
+ * it from here. A draft is a set of settings as text, by path (draft.ts).
+ */
+
 import {
   type BackendChoice,
   CONFIG_VERSION,
@@ -15,17 +21,17 @@ import {
   userDataOf,
 } from '../../engine/index.ts'
 import {
-  chosenIn,
   type Draft,
   findMinimalDraft,
-  isAsked,
+  isFieldShown,
+  parseDraftChoices,
+  removeDraftFields,
   resolveDraft,
   toDraft,
-  without,
 } from './draft.ts'
-import { flagOf } from './fields.ts'
-import { fileSettings, isTooLongToQuote } from './file-settings.ts'
-import { issueText } from './issue-text.ts'
+import { getFieldFlag } from './fields.ts'
+import { fileSettings, isTooLongToInline } from './file-settings.ts'
+import { formatFieldIssue } from './issue-text.ts'
 
 /*
  * How a run is repeated on the command line: with the fewest flags that give the same model, which
@@ -34,121 +40,127 @@ import { issueText } from './issue-text.ts'
  */
 
 /**
- * What follows --dataset. The command line does not know people's own data, so the user has to name
- * its place.
+ * Returns the value of --dataset. For the user's own data, it has the placeholder PATH, which they
+ * must replace.
  */
-export const datasetFlagOf = (dataset: string): string =>
+export const formatDatasetFlagValue = (dataset: string): string =>
   userDataOf({ dataset })?.prefix.concat('PATH') ?? dataset
 
-/** A run that was carried out, as far as is known how. */
+/** A finished run, with as much as is known about how it was computed. */
 export interface PastRun {
   config: RunConfig
-  /** the backend of each worker, by rank; null if unknown */
+  /** The backend of each worker, by rank; null if unknown. */
   backends?: readonly (Pick<BackendChoice, 'name'> | null)[]
-  /** the workers, by rank */
+  /** The workers, by rank, and whether each left during the run. Stored runs have this key. */
   seats?: readonly { lost: boolean }[]
-  /** name of the file with the trained model from which it began */
+  /** The name of the file with the trained model from which the run began. */
   from?: string
 }
 
-export interface Repetition {
-  /**
-   * the words after the command that starts the lab: `simulate`, `--alpha`, `0.1`,
-   * `--class-names=cat, dog`
-   */
+export interface RepeatCommand {
+  /** The arguments of the lab's command: `simulate`, `--alpha`, `0.1`, `--class-names=cat, dog`. */
   words: string[]
-  /** why the command alone does not give the same model, and what to do; null if it does */
+  /** Why the command alone does not give the same model, and what to do; null if it does. */
   note: string | null
 }
 
 /**
- * Returns how to repeat a run.
- * @param options `evaluations`: also evaluate it at the same steps, so that its curves are the
- * same, and not only its model and last results
+ * Returns the arguments that repeat a run.
+ * @param options `evaluations`: also evaluate at the same steps, so that the curves are the same,
+ * and not only the model and the final results
  */
-export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repetition {
-  const draft = settingsOf(run, evaluations)
-  const words = Object.entries(
-    tableFlagsFor(run.config, draft) ??
-      withOnnxFile(findMinimalDraft(chosenIn(draft), { frontEnd: 'flags' }), run),
-  ).flatMap(([path, value]) => {
-    const flag = flagOf({ path })
+export function buildRepeatCommand(run: PastRun, { evaluations = false } = {}): RepeatCommand {
+  const draft = listEffectiveSettings(run, evaluations)
+  const flagValues =
+    findTableFlags(run.config, draft) ??
+    replaceGraphWithOnnxFile(findMinimalDraft(parseDraftChoices(draft), { frontEnd: 'flags' }), run)
+  const words = Object.entries(flagValues).flatMap(([path, value]) => {
+    const flag = getFieldFlag({ path })
     if (value === true) return [flag]
-    if (isTooLongToQuote(path, value)) return []
-    if (longFilesIn(draft).some((file) => file.path === path)) return [flag, 'FILE']
-    if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
-    return PLAIN.test(String(value))
+    if (isTooLongToInline(path, value)) return []
+    if (listLongFileSettings(draft).some((file) => file.path === path)) return [flag, 'FILE']
+    if (path === 'dataset') return [flag, formatDatasetFlagValue(String(value))]
+    return PLAIN_WORD.test(String(value))
       ? [flag, String(toStandardValue(path, value))]
       : [`${flag}=${value}`]
   })
   return {
     words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words],
-    note: noteOn(run, draft),
+    note: explainIrreproducibility(run, draft),
   }
 }
 
 /** Names the file of an imported model in place of its graph. */
-export function withOnnxFile(draft: Draft, { config }: PastRun): Draft {
+export function replaceGraphWithOnnxFile(draft: Draft, { config }: PastRun): Draft {
   if (!isImported(config)) return draft
   const { file, normalization } = readLayerGraph(config.layers)
-  const own = normalization !== 'dataset' && {
+  const normalizationFlag = normalization !== 'dataset' && {
     normalization: `${normalization.mean}/${normalization.std}`,
   }
-  return { ...without(draft, 'layers', 'parent'), model: file, ...own }
+  return { ...removeDraftFields(draft, 'layers', 'parent'), model: file, ...normalizationFlag }
 }
 
-const longFilesIn = (draft: Draft) =>
-  fileSettings.filter(({ content }) => isTooLongToQuote(content, draft[content] ?? ''))
+/** Returns the settings whose file content, such as a graph, is too long for a command. */
+const listLongFileSettings = (draft: Draft) =>
+  fileSettings.filter(({ contentPath: content }) =>
+    isTooLongToInline(content, draft[content] ?? ''),
+  )
 
-/** The file of a sweep that repeats a run, and does the same with two more seeds. */
-export function sweepOf(run: PastRun): string {
-  const draft = settingsOf(run, true)
+/** Returns the YAML of a sweep that repeats a run with its seed and two more. */
+export function formatRepeatSweep(run: PastRun): string {
+  const draft = listEffectiveSettings(run, true)
   const { seed: _, ...base } =
-    tableFlagsFor(run.config, draft) ??
-    withOnnxFile(findMinimalDraft(chosenIn(draft), { frontEnd: 'sweep' }), run)
+    findTableFlags(run.config, draft) ??
+    replaceGraphWithOnnxFile(findMinimalDraft(parseDraftChoices(draft), { frontEnd: 'sweep' }), run)
   const { seed } = run.config
-  return sweepText(base, {
+  return formatSweepFile(base, {
     seed: seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2],
   })
 }
 
-/** Writes the file of a sweep. */
-export function sweepText(
+/** Returns the YAML of a sweep. */
+export function formatSweepFile(
   base: Draft,
   axes: Record<string, readonly unknown[]>,
   controls: readonly string[] = [],
 ): string {
-  const nameOf = (path: string) => findStandardName(path) ?? path.replace(/\.id$/, '')
-  const written = (path: string, value: unknown) => {
-    const text = path === 'dataset' ? datasetFlagOf(String(value)) : toStandardValue(path, value)
+  const formatName = (path: string) => findStandardName(path) ?? path.replace(/\.id$/, '')
+  const formatValue = (path: string, value: unknown) => {
+    const text =
+      path === 'dataset' ? formatDatasetFlagValue(String(value)) : toStandardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
-    return PLAIN.test(String(text)) ? text : JSON.stringify(text)
+    return PLAIN_WORD.test(String(text)) ? text : JSON.stringify(text)
   }
   return [
     `defaults: ${CONFIG_VERSION}`,
     Object.keys(base).length > 0 ? 'base:' : 'base: {}',
-    ...Object.entries(base).map(([path, value]) => `  ${nameOf(path)}: ${written(path, value)}`),
+    ...Object.entries(base).map(
+      ([path, value]) => `  ${formatName(path)}: ${formatValue(path, value)}`,
+    ),
     'axes:',
     ...Object.entries(axes).map(
       ([path, values]) =>
-        `  ${nameOf(path)}: [${values.map((value) => written(path, value)).join(', ')}]`,
+        `  ${formatName(path)}: [${values.map((value) => formatValue(path, value)).join(', ')}]`,
     ),
     ...(controls.length > 0 ? [`controls: [${controls.join(', ')}]`] : []),
     '',
   ].join('\n')
 }
 
-function settingsOf(run: PastRun, evaluations: boolean): Draft {
-  const all = toDraft({ ...run.config, backend: backendOf(run) })
-  // What the page does not ask for changes nothing, except with own data, where it may decide how a
-  // folder is divided.
-  const isOwn = userDataOf(run.config) !== undefined
+/** Returns those of a run's settings that can affect it. */
+function listEffectiveSettings(run: PastRun, includesEvaluations: boolean): Draft {
+  const fullDraft = toDraft({ ...run.config, backend: findBackendToRepeat(run) })
+  // A setting that the form does not show has no effect, except with the user's own data, where it
+  // may decide how a folder is partitioned.
+  const hasUserData = userDataOf(run.config) !== undefined
   const isUsed = (path: string) =>
-    isAsked(path, all, true) ||
+    isFieldShown(path, fullDraft, true) ||
     path === 'biasRate' ||
-    (isOwn && path !== 'steps' && path !== 'links')
+    (hasUserData && path !== 'steps' && path !== 'links')
   return Object.fromEntries(
-    Object.entries(all).filter(([path]) => isUsed(path) && (evaluations || !onTheWay.has(path))),
+    Object.entries(fullDraft).filter(
+      ([path]) => isUsed(path) && (includesEvaluations || !evaluationTimingSettings.has(path)),
+    ),
   )
 }
 
@@ -156,51 +168,61 @@ function settingsOf(run: PastRun, evaluations: boolean): Draft {
  * Starts the lab's command line in a checkout, in every shell. PowerShell would take the `--` of
  * `npm run lab --` for itself.
  */
-export const IN_CHECKOUT = 'node scripts/lab.mjs'
+export const CHECKOUT_COMMAND = 'node scripts/lab.mjs'
 
 /**
- * The repetition as text.
- * @param start the command that starts the lab's command line, such as `tabswarm`
+ * Returns the command as text for a shell.
+ * @param launcher the command that starts the lab's command line, such as `tabswarm`
  */
-export const commandOf = ({ words }: Repetition, start = IN_CHECKOUT): string =>
-  [start, ...words.map(asTyped)].join(' ')
+export const formatRepeatCommand = (
+  { words }: RepeatCommand,
+  launcher = CHECKOUT_COMMAND,
+): string => [launcher, ...words.map(quoteForShell)].join(' ')
 
-/** These decide when a run is evaluated on its way, and neither its model nor its last results. */
-const onTheWay: ReadonlySet<string> = new Set([
+/**
+ * These decide when a run is evaluated before its end. They change neither its model nor its final
+ * results.
+ */
+const evaluationTimingSettings: ReadonlySet<string> = new Set([
   'evaluateEvery',
   'evaluateBetweenRounds',
   'evaluateAveraged',
 ])
 
 /**
- * In a browser, `auto` takes a GPU if there is one. On the command line it never does, so the
- * command must ask for it.
+ * Returns the backend that the command must name. In a browser, `auto` takes a GPU if there is one.
+ * On the command line it never does, so the command must ask for it.
  */
-function backendOf({
+function findBackendToRepeat({
   config: { backend, preferInt16 },
   backends = [],
 }: PastRun): RunConfig['backend'] {
-  const [first] = backends
-  const used =
-    backend === 'auto' && first && backends.every((one) => one?.name === first.name)
-      ? first.name
-      : backend
-  return used === (preferInt16 ? 'int16' : 'simd') ? 'auto' : used
+  const [firstBackend] = backends
+  const isUniform =
+    firstBackend && backends.every((workerBackend) => workerBackend?.name === firstBackend.name)
+  const usedBackend = backend === 'auto' && isUniform ? firstBackend.name : backend
+  const commandLineDefault = preferInt16 ? 'int16' : 'simd'
+  return usedBackend === commandLineDefault ? 'auto' : usedBackend
 }
 
-/** Why the command alone does not give the same model; the reason with the largest effect. */
-function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Draft): string | null {
+/**
+ * Returns the most important reason why the command alone does not give the same model, or null.
+ */
+function explainIrreproducibility(
+  { config, seats = [], backends = [], from }: PastRun,
+  draft: Draft,
+): string | null {
   const [refusal] = resolveDraft(draft).issues
   if (refusal) {
     const { field, message } = refusal
-    return `The lab refuses such runs today. ${flagOf({ path: field })}: ${issueText(field, message)}`
+    return `The lab refuses such runs today. ${getFieldFlag({ path: field })}: ${formatFieldIssue(field, message)}`
   }
-  const user = userDataOf(config)
-  if (user)
-    return `The command has none of the ${nounsOf(config.dataset).data}: put ${user.place} in place of PATH.`
-  const [long] = longFilesIn(draft)
-  if (long)
-    return `A command has no room for the ${long.content} of this run: put ${long.expected} in place of FILE.`
+  const userData = userDataOf(config)
+  if (userData)
+    return `The command has none of the ${nounsOf(config.dataset).data}: put ${userData.place} in place of PATH.`
+  const [longFileSetting] = listLongFileSettings(draft)
+  if (longFileSetting)
+    return `A command has no room for the ${longFileSetting.contentPath} of this run: put ${longFileSetting.expected} in place of FILE.`
   if (isImported(config))
     return 'This run trained a model from PyTorch: put the path of its file after --model.'
   if (from)
@@ -209,19 +231,19 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
     return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0)
     return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'
-  const names = [...new Set(backends.flatMap((one) => one?.name ?? []))]
-  if (names.length > 1)
-    return `Workers computed with ${joinNames(names)}, which round differently: the model will differ slightly.`
+  const backendNames = [...new Set(backends.flatMap((workerBackend) => workerBackend?.name ?? []))]
+  if (backendNames.length > 1)
+    return `Workers computed with ${joinNames(backendNames)}, which round differently: the model will differ slightly.`
   return isOnGpu(String(draft.backend))
     ? 'GPUs round differently: on another one, the model will differ slightly.'
     : null
 }
 
 /**
- * For tables, flags begin with their recipe, and name columns in place of what the workers have
- * agreed on. Null for other data.
+ * Returns the flags of a run on tables, or null for other data. They are relative to the defaults
+ * for tables, and name the columns instead of giving the layout on which the workers have agreed.
  */
-function tableFlagsFor(
+function findTableFlags(
   { dataset, table, workers, partition, model, steps, privacy, pipelineVersion }: RunConfig,
   draft: Draft,
 ): Draft | null {
@@ -235,15 +257,15 @@ function tableFlagsFor(
     minRows: layout.rows,
     canMask: true,
   } as const
-  const kept = parseChoices({
-    // Only owners say how many workers there are.
+  const fixedChoices = parseChoices({
+    // Only a partition by owner implies the number of workers.
     ...(partition !== 'owners' && { workers }),
-    // These would follow from the rows, or from today's defaults.
+    // Unless they are given, these would follow from the rows, or from the current defaults.
     ...((model === 'mlp-ple' || shouldCrossValidate(layout)) && { model }),
     ...(!layout.version && { pipelineVersion }),
     ...('noise' in privacy && { privacy, steps }),
   })
-  const codes = columns.filter(
+  const numericCategoryColumns = columns.filter(
     (column) =>
       column.kind === 'category' &&
       column.categories.every((name) => Number.isFinite(Number(name))),
@@ -253,28 +275,33 @@ function tableFlagsFor(
     label: label.name,
     predict: label.kind === 'category' ? 'class' : 'number',
     columns: joinNames(columns.map(({ name }) => name)),
-    ...(codes.length > 0 && { types: joinNames(codes.map(({ name }) => `${name}=category`)) }),
+    ...(numericCategoryColumns.length > 0 && {
+      types: joinNames(numericCategoryColumns.map(({ name }) => `${name}=category`)),
+    }),
     ...findMinimalDraft(
-      chosenIn(without(draft, 'table', ...(draft.backend === 'auto' ? ['backend'] : []))),
+      parseDraftChoices(
+        removeDraftFields(draft, 'table', ...(draft.backend === 'auto' ? ['backend'] : [])),
+      ),
       { frontEnd: 'flags', data },
-      kept,
+      fixedChoices,
     ),
   }
 }
 
-/** What no shell changes. */
-const PLAIN = /^[\w.][\w.-]*$/
-/** What PowerShell takes for a single quote. */
+/** Matches a word that no shell changes, so that it needs no quotes. */
+const PLAIN_WORD = /^[\w.][\w.-]*$/
+/** The characters that PowerShell takes for a single quote. */
 const SINGLE_QUOTES = /(['‘’‚‛]+)/
 
 /**
- * A word for a shell, with people's text in quotes. Each part is in the kind of quotes that it does
- * not contain, because the shells escape them differently. This is one word only after `--flag=`:
- * PowerShell ends a word that begins with a quote at the next one.
+ * Quotes the value of a `--flag=value` argument. Each part is in the kind of quotes that it does
+ * not contain, because the shells escape them differently. This stays one word only after
+ * `--flag=`: PowerShell ends a word that begins with a quote at the next one.
  */
-function asTyped(word: string): string {
+function quoteForShell(word: string): string {
   const [, flag, text] = /^(--[\w-]+=)(.*)$/s.exec(word) ?? []
   if (text === undefined) return word
   const parts = text.split(SINGLE_QUOTES).filter((part) => part !== '')
-  return `${flag}${parts.map((part) => (SINGLE_QUOTES.test(part) ? `"${part}"` : `'${part}'`)).join('') || "''"}`
+  const quotedParts = parts.map((part) => (SINGLE_QUOTES.test(part) ? `"${part}"` : `'${part}'`))
+  return `${flag}${quotedParts.join('') || "''"}`
 }

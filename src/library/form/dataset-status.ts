@@ -3,11 +3,11 @@ export interface DatasetStatus {
   title: string
   /** `on-demand`: the server downloads it when a page first asks for it */
   state: 'ready' | 'preparing' | 'on-demand' | 'unavailable'
-  /** whether `POST /api/datasets/NAME` makes the server try to get it */
+  /** Whether `POST /api/datasets/NAME` makes the server try to get it. */
   canRequest?: boolean
-  /** progress of the preparation; 1 when ready */
+  /** The progress of the preparation, from 0 to 1. */
   fraction: number
-  /** one sentence for the user: where the data set came from, what is happening, or what to do */
+  /** One sentence for the user: where the data set came from, what is happening, or what to do. */
   message: string
 }
 

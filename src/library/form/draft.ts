@@ -1,6 +1,7 @@
 /*
- * Choices as text, which is how the form, links, flags and sweeps have them. A draft holds only
- * what was chosen; the resolver knows the rest.
+ * A draft holds a run's settings as text, which is how the form, links, flags and sweeps have them.
+ * It has only the settings that the user has chosen, keyed by paths such as `algorithm.id`.
+ * Resolving it fills in the rest from defaults and recipes, which are presets.
  */
 
 import {
@@ -25,30 +26,31 @@ import {
   tryResolveConfig,
   userDataOf,
 } from '../../engine/index.ts'
-import { type FieldSpec, fieldAt, runFields } from './fields.ts'
+import { type FieldSpec, fieldByPath, runFields } from './fields.ts'
 
 /**
- * What the user has typed, by path of the field. Numbers stay text until they are valid. A draft
- * from an earlier link may also have `defaults`, the version by which it follows the room's size.
+ * What the user has typed, by path. Numbers stay text, so that an invalid one can be shown and
+ * corrected. A draft from an earlier link may also have `defaults`, the version of the settings
+ * whose defaults and recipes apply to it.
  */
 export type Draft = Readonly<Record<string, string | boolean>>
 
 export interface CheckedDraft {
-  /** null if anything is wrong */
+  /** Null if any field is invalid. */
   config: RunConfig | null
-  /** what is wrong with a field, by its path */
+  /** The error of each invalid field, by path. */
   issues: Record<string, string>
 }
 
 /**
- * Reads the numbers and lists in a draft. What cannot be read stays text, for the resolver to
+ * Parses the numbers and lists in a draft. What cannot be parsed stays text, for the resolver to
  * refuse.
  */
-export const chosenIn = ({ defaults, ...fields }: Draft): SettingValues =>
+export const parseDraftChoices = ({ defaults, ...fields }: Draft): SettingValues =>
   Object.fromEntries(
     Object.entries(fields).map(([path, input]) => [
       path,
-      parseFieldValue(fieldAt.get(path), input),
+      parseFieldValue(fieldByPath.get(path), input),
     ]),
   )
 
@@ -64,32 +66,39 @@ function parseFieldValue(field: FieldSpec | undefined, input: string | boolean):
   return field?.kind === 'names' ? splitNames(String(input)).filter((name) => name !== '') : input
 }
 
-const formatFieldValue = (value: unknown) =>
-  Array.isArray(value) ? joinNames(value) : typeof value === 'boolean' ? value : String(value)
+function formatFieldValue(value: unknown): string | boolean {
+  if (Array.isArray(value)) return joinNames(value)
+  return typeof value === 'boolean' ? value : String(value)
+}
 
-/** Writes settings as text, every one of them. */
+/** Converts every given setting to text. */
 export const toDraft = (settings: object): Draft =>
   Object.fromEntries(
     Object.entries(parseChoices(settings)).map(([path, value]) => [path, formatFieldValue(value)]),
   )
 
-/** The fewest choices that mean these settings, with the name of a recipe if that saves any. */
+/**
+ * Returns the smallest draft that resolves to these settings. It names a recipe if that makes it
+ * smaller.
+ * @param fixedChoices choices that stay in any case
+ */
 export function findMinimalDraft(
   settings: object,
   options: ResolveOptions = { frontEnd: 'form' },
-  kept: SettingValues = {},
+  fixedChoices: SettingValues = {},
 ): Draft {
-  const wanted = parseChoices(settings)
-  const candidates = options.data || 'recipe' in kept ? [] : recipeNames
-  const fitting = candidates.filter(
-    (name) => (namedRecipes[name].choices as SettingValues).model === wanted.model,
+  const targetValues = parseChoices(settings)
+  const candidateRecipes = options.data || 'recipe' in fixedChoices ? [] : recipeNames
+  const recipesWithModel = candidateRecipes.filter(
+    (name) => (namedRecipes[name].choices as SettingValues).model === targetValues.model,
   )
-  const candidateChoices = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) =>
-    findMinimalChoices(wanted, options, start),
-  )
+  const candidateChoices = [
+    fixedChoices,
+    ...recipesWithModel.map((recipe) => ({ recipe, ...fixedChoices })),
+  ].map((startChoices) => findMinimalChoices(targetValues, options, startChoices))
   return toDraft(
-    candidateChoices.reduce((best, choices) =>
-      Object.keys(choices).length < Object.keys(best).length ? choices : best,
+    candidateChoices.reduce((smallest, choices) =>
+      Object.keys(choices).length < Object.keys(smallest).length ? choices : smallest,
     ),
   )
 }
@@ -103,7 +112,10 @@ const resolvedByDraft = new WeakMap<Draft, ResolvedSettings>()
 export function resolveDraft(draft: Draft): ResolvedSettings {
   const resolved =
     resolvedByDraft.get(draft) ??
-    tryResolveConfig(chosenIn(draft), { frontEnd: 'form', version: readDraftVersion(draft) })
+    tryResolveConfig(parseDraftChoices(draft), {
+      frontEnd: 'form',
+      version: readDraftVersion(draft),
+    })
   resolvedByDraft.set(draft, resolved)
   return resolved
 }
@@ -118,8 +130,11 @@ export function checkDraft(draft: Draft): CheckedDraft {
   }
 }
 
-/** The fields whose values a run keeps. The models are those for its data. */
-export function activeFields(draft: Draft, also: readonly string[] = []): FieldSpec[] {
+/**
+ * Returns the fields whose values the run keeps, and those in `extraPaths`. The field `model`
+ * offers only the models for the run's data.
+ */
+export function listActiveFields(draft: Draft, extraPaths: readonly string[] = []): FieldSpec[] {
   const resolved = resolveDraft(draft)
   return runFields
     .flatMap((field) =>
@@ -127,40 +142,43 @@ export function activeFields(draft: Draft, also: readonly string[] = []): FieldS
         ? [field, ...field.variants[String(resolved.values[field.path])]]
         : field,
     )
-    .filter(({ path }) => isSettingKept(resolved, path) || also.includes(path))
+    .filter(({ path }) => isSettingKept(resolved, path) || extraPaths.includes(path))
     .map((field) =>
-      field.path === 'model' ? modelFieldFor(listModelsForData(resolved.config)) : field,
+      field.path === 'model' ? getModelField(listModelsForData(resolved.config)) : field,
     )
 }
 
-/** One field for each kind of data, because screens compare fields by identity. */
-const modelFields = new Map<readonly string[], FieldSpec>()
+/** Caches the field `model` for each list of models, because the UI compares fields by identity. */
+const modelFieldCache = new Map<readonly string[], FieldSpec>()
 
-function modelFieldFor(models: readonly string[]): FieldSpec {
+function getModelField(models: readonly string[]): FieldSpec {
   const field =
-    modelFields.get(models) ??
-    ({ ...fieldAt.get('model'), options: [...models], initial: models[0] } as FieldSpec)
-  modelFields.set(models, field)
+    modelFieldCache.get(models) ??
+    ({ ...fieldByPath.get('model'), options: [...models], initial: models[0] } as FieldSpec)
+  modelFieldCache.set(models, field)
   return field
 }
 
-/** Tabs bring their own data already divided, and nobody says who has written a text. */
-const ofDivision = ['heldOutImages', 'partition', 'alpha', 'classesPerWorker', 'sizeAlpha', 'shift']
+/** The form hides these for the user's own data, because each tab's data already is its shard. */
+const partitionSettings = [
+  'heldOutImages',
+  'partition',
+  'alpha',
+  'classesPerWorker',
+  'sizeAlpha',
+  'shift',
+]
 
 /**
- * Whether the dashboard asks for a field. In a room, the number of tabs is that of the workers;
- * simulated workers have no links.
+ * Whether the form shows a field. In a room of tabs, the number of workers is that of the tabs.
+ * Simulated workers have no network links.
  */
-export function isAsked(path: string, draft: Draft, simulated: boolean): boolean {
+export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): boolean {
   const { config, values, unused } = resolveDraft(draft)
-  if (
-    path === 'table' ||
-    path === (simulated ? 'links' : 'workers') ||
-    unused.get(path) === 'noteNoEffect'
-  )
-    return false
-  // New runs that freeze BatchNorm or evaluate quickly get a later trainer than the schema's
-  // default.
+  if (path === 'table' || path === (isSimulated ? 'links' : 'workers')) return false
+  if (unused.get(path) === 'noteNoEffect') return false
+  // New runs can get a later `trainerVersion` or `drawVersion` than the schema's default, so
+  // choosing that default is a deliberate choice that the form must show.
   if (
     path === 'trainerVersion' &&
     (config.freezeBatchNorm > 0 || config.quickEvaluations) &&
@@ -170,62 +188,69 @@ export function isAsked(path: string, draft: Draft, simulated: boolean): boolean
     return true
   if (path === 'drawVersion' && !unused.has(path)) return path in draft
   if (settingDefinitions[path]?.isForOldRuns)
-    return String(values[path]) !== fieldAt.get(path)?.initial
-  return !(
-    userDataOf(config) &&
-    (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset)))
-  )
+    return String(values[path]) !== fieldByPath.get(path)?.initial
+  if (!userDataOf(config)) return true
+  // The classes of a text would be its authors, which tabs do not name.
+  if (path === 'classNames') return !isText(config.dataset)
+  return !partitionSettings.includes(path)
 }
 
 /**
- * The fields that the dashboard asks for. An uncompressed run has no use for the bits, but choosing
- * fewer is how it becomes a compressed one.
+ * Returns the fields that the form shows. `valueBits` has no effect in an uncompressed run, but is
+ * shown because lowering it turns compression on.
  */
-export const askedFields = (draft: Draft, simulated: boolean): FieldSpec[] =>
-  activeFields(
+export const listShownFields = (draft: Draft, isSimulated: boolean): FieldSpec[] =>
+  listActiveFields(
     draft,
     findAlgorithm(resolveDraftConfig(draft).algorithm)?.compressible ? ['valueBits'] : [],
-  ).filter(({ path }) => isAsked(path, draft, simulated))
+  ).filter(({ path }) => isFieldShown(path, draft, isSimulated))
 
-/** What the field shows: the text that was typed, or else the value that the run gets. */
-export const fieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
+/** Returns what a field shows: the text that was typed, or else the value that the run gets. */
+export const getFieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
   draft[path] ?? formatFieldValue(resolveDraft(draft).values[path] ?? initial)
 
-export const without = (draft: Draft, ...paths: string[]): Draft =>
+export const removeDraftFields = (draft: Draft, ...paths: string[]): Draft =>
   filterValues(draft, (path) => !paths.includes(path))
 
 /**
- * Returns the draft with another value in a field. A recipe replaces the choices that it makes
- * itself, and other data a model that cannot learn from it.
+ * Returns the draft with another value in a field, and without the choices that conflict with it.
  */
-export function changed(draft: Draft, path: string, value: string | boolean): Draft {
+export function setDraftField(draft: Draft, path: string, value: string | boolean): Draft {
   // With user data, the form does not ask for the partition, so it could not be corrected.
   const losesIndices =
     path === 'dataset' &&
     draft.partition === 'own-indices' &&
     userDataOf({ dataset: String(value) })
-  const next = { ...(losesIndices ? without(draft, 'partition', 'indices') : draft), [path]: value }
-  if (path === 'recipe') {
-    const { origins } = resolveDraft({ recipe: value })
-    const hasLength = [origins.steps, origins.epochs].includes('recipe')
-    const others = without(
-      draft,
-      'recipe',
-      'defaults',
-      ...(value === 'usual' ? [] : ['startFrom']),
-      ...(hasLength ? ['steps', 'epochs'] : []),
-    )
-    return {
-      ...(value !== 'usual' && { recipe: value }),
-      ...filterValues(others, (other) => origins[other] !== 'recipe'),
-    }
+  const nextDraft = {
+    ...(losesIndices ? removeDraftFields(draft, 'partition', 'indices') : draft),
+    [path]: value,
   }
+  if (path === 'recipe') return chooseRecipe(draft, value)
   if (path === 'valueBits' && draft.compressUpdates === false)
-    return without(next, 'compressUpdates')
-  if (
-    !['dataset', 'startFrom'].includes(path) ||
-    canModelLearnFrom(resolveDraftConfig(next).model, resolveDraftConfig(next))
+    return removeDraftFields(nextDraft, 'compressUpdates')
+  if (path !== 'dataset' && path !== 'startFrom') return nextDraft
+  const config = resolveDraftConfig(nextDraft)
+  if (canModelLearnFrom(config.model, config)) return nextDraft
+  // The model cannot train on the new data, so everything that may have selected it is removed.
+  return {
+    ...removeDraftFields(nextDraft, 'model', 'recipe', 'defaults', 'startFrom'),
+    [path]: value,
+  }
+}
+
+/** Sets the recipe, and removes the choices that it makes itself. `usual` means no recipe. */
+function chooseRecipe(draft: Draft, recipe: string | boolean): Draft {
+  const { origins } = resolveDraft({ recipe })
+  const setsRunLength = [origins.steps, origins.epochs].includes('recipe')
+  const otherChoices = removeDraftFields(
+    draft,
+    'recipe',
+    'defaults',
+    ...(recipe === 'usual' ? [] : ['startFrom']),
+    ...(setsRunLength ? ['steps', 'epochs'] : []),
   )
-    return next
-  return { ...without(next, 'model', 'recipe', 'defaults', 'startFrom'), [path]: value }
+  return {
+    ...(recipe !== 'usual' && { recipe }),
+    ...filterValues(otherChoices, (path) => origins[path] !== 'recipe'),
+  }
 }

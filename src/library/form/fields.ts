@@ -1,4 +1,7 @@
-/* The settings of a run as fields of a form, and the flag that stands for each. */
+/*
+ * Derives the fields of the settings form from a run's zod schema, and the command-line flag of
+ * each field.
+ */
 
 import { z } from 'zod'
 import {
@@ -13,22 +16,22 @@ import {
   toStandardValue,
 } from '../../engine/index.ts'
 
-/** How a field of the schema is edited. */
+/** Describes how a setting is edited. `initial` is its default. */
 export type FieldSpec = {
-  /** dotted path, as in flags, the address and ConfigIssue: `alpha`, `algorithm.beta` */
+  /** The dotted path, as in links and in `ConfigIssue`: `alpha`, `algorithm.beta`. */
   path: string
-  /** the schema's description of the field */
+  /** The schema's description of the field. */
   help: string
-} /** a numeric choice has numbers in the configuration */ & (
+} /** The options of a choice that `isNumeric` are numbers in the configuration. */ & (
   | { kind: 'choice'; options: string[]; initial: string; isNumeric?: true }
   | { kind: 'switch'; initial: boolean }
   | { kind: 'text'; initial: string }
-  /** text of several lines; a flag takes it from a file */
+  /** Text of several lines. Its flag takes a file. */
   | { kind: 'lines'; initial: string }
-  /** several names in one text, as joinNames writes it */
+  /** A list of names in one text, separated by commas. */
   | { kind: 'names'; initial: string }
   | ({ kind: 'number'; integer: boolean; initial: number } & Omit<NumberRange, 'integer'>)
-  /** a discriminated union: one choice, and the fields that belong to each option */
+  /** A discriminated union: one choice, and the fields that belong to each option. */
   | { kind: 'variant'; options: string[]; initial: string; variants: Record<string, FieldSpec[]> }
 )
 
@@ -52,14 +55,14 @@ interface JsonSchema {
  * Returns the fields of a zod object schema. Throws an error that names the field if the form
  * cannot edit it.
  */
-export function fieldsOf(schema: z.ZodType): FieldSpec[] {
+export function listSchemaFields(schema: z.ZodType): FieldSpec[] {
   const json = z.toJSONSchema(schema, { io: 'input' }) as JsonSchema
-  return Object.entries(json.properties ?? {}).map(([name, field]) => fieldOf(name, field))
+  return Object.entries(json.properties ?? {}).map(([name, field]) => toFieldSpec(name, field))
 }
 
-function fieldOf(path: string, schema: JsonSchema): FieldSpec {
+function toFieldSpec(path: string, schema: JsonSchema): FieldSpec {
   const help = schema.description ?? ''
-  if (schema.oneOf) return variantOf(path, help, schema, schema.oneOf)
+  if (schema.oneOf) return toVariantField(path, help, schema, schema.oneOf)
   if (schema.enum) {
     const options = schema.enum.map(String)
     const isNumeric = schema.type === 'number' && { isNumeric: true as const }
@@ -92,7 +95,7 @@ function fieldOf(path: string, schema: JsonSchema): FieldSpec {
         kind: 'number',
         integer: schema.type === 'integer',
         initial: Number(schema.default ?? 0),
-        ...rangeOf(schema),
+        ...toNumberRange(schema),
       }
     default:
       throw new Error(
@@ -101,16 +104,16 @@ function fieldOf(path: string, schema: JsonSchema): FieldSpec {
   }
 }
 
-function variantOf(
+function toVariantField(
   path: string,
   help: string,
   schema: JsonSchema,
   members: JsonSchema[],
 ): FieldSpec {
   const variants = Object.fromEntries(
-    members.map(({ properties: { id, ...others } = {} }) => [
+    members.map(({ properties: { id, ...hyperparameters } = {} }) => [
       String(id?.const),
-      Object.entries(others).map(([name, field]) => fieldOf(`${path}.${name}`, field)),
+      Object.entries(hyperparameters).map(([name, field]) => toFieldSpec(`${path}.${name}`, field)),
     ]),
   )
   const options = Object.keys(variants)
@@ -118,7 +121,7 @@ function variantOf(
   return { path: `${path}.id`, help, kind: 'variant', options, initial, variants }
 }
 
-function rangeOf({
+function toNumberRange({
   minimum,
   maximum,
   exclusiveMinimum,
@@ -134,14 +137,15 @@ function rangeOf({
 }
 
 /** All fields of a run, in the order of the schema. */
-export const runFields: FieldSpec[] = fieldsOf(runConfigSchema)
+export const runFields: FieldSpec[] = listSchemaFields(runConfigSchema)
 
-export const allFields = (fields: readonly FieldSpec[]): FieldSpec[] =>
+/** Returns the fields together with the hyperparameters of all their variants. */
+export const flattenVariantFields = (fields: readonly FieldSpec[]): FieldSpec[] =>
   fields.flatMap((field) =>
     field.kind === 'variant' ? [field, ...Object.values(field.variants).flat()] : [field],
   )
 
-/** It is chosen like a setting, but is no part of a configuration. */
+/** The recipe is a preset. It is chosen like a setting, but is not part of a configuration. */
 export const recipeField = {
   path: 'recipe',
   kind: 'choice',
@@ -150,32 +154,36 @@ export const recipeField = {
   help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${toStandardValue('recipe', name)}: ${namedRecipes[name].help}`).join('; ')}`,
 } satisfies FieldSpec
 
-/** Of a hyperparameter that several algorithms share, this has the last. */
-export const fieldAt: ReadonlyMap<string, FieldSpec> = new Map(
-  [recipeField, ...allFields(runFields)].map((field) => [field.path, field]),
+/** If several algorithms share a hyperparameter, this holds the field of the last one. */
+export const fieldByPath: ReadonlyMap<string, FieldSpec> = new Map(
+  [recipeField, ...flattenVariantFields(runFields)].map((field) => [field.path, field]),
 )
 
-/** A field's default in flags and sweeps. */
-export const scriptDefault = ({ path, initial }: FieldSpec) =>
+/** Returns a field's default in flags and sweeps. */
+export const getScriptDefault = ({ path, initial }: FieldSpec) =>
   (scriptDefaults as SettingValues)[path] ?? initial
 
-type PlacedFlag = Pick<FieldSpec, 'path'>
+type FieldWithPath = Pick<FieldSpec, 'path'>
 
-export const nameOf = ({ path }: PlacedFlag): string => toCamelCaseName(path)
+/**
+ * Returns the camel-case form of the stored name, never an alias: `privacy.noise` ->
+ * `privacyNoise`.
+ */
+export const getStoredFieldName = ({ path }: FieldWithPath): string => toCamelCaseName(path)
 
 /** `localSteps` -> --local-steps */
-export const asFlag = (name: string): string =>
+export const toFlag = (name: string): string =>
   `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
 /**
- * The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` ->
- * --noise-multiplier
+ * Returns a field's flag, by the name that the manual uses: `algorithm.localSteps` ->
+ * --local-steps, `privacy.noise` -> --noise-multiplier
  */
-export const flagOf = (field: PlacedFlag): string => asFlag(toDocumentedName(field.path))
+export const getFieldFlag = (field: FieldWithPath): string => toFlag(toDocumentedName(field.path))
 
-/** The flag and what it takes: `--local-steps <number>` */
-export function usageOf(field: FieldSpec): string {
-  const values = {
+/** Returns the flag with its placeholder: `--local-steps <number>`. */
+export function formatFlagUsage(field: FieldSpec): string {
+  const placeholders = {
     switch: '[boolean]',
     number: '<number>',
     text: '<text>',
@@ -184,14 +192,14 @@ export function usageOf(field: FieldSpec): string {
     choice: '<name>',
     variant: '<name>',
   }
-  return `${flagOf(field)} ${values[field.kind]}`
+  return `${getFieldFlag(field)} ${placeholders[field.kind]}`
 }
 
-export const isHyperparameter = ({ path }: PlacedFlag) =>
+export const isAlgorithmHyperparameter = ({ path }: FieldWithPath) =>
   path.startsWith('algorithm.') && path !== 'algorithm.id'
 
-/** The hyperparameters of each algorithm, by its id. */
-export function algorithmFields(): Record<string, FieldSpec[]> {
+/** Returns the hyperparameters of each algorithm, by its id. */
+export function getFieldsByAlgorithm(): Record<string, FieldSpec[]> {
   const field = runFields.find(({ path }) => path === 'algorithm.id')
   return field?.kind === 'variant' ? field.variants : {}
 }

@@ -11,49 +11,50 @@ import {
 } from '../../engine/index.ts'
 
 interface FileSetting {
-  /** the choice that may be the name of a file */
+  /** The setting whose value may be the name of a file. */
   path: string
-  /** its value then */
-  option: string
-  /** the setting with the content */
-  content: string
+  /** The value that this setting gets if it names a file. */
+  valueForFile: string
+  /** The setting that gets the file's content. */
+  contentPath: string
   maxBytes: number
   /** Returns the content in its short form, or what is wrong with it. */
   read(text: string): { text: string } | string
+  /** Describes the kind of file, for error messages. */
   expected: string
 }
 
 export const fileSettings: readonly FileSetting[] = [
   {
     path: 'topology',
-    option: 'own-graph',
-    content: 'graph',
+    valueForFile: 'own-graph',
+    contentPath: 'graph',
     maxBytes: MAX_GRAPH_FILE_LENGTH,
     read: readGraph,
     expected: 'a file with an edge list or a mixing matrix',
   },
   {
     path: 'partition',
-    option: 'own-indices',
-    content: 'indices',
+    valueForFile: 'own-indices',
+    contentPath: 'indices',
     maxBytes: MAX_INDICES_FILE_LENGTH,
     read: parseOwnIndices,
     expected: 'a JSON file with the indices of each worker',
   },
 ]
 
-export const isFileContent = (path: string): boolean =>
-  fileSettings.some(({ content }) => content === path)
+export const isFileContentSetting = (path: string): boolean =>
+  fileSettings.some(({ contentPath: content }) => content === path)
 
 /**
- * Servers refuse addresses of more than 8,000 characters, in which a semicolon takes three, and the
- * shell of Windows such commands.
+ * Servers refuse URLs of more than 8,000 characters, in which a semicolon takes three. The Windows
+ * shell refuses commands of that length too.
  */
-const MAX_QUOTED_LENGTH = 2_000
+const MAX_INLINE_LENGTH = 2_000
 
 /**
- * Whether links and commands must do without a value. Settings that lack it are refused, so it is
- * never lost in silence.
+ * Whether links and commands must leave a value out. Settings that lack it are refused, so it is
+ * never lost silently.
  */
-export const isTooLongToQuote = (path: string, value: unknown): boolean =>
-  isFileContent(path) && String(value).length > MAX_QUOTED_LENGTH
+export const isTooLongToInline = (path: string, value: unknown): boolean =>
+  isFileContentSetting(path) && String(value).length > MAX_INLINE_LENGTH

@@ -2,18 +2,25 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { describeRange, parseRunConfig } from '../../engine/index.ts'
-import { activeFields, changed, checkDraft, type Draft, isAsked, toDraft } from './draft.ts'
-import { allFields, fieldsOf, runFields } from './fields.ts'
+import {
+  checkDraft,
+  type Draft,
+  isFieldShown,
+  listActiveFields,
+  setDraftField,
+  toDraft,
+} from './draft.ts'
+import { flattenVariantFields, listSchemaFields, runFields } from './fields.ts'
 
-describe('fieldsOf', () => {
+describe('listSchemaFields', () => {
   it('gives every field of the run schema with its help', () => {
     const schemaFields = Object.keys(parseRunConfig({}))
     expect(runFields.map((field) => field.path.split('.')[0]).sort()).toEqual(schemaFields.sort())
-    for (const field of allFields(runFields)) expect(field.help).not.toBe('')
+    for (const field of flattenVariantFields(runFields)) expect(field.help).not.toBe('')
   })
 
   it('reads choices, switches, numbers with their ranges, and unions', () => {
-    const fields = fieldsOf(
+    const fields = listSchemaFields(
       z.object({
         color: z.enum(['red', 'blue']).default('blue').describe('which'),
         size: z.literal([1, 2]).default(2),
@@ -68,7 +75,7 @@ describe('fieldsOf', () => {
   })
 
   it('refuses a field that no input can edit, by name', () => {
-    expect(() => fieldsOf(z.object({ title: z.record(z.string(), z.string()) }))).toThrow(
+    expect(() => listSchemaFields(z.object({ title: z.record(z.string(), z.string()) }))).toThrow(
       /cannot edit the field title/,
     )
   })
@@ -82,8 +89,8 @@ describe('fieldsOf', () => {
 })
 
 describe('drafts', () => {
-  it('offer the models that can learn from the data set, and none of its looks for text', () => {
-    const modelOf = (draft: Draft) => activeFields(draft).find(({ path }) => path === 'model')
+  it('offer only the models for the data set, and no image settings for text', () => {
+    const modelOf = (draft: Draft) => listActiveFields(draft).find(({ path }) => path === 'model')
     expect(modelOf({})).toMatchObject({
       initial: 'cnn-tiny',
       options: expect.not.arrayContaining(['gpt-tiny']),
@@ -92,12 +99,12 @@ describe('drafts', () => {
       initial: 'gpt-tiny',
       options: ['gpt-tiny', 'gpt-small'],
     })
-    const text = changed({ model: 'vit', shift: 'blur', steps: '7' }, 'dataset', 'speeches')
+    const text = setDraftField({ model: 'vit', shift: 'blur', steps: '7' }, 'dataset', 'speeches')
     expect(checkDraft(text).config).toMatchObject({ model: 'gpt-tiny', shift: 'none', steps: 7 })
     expect(
-      checkDraft(changed({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model,
+      checkDraft(setDraftField({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model,
     ).toBe('cnn-tiny')
-    expect(changed({ model: 'vit' }, 'dataset', 'mnist')).toEqual({
+    expect(setDraftField({ model: 'vit' }, 'dataset', 'mnist')).toEqual({
       model: 'vit',
       dataset: 'mnist',
     })
@@ -107,7 +114,7 @@ describe('drafts', () => {
     expect(checkDraft({})).toEqual({ config: parseRunConfig({}), issues: {} })
   })
 
-  it('keep what was typed and say what is wrong beside its field', () => {
+  it('keep the text that was typed, and report the error beside its field', () => {
     const { config, issues } = checkDraft({
       alpha: '-1',
       batchSize: 'abc',
@@ -124,7 +131,7 @@ describe('drafts', () => {
     expect(issues.batchSize).toContain('"abc"')
   })
 
-  it('have numbers as people write them', () => {
+  it('accept numbers in regional formats', () => {
     const typed = {
       learningRate: '0,005',
       trainImages: '1,000',
@@ -143,7 +150,7 @@ describe('drafts', () => {
     })
   })
 
-  it('have the size of own images as a number, and say which there are', () => {
+  it('parse the size of own images as a number, and report the allowed sizes', () => {
     const own = { dataset: 'own', classNames: 'cat, dog' }
     expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
     expect(checkDraft({ ...own, pictureSize: '225' }).issues).toEqual({
@@ -158,7 +165,7 @@ describe('drafts', () => {
   it('leave out fields of variants that are not chosen', () => {
     const draft = { 'algorithm.id': 'd-psgd', 'algorithm.beta': 'nonsense' }
     expect(checkDraft(draft).config?.algorithm).toEqual({ id: 'd-psgd' })
-    expect(activeFields(draft).map((field) => field.path)).not.toContain('algorithm.beta')
+    expect(listActiveFields(draft).map((field) => field.path)).not.toContain('algorithm.beta')
   })
 
   it.each([
@@ -166,7 +173,7 @@ describe('drafts', () => {
     ['gt-dsum', ['topology', 'float16', 'dropRate']],
     ['gmc', ['compressor.id', 'aggregation', 'float16']],
     ['local', []],
-  ])('of %s have of the exchange only what it uses', (id, used) => {
+  ])('of %s have only the communication fields that it uses', (id, used) => {
     const exchange = [
       'compressor.id',
       'resetCompressor.id',
@@ -176,12 +183,13 @@ describe('drafts', () => {
       'maxStaleRounds',
       'dropRate',
     ]
-    const active = activeFields({ 'algorithm.id': id }).map((field) => field.path)
+    const active = listActiveFields({ 'algorithm.id': id }).map((field) => field.path)
     expect(exchange.filter((path) => active.includes(path)).sort()).toEqual([...used].sort())
   })
 
-  it('ask for an optimizer where the algorithm leaves it open, and then for no momentum of the algorithm', () => {
-    const active = (draft: Record<string, string>) => activeFields(draft).map((field) => field.path)
+  it('show the optimizer if the algorithm takes one, and then hide the algorithm’s momentum', () => {
+    const active = (draft: Record<string, string>) =>
+      listActiveFields(draft).map((field) => field.path)
     expect(active({ 'algorithm.id': 'd-sum', 'optimizer.id': 'adam' })).not.toContain(
       'optimizer.id',
     )
@@ -195,7 +203,7 @@ describe('drafts', () => {
     expect(withAdam).not.toContain('algorithm.beta')
   })
 
-  it('give back the configuration they were made of', () => {
+  it('resolve to the configuration from which they were made', () => {
     const config = parseRunConfig({
       algorithm: { id: 'gossip-msgd', option: 'nesterov' },
       weightDecay: 1e-4,
@@ -206,7 +214,7 @@ describe('drafts', () => {
 
   it('never throw, whatever is typed', { tags: 'long' }, () => {
     const path = fc.oneof(
-      fc.constantFrom(...allFields(runFields).map((field) => field.path)),
+      fc.constantFrom(...flattenVariantFields(runFields).map((field) => field.path)),
       fc.string(),
       fc.constantFrom('__proto__', 'constructor', 'algorithm', 'algorithm.__proto__.x'),
     )
@@ -220,9 +228,9 @@ describe('drafts', () => {
   })
 })
 
-it('the dashboard asks only for what matters, and for the number of workers only where they are simulated', () => {
-  expect(isAsked('alpha', {}, false)).toBe(true)
-  expect(isAsked('alpha', { partition: 'iid' }, false)).toBe(false)
-  expect(isAsked('workers', {}, true)).toBe(true)
-  expect(isAsked('workers', {}, false)).toBe(false)
+it('the form shows only fields that have an effect, and the number of workers only in a simulation', () => {
+  expect(isFieldShown('alpha', {}, false)).toBe(true)
+  expect(isFieldShown('alpha', { partition: 'iid' }, false)).toBe(false)
+  expect(isFieldShown('workers', {}, true)).toBe(true)
+  expect(isFieldShown('workers', {}, false)).toBe(false)
 })

@@ -1,3 +1,8 @@
+/*
+ * Words the errors of settings for users, and parses numbers as people type them, such as 0,5. A
+ * field is identified by its path, such as `algorithm.beta`.
+ */
+
 import {
   adviceIn,
   asSentence,
@@ -9,46 +14,48 @@ import {
   toSettingPath,
   WRONG_VALUE,
 } from '../../engine/index.ts'
-import { type FieldSpec, fieldAt } from './fields.ts'
+import { type FieldSpec, fieldByPath } from './fields.ts'
 
 /**
  * Matches zod's own messages, which can be replaced by the range of the field. Other messages say
  * more than that.
  */
-const ABOUT_RANGE = /^got .*; (Too small|Too big|Invalid)/s
+const ZOD_RANGE_MESSAGE = /^got .*; (Too small|Too big|Invalid)/s
 
 /**
- * Says what is wrong with a field, in the words of the form, the address and the flags: what came,
- * and what is allowed.
+ * Rewords the resolver's message for the form, links and flags: it says which value was given, and
+ * which are allowed.
  */
-export function issueText(path: string, message: string): string {
-  const field = fieldAt.get(path)
+export function formatFieldIssue(path: string, message: string): string {
+  const field = fieldByPath.get(path)
   const value = WRONG_VALUE.exec(message)?.[1]
-  if (!field || value === undefined || !ABOUT_RANGE.test(message)) return message
+  if (!field || value === undefined || !ZOD_RANGE_MESSAGE.test(message)) return message
   // A text is wrong for its length or its content, which only the message knows.
   if ((field.kind === 'text' || field.kind === 'lines') && value.startsWith('"')) return message
   const note =
     field.kind === 'number' && value.startsWith('"')
       ? readNumber(JSON.parse(value), field).note
       : null
-  return `got ${value === '""' ? 'nothing' : value}; ${note ?? `allowed: ${allowedIn(field)}`}`
+  return `got ${value === '""' ? 'nothing' : value}; ${note ?? `allowed: ${describeAllowedValues(field)}`}`
 }
 
 /**
- * Says what is wrong with a field beside the field itself, which shows the value: "Enter a whole
- * number from 1 to 128."
+ * Returns the error to show beside a field, which itself shows the value: "Enter a whole number
+ * from 1 to 128."
  */
-export function fieldAdvice(path: string, message: string): string {
-  const field = fieldAt.get(path)
-  const text = issueText(path, message)
-  const range = field?.kind === 'number' ? rangeIn(field) : ''
-  if (range !== '' && text.endsWith(`; allowed: ${allowedIn(field as FieldSpec)}`))
+export function formatFieldAdvice(path: string, message: string): string {
+  const field = fieldByPath.get(path)
+  const text = formatFieldIssue(path, message)
+  const range = field?.kind === 'number' ? describeNumberField(field) : ''
+  if (range !== '' && text.endsWith(`; allowed: ${describeAllowedValues(field as FieldSpec)}`))
     return `Enter a ${range}.`
   return adviceIn(text)
 }
 
-/** Such as "whole number from 1 to 128", or "number that is above 0 and at most 100". */
-function rangeIn(field: Extract<FieldSpec, { kind: 'number' }>): string {
+/**
+ * Returns a text such as "whole number from 1 to 128", or "number that is above 0 and at most 100".
+ */
+function describeNumberField(field: Extract<FieldSpec, { kind: 'number' }>): string {
   const kind = field.integer ? 'whole number' : 'number'
   const range = describeRange(field)
   if (range === '') return kind
@@ -58,21 +65,22 @@ function rangeIn(field: Extract<FieldSpec, { kind: 'number' }>): string {
 }
 
 /** Returns the number that was typed into a field, or null if there is none. */
-export function numberIn(path: string, typed: string | boolean): number | null {
-  return readField(path, typed).value
+export function parseFieldNumber(path: string, input: string | boolean): number | null {
+  return readFieldNumber(path, input).value
+}
+
+/** Returns a note on how an ambiguous number was read, or null if it was not ambiguous. */
+export function explainAmbiguousNumber(path: string, input: string | boolean): string | null {
+  const { value, note } = readFieldNumber(path, input)
+  return value === null || note === null ? null : `got ${quoteValue(input)}, ${note}`
 }
 
 /**
- * Tells the user how a number with two possible meanings was read. Null if there is nothing to say.
+ * Returns the note of `explainAmbiguousNumber` for display beside the field, which shows what was
+ * typed.
  */
-export function numberNote(path: string, typed: string | boolean): string | null {
-  const { value, note } = readField(path, typed)
-  return value === null || note === null ? null : `got ${quoteValue(typed)}, ${note}`
-}
-
-/** The same note beside the field, which shows what was typed. */
-export function fieldNote(path: string, typed: string | boolean): string | null {
-  const { value, note } = readField(path, typed)
+export function formatFieldNote(path: string, input: string | boolean): string | null {
+  const { value, note } = readFieldNumber(path, input)
   return value === null || note === null ? null : asSentence(note)
 }
 
@@ -80,8 +88,9 @@ export function fieldNote(path: string, typed: string | boolean): string | null 
  * Converts numbers that somebody has typed as text in a file or lesson: `"alpha": "0,5"` becomes
  * 0.5.
  */
-export function withNumbers(settings: unknown, path = ''): unknown {
-  if (typeof settings === 'string') return numberIn(toSettingPath(path), settings) ?? settings
+export function parseNumbersInSettings(settings: unknown, path = ''): unknown {
+  if (typeof settings === 'string')
+    return parseFieldNumber(toSettingPath(path), settings) ?? settings
   // Settings are two levels deep. The schema refuses anything deeper.
   if (
     settings === null ||
@@ -93,19 +102,19 @@ export function withNumbers(settings: unknown, path = ''): unknown {
   return Object.fromEntries(
     Object.entries(settings).map(([name, value]) => [
       name,
-      withNumbers(value, path ? `${path}.${name}` : name),
+      parseNumbersInSettings(value, path ? `${path}.${name}` : name),
     ]),
   )
 }
 
-function readField(path: string, typed: string | boolean): TypedNumber {
-  const field = fieldAt.get(path)
-  return field?.kind === 'number' && typeof typed === 'string'
-    ? readNumber(typed, field)
+function readFieldNumber(path: string, input: string | boolean): TypedNumber {
+  const field = fieldByPath.get(path)
+  return field?.kind === 'number' && typeof input === 'string'
+    ? readNumber(input, field)
     : { value: null, note: null }
 }
 
-function allowedIn(field: FieldSpec): string {
+function describeAllowedValues(field: FieldSpec): string {
   switch (field.kind) {
     case 'number':
       return numbersIn(field)

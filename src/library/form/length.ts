@@ -1,38 +1,40 @@
 /*
- * The form's choice of a short or a full run. A named recipe that counts epochs is a full run by
- * itself, and everything else a short one.
+ * The form's choice between a short and a full run. If the draft's recipe (a preset) sets the
+ * epochs, that is the full run, and the short one is a tenth of it. Otherwise, the default length
+ * is the short run. A draft holds the settings that the user has typed (draft.ts).
  */
 
-import { chosenIn, type Draft, resolveDraft, toDraft, without } from './draft.ts'
+import { type Draft, parseDraftChoices, removeDraftFields, resolveDraft, toDraft } from './draft.ts'
 
 export type RunLength = 'short' | 'full'
 
 const FULL_EPOCHS = 10
 
 /**
- * The epochs of each length; undefined for the one that the draft has if nobody says how long it
- * is.
+ * Returns the epochs that each length sets. They are undefined for the length that the draft has by
+ * default.
  */
-export function lengthsOf(
+export function getEpochsByRunLength(
   draft: Draft,
 ): Partial<Record<RunLength, number>> & { fullEpochs: number } {
-  const { origins, config } = resolveDraft(without(draft, 'steps', 'epochs'))
+  const { origins, config } = resolveDraft(removeDraftFields(draft, 'steps', 'epochs'))
   return origins.epochs === 'recipe'
     ? { short: config.epochs / 10, fullEpochs: config.epochs }
     : { full: FULL_EPOCHS, fullEpochs: FULL_EPOCHS }
 }
 
-export const withLength = (draft: Draft, length: RunLength): Draft => ({
-  ...without(draft, 'steps', 'epochs'),
-  ...toDraft({ epochs: lengthsOf(draft)[length] }),
+export const setRunLength = (draft: Draft, length: RunLength): Draft => ({
+  ...removeDraftFields(draft, 'steps', 'epochs'),
+  ...toDraft({ epochs: getEpochsByRunLength(draft)[length] }),
 })
 
-/** Null for a length that somebody has typed. */
-export function lengthIn(draft: Draft): RunLength | null {
-  const [lengths, { steps, epochs }] = [lengthsOf(draft), chosenIn(draft)]
+/** Returns the length that a draft has, or null if the user has typed another one. */
+export function findRunLength(draft: Draft): RunLength | null {
+  const epochsByLength = getEpochsByRunLength(draft)
+  const { steps, epochs } = parseDraftChoices(draft)
   return (
     (['short', 'full'] as const).find(
-      (length) => steps === undefined && lengths[length] === epochs,
+      (length) => steps === undefined && epochsByLength[length] === epochs,
     ) ?? null
   )
 }

@@ -13,7 +13,7 @@ import {
   shortened,
   sum,
 } from '../../../engine/index.ts'
-import { issueText, withNumbers } from '../../../library/index.ts'
+import { formatFieldIssue, parseNumbersInSettings } from '../../../library/index.ts'
 import { viewNames } from '../../base/state.ts'
 import { xAxes } from '../../record/charts/rows.ts'
 
@@ -176,7 +176,7 @@ export const lessonSchema = z
           context.addIssue({
             code: 'custom',
             path: [...path, ...field.split('.')],
-            message: issueText(field, message),
+            message: formatFieldIssue(field, message),
             params: { complete: true },
           })
       }
@@ -244,7 +244,7 @@ function writtenIn(
     step.trials.length === 0
       ? [common]
       : step.trials.map((trial) => ({ ...common, ...trial.config }))
-  return all.map((config) => withNumbers(config))
+  return all.map((config) => parseNumbersInSettings(config))
 }
 
 function* allConfigs(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {

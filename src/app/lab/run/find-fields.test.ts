@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { askedFields, flagOf } from '../../../library/index.ts'
+import { getFieldFlag, listShownFields } from '../../../library/index.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { findFields } from './find-fields.ts'
 
-const fields = askedFields({}, true)
+const fields = listShownFields({}, true)
 const found = (search: string) => findFields(fields, search).map(({ path }) => path)
 
 it('finds every setting by its label and by its flag', () => {
   for (const field of fields)
-    for (const search of [fieldLabel(field.path), flagOf(field)])
+    for (const search of [fieldLabel(field.path), getFieldFlag(field)])
       expect(found(search)).toContain(field.path)
 })
 

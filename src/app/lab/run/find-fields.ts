@@ -1,5 +1,5 @@
 import { settingDefinitions } from '../../../engine/index.ts'
-import { asFlag, type FieldSpec, flagOf, nameOf } from '../../../library/index.ts'
+import { type FieldSpec, getFieldFlag, getStoredFieldName, toFlag } from '../../../library/index.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { hasWords } from '../../base/words.ts'
 
@@ -35,8 +35,8 @@ const namesOf = (field: FieldSpec) =>
   [
     fieldLabel(field.path),
     field.path,
-    flagOf(field),
-    asFlag(nameOf(field)),
+    getFieldFlag(field),
+    toFlag(getStoredFieldName(field)),
     usualNames[field.path],
   ].join(' ')
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { RunConfig } from '../../../engine/index.ts'
-import { type Draft, resolveDraftConfig, withLength } from '../../../library/index.ts'
+import { type Draft, resolveDraftConfig, setRunLength } from '../../../library/index.ts'
 import { findOriginalRun, suggestNextRuns } from './next-runs.ts'
 
 const draft: Draft = { recipe: 'cifar10-resnet20', model: 'cnn-tiny', workers: '3', steps: '60' }
@@ -13,7 +13,7 @@ const { full, iid, withoutTracking } = planNextRuns(short)
 const finishedRun = (id: string, config: RunConfig) => ({ id, config, end: 'finished' as const })
 
 it('finds the full run from the settings alone, also for another model than the recipe’s', () => {
-  expect(full).toEqual(resolveDraftConfig(withLength(draft, 'full')))
+  expect(full).toEqual(resolveDraftConfig(setRunLength(draft, 'full')))
 })
 
 it('offers no full run after a run without a recipe', () => {

@@ -68,13 +68,16 @@ function createField(key: string, schema: z.ZodType, path = key): Field {
   const defaultValue = schema.parse(undefined)
   // Only settings with variants use `prefault`, around a union of objects that each have an `id`.
   if (!(schema instanceof z.ZodPrefault)) return { path, key, schema, defaultValue }
-  const { options } = schema.unwrap() as z.ZodUnion<z.ZodObject[]>
+  const { options: variantSchemas } = schema.unwrap() as z.ZodUnion<z.ZodObject[]>
   const createHyperparameterFields = ({ id, ...hyperparameters }: z.ZodObject['shape']) =>
     Object.entries(hyperparameters).map(([name, hyperparameterSchema]) =>
       createField(name, hyperparameterSchema, `${key}.${name}`),
     )
   const variants = new Map(
-    options.map(({ shape }) => [shape.id.value as string, createHyperparameterFields(shape)]),
+    variantSchemas.map(({ shape }) => [
+      shape.id.value as string,
+      createHyperparameterFields(shape),
+    ]),
   )
   return {
     path: `${key}.id`,

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../../app/api/base.ts'
 import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
-import { repetitionOf } from '../../../library/index.ts'
+import { buildRepeatCommand } from '../../../library/index.ts'
 import type { HandedIn } from './file.ts'
 import { engineOf, outcomeOf, type Results, type RowResult } from './results.ts'
 import { keyOf, type Row, rowsOf } from './rows.ts'
@@ -128,7 +128,7 @@ const factsIn = ({ parametersSha256, accuracy, loss, steps, sentBytes, diverged 
       ])
 
 /**
- * What `repetitionOf` says, which takes some milliseconds, by settings and backend. A class has the
+ * What `buildRepeatCommand` says, which takes some milliseconds, by settings and backend. A class has the
  * same runs again and again.
  */
 const notes = new Map<string, string | null>()
@@ -140,7 +140,7 @@ function doubtOn(result: RowResult): string | null {
   const key = `${engineOf(result)} ${keyOf(result.config)}`
   const known = notes.get(key)
   if (known !== undefined) return known
-  const { note } = repetitionOf({
+  const { note } = buildRepeatCommand({
     config: result.config,
     backends: result.backends.map((name) => ({ name })),
   })

@@ -1,6 +1,6 @@
 import { fieldLabel } from '../../../app/api/base.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
-import { fieldAdvice } from '../../../library/index.ts'
+import { formatFieldAdvice } from '../../../library/index.ts'
 import { composerTexts } from './texts.ts'
 
 const t = composerTexts
@@ -34,7 +34,7 @@ export function composedIssue({ field, message }: ConfigIssue): string {
       return t.needs(t.buttonOf(Number(index) + 1, Number(trial) + 1), t.aText)
     if (part === 'steps' && needed[inner]) return t.needs(t.step(Number(index) + 1), needed[inner])
   }
-  return `${composedField(field)}: ${fieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
+  return `${composedField(field)}: ${formatFieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
 }
 
 /**

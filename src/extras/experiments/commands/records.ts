@@ -11,7 +11,7 @@ import {
   parseJsonText,
   TextError,
 } from '../../../engine/index.ts'
-import { flagOf, markdownTable, nameOfRule } from '../../../library/index.ts'
+import { formatMarkdownTable, getFieldFlag, readRuleName } from '../../../library/index.ts'
 import { TOLERANCE, verdictOfSettings } from '../leaderboard/outcome.ts'
 import { type RunRecord, readRecord } from '../leaderboard/record.ts'
 import { GOAL, TASK, tables, whyNoEntry } from '../leaderboard/tables.ts'
@@ -63,7 +63,7 @@ const plain = (text: string) =>
 
 function rowOf({ name, by, config: { algorithm, model }, result }: Entry): string[] {
   const method =
-    nameOfRule(String(algorithm.rule ?? '')).trim() ||
+    readRuleName(String(algorithm.rule ?? '')).trim() ||
     (findAlgorithm(algorithm)?.title ?? algorithm.id)
   return [
     `[${plain(method)}](../records/${encodeURIComponent(name)})`,
@@ -81,7 +81,7 @@ function rowOf({ name, by, config: { algorithm, model }, result }: Entry): strin
  */
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
-  const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
+  const flags = Object.entries(TASK).map(([path, value]) => `${getFieldFlag({ path })} ${value}`)
   const rankings = tables.map(({ least, admits = () => true }) =>
     entries
       .filter(({ config }) => admits(config))
@@ -113,7 +113,7 @@ npx tsx scripts/tools/headlines.mts    # renews this table
 
 The dashboard exports and opens records too. The first columns give an entry's place in each ranking.
 
-${rows.length > 0 ? markdownTable(header, rows, { isAligned: false }) : 'No entry yet.'}
+${rows.length > 0 ? formatMarkdownTable(header, rows, { isAligned: false }) : 'No entry yet.'}
 
 [Few bytes](cifar10.md#few-bytes) explains the entries with Muon. The others are barely tuned, have a larger model with GroupNorm, and send 32-bit values without compressing the downlink, so the table does not compare algorithms. All were made with [a copy of CIFAR-10](cifar10.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `

@@ -5,7 +5,11 @@ import { eventsIn, metricsFileOf } from '../../../cli/runs/read-metrics.ts'
 import { ResultsError, writeWhole } from '../../../cli/runs/results.ts'
 import { shellWord } from '../../../cli/system/paths.ts'
 import { ConfigError, messageOf } from '../../../engine/index.ts'
-import { EVENT_FILE, eventFolders, eventRecords } from '../../../library/index.ts'
+import {
+  generateTensorboardRecords,
+  nameTensorboardFolders,
+  TENSORBOARD_EVENT_FILE,
+} from '../../../library/index.ts'
 import { nameOf } from '../figures/methods.ts'
 import { readSweepSummary } from '../sweep/sweep-summary.ts'
 
@@ -15,7 +19,9 @@ import { readSweepSummary } from '../sweep/sweep-summary.ts'
  */
 export async function writeTensorBoard(source: string, out: string): Promise<void> {
   const runs = await runsIn(source)
-  const folders = eventFolders(runs.map(({ name }) => name)).map((name) => path.join(out, name))
+  const folders = nameTensorboardFolders(runs.map(({ name }) => name)).map((name) =>
+    path.join(out, name),
+  )
   for (const [i, { file }] of runs.entries()) {
     // This also checks the whole file before anything is written.
     let seconds = 0
@@ -24,8 +30,11 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
     try {
       await mkdir(folders[i], { recursive: true })
       await writeWhole(
-        path.join(folders[i], EVENT_FILE),
-        eventRecords(eventsIn(file, 'lab export'), (await stat(file)).mtimeMs / 1_000 - seconds),
+        path.join(folders[i], TENSORBOARD_EVENT_FILE),
+        generateTensorboardRecords(
+          eventsIn(file, 'lab export'),
+          (await stat(file)).mtimeMs / 1_000 - seconds,
+        ),
       )
     } catch (error) {
       throw new ResultsError(

@@ -1,4 +1,4 @@
-import { niceTicks, placeOn } from '../../../library/index.ts'
+import { chooseAxisTicks, toAxisFraction } from '../../../library/index.ts'
 import { type Drawing, lineOf, type Point, rounded, type Shape, textAt } from './drawing.ts'
 import { widthOf } from './font.ts'
 
@@ -195,11 +195,11 @@ function axisOf(
   const { domain, ticks } =
     log && min < max
       ? { domain: [min, max], ticks: logTicks(min, max) }
-      : niceTicks({ min, max }, { log, count })
+      : chooseAxisTicks({ min, max }, { log, count })
   const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
   return {
     ticks: ticks.filter((tick) => tick <= high),
-    at: (value: number) => placeOn([low, high], log, Math.min(high, Math.max(low, value))),
+    at: (value: number) => toAxisFraction([low, high], log, Math.min(high, Math.max(low, value))),
   }
 }
 

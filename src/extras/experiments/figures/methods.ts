@@ -14,7 +14,7 @@ import {
   taskOf,
   userDataOf,
 } from '../../../engine/index.ts'
-import { ruleInOneLine, ruleLabel } from '../../../library/index.ts'
+import { formatRuleInOneLine, labelRule } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import type { Figure } from './figure.ts'
 
@@ -139,7 +139,8 @@ export const nameOf = (settings: Settings, rules: readonly string[] = []): strin
       if (name === 'algorithm') return findAlgorithm(String(value))?.title ?? String(value)
       if (name === 'control')
         return `Control: ${value === 'iid' ? 'IID' : String(value).replace('-', ' ')}`
-      if (name === RULE) return ruleLabel(String(value), rules) || ruleInOneLine(String(value))
+      if (name === RULE)
+        return labelRule(String(value), rules) || formatRuleInOneLine(String(value))
       const last = name.split('.').at(-1) ?? name
       // The numbers of a rule are called as it calls them.
       const words = name.startsWith(RULE)

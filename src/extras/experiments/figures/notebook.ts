@@ -1,5 +1,5 @@
 import { scores, taskOf, toStoredConfig } from '../../../engine/index.ts'
-import { IN_CHECKOUT, type PastRun, repetitionOf } from '../../../library/index.ts'
+import { buildRepeatCommand, CHECKOUT_COMMAND, type PastRun } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { colors } from './figure.ts'
 import { figureOf, type Method, methodsOf } from './methods.ts'
@@ -57,12 +57,12 @@ function notebookOf(
   title: string,
   runs: readonly NotebookRun[],
   methods: readonly Method[],
-  { start = IN_CHECKOUT, folder = '.' }: Lab,
+  { start = CHECKOUT_COMMAND, folder = '.' }: Lab,
 ): string {
   // Repeated runs test the averaged model each time, for whole curves. The model stays the same.
   const repetitions = runs.map((run) => ({
     run,
-    ...repetitionOf(
+    ...buildRepeatCommand(
       { ...run, config: { ...run.config, evaluateAveraged: 'always' } },
       { evaluations: true },
     ),

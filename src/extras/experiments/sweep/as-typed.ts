@@ -4,7 +4,12 @@
  */
 
 import { isPrivacySwitch, shortened, toStoredValue } from '../../../engine/index.ts'
-import { allFields, fieldAt, numberIn, runFields } from '../../../library/index.ts'
+import {
+  fieldByPath,
+  flattenVariantFields,
+  parseFieldNumber,
+  runFields,
+} from '../../../library/index.ts'
 
 /** As many runs as a sweep can have. */
 const MAX_LISTED = 20_000
@@ -29,7 +34,7 @@ export const withoutQuotes = (text: string): string =>
   /^["'“”„‘’](.*)["'“”‘’]$/.exec(text)?.[1] ?? text
 
 const integers = new Set(
-  allFields(runFields).flatMap((field) =>
+  flattenVariantFields(runFields).flatMap((field) =>
     field.kind === 'number' && field.integer ? [field.path] : [],
   ),
 )
@@ -39,7 +44,7 @@ const integers = new Set(
  * setting with other values.
  */
 export function wholeNumbersIn(name: string, typed: string): number[] | null {
-  if (!integers.has(name) || Number.isInteger(numberIn(name, typed))) return null
+  if (!integers.has(name) || Number.isInteger(parseFieldNumber(name, typed))) return null
   const text = withoutQuotes(typed.trim())
   if (/^\d+(?:\s*,\s*\d+)+$/.test(text)) return text.split(',').map(Number)
   const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u
@@ -61,9 +66,9 @@ const switches = new Map(
  */
 export function settingOf(name: string, value: unknown): string | boolean {
   if (typeof value === 'boolean') return value
-  const kind = isPrivacySwitch(name) ? 'switch' : fieldAt.get(name)?.kind
+  const kind = isPrivacySwitch(name) ? 'switch' : fieldByPath.get(name)?.kind
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
   const word = withoutQuotes(String(value))
   if (kind === 'switch') return switches.get(word.toLowerCase()) ?? word
-  return String(numberIn(name, word) ?? toStoredValue(name, word))
+  return String(parseFieldNumber(name, word) ?? toStoredValue(name, word))
 }

@@ -23,7 +23,13 @@ import {
   resolveConfig,
   tryResolveConfig,
 } from '../../../engine/index.ts'
-import { chosenIn, type Draft, issueText, toDraft, without } from '../../../library/index.ts'
+import {
+  type Draft,
+  formatFieldIssue,
+  parseDraftChoices,
+  removeDraftFields,
+  toDraft,
+} from '../../../library/index.ts'
 import { controls } from './controls.ts'
 import { growingBeyond } from './growing-grid.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
@@ -174,7 +180,8 @@ class Planner {
    */
   run(entries: SweepEntry[], extra: Draft = {}): PlannedRun | null {
     const { base, data, imported } = this.file
-    const given = 'steps' in extra ? without(draftIn(entries), 'epochs') : draftIn(entries)
+    const given =
+      'steps' in extra ? removeDraftFields(draftIn(entries), 'epochs') : draftIn(entries)
     const resolved = this.complaints.check(
       entries,
       { ...this.baseline, ...given, ...extra },
@@ -294,7 +301,7 @@ class Planner {
     const draft = draftIn(entries)
     if (this.file.data || 'recipe' in draft) return
     const inVersion = (version: number) =>
-      tryResolveConfig(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), {
+      tryResolveConfig(parseDraftChoices(withRuleNumbers({ ...this.baseline, ...draft })), {
         ...this.options,
         version,
       })
@@ -410,11 +417,11 @@ class Complaints {
             message: `got ${draft.epochs}, but steps say already how long runs are`,
           },
         ])
-      return resolveConfig(chosenIn(withRuleNumbers(draft)), options)
+      return resolveConfig(parseDraftChoices(withRuleNumbers(draft)), options)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {
-        const issue = { field: placeOf(field), message: issueText(field, message) }
+        const issue = { field: placeOf(field), message: formatFieldIssue(field, message) }
         this.issues.set(JSON.stringify(issue), issue)
       }
       return null

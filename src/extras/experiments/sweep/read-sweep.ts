@@ -17,7 +17,12 @@ import {
   TextError,
   toSettingPath,
 } from '../../../engine/index.ts'
-import { checkDraft, fieldAt, numberIn, numberNote } from '../../../library/index.ts'
+import {
+  checkDraft,
+  explainAmbiguousNumber,
+  fieldByPath,
+  parseFieldNumber,
+} from '../../../library/index.ts'
 import { tableWords } from '../../own-data/tables/table-words.ts'
 import { adviceOn, DECIMALS, settingOf, wholeNumbersIn, withoutQuotes } from './as-typed.ts'
 import { parseYaml, type YamlDocument } from './bounded-yaml.ts'
@@ -31,12 +36,12 @@ const MAX_ISSUES = 10
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
   ...new Set(
-    [...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
+    [...fieldByPath.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
   ),
 ]
 /** As people write it: `algorithm`, not `algorithm.id` */
 const nameIn = (written: string) =>
-  fieldAt.has(`${written}.id`) ? written : toSettingPath(written)
+  fieldByPath.has(`${written}.id`) ? written : toSettingPath(written)
 
 /** The source, because the name of a column may look like a number. */
 const typedIn = (node: unknown) =>
@@ -183,7 +188,7 @@ class SweepReader {
   private trialLengthOf(parts: ReadonlyMap<string, Node | null>): number | undefined {
     const node = parts.get('trialLength')
     if (node === undefined) return undefined
-    const share = numberIn('learningRate', typedIn(node)) ?? 0
+    const share = parseFieldNumber('learningRate', typedIn(node)) ?? 0
     if (share > 0 && share <= 1 && parts.has('tune')) return share
     const allowed = parts.has('tune')
       ? 'allowed: a share of a run’s steps, above 0 and at most 1'
@@ -242,7 +247,7 @@ class SweepReader {
 
   /** Reads a setting with one value; null if it is wrong, which is added to the issues. */
   private entry(name: string, place: string, value: Node | null): SweepEntry | null {
-    const variant = fieldAt.has(`${name}.id`)
+    const variant = fieldByPath.has(`${name}.id`)
     if (!isField(name)) {
       this.complain(place, unknownField(name))
       return null
@@ -268,7 +273,7 @@ class SweepReader {
       )
       return null
     }
-    const note = numberNote(name, value?.source ?? '')
+    const note = explainAmbiguousNumber(name, value?.source ?? '')
     if (note) this.said.push(`${place}: ${note}`)
     return {
       place,
@@ -287,7 +292,7 @@ class SweepReader {
     i: number,
   ): void {
     const [before, item] = [items[i - 1], items[i]]
-    const isNumber = isRuleNumber(name) || numberIn(name, '0.5') !== null
+    const isNumber = isRuleNumber(name) || parseFieldNumber(name, '0.5') !== null
     if (!isNumber || !isScalar(item) || !this.areJoined(before, item)) return
     const [whole, decimals] = [before.source ?? '', item.source ?? '']
     // 0 is often a value of its own: only if the field does not allow it, or has it twice, the

@@ -5,16 +5,16 @@
 
 import { ConfigError, type RunConfig, readAllowed } from '../../../engine/index.ts'
 import {
-  allFields,
   type Draft,
-  numbersInRule,
-  ruleInOneLine,
+  flattenVariantFields,
+  formatRuleInOneLine,
+  listRuleNumbers,
   runFields,
-  withNumber,
+  setRuleNumber,
 } from '../../../library/index.ts'
 
 const RULE = 'algorithm.rule'
-const usualRule = String(allFields(runFields).find(({ path }) => path === RULE)?.initial)
+const usualRule = String(flattenVariantFields(runFields).find(({ path }) => path === RULE)?.initial)
 
 export const isRuleNumber = (path: string): boolean => path.startsWith(`${RULE}.`)
 
@@ -28,10 +28,10 @@ const pathOf = (name: string) => `${RULE}.${name.replace('\\', '')}`
 export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[] = []): Draft {
   if (!('rule' in algorithm)) return {}
   const rule = String(algorithm.rule)
-  const numbers = numbersInRule(rule)
+  const numbers = listRuleNumbers(rule)
   const own = numbers.filter(({ name }) => varied.includes(pathOf(name)))
-  const rest = ruleInOneLine(
-    own.reduce((text, { name }) => withNumber(text, name, ''), rule),
+  const rest = formatRuleInOneLine(
+    own.reduce((text, { name }) => setRuleNumber(text, name, ''), rule),
   ).split(', ')
   return {
     [RULE]: own.length === 0 ? rule : rest.filter((line) => !line.endsWith('=')).join(', '),
@@ -48,11 +48,11 @@ export function withRuleNumbers(draft: Draft): Draft {
   const numbers = Object.entries(draft).filter(([path]) => isRuleNumber(path))
   if (others['algorithm.id'] !== 'own-rule' || numbers.length === 0) return others
   const rule = String(others[RULE] ?? usualRule)
-  const set = numbersInRule(rule).map(({ name }) => name)
+  const set = listRuleNumbers(rule).map(({ name }) => name)
   const written = numbers.reduce((text, [path, typed]) => {
     const name = set.find((name) => pathOf(name) === path)
     const { value, said } = readAllowed(String(typed), {})
-    if (name !== undefined && value !== null) return withNumber(text, name, String(value))
+    if (name !== undefined && value !== null) return setRuleNumber(text, name, String(value))
     const allowed =
       set.length > 0
         ? set.map(pathOf).join(', ')

@@ -2,7 +2,7 @@ import { Command, Option } from 'commander'
 import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
 import { offering } from '../../../cli/flags/flag-values.ts'
 import { ConfigError } from '../../../engine/index.ts'
-import { flagOf } from '../../../library/index.ts'
+import { getFieldFlag } from '../../../library/index.ts'
 import {
   type Curve,
   curvesOf,
@@ -85,11 +85,11 @@ function experimentOf(texts: ExperimentText): Experiment {
   const { experiment, issues } = checkExperiment(texts)
   for (const field of experiment ? experimentFields : []) {
     const note = experimentNote(field, texts[field])
-    if (note) process.stderr.write(`${flagOf({ path: field })}: ${note}\n`)
+    if (note) process.stderr.write(`${getFieldFlag({ path: field })}: ${note}\n`)
   }
   if (experiment) return experiment
   throw new ConfigError(
-    issues.map(({ field, message }) => ({ field: flagOf({ path: field }), message })),
+    issues.map(({ field, message }) => ({ field: getFieldFlag({ path: field }), message })),
   )
 }
 

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { PbfWriter } from 'pbf'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { resolveConfig, toStoredConfig } from '../../../engine/index.ts'
-import { withNotes, withSettings } from '../../../library/api/settings.ts'
-import { repetitionOf, sweepOf } from '../../../library/index.ts'
+import { planWithSettings, resolveWithNotes } from '../../../library/api/settings.ts'
+import { buildRepeatCommand, formatRepeatSweep } from '../../../library/index.ts'
 import { exporterCommand } from './exporter.ts'
 import { importedBy, readOnnx } from './read-onnx.ts'
 
@@ -116,18 +116,20 @@ it('reads external data beside the file, and nowhere else', async () => {
 
 it('the library takes the bytes of the file, and begins with the weights that the command line does', async () => {
   const imported = await readOnnx(vit, 'imagenet')
-  const { config, saved, notes } = await withSettings(
+  const { config, saved, notes } = await planWithSettings(
     { model: await readFile(vit), normalization: 'imagenet', workers: 2 },
-    withNotes,
+    resolveWithNotes,
   )
   expect(saved?.map(({ start }) => start)).toEqual(
     new Array(2).fill(imported.startOf(config).weights),
   )
   expect(notes.join()).toMatch(/mean 0.485, 0.456, 0.406/)
-  await expect(withSettings({ model: 'm.onnx' }, withNotes)).rejects.toThrow(
+  await expect(planWithSettings({ model: 'm.onnx' }, resolveWithNotes)).rejects.toThrow(
     /the bytes of that file/,
   )
-  await expect(withSettings({ model: new Uint8Array(9) }, withNotes)).rejects.toMatchObject({
+  await expect(
+    planWithSettings({ model: new Uint8Array(9) }, resolveWithNotes),
+  ).rejects.toMatchObject({
     issues: [{ field: 'model' }],
   })
 })
@@ -135,11 +137,11 @@ it('the library takes the bytes of the file, and begins with the weights that th
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
   const { settings, found } = await readOnnx(vit, '0.5/0.25')
   const { config } = resolveConfig(settings, { found })
-  expect(repetitionOf({ config })).toEqual({
+  expect(buildRepeatCommand({ config })).toEqual({
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
     note: expect.stringContaining('path of its file'),
   })
-  expect(sweepOf({ config })).toMatch(
+  expect(formatRepeatSweep({ config })).toMatch(
     /^ {2}model: vit.good.onnx$.*^ {2}normalization: "0.5\/0.25"$/ms,
   )
 })

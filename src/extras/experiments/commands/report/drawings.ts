@@ -1,6 +1,6 @@
 /* What a report draws besides curves: the comparisons that decide a claim. */
 
-import { niceTicks, placeOn } from '../../../../library/index.ts'
+import { chooseAxisTicks, toAxisFraction } from '../../../../library/index.ts'
 import { boxOf, type Drawing, lineOf, textAt } from '../../figures/drawing.ts'
 import { figureWidths, lookOf } from '../../figures/figure.ts'
 import { publishedPoints } from '../paper/text.ts'
@@ -25,11 +25,11 @@ export function drawDifferences(compared: readonly Compared[]): Drawing {
   const [min, max] = [Math.min(...ends), Math.max(...ends)]
   // A range without an end must be seen to go on beyond all values.
   const margin = (max - min) / 20 || 1
-  const { domain, ticks } = niceTicks(
+  const { domain, ticks } = chooseAxisTicks(
     { min: min - margin, max: max + margin },
     { log: false, count: 10 },
   )
-  const x = (points: number) => EDGE + placeOn(domain, false, points) * (WIDTH - 2 * EDGE)
+  const x = (points: number) => EDGE + toAxisFraction(domain, false, points) * (WIDTH - 2 * EDGE)
   const bottom = compared.length * ROW + 6
   const axis = ticks.flatMap((tick) => [
     lineOf(tick === 0 ? '#777777' : '#e4e4e4', 0.7, [x(tick), 6], [x(tick), bottom]),

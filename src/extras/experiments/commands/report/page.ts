@@ -1,9 +1,9 @@
 import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
 import {
-  activeFields,
-  fieldValue,
-  markdownTable,
-  scriptDefault,
+  formatMarkdownTable,
+  getFieldValue,
+  getScriptDefault,
+  listActiveFields,
   toDraft,
 } from '../../../../library/index.ts'
 import { svgOf } from '../../figures/drawing.ts'
@@ -162,7 +162,7 @@ function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[
   })
   return [
     '## Benchmarks',
-    markdownTable(['benchmark', ...besideHeader, 'seeds'], rows),
+    formatMarkdownTable(['benchmark', ...besideHeader, 'seeds'], rows),
     ...notes,
   ].join('\n\n')
 }
@@ -180,7 +180,7 @@ function claimsText(sections: readonly Section[]): string {
     const share = all.length > 1 ? `: ${holding.length} of ${all.length} comparisons hold` : ''
     return [title, claim?.says ?? '', `**${verdictText(verdict, claim)}**${share}`]
   })
-  return `## Claims of the papers\n\n${markdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
+  return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
 }
 
 /** Marks accuracies of workers that have trained alone since their last exchange. */
@@ -210,7 +210,7 @@ function sectionText(
     ...(claim && compared.length > 0
       ? [
           ...(rows ? [`${claim.says}.`] : []),
-          markdownTable(
+          formatMarkdownTable(
             ['comparison', 'verdict', 'difference, points', 'seeds', 'published'],
             comparisons,
           ),
@@ -218,7 +218,7 @@ function sectionText(
         ]
       : []),
     ...(curves ? [`![${curves.figure.title}](${figuresFolder}/${name}.svg)`, curves.caption] : []),
-    ...(rows ? [markdownTable(header, cells)] : []),
+    ...(rows ? [formatMarkdownTable(header, cells)] : []),
     ...(cells.flat().some((cell) => cell.endsWith(ALONE)) ? [ALONE_EXPLANATION] : []),
     ...(configs.size > 0
       ? [`All runs: ${commonText([...configs.values()], settingNames(table))}.`]
@@ -236,7 +236,7 @@ function tabulateSpeedups(speedups: readonly MeasuredSpeedup[]): string {
     String(measured.misses),
   ])
   const header = ['runs', 'verdict', 'speedup', 'target loss', 'seeds', 'seeds that miss it']
-  return markdownTable(header, rows)
+  return formatMarkdownTable(header, rows)
 }
 
 function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [string[], string[][]] {
@@ -304,17 +304,19 @@ function chosenText(
 /** The settings that all runs share, except those with their default value. */
 function commonText(configs: readonly RunConfig[], varied: readonly string[]): string {
   const drafts = configs.map(toDraft)
-  return activeFields(drafts[0])
+  return listActiveFields(drafts[0])
     .map((field) => ({
       field,
       name: field.path.replace(/\.id$/, ''),
-      value: fieldValue(drafts[0], field),
+      value: getFieldValue(drafts[0], field),
     }))
     .filter(
       ({ field, name, value }) =>
-        !varied.includes(name) && name !== 'seed' && String(value) !== String(scriptDefault(field)),
+        !varied.includes(name) &&
+        name !== 'seed' &&
+        String(value) !== String(getScriptDefault(field)),
     )
-    .filter(({ field, value }) => drafts.every((draft) => fieldValue(draft, field) === value))
+    .filter(({ field, value }) => drafts.every((draft) => getFieldValue(draft, field) === value))
     .map(({ name, value }) => `${name} ${settingText(value)}`)
     .join(', ')
 }

@@ -12,7 +12,7 @@ import {
   type RunConfig,
   resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
-import { asFlag, chosenIn, type Draft } from '../../../../library/index.ts'
+import { type Draft, parseDraftChoices, toFlag } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { deal } from '../../../own-data/pipeline/deal.ts'
 import { leavesModelOpen, prepare, type Source } from '../../../own-data/pipeline/prepare.ts'
@@ -51,7 +51,7 @@ export async function withUserData(
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const inFile = (flag: string) =>
-      Object.entries(placesOfWords).find(([word]) => asFlag(word) === flag)?.[1] ??
+      Object.entries(placesOfWords).find(([word]) => toFlag(word) === flag)?.[1] ??
       `${sweep.name}: base.${flag.slice(2)}`
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({ field: inFile(field), message })),
@@ -67,9 +67,9 @@ export async function withUserData(
   const isModelFixed = [
     ...sweep.base,
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
-  ].some(({ draft }) => !leavesModelOpen(chosenIn(draft)))
+  ].some(({ draft }) => !leavesModelOpen(parseDraftChoices(draft)))
   const chosen = {
-    ...chosenIn({ ...division, ...(pipelineVersion && { pipelineVersion }) }),
+    ...parseDraftChoices({ ...division, ...(pipelineVersion && { pipelineVersion }) }),
     mirroring: first.mirroring,
     augment: first.augment,
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),

@@ -11,14 +11,14 @@ import {
   userDataOf,
 } from '../../../../engine/index.ts'
 import {
-  askedFields,
   type FieldSpec,
   findMinimalDraft,
+  formatSweepFile,
+  listShownFields,
+  removeDraftFields,
+  replaceGraphWithOnnxFile,
   resolveDraft,
-  sweepText,
   toDraft,
-  withOnnxFile,
-  without,
 } from '../../../../library/index.ts'
 import { openedAs } from '../../../models/page/imported-model.ts'
 import type { ControlId } from '../../sweep/controls.ts'
@@ -51,7 +51,7 @@ export function sweepTextOf(
     config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0
       ? { ...config, evaluateAveraged: 'always' }
       : config
-  const all = without(
+  const all = removeDraftFields(
     findMinimalDraft(drawn, { frontEnd: 'sweep' }),
     'seed',
     ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []),
@@ -68,8 +68,8 @@ export function sweepTextOf(
       !controls.includes('iid') &&
       !resolved.some((one) => isSettingKept(one, other)),
   )
-  return sweepText(
-    withOnnxFile(without(base, ...idle), { config }),
+  return formatSweepFile(
+    replaceGraphWithOnnxFile(removeDraftFields(base, ...idle), { config }),
     { [path]: values, seed: Array.from({ length: seeds }, (_, i) => (config.seed + i) % 2 ** 32) },
     controls,
   )
@@ -113,7 +113,7 @@ export const tabsOf = ({ rows }: SweepPlan): number => rows[0].choices[0].trial.
 /** The settings that can be varied, the usual ones first. */
 export function variableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
   const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
-  return askedFields(toDraft(config), simulated)
+  return listShownFields(toDraft(config), simulated)
     .filter(
       ({ path, kind }) =>
         !['seed', 'links', isImported(config) && 'model'].includes(path) &&

@@ -5,8 +5,8 @@ import { CopyButton } from '../../../../app/api/widgets.ts'
 import { readSettingsResponse } from '../../../../cluster/index.ts'
 import type { RunConfig } from '../../../../engine/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
-import { commandOf, repetitionOf } from '../../../../library/index.ts'
-import { SETTINGS_FILE } from '../../../../p2p/index.ts'
+import { buildRepeatCommand, formatRepeatCommand } from '../../../../library/index.ts'
+import { LAB_SETTINGS_FILE } from '../../../../p2p/index.ts'
 import type { Method } from '../../figures/methods.ts'
 import { resultTexts as texts } from './texts.ts'
 
@@ -14,7 +14,9 @@ import { resultTexts as texts } from './texts.ts'
 export function CopyCommand({ method: { name, config } }: { method: Method }) {
   const start = useLabCommand()
   return (
-    <CopyButton value={() => (config ? commandOf(repetitionOf({ config }), start) : '')}>
+    <CopyButton
+      value={() => (config ? formatRepeatCommand(buildRepeatCommand({ config }), start) : '')}
+    >
       {({ copied, copy }) => (
         <Tooltip
           label={
@@ -51,8 +53,8 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
  * while a tooltip is open.
  */
 function Hint({ config, start }: { config: RunConfig; start?: string }) {
-  const repetition = repetitionOf({ config })
-  return repetition.note ?? commandOf(repetition, start)
+  const repetition = buildRepeatCommand({ config })
+  return repetition.note ?? formatRepeatCommand(repetition, start)
 }
 
 let asked: Promise<string | undefined> | undefined
@@ -64,7 +66,7 @@ let asked: Promise<string | undefined> | undefined
 export function useLabCommand(): string | undefined {
   const [command, setCommand] = useState<string>()
   useEffect(() => {
-    asked ??= fetch(SETTINGS_FILE)
+    asked ??= fetch(LAB_SETTINGS_FILE)
       .then(readSettingsResponse)
       .then(({ settings }) => settings.command)
       // Without a server, the page belongs to a checkout.

@@ -3,7 +3,7 @@ import { useElementSize } from '@mantine/hooks'
 import { useId, useState } from 'react'
 import { formatPlace } from '../../../../app/api/base.ts'
 import { Card, Choice, Marks, workerColor } from '../../../../app/api/widgets.ts'
-import { niceTicks } from '../../../../library/index.ts'
+import { chooseAxisTicks } from '../../../../library/index.ts'
 import { quadraticMethodIds, quadraticMethods } from '../experiment.ts'
 import { optimum, type QuadraticProblem } from '../problem.ts'
 import {
@@ -213,7 +213,7 @@ function Landmark({ frame, at, label, kind, width }: LandmarkProps) {
 
 function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
   const inside = ([low, high]: [number, number], count: number) => {
-    const { ticks } = niceTicks({ min: low, max: high }, { log: false, count })
+    const { ticks } = chooseAxisTicks({ min: low, max: high }, { log: false, count })
     return ticks.filter((tick) => tick >= low && tick <= high)
   }
   const place = (x: number, y: number): Point => frame.place([x, y])

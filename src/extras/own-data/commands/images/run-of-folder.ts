@@ -25,7 +25,7 @@ import {
   toOwnImageSettings,
   usesLegacyPipeline,
 } from '../../../../engine/index.ts'
-import { numberIn } from '../../../../library/index.ts'
+import { parseFieldNumber } from '../../../../library/index.ts'
 import { cutOffLine, type LeftOut, leftOutLines } from '../../images/image-folder.ts'
 import type { Pool } from '../../pipeline/deal.ts'
 import { type GivenSplit, givenSplitOf, USE } from '../../pipeline/given-split.ts'
@@ -169,7 +169,7 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 
 /** With owners, there are as many workers as these unless the user wants fewer. */
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
-  (wanted === undefined ? null : numberIn('workers', String(wanted))) ??
+  (wanted === undefined ? null : parseFieldNumber('workers', String(wanted))) ??
   (owners && Math.min(owners.length, MAX_WORKERS))
 
 async function readFolder(

@@ -15,7 +15,7 @@ import {
   splitNames,
   type TableLayout,
 } from '../../../../engine/index.ts'
-import { asFlag } from '../../../../library/index.ts'
+import { toFlag } from '../../../../library/index.ts'
 import { type ColumnChoice, likelyLabel } from '../../tables/fit.ts'
 import { outlineOf } from '../../tables/outline.ts'
 import type { ReadOptions } from '../../tables/read/index.ts'
@@ -108,7 +108,7 @@ export function refuseTableFlags(
   if (given.length > 0)
     throw new ConfigError(
       given.map((word) => ({
-        field: asFlag(word),
+        field: toFlag(word),
         message: `got ${quoteValue(flags[word])}; ${allowed}`,
       })),
     )
@@ -136,7 +136,7 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
     .map(({ name }) => shortName(name))
   const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
   const refuse = (word: keyof TableWords, message: string) =>
-    new ConfigError([{ field: asFlag(word), message }])
+    new ConfigError([{ field: toFlag(word), message }])
   const column = (word: keyof TableWords, typed: string) => {
     const found = find(typed)
     if (!found)

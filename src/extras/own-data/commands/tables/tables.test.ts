@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { simulateCommand } from '../../../../cli/commands/simulate.ts'
 import type { Earlier } from '../../../../cli/extras.ts'
 import { buildTableRecipe, parseRunConfig, parseTableLayout } from '../../../../engine/index.ts'
-import { repetitionOf, sweepOf } from '../../../../library/index.ts'
+import { buildRepeatCommand, formatRepeatSweep } from '../../../../library/index.ts'
 import { commandExtras } from '../../../commands.ts'
 import { withUserData } from '../../../experiments/commands/sweep/of-user-data.ts'
 import { keysIn, planOfSweep } from '../../../experiments/sweep/plan.ts'
@@ -135,7 +135,7 @@ describe('a run that is repeated', () => {
     'follows from the command and the sweep that the dashboard shows, with %j',
     async (more) => {
       const { config, shards } = await planned('hospitals', { ...flags, ...more })
-      const { words } = repetitionOf({ config }, { evaluations: true })
+      const { words } = buildRepeatCommand({ config }, { evaluations: true })
       const command = simulateCommand(commandExtras)
       command.parseOptions(words.slice(1))
       const { dataset, ...shown } = command.opts()
@@ -143,7 +143,7 @@ describe('a run that is repeated', () => {
       expect(await planned(own.join(','), shown)).toMatchObject({ config, shards })
 
       const sweep = await withUserData(
-        readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')),
+        readSweep('s.yaml', formatRepeatSweep({ config }).replace('PATH', 'hospitals')),
       )
       const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
       expect([last, (await sweep.data?.dealtFor(last))?.shards]).toEqual([config, shards])
