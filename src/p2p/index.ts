@@ -1,8 +1,8 @@
 export {
-  connectionOf,
   connectionParameters,
   DEFAULT_ROOM,
-  readRoomPlace,
+  readRoomFromFragment,
+  resolveConnection,
 } from './connection/connection.ts'
 export {
   type DirectLink,
@@ -10,24 +10,28 @@ export {
   type SwitchboardHello,
   type SwitchboardLink,
 } from './connection/direct-links.ts'
-export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
+export { ICE_SERVER_SYNTAX, parseIceServer, renewIceServers } from './connection/ice.ts'
 export {
+  LAB_SETTINGS_FILE,
   type LabSettings,
   LOCAL_STUN_HEADER,
-  readSettings,
-  SETTINGS_FILE,
+  parseLabSettings,
 } from './connection/lab-settings.ts'
-export { LOOPBACK, mendedLink, withoutTail } from './connection/mended-link.ts'
+export {
+  LOOPBACK_HOST_PATTERN,
+  removeTrailingPunctuation,
+  repairLink,
+} from './connection/repair-link.ts'
 export {
   ANNOUNCE_EVERY_MS,
-  announce,
-  type Company,
-  codeLetters,
-  codeSyllables,
-  isCode,
-  isSomebodysHome,
+  isHomeRoom,
+  isRoomCode,
   type Presence,
+  postPresence,
   presenceSchema,
+  roomCodeLetters,
+  roomCodeSyllables,
+  type SuggestedRoom,
   VISITORS_PATH,
 } from './connection/visitors.ts'
 export { Exchange } from './exchange/exchange.ts'

@@ -5,9 +5,9 @@ import { gather } from '../../../src/p2p/exchange/gather.ts'
 import { Guard } from '../../../src/p2p/exchange/guard.ts'
 import { addressToEach, type Phase, type Round } from '../../../src/p2p/exchange/round.ts'
 import type { LinkModel } from '../../../src/p2p/index.ts'
-import { type Arrival, SimulatedPeer } from '../../../src/p2p/memory/simulated-time.ts'
-import { framingBytes } from '../../../src/p2p/wire/chunks.ts'
-import { type FrameArray, frameLength } from '../../../src/p2p/wire/frame.ts'
+import { type SimulatedArrival, SimulatedPeer } from '../../../src/p2p/memory/simulated-time.ts'
+import { countChunkHeaderBytes } from '../../../src/p2p/wire/chunks.ts'
+import { computeFrameBytes, type FrameArray } from '../../../src/p2p/wire/frame.ts'
 
 /**
  * How vectors travel in a round: to each worker's neighbors, or as in one of the ways to average.
@@ -51,7 +51,7 @@ export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
   const workers = Array.from({ length: size }, (_, rank) => ({
     clocks: networks.map((links) => new SimulatedPeer(String(rank), () => links, 0)),
     sentBytes: 0,
-    arrivals: networks.map((): Arrival[] => []),
+    arrivals: networks.map((): SimulatedArrival[] => []),
     arrivedBytes: 0,
   }))
   const advance = (rank: number, seconds: number) => {
@@ -62,13 +62,15 @@ export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
   const pass = (phases: readonly Phase[]) => {
     for (const [rank, { send }] of phases.entries()) {
       const sender = workers[rank]
-      const lengths = new Map([...new Set(send.values())].map((own) => [own, frameLength(own)]))
+      const lengths = new Map(
+        [...new Set(send.values())].map((own) => [own, computeFrameBytes(own)]),
+      )
       for (const length of lengths.values()) advance(rank, codingSecondsPerByte.made * length)
       // The outbox also sends to the next rank first.
       const after = (other: number) => (other - rank + size) % size
       for (const [to, own] of [...send].sort(([a], [b]) => after(a) - after(b))) {
         const length = lengths.get(own) ?? 0
-        const bytes = length + framingBytes(length)
+        const bytes = length + countChunkHeaderBytes(length)
         sender.sentBytes += bytes
         sender.clocks.forEach((clock, i) => {
           workers[to].arrivals[i].push(clock.send(String(to), bytes))

@@ -1,4 +1,4 @@
-import { mendedLink } from '../../p2p/index.ts'
+import { repairLink } from '../../p2p/index.ts'
 
-/** The parameters of this page's address, without what other programs have added to the link. */
-export const readPageQuery = (): URLSearchParams => mendedLink(new URL(location.href)).searchParams
+/** Returns the query of this page's URL, without what other programs have added to the link. */
+export const readPageQuery = (): URLSearchParams => repairLink(new URL(location.href)).searchParams

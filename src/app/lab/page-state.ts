@@ -1,16 +1,16 @@
 import type { Faults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../library/index.ts'
-import type { Company } from '../../p2p/index.ts'
+import type { SuggestedRoom } from '../../p2p/index.ts'
 import type { PaperId } from '../base/papers.ts'
 import type {
+  ConnectivityView,
   LinkBytes,
   LogEntry,
-  Meeting,
   Notice,
-  ReachView,
   ShownRoom,
   ShownRun,
+  SignalingInfo,
   ViewName,
 } from '../base/state.ts'
 import type { XAxis } from '../record/charts/rows.ts'
@@ -41,7 +41,7 @@ export interface PageState {
   /** bytes over this tab's own links, refreshed once a second */
   links: LinkBytes[]
   /** how this tab reaches others, refreshed every few seconds */
-  reach: ReachView
+  reach: ConnectivityView
   /** “Why can’t we connect?” is on screen */
   asksWhy: boolean
   run: ShownRun | null
@@ -68,9 +68,9 @@ export interface PageState {
   /** number of cores that its run computes on; null before the first run */
   coresInUse: number | null
   /** how other tabs and devices can reach this room */
-  meeting: Meeting
+  meeting: SignalingInfo
   /** other people on this server, whose room this tab could join */
-  company: Company | null
+  company: SuggestedRoom | null
   /** the faults that are injected into this tab's worker */
   faults: Faults
   /** null outside of lessons */

@@ -1,5 +1,5 @@
 import type { Draft } from '../../library/index.ts'
-import { mendedLink } from '../../p2p/index.ts'
+import { repairLink } from '../../p2p/index.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import type { ScreenName } from '../lab/page-state.ts'
@@ -95,7 +95,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     const address = new URL(location.href)
     const { draft, simulated, lesson, ...asked } = parseUrl(address)
     const { room: here, meeting } = useLab.getState()
-    const there = resolveRoom(mendedLink(address), asked, meeting.through === null)
+    const there = resolveRoom(repairLink(address), asked, meeting.through === null)
     // Browsers load nothing if only the fragment has changed, as with a link to another room.
     if (there.room !== here.name || there.secret !== here.secret) return location.reload()
     const entryScreen = (history.state as EntryState | null)?.screen ?? 'dashboard'

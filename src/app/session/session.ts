@@ -1,18 +1,23 @@
 import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
-  connectionOf,
   createPeerjsSignaling,
   DEFAULT_ROOM,
+  isHomeRoom,
   isRoomOccupied,
-  isSomebodysHome,
-  mendedLink,
   offlineSignaling,
   type Room,
   renewIceServers,
+  repairLink,
+  resolveConnection,
 } from '../../p2p/index.ts'
-import { endTransactionsWithPage } from '../base/database.ts'
+import { abortTransactionsOnPageHide } from '../base/database.ts'
 import { isActive } from '../base/state.ts'
-import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base/storage.ts'
+import {
+  canStoreData,
+  describeStorageError,
+  tabStorage,
+  watchFullStorage,
+} from '../base/storage.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { createActions } from '../lab/actions.ts'
 import type { Session } from '../lab/extras.ts'
@@ -50,13 +55,13 @@ import { loadSettings } from './settings.ts'
  * once per page.
  */
 export async function startSession(inRoom: readonly RoomExtra[]): Promise<Session> {
-  const address = mendedLink(new URL(location.href))
+  const address = repairLink(new URL(location.href))
   // So that a copy of the address is whole again.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
   const { place, inAddress, isAnnounced, ofServer, options, iceServers } = await findRoom(address)
-  endTransactionsWithPage()
+  abortTransactionsOnPageHide()
   narrate()
-  if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
+  if (!canStoreData()) addToLog('warning', pageTexts.storageBlocked)
   tellFullStorage()
   storeRunsAutomatically()
   for (const extra of useLab.getState().extras) extra.beforeRoom?.()
@@ -88,7 +93,7 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
       reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } },
     }))
   renewIceServers(
-    async () => connectionOf(address, await loadSettings(address)).iceServers,
+    async () => resolveConnection(address, await loadSettings(address)).iceServers,
     room,
     iceServers,
   )
@@ -145,13 +150,13 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
  */
 async function findRoom(address: URL) {
   const settings = await loadSettings(address)
-  const { server, own, iceServers, problems } = connectionOf(address, settings)
+  const { server, own, iceServers, problems } = resolveConnection(address, settings)
   const { draft, simulated, lesson, ...requested } = parseUrl(address)
   const { room: name, secret, isHome } = resolveRoom(address, requested, own)
   const place = { name, secret, isHome }
   // A copy of the plain address invites nobody. Browsers that store nothing find their home again
   // only by the address.
-  const inAddress = { room: isHome && own && keepsData() ? '' : name, secret }
+  const inAddress = { room: isHome && own && canStoreData() ? '' : name, secret }
   if (isHome && inAddress.room) writeRoom(address, inAddress)
   const meeting = {
     through: own ? null : server.host,
@@ -178,7 +183,7 @@ async function findRoom(address: URL) {
       : offlineSignaling,
     storage: tabStorage,
   }
-  const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isSomebodysHome(name)
+  const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isHomeRoom(name)
   return { place, inAddress, isAnnounced, ofServer, options, iceServers }
 }
 
@@ -204,9 +209,9 @@ function startWorker(tabOf: () => Tab): PageWorker {
       if (replaced) tellSettings()
     },
     onSilence: () =>
-      addToLog('warning', pageTexts.workerSilent, {
-        label: pageTexts.restartWorker,
-        go: worker.restart,
+      addToLog('warning', pageTexts.threadUnresponsive, {
+        label: pageTexts.restartThread,
+        onClick: worker.restart,
       }),
   })
   useLab.subscribe(
@@ -220,7 +225,7 @@ function startWorker(tabOf: () => Tab): PageWorker {
 function tellFullStorage(): void {
   watchFullStorage(async (error) => {
     watchFullStorage(() => {})
-    addToLog('warning', pageTexts.notStored(pageTexts.small, await storageProblem(error)))
+    addToLog('warning', pageTexts.notStored(pageTexts.small, await describeStorageError(error)))
   })
 }
 
@@ -242,7 +247,7 @@ function takeEvent(event: WorkerEvent, tab: Tab): void {
  * start there.
  */
 function openSwitchboard(): MessagePort | null {
-  if (typeof SharedWorker !== 'function' || !keepsData()) return null
+  if (typeof SharedWorker !== 'function' || !canStoreData()) return null
   return new SharedWorker(new URL('../lab/threads/switchboard.ts', import.meta.url), {
     type: 'module',
   }).port

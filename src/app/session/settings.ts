@@ -1,6 +1,6 @@
 import { readSettingsResponse } from '../../cluster/index.ts'
 import { logIgnored } from '../../engine/index.ts'
-import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
+import { LAB_SETTINGS_FILE, type LabSettings } from '../../p2p/index.ts'
 import { addToLog } from '../lab/store.ts'
 
 /**
@@ -17,7 +17,7 @@ export async function loadSettings(page: URL): Promise<LabSettings> {
   try {
     const request = { cache: 'no-cache', signal: AbortSignal.timeout(LIMIT_MS) } as const
     const { settings, problem } = await readSettingsResponse(
-      await fetch(new URL(SETTINGS_FILE, page), request),
+      await fetch(new URL(LAB_SETTINGS_FILE, page), request),
     )
     if (problem) addToLog('error', problem)
     return settings

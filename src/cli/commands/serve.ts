@@ -1,13 +1,18 @@
+/*
+ * `lab serve` serves the lab's pages, its data sets, and the signaling through which tabs find each
+ * other for WebRTC. `npm start` runs it too.
+ */
+
 import { Command, InvalidArgumentError } from 'commander'
 import { cifarFormats } from '../../engine/index.ts'
-import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
+import { ICE_SERVER_SYNTAX, parseIceServer } from '../../p2p/index.ts'
 import { AliasedOption } from '../flags/aliased-option.ts'
-import { parseNumber } from '../flags/flag-values.ts'
+import { createNumberParser } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
-import { shownCommand } from '../system/paths.ts'
-import { progressLine } from '../system/progress.ts'
-import { makeReady } from '../system/set-up.ts'
+import { terminalCommand } from '../system/paths.ts'
+import { createProgressLine } from '../system/progress.ts'
+import { ensurePrerequisites } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
 
@@ -21,11 +26,11 @@ interface ServeOptions {
   ice?: string[]
   allow?: string[]
   open: boolean
+  /** False with --no-backbone, whose older name is --no-photo-network. */
   photoNetwork: boolean
 }
 
-/** `lab serve`: serves the lab. `npm start` runs it too. */
-export function serveCommand(): Command {
+export function createServeCommand(): Command {
   return new Command('serve')
     .description('Serve the lab, with signaling and data sets, on one port')
     .option(
@@ -35,7 +40,7 @@ export function serveCommand(): Command {
     .option(
       '--port <number>',
       `port to listen on (default: ${DEFAULT_PORT}, or the next free one)`,
-      parsePort('--port'),
+      createPortParser('--port'),
     )
     .option(
       '--host <address>',
@@ -48,22 +53,22 @@ export function serveCommand(): Command {
     .option(
       '--relay-port <number>',
       'port of the relay, for UDP and TCP (default: 3478, or the next free one)',
-      parsePort('--relay-port'),
+      createPortParser('--relay-port'),
     )
     .option(
       '--address <name>',
       'as --lan, for devices in other networks too: the name or address by which they reach this computer',
-      parseName,
+      parseHostName,
     )
     .option(
       '--ice <server>',
-      `STUN or TURN server for tabs in other networks: ${ICE_EXPECTED}; may be repeated`,
-      collectIce,
+      `STUN or TURN server for tabs in other networks: ${ICE_SERVER_SYNTAX}; may be repeated`,
+      collectIceServer,
     )
     .option(
       '--allow <name>',
       'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signaling; may be repeated',
-      collectName,
+      collectHostName,
     )
     .addOption(
       new AliasedOption(
@@ -80,21 +85,28 @@ export function serveCommand(): Command {
 
 async function serve(options: ServeOptions): Promise<void> {
   const { port, host, relayPort, address, ice = [], allow = [], open } = options
-  const relayed = options.relay || relayPort !== undefined
-  const lan = options.lan || relayed || address !== undefined
+  const usesRelay = options.relay || relayPort !== undefined
+  const servesLan = options.lan || usesRelay || address !== undefined
   const ports = { port: port ?? DEFAULT_PORT, extraPorts: port === undefined ? 50 : 0 }
-  await makeReady({ build: true })
+  await ensurePrerequisites({ build: true })
   // These modules are slow to load, and other commands do not need them.
-  const { announcement, lanAddresses, openLan, ownNames } = await import('../lan/index.ts')
-  const { keptRoomSecret, startServer } = await import('../server/server.ts')
-  const network = lan ? await openLan(host, undefined, undefined, address) : null
-  const relay = network && relayed ? await openRelay(network.addresses, relayPort) : undefined
+  const {
+    formatLanAnnouncement: announcement,
+    listLanAddresses: lanAddresses,
+    prepareLan: openLan,
+    listOwnHostNames: ownNames,
+  } = await import('../lan/index.ts')
+  const { loadOrCreateRoomSecret: keptRoomSecret, startServer } = await import(
+    '../server/server.ts'
+  )
+  const network = servesLan ? await openLan(host, undefined, undefined, address) : null
+  const relay = network && usesRelay ? await openRelay(network.addresses, relayPort) : undefined
   const server = await startServer({
     ...ports,
     ice,
     roomSecret: await keptRoomSecret(),
     relay,
-    photos: options.photoNetwork,
+    offersBackbone: options.photoNetwork,
     allow: [...allow, ...(network || host ? ownNames() : []), ...(address ? [address] : [])],
     ...(network
       ? {
@@ -108,41 +120,43 @@ async function serve(options: ServeOptions): Promise<void> {
     throw error
   })
   // On this computer http is a secure context too, and browsers do not warn about the certificate.
-  const here = network && isOpen(network.host) ? `http://127.0.0.1:${server.port}/` : server.url
+  const localUrl =
+    network && isAllInterfaces(network.host) ? `http://127.0.0.1:${server.port}/` : server.url
   if (network) {
     const { addresses, certificate } = network
-    const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.urlAt)
+    const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.getUrlForHost)
     process.stdout.write(
       announcement({
         urls,
-        here,
+        localUrl,
         certificate,
         relayPort: relay?.port,
-        colors: process.stdout.isTTY,
+        hasColors: process.stdout.isTTY,
       }),
     )
   } else
     process.stdout.write(
-      `Tabswarm is at ${here} (open it in several tabs; Ctrl-C stops it)\n  to let other devices in: ${shownCommand} serve --lan\n`,
+      `Tabswarm is at ${localUrl} (open it in several tabs; Ctrl-C stops it)\n  to let other devices in: ${terminalCommand} serve --lan\n`,
     )
   if (port === undefined && server.port !== DEFAULT_PORT)
     process.stdout.write(
       `  The usual port ${DEFAULT_PORT} is taken. Browsers store runs, models and checkpoints for each port, so those from ${DEFAULT_PORT} are not shown here. They return when that port is free.\n`,
     )
-  for (const address of network || !isOpen(host) ? [] : lanAddresses())
+  const plainHttpAddresses = !network && isAllInterfaces(host) ? lanAddresses() : []
+  for (const address of plainHttpAddresses)
     process.stdout.write(
-      `  other devices: ${server.urlAt(address)} (without https they train without WebGPU; --lan serves https)\n`,
+      `  other devices: ${server.getUrlForHost(address)} (without https they train without WebGPU; --lan serves https)\n`,
     )
-  const closed = new Promise<void>((resolve) => {
+  const shutdown = new Promise<void>((resolve) => {
     const close = async () => {
       await Promise.all([server.close(), relay?.close()])
       resolve()
     }
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void close())
   })
-  if (open) openBrowser(here)
+  if (open) openBrowser(localUrl)
   void prepareCifar(server)
-  await closed
+  await shutdown
 }
 
 async function openRelay(addresses: readonly string[], port: number | undefined) {
@@ -152,28 +166,32 @@ async function openRelay(addresses: readonly string[], port: number | undefined)
   )
 }
 
-async function prepareCifar({ board }: LabServer): Promise<void> {
-  const line = progressLine(cifarFormats.cifar10.title)
+/** Gets CIFAR-10 in the background, because the start page offers a run on it. */
+async function prepareCifar({ datasetManager: board }: LabServer): Promise<void> {
+  const line = createProgressLine(cifarFormats.cifar10.title)
   const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) =>
     line.update(stage, fraction, detail),
   )
-  if (state === 'ready') line.done(`ready. ${message}`)
+  if (state === 'ready') line.finish(`ready. ${message}`)
   else
-    line.tell(
+    line.print(
       `${message}\nUntil then, the start page offers the built-in images, and can try the download again.`,
     )
 }
 
-const isOpen = (host: string | undefined) => host === '0.0.0.0' || host === '::'
+const isAllInterfaces = (host: string | undefined) => host === '0.0.0.0' || host === '::'
 
-function collectIce(text: string, before: string[] = []): string[] {
-  if (!parseIceServer(text)) throw new InvalidArgumentError(`expected ${ICE_EXPECTED}.`)
-  return [...before, text]
+function collectIceServer(text: string, earlierValues: string[] = []): string[] {
+  if (!parseIceServer(text)) throw new InvalidArgumentError(`expected ${ICE_SERVER_SYNTAX}.`)
+  return [...earlierValues, text]
 }
 
-const collectName = (text: string, before: string[] = []): string[] => [...before, parseName(text)]
+const collectHostName = (text: string, earlierValues: string[] = []): string[] => [
+  ...earlierValues,
+  parseHostName(text),
+]
 
-function parseName(text: string): string {
+function parseHostName(text: string): string {
   if (!URL.canParse(`http://${text}`) || new URL(`http://${text}`).hostname !== text)
     throw new InvalidArgumentError(
       'expected a host name in lower case, without scheme and port, such as lab.example.',
@@ -182,4 +200,5 @@ function parseName(text: string): string {
 }
 
 /** 0 stands for any free port. */
-const parsePort = (flag: string) => parseNumber(flag, { integer: true, min: 0, max: 65_535 })
+const createPortParser = (flag: string) =>
+  createNumberParser(flag, { integer: true, min: 0, max: 65_535 })

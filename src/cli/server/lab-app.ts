@@ -1,3 +1,8 @@
+/*
+ * The Express app with everything that the lab serves: WebRTC signaling, data sets and their
+ * status, and the built pages. It also refuses requests from foreign hosts and origins.
+ */
+
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isIP } from 'node:net'
 import path from 'node:path'
@@ -6,68 +11,69 @@ import compressedStatic from 'express-static-gzip'
 import { FORMER_ASSETS, placeFor } from '../../../setup/places.mjs'
 import { BACKBONE_PENDING_STATUS, BACKBONE_PROGRESS_HEADER } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
-import { type LabSettings, LOCAL_STUN_HEADER, SETTINGS_FILE } from '../../p2p/index.ts'
-import { BACKBONE } from '../datasets/backbone.ts'
-import { isPackage, ownDatasetsFolder } from '../system/paths.ts'
-import { DatasetBoard } from './dataset-board.ts'
-import { framedBy } from './headers.ts'
-import { manualRoute } from './manual.ts'
+import { LAB_SETTINGS_FILE, type LabSettings, LOCAL_STUN_HEADER } from '../../p2p/index.ts'
+import { BACKBONE_NAME } from '../datasets/backbone.ts'
+import { bundledDatasetsFolder, isPackage } from '../system/paths.ts'
+import { DatasetManager } from './dataset-manager.ts'
+import { buildSecurityHeaders } from './headers.ts'
+import { createManualRoute } from './manual.ts'
 import { mountPeerServer } from './peer-server.ts'
 import { createSettingsRoute } from './settings-route.ts'
-import { visitorRoutes } from './visitors.ts'
+import { createVisitorRoutes } from './visitors.ts'
 
 export interface LabApp {
   app: Express
-  board: DatasetBoard
+  datasetManager: DatasetManager
   close(): Promise<void>
 }
 
 export interface LabAppOptions {
-  /** folder of prepared data sets */
+  /** The folder of prepared data sets. */
   datasets: string
-  /** folder of the built lab; null where Vite serves the pages */
+  /** The folder of the built pages; null where Vite serves them. */
   built: string | null
-  /** folder with the assets of earlier builds */
+  /** The folder with the assets of earlier builds. */
   formerAssets?: string
-  /** Settings for the page that sends this request. */
+  /** Returns the settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
   /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
   allow?: readonly string[]
-  /** whether pages are offered the backbone, which is downloaded on first use; default: no */
-  photos?: boolean
-  /** what the program that has started the server answers itself */
+  /**
+   * Whether pages are offered the pretrained backbone, which is downloaded on first use. Off by
+   * default.
+   */
+  offersBackbone?: boolean
+  /** Further routes of the program that has started the server. */
   routes?: Router
 }
 
-/**
- * Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the
- * built pages.
- */
 export function createLabApp(
   server: Server,
   {
-    datasets,
-    built,
+    datasets: datasetsFolder,
+    built: builtFolder,
     formerAssets = placeFor(FORMER_ASSETS),
     settings = () => ({}),
-    allow = [],
-    photos,
+    allow: allowedHosts = [],
+    offersBackbone,
     routes,
   }: LabAppOptions,
 ): LabApp {
   const app = express()
   app.disable('x-powered-by')
-  const board = new DatasetBoard(datasets, photos)
+  const datasetManager = new DatasetManager(datasetsFolder, offersBackbone)
   app.use((request, response, next) => {
-    const refusal = refusalOf(request, allow)
+    const refusal = findRefusalReason(request, allowedHosts)
     if (refusal !== null) return void response.status(403).type('text').send(refusal)
     // Vite's development server puts inline scripts into pages, which the policy would forbid.
-    if (built !== null) response.set(framedBy(ancestorsOf(request.url, allow)))
+    if (builtFolder !== null)
+      response.set(buildSecurityHeaders(listFrameAncestors(request.url, allowedHosts)))
     next()
   })
-  // Only pages that --allow names get this far. They can load the library, and what it reads.
+  // Of other origins, only those that --allow names get this far. CORS lets them load the library
+  // and the files that it reads.
   app.use(
-    ['/library', '/datasets', `/${SETTINGS_FILE}`],
+    ['/library', '/datasets', `/${LAB_SETTINGS_FILE}`],
     ({ headers: { origin }, method }, response, next) => {
       response.vary('Origin')
       if (origin)
@@ -80,72 +86,78 @@ export function createLabApp(
       else next()
     },
   )
-  const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
-  // Takes precedence over the file of this name in the build, which is for static hosts.
+  const closePeerServer = mountPeerServer(app, server, (request) =>
+    findRefusalReason(request, allowedHosts),
+  )
+  // This route takes precedence over the file of the same name in the build, which is for static
+  // hosts.
   const settingsRoute = createSettingsRoute(settings)
   app.use(settingsRoute.router)
-  app.use(visitorRoutes())
+  app.use(createVisitorRoutes())
   if (routes) app.use(routes)
-  app.use(datasetRoutes(datasets, board))
-  // Some programs encode the # of a link, so that browsers take the room for a page.
+  app.use(createDatasetRoutes(datasetsFolder, datasetManager))
+  // Some programs encode the # of a link, so that browsers would request the room's name as a path.
   app.get(/^\/%23/, (request, response) =>
     response.redirect(request.originalUrl.replace(/^\/%23/, '/#')),
   )
-  if (built !== null) {
+  if (builtFolder !== null) {
     // Assets have a hash of their content in their name, so browsers may keep them forever. Pages
     // must be checked each time.
-    app.use('/assets', builtFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }))
-    // The handler above has set an encoding if the file was compressed in the build with which it
-    // started.
+    app.use(
+      '/assets',
+      serveCompressedFiles(path.join(builtFolder, 'assets'), { immutable: true, maxAge: '1y' }),
+    )
+    // The handler above may have set an encoding, if the file was compressed in the build with
+    // which the server started.
     const setHeaders = (response: ServerResponse) => response.removeHeader('Content-Encoding')
     app.use(
       '/assets',
       express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }),
     )
     app.use(
-      builtFiles(built, {
+      serveCompressedFiles(builtFolder, {
         setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache'),
       }),
     )
-    if (!isPackage) app.use('/manual', manualRoute())
+    if (!isPackage) app.use('/manual', createManualRoute())
     app.use(
       (request, response) =>
         void response.status(404).type('text').send(`${request.path} is not there\n`),
     )
   }
-  app.use(answerError)
+  app.use(sendErrorAsJson)
   return {
     app,
-    board,
+    datasetManager,
     async close() {
       closePeerServer()
-      await Promise.all([board.close(), settingsRoute.close()])
+      await Promise.all([datasetManager.close(), settingsRoute.close()])
     },
   }
 }
 
 /**
- * Only an embedded page, which is in no room and stores nothing, may be in a frame: of pages on
- * this computer, and of hosts that `--allow` names.
+ * Returns the origins that may show a page in a frame. Only an embedded page, which joins no room
+ * and stores nothing, may be framed: by pages on this computer, and on hosts that `--allow` names.
  */
-function ancestorsOf(url: string, allow: readonly string[]): string[] {
+function listFrameAncestors(url: string, allowedHosts: readonly string[]): string[] {
   const [, query] = /^\/(?:index\.html)?(\?[^#]*)$/.exec(url) ?? []
   if (!new URLSearchParams(query).has('embed')) return []
-  return ["'self'", ...['localhost', '127.0.0.1', ...allow].map((name) => `${name}:*`)]
+  return ["'self'", ...['localhost', '127.0.0.1', ...allowedHosts].map((name) => `${name}:*`)]
 }
 
 /**
- * Sends each file as the build has compressed it, if the browser takes that. Over plain http,
- * browsers take gzip only.
+ * Serves each file as the build has compressed it, if the browser accepts that. Over plain http,
+ * browsers accept gzip only.
  */
-function builtFiles(
+function serveCompressedFiles(
   folder: string,
   serveStatic: compressedStatic.ExpressStaticGzipOptions['serveStatic'],
 ) {
   return compressedStatic(folder, { enableBrotli: true, orderPreference: ['br'], serveStatic })
 }
 
-const answerError: ErrorRequestHandler = (
+const sendErrorAsJson: ErrorRequestHandler = (
   error: Error & { status?: number; headers?: Record<string, string> },
   _request,
   response,
@@ -165,55 +177,56 @@ const answerError: ErrorRequestHandler = (
  *   name of this lab. IP addresses are always allowed, because they cannot be rebound.
  * - Browsers let any page open a WebSocket to any host. So `Origin` must be the lab itself.
  *   Programs other than browsers send no `Origin`.
- * @param allow host names besides localhost: of this lab, and of pages elsewhere that use its
+ * @param allowedHosts host names besides localhost: of this lab, and of pages elsewhere that use its
  * signaling
  */
-function refusalOf(
+function findRefusalReason(
   { headers }: Pick<IncomingMessage, 'headers'>,
-  allow: readonly string[],
+  allowedHosts: readonly string[],
 ): string | null {
-  const host = urlOf(`http://${headers.host}`)
-  if (!host || !(isOwn(host.hostname) || allow.includes(host.hostname)))
-    return `This lab does not know itself as ${shown(headers.host)}. Open it at the address that its terminal shows, or start it with --allow ${host?.hostname ?? 'NAME'}.\n`
+  const host = parseUrl(`http://${headers.host}`)
+  if (!host || !(isLocalhostOrIp(host.hostname) || allowedHosts.includes(host.hostname)))
+    return `This lab does not know itself as ${quoteShortened(headers.host)}. Open it at the address that its terminal shows, or start it with --allow ${host?.hostname ?? 'NAME'}.\n`
   if (headers.origin === undefined) return null
-  const origin = urlOf(headers.origin)
+  const origin = parseUrl(headers.origin)
   // Both are parsed with the same scheme, because the scheme decides which port may be left out.
   if (
     origin &&
-    (origin.host === urlOf(`${origin.protocol}//${headers.host}`)?.host ||
-      allow.includes(origin.hostname))
+    (origin.host === parseUrl(`${origin.protocol}//${headers.host}`)?.host ||
+      allowedHosts.includes(origin.hostname))
   )
     return null
-  return `Pages of ${shown(headers.origin)} may not use this lab. If they should, start it with --allow ${origin?.hostname || 'NAME'}.\n`
+  return `Pages of ${quoteShortened(headers.origin)} may not use this lab. If they should, start it with --allow ${origin?.hostname || 'NAME'}.\n`
 }
 
-const isOwn = (name: string) =>
+const isLocalhostOrIp = (name: string) =>
   name === 'localhost' || name.endsWith('.localhost') || isIP(name.replace(/^\[|\]$/g, '')) !== 0
 
-const urlOf = (text: string) => (URL.canParse(text) ? new URL(text) : null)
+const parseUrl = (text: string) => (URL.canParse(text) ? new URL(text) : null)
 
-const shown = (text = 'nothing') => JSON.stringify(text.slice(0, 100))
+const quoteShortened = (text = 'nothing') => JSON.stringify(text.slice(0, 100))
 
 /**
  * `GET /api/datasets` (DatasetStatuses), `POST /api/datasets/<name>`, and `/datasets/<name>/<file>`
  * with HTTP ranges.
  */
-function datasetRoutes(root: string, board: DatasetBoard): Router {
+function createDatasetRoutes(root: string, datasetManager: DatasetManager): Router {
   const router = Router()
   router.get('/api/datasets', async (_request, response) => {
-    response.set('Cache-Control', 'no-store').json(await board.statuses())
+    response.set('Cache-Control', 'no-store').json(await datasetManager.listStatuses())
   })
   router.post('/api/datasets/:name', ({ params: { name } }, response) => {
-    if (!board.mayRequest(name))
+    if (!datasetManager.mayRequest(name))
       return void response
         .status(403)
-        .json({ error: `${shown(name)} cannot be requested by a page` })
-    void board.prepare(name)
+        .json({ error: `${quoteShortened(name)} cannot be requested by a page` })
+    void datasetManager.prepare(name)
     response.status(202).json({})
   })
   router.get(`/datasets/${backbone.packed.path}`, async (_request, response, next) => {
-    if ((await board.statusOf(BACKBONE)).state === 'on-demand') void board.prepare(BACKBONE)
-    const { state, fraction, message } = await board.statusOf(BACKBONE)
+    if ((await datasetManager.getStatus(BACKBONE_NAME)).state === 'on-demand')
+      void datasetManager.prepare(BACKBONE_NAME)
+    const { state, fraction, message } = await datasetManager.getStatus(BACKBONE_NAME)
     if (state === 'ready') return next()
     if (state === 'preparing') response.set(BACKBONE_PROGRESS_HEADER, String(fraction))
     response
@@ -222,18 +235,18 @@ function datasetRoutes(root: string, board: DatasetBoard): Router {
       .type('text')
       .send(message)
   })
-  // The speeches take only seconds, so the request waits for them.
+  // Preparing the data set `speeches` takes only seconds, so the request waits for it.
   router.get(`/datasets/${speeches.name}/manifest.json`, async (_request, _response, next) => {
-    await board.prepare(speeches.name)
+    await datasetManager.prepare(speeches.name)
     next()
   })
   // `no-store`, because the browser's cache would let only one tab at a time read a file.
   const setHeaders = (response: ServerResponse) => response.setHeader('Cache-Control', 'no-store')
-  const files = { index: false, dotfiles: 'ignore', redirect: false, setHeaders } as const
-  router.use('/datasets', express.static(root, files))
+  const staticOptions = { index: false, dotfiles: 'ignore', redirect: false, setHeaders } as const
+  router.use('/datasets', express.static(root, staticOptions))
   router.use(
     `/datasets/${speeches.name}`,
-    express.static(path.join(ownDatasetsFolder, speeches.name), files),
+    express.static(path.join(bundledDatasetsFolder, speeches.name), staticOptions),
   )
   router.use(['/datasets', '/api'], (request, response) => {
     response

@@ -3,33 +3,38 @@
 import type { IncomingMessage } from 'node:http'
 import { type Request, Router } from 'express'
 import { messageOf } from '../../engine/index.ts'
-import { type LabSettings, LOCAL_STUN_HEADER, LOOPBACK, SETTINGS_FILE } from '../../p2p/index.ts'
+import {
+  LAB_SETTINGS_FILE,
+  type LabSettings,
+  LOCAL_STUN_HEADER,
+  LOOPBACK_HOST_PATTERN,
+} from '../../p2p/index.ts'
 import { type StunResponder, startStunResponder } from './stun-responder.ts'
 
 /**
- * Pages of this computer also get the lab's own STUN server. It starts at their first request, so a
- * lab that does not listen on a loopback address has none.
+ * Creates the route. Pages on this computer also get the URL of the lab's own STUN server. That
+ * starts at their first request, so a lab that does not listen on a loopback address has none.
  */
 export function createSettingsRoute(findSettings: (request: IncomingMessage) => LabSettings) {
-  let starting: Promise<StunResponder | null> | undefined
-  const router = Router().get(`/${SETTINGS_FILE}`, async (request, response) => {
+  let stunPromise: Promise<StunResponder | null> | undefined
+  const router = Router().get(`/${LAB_SETTINGS_FILE}`, async (request, response) => {
     const settings = findSettings(request)
     response.set('Cache-Control', 'no-store')
     if (isFromThisComputer(request)) {
-      starting ??= startStunResponder().catch(warnOfMissingStun)
-      const stun = await starting
+      stunPromise ??= startStunResponder().catch(warnOfMissingStun)
+      const stun = await stunPromise
       if (stun) response.set(LOCAL_STUN_HEADER, stun.url)
     }
     response.json(settings)
   })
-  return { router, close: async () => (await starting)?.close() }
+  return { router, close: async () => (await stunPromise)?.close() }
 }
 
 /** A reverse proxy connects from this computer too, but for pages that are elsewhere. */
 function isFromThisComputer({ socket, hostname, headers }: Request): boolean {
   const isForwarded = 'x-forwarded-for' in headers || 'forwarded' in headers
   const isOverLoopback = /^(::1$|(::ffff:)?127\.)/.test(socket.localAddress ?? '')
-  return isOverLoopback && LOOPBACK.test(hostname) && !isForwarded
+  return isOverLoopback && LOOPBACK_HOST_PATTERN.test(hostname) && !isForwarded
 }
 
 function warnOfMissingStun(error: unknown): null {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { announce, type Presence, VISITORS_PATH } from '../../p2p/index.ts'
-import { MAX_CLIENTS } from './peer-server.ts'
+import { type Presence, postPresence, VISITORS_PATH } from '../../p2p/index.ts'
+import { MAX_SIGNALING_CLIENTS } from './peer-server.ts'
 import { startServer } from './server.ts'
 import { Visitors } from './visitors.ts'
 
@@ -19,30 +19,42 @@ const newcomer = tabOf('new', 'nenenene', 'wants no company')
 
 it('tells a newcomer of the room where most is going on, and counts people, not tabs', () => {
   const visitors = new Visitors()
-  expect(visitors.take(tabOf('ada', 'badabada', 'waiting')), 'not of its own room').toBeNull()
-  visitors.take(tabOf('ada', 'badabada', 'waiting', 'second tab'))
-  expect(visitors.take(newcomer)).toEqual({ room: 'badabada', people: 1, isTraining: false })
-  visitors.take(tabOf('ben', 'badabada', 'waiting'))
-  visitors.take(tabOf('cem', 'kemukemu', 'waiting'))
-  expect(visitors.take(newcomer)).toEqual({ room: 'badabada', people: 2, isTraining: false })
-  visitors.take(tabOf(null, 'lobby', 'training'))
-  expect(visitors.take(newcomer)).toEqual({ room: 'lobby', people: 0, isTraining: true })
+  expect(
+    visitors.recordPresence(tabOf('ada', 'badabada', 'waiting')),
+    'not of its own room',
+  ).toBeNull()
+  visitors.recordPresence(tabOf('ada', 'badabada', 'waiting', 'second tab'))
+  expect(visitors.recordPresence(newcomer)).toEqual({
+    room: 'badabada',
+    people: 1,
+    isTraining: false,
+  })
+  visitors.recordPresence(tabOf('ben', 'badabada', 'waiting'))
+  visitors.recordPresence(tabOf('cem', 'kemukemu', 'waiting'))
+  expect(visitors.recordPresence(newcomer)).toEqual({
+    room: 'badabada',
+    people: 2,
+    isTraining: false,
+  })
+  visitors.recordPresence(tabOf(null, 'lobby', 'training'))
+  expect(visitors.recordPresence(newcomer)).toEqual({ room: 'lobby', people: 0, isTraining: true })
 })
 
 it('keeps a room to itself while one of its tabs wants no company, and forgets those who leave or fall silent', () => {
   const visitors = new Visitors()
-  visitors.take(tabOf('ada', 'badabada', 'training'), 0)
-  visitors.take(tabOf('ben', 'badabada', 'wants no company'), 0)
-  expect(visitors.take(newcomer, 0)).toBeNull()
-  visitors.take(tabOf('ben', 'badabada', 'leaving'), 0)
-  expect(visitors.take(newcomer, 70_000)).toMatchObject({ people: 1 })
-  expect(visitors.take(newcomer, 100_000)).toBeNull()
+  visitors.recordPresence(tabOf('ada', 'badabada', 'training'), 0)
+  visitors.recordPresence(tabOf('ben', 'badabada', 'wants no company'), 0)
+  expect(visitors.recordPresence(newcomer, 0)).toBeNull()
+  visitors.recordPresence(tabOf('ben', 'badabada', 'leaving'), 0)
+  expect(visitors.recordPresence(newcomer, 70_000)).toMatchObject({ people: 1 })
+  expect(visitors.recordPresence(newcomer, 100_000)).toBeNull()
 })
 
 it('remembers no more tabs than the server has places', { tags: 'long' }, () => {
   const visitors = new Visitors()
-  for (let i = 0; i < 3 * MAX_CLIENTS; i++) visitors.take(tabOf(String(i), 'lobby', 'waiting'), 0)
-  expect(visitors.take(newcomer, 0)?.people).toBe(MAX_CLIENTS - 1)
+  for (let i = 0; i < 3 * MAX_SIGNALING_CLIENTS; i++)
+    visitors.recordPresence(tabOf(String(i), 'lobby', 'waiting'), 0)
+  expect(visitors.recordPresence(newcomer, 0)?.people).toBe(MAX_SIGNALING_CLIENTS - 1)
 })
 
 it('answers over http, and never names a class', async () => {
@@ -58,8 +70,8 @@ it('answers over http, and never names a class', async () => {
       400,
       { error: 'room: expected the lobby, or a code of four syllables' },
     ])
-    expect(await announce(server.url, tabOf('ada', 'badabada', 'training'))).toBeNull()
-    expect(await announce(server.url, newcomer)).toEqual({
+    expect(await postPresence(server.url, tabOf('ada', 'badabada', 'training'))).toBeNull()
+    expect(await postPresence(server.url, newcomer)).toEqual({
       room: 'badabada',
       people: 1,
       isTraining: true,

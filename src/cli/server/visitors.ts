@@ -1,27 +1,42 @@
+/*
+ * Suggests to a visitor of this server another room in which people are already present. A room is
+ * a group of tabs that train together. Tabs report their presence themselves
+ * (`p2p/connection/visitors.ts`).
+ */
+
 import express, { Router } from 'express'
-import { type Company, type Presence, presenceSchema, VISITORS_PATH } from '../../p2p/index.ts'
-import { MAX_CLIENTS } from './peer-server.ts'
+import {
+  type Presence,
+  presenceSchema,
+  type SuggestedRoom,
+  VISITORS_PATH,
+} from '../../p2p/index.ts'
+import { MAX_SIGNALING_CLIENTS } from './peer-server.ts'
 
-/** A tab that has said nothing for this long is gone. Hidden pages say something once a minute. */
-const SILENT_MS = 90_000
+/** A tab that has not reported for this long is gone. Hidden pages report once a minute. */
+const PRESENCE_TIMEOUT_MS = 90_000
 
-/** Who is on this server, as far as tabs have said so themselves (`p2p/connection/visitors.ts`). */
 export class Visitors {
-  /** by tab, in the order in which they were last heard */
-  private readonly heard = new Map<string, Presence & { atMs: number }>()
+  /** The last report of each tab, oldest first. */
+  private readonly presenceByTab = new Map<string, Presence & { atMs: number }>()
 
-  /** Takes what a tab says, and returns the liveliest other room that would welcome it. */
-  take(presence: Presence, nowMs = performance.now()): Company | null {
-    const { heard } = this
-    heard.delete(presence.tab)
-    if (presence.doing !== 'leaving') heard.set(presence.tab, { ...presence, atMs: nowMs })
-    const rooms = new Map<string, Presence[]>()
-    for (const other of heard.values()) {
-      if (nowMs - other.atMs > SILENT_MS || heard.size > MAX_CLIENTS) heard.delete(other.tab)
-      else if (!rooms.get(other.room)?.push(other)) rooms.set(other.room, [other])
+  /** Records a tab's report, and returns the most active other room that is open to newcomers. */
+  recordPresence(presence: Presence, nowMs = performance.now()): SuggestedRoom | null {
+    const { presenceByTab } = this
+    presenceByTab.delete(presence.tab)
+    if (presence.doing !== 'leaving') presenceByTab.set(presence.tab, { ...presence, atMs: nowMs })
+    const tabsByRoom = new Map<string, Presence[]>()
+    for (const report of presenceByTab.values()) {
+      if (nowMs - report.atMs > PRESENCE_TIMEOUT_MS || presenceByTab.size > MAX_SIGNALING_CLIENTS)
+        presenceByTab.delete(report.tab)
+      else {
+        const tabs = tabsByRoom.get(report.room) ?? []
+        tabs.push(report)
+        tabsByRoom.set(report.room, tabs)
+      }
     }
-    rooms.delete(presence.room)
-    const [liveliest = null] = [...rooms]
+    tabsByRoom.delete(presence.room)
+    const [mostActiveRoom = null] = [...tabsByRoom]
       .filter(([, tabs]) => tabs.every(({ doing }) => doing !== 'wants no company'))
       .map(([room, tabs]) => ({
         room,
@@ -29,14 +44,14 @@ export class Visitors {
         isTraining: tabs.some(({ doing }) => doing === 'training'),
       }))
       .sort((a, b) => Number(b.isTraining) - Number(a.isTraining) || b.people - a.people)
-    return liveliest
+    return mostActiveRoom
   }
 }
 
-export function visitorRoutes(visitors = new Visitors()): Router {
+export function createVisitorRoutes(visitors = new Visitors()): Router {
   return Router().post(`/${VISITORS_PATH}`, express.json({ limit: '1kb' }), (request, response) => {
     const { data, error } = presenceSchema.safeParse(request.body)
-    if (data) response.json(visitors.take(data))
+    if (data) response.json(visitors.recordPresence(data))
     else
       response.status(400).json({
         error: error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),

@@ -198,9 +198,9 @@ export const unpackWorker = async (file: RangeReadable): Promise<SimulatedWorker
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: RangeReadable): Promise<Checkpoint> {
-  const { readWorker: worker, steps, ...rest } = await openCheckpoint(file)
+  const { readWorker, steps, ...rest } = await openCheckpoint(file)
   const workers: SimulatedWorkerState[] = []
-  for (let rank = 0; rank < rest.config.workers; rank++) workers.push(await worker(rank))
+  for (let rank = 0; rank < rest.config.workers; rank++) workers.push(await readWorker(rank))
   return { ...rest, workers }
 }
 
@@ -266,7 +266,7 @@ export async function openCheckpoint(file: RangeReadable): Promise<OpenedCheckpo
   try {
     const { config, metricsBytes, workers, ...rest } = checkpointSchema.parse(runJson)
     const parsedConfig = readPastConfig(config)
-    const { length: workerCount } = workers
+    const workerCount = workers.length
     if (workerCount !== parsedConfig.workers)
       throw new CheckpointError(`has ${workerCount} workers for a run of ${parsedConfig.workers}`)
     return {
@@ -322,11 +322,11 @@ const viewAsBytes = (array: SavedArray) =>
   new Uint8Array(array.buffer as ArrayBuffer, array.byteOffset, array.byteLength)
 
 export function concatenateBytes(parts: Uint8Array[], length: number): Uint8Array<ArrayBuffer> {
-  const shortArrayBytes = new Uint8Array(length)
+  const result = new Uint8Array(length)
   let offset = 0
   for (const part of parts) {
-    shortArrayBytes.set(part, offset)
+    result.set(part, offset)
     offset += part.length
   }
-  return shortArrayBytes
+  return result
 }

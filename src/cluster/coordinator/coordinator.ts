@@ -269,7 +269,7 @@ export class RunCoordinator implements Run {
 
   // --- what this tab publishes about itself ---
 
-  /** The room passes what a tab `updateOwnTab`s about itself to the host, and from there to all tabs. */
+  /** The room passes what a tab says about itself to the host, and from there to all tabs. */
   updateAbout(changes: Partial<About>): void {
     this.about = { ...this.about, ...changes }
     this.room.updateOwnTab({ about: this.about })

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import type { Room } from '../../p2p/index.ts'
 import type { Forger } from '../../p2p/room/room-world.fixture.ts'
-import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
+import { createUniformRandom } from '../../p2p/wire/messages.fixture.ts'
 import { facts, freshWorld, phases } from './coordinator-world.fixture.ts'
 
 type Message = Parameters<Forger['send']>[1]
@@ -39,7 +39,7 @@ const oddities = [
 it(`survives ${MESSAGES} messages and frames from forgers`, {
   timeout: 600_000 + MESSAGES,
 }, async () => {
-  const uniform = uniformFrom(SEED)
+  const uniform = createUniformRandom(SEED)
   const pick = <T>(values: readonly T[]): T => values[Math.floor(uniform() * values.length)]
   /** Returns the value with one of its parts replaced, removed or added. */
   const spoiled = (value: unknown): unknown => {

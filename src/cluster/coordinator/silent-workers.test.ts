@@ -8,8 +8,8 @@ import {
   type Transport,
 } from '../../p2p/index.ts'
 import {
-  expectedMean,
-  expectedMix,
+  computeExpectedMean,
+  computeExpectedMix,
   InterruptedRound,
   randomVectors,
   ringMatrix,
@@ -26,8 +26,8 @@ const peers = Array.from({ length: 5 }, (_, i) => `peer-${i}`)
 const THIRD = 2
 
 const operations = {
-  average: (vectors: number[][]) => vectors.map(() => expectedMean(vectors)),
-  mix: (vectors: number[][]) => expectedMix(ringMatrix(vectors.length), vectors),
+  average: (vectors: number[][]) => vectors.map(() => computeExpectedMean(vectors)),
+  mix: (vectors: number[][]) => computeExpectedMix(ringMatrix(vectors.length), vectors),
 }
 
 /** Stands for the vector of a worker that did not reach this exchange. */

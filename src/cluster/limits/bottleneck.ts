@@ -58,7 +58,7 @@ export interface Bottleneck {
   by: 'computing' | 'links' | 'slowest'
   /** The fraction of the time that it takes. */
   share: number
-  /** Rank of the worker that causes the limit; null if it is not a single one. */
+  /** Rank of the worker that causes it; null if it is not a single one. */
   rank: number | null
   stepSeconds: number
   /** Null if no single setting saves a fifth of the time, and for runs with very many workers. */
@@ -73,7 +73,7 @@ export interface Bottleneck {
 interface Advice {
   /**
    * Beginning of a sentence, such as "With 16 local steps". Null for the advice to train without
-   * the worker that causes the limit.
+   * the worker that causes the bottleneck.
    */
   change: string | null
   /** The run's configuration with this change. */
@@ -366,6 +366,7 @@ function listSmallerModels(config: RunConfig): SettingChange[] {
 function tryChangeConfig(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
   try {
     const changedConfig = parseRunConfig({ ...config, ...input })
+    // Building the matrix throws if the topology is impossible for this number of workers.
     if (!isChanging(changedConfig.topology))
       mixingMatrix(topologyOf(changedConfig), changedConfig.workers)
     return isSameConfig(changedConfig, config) ? null : changedConfig

@@ -116,12 +116,9 @@ export function estimateSecondsLeft(
     (config.quickEvaluations
       ? STEPS_PER_QUICK_EVALUATION * countEvaluations({ ...config, steps })
       : 0)
-  return (
-    (seconds / countStepsWithEvaluations(step)) *
-    (countStepsWithEvaluations(config.steps) -
-      countStepsWithEvaluations(step) +
-      lastEvaluationSteps)
-  )
+  const doneSteps = countStepsWithEvaluations(step)
+  const remainingSteps = countStepsWithEvaluations(config.steps) - doneSteps + lastEvaluationSteps
+  return (seconds / doneSteps) * remainingSteps
 }
 
 export interface EvaluationProgress {

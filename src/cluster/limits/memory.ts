@@ -49,7 +49,7 @@ const VECTORS_PER_SUM = 5
 
 async function estimateMemory(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
-  const { countPlanBytes: plannedBytes, MAX_KERNEL_BYTES } = await loadPlanBytes()
+  const { countPlanBytes, MAX_KERNEL_BYTES } = await loadPlanBytes()
   const inputFormat = resolveInputFormat(config)
   const model = buildTrainedModel({ ...config, ...inputFormat })
   const vectorBytes = 4 * model.size
@@ -58,7 +58,7 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
   const wasmBytes =
     Math.ceil(workers / threads) * (keptVectors + 1) * vectorBytes +
     2 * vectorBytes +
-    plannedBytes(model, batchSize)
+    countPlanBytes(model, batchSize)
   const inFlightBytes = usesGlobalAverage(config) ? estimateInFlightBytes(config, vectorBytes) : 0
   const bytesPerWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluatedVectors * vectorBytes
   const clientBytes = hasClients(config) ? estimateClientBytes(config, vectorBytes) : null

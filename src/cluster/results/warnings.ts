@@ -34,8 +34,9 @@ const invariants = [
   ],
 ] as const
 
-/** A worker is stuck if its skill is below this, while the others' median is above the next. */
+/** A worker is stuck if its skill (see `computeSkill`) is below this while the others learn. */
 const MAX_STUCK_SKILL = 0.02
+/** The other workers count as learning if their median skill is above this. */
 const MIN_LEARNING_SKILL = 0.25
 /** With fewer test examples, a worker can look stuck by bad luck. */
 const MIN_EXAMPLES = 50
@@ -105,9 +106,8 @@ export function watchForWarnings(config: RunConfig): (event: MetricEvent) => str
     if (event.type !== 'evaluation') return listIndexWarnings(config, [event]).filter(markIfNew)
     lastByRank.set(event.rank, event)
     const stepEvaluations = [...lastByRank.values()].filter(({ step }) => step === event.step)
-    return (
-      stepEvaluations.length >= rosterSize ? listEvaluationWarnings(config, stepEvaluations) : []
-    ).filter(markIfNew)
+    if (stepEvaluations.length < rosterSize) return []
+    return listEvaluationWarnings(config, stepEvaluations).filter(markIfNew)
   }
 }
 

@@ -8,7 +8,7 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
+import { createUniformRandom } from '../../p2p/wire/messages.fixture.ts'
 import { createDatasetLoader } from '../datasets/dataset-loader.ts'
 import { injectDelay } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
@@ -40,7 +40,7 @@ async function runWithHiccups(
   const events: MetricEvent[] = []
   const members = await Promise.all(
     ids.map((self, rank) => {
-      const uniform = uniformFrom(1_000 * config.seed + rank)
+      const uniform = createUniformRandom(1_000 * config.seed + rank)
       const faults = () => ({
         slowMs: STEP_MS + (uniform() < HICCUP.chance ? HICCUP.ms : 0),
         lossRate: 0,

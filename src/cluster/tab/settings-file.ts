@@ -1,5 +1,5 @@
 import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
-import { LOCAL_STUN_HEADER, readSettings, SETTINGS_FILE } from '../../p2p/index.ts'
+import { LAB_SETTINGS_FILE, LOCAL_STUN_HEADER, parseLabSettings } from '../../p2p/index.ts'
 
 /**
  * Reads a web server's answer to the request for tabswarm.json, which people write with any editor.
@@ -7,13 +7,13 @@ import { LOCAL_STUN_HEADER, readSettings, SETTINGS_FILE } from '../../p2p/index.
  */
 export async function readSettingsResponse(
   response: Response,
-): Promise<ReturnType<typeof readSettings>> {
+): Promise<ReturnType<typeof parseLabSettings>> {
   // Some servers answer with a page if a file is missing.
   if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html'))
     return { settings: {}, problem: null }
   const bytes = new Uint8Array(await response.arrayBuffer())
   try {
-    const { settings, problem } = readSettings(parseJsonText(decodeText(bytes)))
+    const { settings, problem } = parseLabSettings(parseJsonText(decodeText(bytes)))
     const localStun = response.headers.get(LOCAL_STUN_HEADER)
     if (localStun) settings.ice = [...(settings.ice ?? []), localStun]
     return { settings, problem }
@@ -21,7 +21,7 @@ export async function readSettingsResponse(
     if (!(error instanceof TextError)) throw error
     return {
       settings: {},
-      problem: `${SETTINGS_FILE} beside this page cannot be used. It ${error.message}.`,
+      problem: `${LAB_SETTINGS_FILE} beside this page cannot be used. It ${error.message}.`,
     }
   }
 }

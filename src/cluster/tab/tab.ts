@@ -8,7 +8,7 @@ import {
   addBytes,
   addPayload,
   type DirectLink,
-  LOOPBACK,
+  LOOPBACK_HOST_PATTERN,
   MAX_MESSAGE_BYTES,
   Room,
   type RoomLink,
@@ -62,7 +62,8 @@ export class Tab {
       options.storage,
       extras,
     )
-    const isOnServerMachine = datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)
+    const isOnServerMachine =
+      datasetsUrl === '' || LOOPBACK_HOST_PATTERN.test(new URL(datasetsUrl).hostname)
     if (isOnServerMachine) this.coordinator.updateAbout({ isLocal: true })
     this.room.setReceiver('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),

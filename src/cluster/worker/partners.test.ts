@@ -6,7 +6,7 @@ import {
   topologyOf,
 } from '../../engine/index.ts'
 import { totalBytes } from '../../p2p/index.ts'
-import { members, swarm } from '../../p2p/memory/swarm.fixture.ts'
+import { createSwarm, listMemberIds } from '../../p2p/memory/swarm.fixture.ts'
 import { listPartners } from './partners.ts'
 
 const runs: [name: string, size: number, config: RunConfigInput, most: number][] = [
@@ -37,14 +37,14 @@ it.each(runs)(
     const config = parseRunConfig({ ...input, workers: size })
     const mixing = (n: number, round: number) =>
       mixingMatrix(topologyOf(config), n, { seed: config.seed, round })
-    const { exchanges, net } = swarm(size, { mixing, aggregation: config.aggregation })
+    const { exchanges, net } = createSwarm(size, { mixing, aggregation: config.aggregation })
     const arrays = () => [{ kind: 'model' as const, values: new Float32Array(3) }]
     for (let round = 0; round < 6; round++) {
       if (config.aggregation === 'all-gather')
         await Promise.all(exchanges.map((exchange) => exchange.mix(arrays())))
       await Promise.all(exchanges.map((exchange) => exchange.average(arrays())))
     }
-    const roster = { number: 2, members: members(size) }
+    const roster = { number: 2, members: listMemberIds(size) }
     for (const exchange of exchanges) exchange.changeRoster(roster)
     await Promise.all(exchanges.map((exchange) => exchange.settle(1)))
 
@@ -60,7 +60,7 @@ it.each(runs)(
 )
 
 it('a tab that only watches has none', () => {
-  expect(listPartners(parseRunConfig({}), { number: 1, members: members(3) }, 'somebody')).toEqual(
-    [],
-  )
+  expect(
+    listPartners(parseRunConfig({}), { number: 1, members: listMemberIds(3) }, 'somebody'),
+  ).toEqual([])
 })

@@ -162,19 +162,12 @@ export class BatchStream implements BatchSource {
   }
 
   save(): BatchPosition {
-    const {
-      order,
-      nextBatchIndex: next,
-      epoch,
-      shuffleRandom: shuffling,
-      augmentRandom: augmenting,
-    } = this
     return {
-      order: order.slice(),
-      next,
-      epoch,
-      shuffling: shuffling.save(),
-      augmenting: augmenting?.save() ?? null,
+      order: this.order.slice(),
+      next: this.nextBatchIndex,
+      epoch: this.epoch,
+      shuffling: this.shuffleRandom.save(),
+      augmenting: this.augmentRandom?.save() ?? null,
     }
   }
 

@@ -49,17 +49,19 @@ export function openClients(
   const cached = shardsByPartition.get(partition)
   if (cached?.inMemory === inMemory) return cached.shards
   const { pieces } = partition
-  const { places, labels } = locatePieces(dataset, pieces.flat())
+  const { positions: positionsInFile, labels } = locatePieces(dataset, pieces.flat())
   const starts = new Uint32Array(pieces.length + 1)
   for (const [client, clientPieces] of pieces.entries())
     starts[client + 1] = clientPieces.reduce((sum, { count }) => sum + count, starts[client])
   const shards = inMemory
-    ? readScattered(dataset, places, {
+    ? readScattered(dataset, positionsInFile, {
         read: dataset.trainImages,
         gap: SCATTERED_GAP,
         onProgress,
       }).then((images) => createInMemoryClients({ images, labels }, starts))
-    : Promise.resolve(createOnDemandClients(dataset, { places, labels, starts }))
+    : Promise.resolve(
+        createOnDemandClients(dataset, { positions: positionsInFile, labels, starts }),
+      )
   shardsByPartition.set(partition, { inMemory, shards })
   shards.catch(() => shardsByPartition.delete(partition))
   return shards
@@ -67,14 +69,14 @@ export function openClients(
 
 function createOnDemandClients(
   dataset: Dataset,
-  { places, labels, starts }: ClientFileIndex,
+  { positions: positionsInFile, labels, starts }: ClientFileIndex,
 ): ClientShards {
   return {
     starts,
     labels,
     async readExamples(positions) {
-      const filePositions = Uint32Array.from(positions, (position) => places[position])
-      const images = await readScattered(dataset, filePositions, {
+      const wantedPositions = Uint32Array.from(positions, (position) => positionsInFile[position])
+      const images = await readScattered(dataset, wantedPositions, {
         read: dataset.trainImages,
         gap: 0,
       })
@@ -207,10 +209,10 @@ export class ClientBatches implements BatchSource {
   }
 
   private async loadClientShard(client: number): Promise<Examples> {
-    const { images, labels, starts, readExamples: examplesAt } = this.shards
+    const { images, labels, starts, readExamples } = this.shards
     const first = starts[client]
     const end = starts[client + 1]
-    if (!images) return examplesAt(Array.from({ length: end - first }, (_, i) => first + i))
+    if (!images) return readExamples(Array.from({ length: end - first }, (_, i) => first + i))
     // These are views and not copies, because one client may have most of the examples.
     const exampleBytes = images.length / labels.length
     return {
@@ -240,7 +242,7 @@ const MAX_SAMPLE_SIZE = 2_000
 
 /** Returns all examples of as many randomly chosen clients as fit into a sample. */
 export async function loadClientSample(
-  { starts, readExamples: examplesAt }: ClientShards,
+  { starts, readExamples }: ClientShards,
   seed: number,
 ): Promise<ClientSample> {
   const order = shuffle(
@@ -260,7 +262,7 @@ export async function loadClientSample(
     }
     clientCount++
   }
-  return { ...(await examplesAt(positions)), owners: Uint16Array.from(owners) }
+  return { ...(await readExamples(positions)), owners: Uint16Array.from(owners) }
 }
 
 /**

@@ -49,7 +49,7 @@ export interface PartitionOptions {
   /** The number of examples of each class. */
   classCounts: number[]
   workers: number
-  /** The schemes `workersByClass` and `own-indices` are handled in owners.ts and shard.ts. */
+  /** The schemes `owners` and `own-indices` are handled in owners.ts and shard.ts. */
   scheme: Exclude<PartitionName, 'owners' | 'own-indices'>
   /** The Dirichlet concentration: large values give nearly IID shards, small ones skewed shards. */
   alpha: number
@@ -369,14 +369,12 @@ function drawFixedClassCounts(
   const shuffledClasses = shuffle(nonEmptyClasses, random)
   const shuffledWorkers = shuffle([...Array(workers).keys()], random)
   const slotCount = workers * slotsPerWorker
+  const classCount = shuffledClasses.length
   const workersByClass = new Map(shuffledClasses.map((label) => [label, [] as number[]]))
   // A slot is one class of one worker. The slots of a class are consecutive, and at most as many as
   // there are workers, so no worker gets a class twice.
   for (let slot = 0; slot < slotCount; slot++) {
-    const label =
-      shuffledClasses[
-        Math.floor((slot * shuffledClasses.length) / Math.max(slotCount, shuffledClasses.length))
-      ]
+    const label = shuffledClasses[Math.floor((slot * classCount) / Math.max(slotCount, classCount))]
     workersByClass.get(label)?.push(shuffledWorkers[slot % workers])
   }
   const counts = Array.from({ length: workers }, () => classCounts.map(() => 0))

@@ -20,8 +20,8 @@ import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { datasetFormats, isPublishedDatasetName } from './sets/index.ts'
 
 /**
- * Examples of any modality. `images` has their features as bytes, [count, height, width, channels].
- * Recordings store these keys.
+ * Examples of any modality. `images` has their features as bytes, [count, height, width, channels],
+ * also for text and tables, because recordings store them under that name.
  */
 export interface Examples {
   images: Uint8Array
@@ -144,19 +144,13 @@ async function partitionByIndices(
   const pieces = ownIndices.shards.map((shard, rank) => {
     const shardPieces: Piece[] = []
     for (const index of shard.filter((index) => index < heldOutStart)) {
+      const label = labelByRecord[index]
+      const start = offsetInClassByRecord[index]
       const lastPiece = shardPieces.at(-1)
-      if (
-        lastPiece?.class === labelByRecord[index] &&
-        lastPiece.start + lastPiece.count === offsetInClassByRecord[index]
-      )
+      if (lastPiece?.class === label && lastPiece.start + lastPiece.count === start)
         lastPiece.count++
-      else
-        shardPieces.push({
-          class: labelByRecord[index],
-          start: offsetInClassByRecord[index],
-          count: 1,
-        })
-      counts[rank][labelByRecord[index]]++
+      else shardPieces.push({ class: label, start, count: 1 })
+      counts[rank][label]++
     }
     if (shardPieces.length > 0) return shardPieces
     throw new LabError(
@@ -196,7 +190,7 @@ export async function listPartitionRecords(
 ): Promise<number[][]> {
   const records = await dataset.trainRecords()
   return pieces.map((shardPieces) =>
-    Array.from(locatePieces(dataset, shardPieces).places, (position) => records[position]),
+    Array.from(locatePieces(dataset, shardPieces).positions, (position) => records[position]),
   )
 }
 
@@ -264,7 +258,7 @@ async function findRecordRanges(
 export function locatePieces(
   { manifest }: Dataset,
   pieces: Partition['pieces'][number],
-): { places: Uint32Array; labels: Uint8Array } {
+): { positions: Uint32Array; labels: Uint8Array } {
   const classStart = [0]
   for (const count of manifest.trainClassCounts)
     classStart.push(classStart[classStart.length - 1] + count)
@@ -276,7 +270,7 @@ export function locatePieces(
       positions[index] = classStart[label] + start + i
       labels[index] = label
     }
-  return { places: positions, labels }
+  return { positions, labels }
 }
 
 /** Fetches one worker's shard: only its parts of the file sorted by class, or by owner. */
@@ -286,7 +280,7 @@ export async function loadShard(
   rank: number,
   onProgress?: (fraction: number) => void,
 ): Promise<Examples> {
-  const { places: positions, labels } = locatePieces(dataset, pieces[rank])
+  const { positions, labels } = locatePieces(dataset, pieces[rank])
   const { trainOwners, trainImagesByOwner, trainImages } = dataset
   if (!isByOwner || !trainOwners || !trainImagesByOwner)
     return {
@@ -398,9 +392,9 @@ async function readHeldOut(
   for (const [label, { start, count }] of classRanges.entries()) {
     const bytes = await dataset.trainImages(start, count)
     for (let i = 0; i < count; i++) {
-      const position = records[start + i] - heldOutStart
-      images.set(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes), position * exampleBytes)
-      labels[position] = label
+      const index = records[start + i] - heldOutStart
+      images.set(bytes.subarray(i * exampleBytes, (i + 1) * exampleBytes), index * exampleBytes)
+      labels[index] = label
     }
   }
   return { images, labels }

@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { connectionOf } from './connection.ts'
+import { resolveConnection } from './connection.ts'
 
 const http = new URL('http://localhost:8080/lab/')
 const https = new URL('https://lab.example/')
 const publicServer = { peer: '0.peerjs.com:443/', secure: true, ice: ['stun:stun.example:3478'] }
 
-it('takes the PeerServer beside the pages, and no ICE servers', () => {
+it('defaults to the PeerServer beside the pages, and no ICE servers', () => {
   const server = { host: 'localhost', port: 8080, path: '/peer', secure: false }
-  expect(connectionOf(http, {})).toEqual({ server, own: true, iceServers: [], problems: [] })
-  expect(connectionOf(https, {}).server).toEqual({
+  expect(resolveConnection(http, {})).toEqual({ server, own: true, iceServers: [], problems: [] })
+  expect(resolveConnection(https, {}).server).toEqual({
     host: 'lab.example',
     port: 443,
     path: '/peer',
@@ -17,21 +17,22 @@ it('takes the PeerServer beside the pages, and no ICE servers', () => {
   })
 })
 
-it('takes what the settings of the host say', () => {
-  expect(connectionOf(http, publicServer)).toEqual({
+it('uses the server’s settings file', () => {
+  expect(resolveConnection(http, publicServer)).toEqual({
     server: { host: '0.peerjs.com', port: 443, path: '/', secure: true },
     own: false,
     iceServers: [{ urls: 'stun:stun.example:3478' }],
     problems: [],
   })
-  expect(connectionOf(http, { ice: ['stun:a'] })).toMatchObject({
+  expect(resolveConnection(http, { ice: ['stun:a'] })).toMatchObject({
     own: true,
     iceServers: [{ urls: 'stun:a' }],
   })
 })
 
-it('takes what the address says before it', () => {
-  const asked = (query: string, page = http) => connectionOf(new URL(query, page), publicServer)
+it('prefers the URL to the settings file', () => {
+  const asked = (query: string, page = http) =>
+    resolveConnection(new URL(query, page), publicServer)
   // `secure` in the settings applies only to the server in the settings.
   expect(asked('?peer=peers.example:9000/p').server).toEqual({
     host: 'peers.example',
@@ -52,8 +53,8 @@ it('takes what the address says before it', () => {
   ])
 })
 
-it('leaves out what is wrong and says so', () => {
-  const { server, iceServers, problems } = connectionOf(
+it('ignores invalid parameters and reports them', () => {
+  const { server, iceServers, problems } = resolveConnection(
     new URL('?peer=:::&secure=maybe&ice=stun:a&ice=nonsense', http),
     {},
   )
@@ -63,13 +64,13 @@ it('leaves out what is wrong and says so', () => {
   expect(problems[1].message).toBe('got "maybe"; expected true or false')
 })
 
-it('never throws, whatever stands in the address', () => {
+it('never throws, whatever the URL contains', () => {
   const name = fc.constantFrom('peer', 'secure', 'ice')
   fc.assert(
     fc.property(fc.array(fc.tuple(name, fc.string())), (pairs) => {
       const url = new URL(http)
       for (const [key, value] of pairs) url.searchParams.append(key, value)
-      const { port } = connectionOf(url, {}).server
+      const { port } = resolveConnection(url, {}).server
       expect(port).toBeGreaterThan(0)
     }),
   )

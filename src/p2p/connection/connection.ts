@@ -1,6 +1,11 @@
+/*
+ * Reads from a page's URL how it reaches other tabs (the PeerJS signaling server, called
+ * PeerServer, and the STUN and TURN servers), and which room it joins.
+ */
+
 import type { ConfigIssue } from '../../engine/index.ts'
-import { ICE_EXPECTED, parseIceServer } from './ice.ts'
-import { type LabSettings, PEER_EXPECTED, parsePeerPlace } from './lab-settings.ts'
+import { ICE_SERVER_SYNTAX, parseIceServer } from './ice.ts'
+import { type LabSettings, PEER_SERVER_SYNTAX, parsePeerServerLocation } from './lab-settings.ts'
 
 /** Address of the PeerServer. */
 export interface PeerServerAddress {
@@ -33,13 +38,18 @@ const MAX_ICE_SERVERS = 10
 export const connectionParameters = ['peer', 'secure', 'ice'] as const
 
 /**
- * Returns the connection described by the address, which may come from anybody. What it leaves out
- * is taken from the settings of the server of the pages. By default, the PeerServer has the same
- * address as the pages.
+ * Returns the connection that a URL describes, which may come from anybody. What it leaves out is
+ * taken from the settings file beside the pages (lab-settings.ts). By default, the PeerServer has
+ * the same address as the pages.
  */
-export function connectionOf(address: URL, settings: LabSettings): ConnectionSettings {
+export function resolveConnection(address: URL, settings: LabSettings): ConnectionSettings {
   const problems: ConfigIssue[] = []
-  const read = <T>(field: string, text: string, value: T | null, expected: string): T | null => {
+  const reportIfInvalid = <T>(
+    field: string,
+    text: string,
+    value: T | null,
+    expected: string,
+  ): T | null => {
     if (value === null)
       problems.push({
         field,
@@ -48,48 +58,58 @@ export function connectionOf(address: URL, settings: LabSettings): ConnectionSet
     return value
   }
   const query = address.searchParams
-  const [peerText, secureText] = [query.get('peer'), query.get('secure')]
-  const asked = peerText ? read('peer', peerText, parsePeerPlace(peerText), PEER_EXPECTED) : null
-  const askedSecure =
+  const peerText = query.get('peer')
+  const secureText = query.get('secure')
+  const urlServer = peerText
+    ? reportIfInvalid('peer', peerText, parsePeerServerLocation(peerText), PEER_SERVER_SYNTAX)
+    : null
+  const urlSecure =
     secureText === null
       ? null
-      : read('secure', secureText, parseSwitch(secureText), 'true or false')
-  const ice = query
+      : reportIfInvalid('secure', secureText, parseBoolean(secureText), 'true or false')
+  const urlIceServers = query
     .getAll('ice')
     .slice(0, MAX_ICE_SERVERS)
-    .flatMap((text) => read('ice', text, parseIceServer(text), ICE_EXPECTED) ?? [])
+    .flatMap((text) => reportIfInvalid('ice', text, parseIceServer(text), ICE_SERVER_SYNTAX) ?? [])
 
-  const byPage = address.protocol === 'https:'
-  const place = asked ?? (settings.peer ? parsePeerPlace(settings.peer) : null)
+  const isPageSecure = address.protocol === 'https:'
+  const customServer = urlServer ?? (settings.peer ? parsePeerServerLocation(settings.peer) : null)
   // `secure` in the settings applies only to the server in the settings.
-  const secure = askedSecure ?? (asked ? null : settings.secure) ?? byPage
-  const server = place ?? {
+  const secure = urlSecure ?? (urlServer ? null : settings.secure) ?? isPageSecure
+  const server = customServer ?? {
     host: address.hostname,
     port: address.port ? Number(address.port) : null,
     path: '/peer',
   }
   return {
     server: { ...server, port: server.port ?? (secure ? 443 : 80), secure },
-    own: place === null,
+    own: customServer === null,
     iceServers:
-      ice.length > 0 ? ice : (settings.ice ?? []).flatMap((text) => parseIceServer(text) ?? []),
+      urlIceServers.length > 0
+        ? urlIceServers
+        : (settings.ice ?? []).flatMap((text) => parseIceServer(text) ?? []),
     problems,
   }
 }
 
-const parseSwitch = (text: string): boolean | null =>
-  text === 'true' ? true : text === 'false' ? false : null
+function parseBoolean(text: string): boolean | null {
+  if (text === 'true') return true
+  return text === 'false' ? false : null
+}
 
 export const DEFAULT_ROOM = 'lobby'
 const ROOM_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,39}$/
 const SECRET_PATTERN = /^[A-Za-z0-9_-]{0,128}$/
 
-/** The room and its secret, from the fragment of an address, which no server gets to see. */
-export function readRoomPlace(
+/**
+ * Reads the room and its secret from the fragment of a URL, which no server gets to see. Invalid
+ * values are replaced by defaults, and reported in `problems`.
+ */
+export function readRoomFromFragment(
   fragment: URLSearchParams,
   problems: ConfigIssue[],
 ): { room: string; secret: string } {
-  const room = accept(
+  const room = validateOrDefault(
     fragment.get('room'),
     ROOM_PATTERN,
     DEFAULT_ROOM,
@@ -97,7 +117,7 @@ export function readRoomPlace(
     'up to 40 letters, digits, - and _',
     problems,
   )
-  const secret = accept(
+  const secret = validateOrDefault(
     fragment.get('secret'),
     SECRET_PATTERN,
     '',
@@ -108,7 +128,7 @@ export function readRoomPlace(
   return { room, secret }
 }
 
-function accept(
+function validateOrDefault(
   text: string | null,
   pattern: RegExp,
   fallback: string,

@@ -1,12 +1,19 @@
-import { framingBytes } from '../wire/chunks.ts'
-import { countByKind, countFrame } from '../wire/frame-count.ts'
+/*
+ * Direct links let the training threads (Web Workers) of tabs in one browser exchange frames
+ * without WebRTC. They find each other through the switchboard, a SharedWorker that hands out a
+ * MessagePort for each pair of them.
+ */
+
+import { countChunkHeaderBytes } from '../wire/chunks.ts'
+import { countFrame, countPayloadByKind } from '../wire/frame-count.ts'
 import { addBytes, addPayload, type Ledger, type LinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
 
 /**
- * A shared worker takes far less time to start. If its script cannot be loaded, it never answers.
+ * How long to wait for the switchboard, which never answers if its script cannot be loaded. It
+ * normally starts in far less time.
  */
-const ANSWER_LIMIT_MS = 10_000
+const SWITCHBOARD_TIMEOUT_MS = 10_000
 
 /** A worker's first message to the switchboard of its browser. Only tabs in a run know its id. */
 export interface SwitchboardHello {
@@ -22,7 +29,7 @@ export interface SwitchboardLink {
   peer: PeerId
 }
 
-/** Another tab of this browser, and the bytes exchanged with its worker past WebRTC. */
+/** Another tab of this browser, and the bytes exchanged with its worker over a direct link. */
 export interface DirectLink {
   peer: PeerId
   counts: LinkCounts
@@ -42,9 +49,9 @@ export interface DirectLinksOptions extends SwitchboardHello {
 }
 
 /**
- * Message ports between the training workers of one browser. Frames are sent from worker to worker,
- * past their pages and the network. They arrive complete, in order and without loss. A port does
- * not show when the other side is gone, so the channel between the two pages stays open for that.
+ * The message ports of one worker to the others in its browser. Frames bypass the pages and the
+ * network, and arrive complete, in order and without loss. A port does not show when the other side
+ * is gone, so the WebRTC channel between the two pages stays open for that.
  */
 export class DirectLinks {
   private readonly options: DirectLinksOptions
@@ -59,9 +66,9 @@ export class DirectLinks {
     this.options = options
     const { switchboard, run, self } = options
     this.ready = new Promise((resolve) => {
-      setTimeout(resolve, ANSWER_LIMIT_MS)
+      setTimeout(resolve, SWITCHBOARD_TIMEOUT_MS)
       switchboard.onmessage = ({ data, ports: [port] }: MessageEvent<SwitchboardLink | null>) => {
-        if (data) this.use(data.peer, port)
+        if (data) this.attachPort(data.peer, port)
         else resolve()
       }
     })
@@ -80,7 +87,7 @@ export class DirectLinks {
     const port = this.ports.get(to)
     if (!port) return false
     const { sent, sentByKind } = this.options.ledger.link(to)
-    count(message, sent, sentByKind)
+    countTraffic(message, sent, sentByKind)
     port.postMessage(message, [message])
     return true
   }
@@ -98,22 +105,22 @@ export class DirectLinks {
    * Uses the newest port to a peer, because a training worker that has replaced a dead one has new
    * ports.
    */
-  private use(peer: PeerId, port: MessagePort): void {
+  private attachPort(peer: PeerId, port: MessagePort): void {
     this.ports.get(peer)?.close()
     this.ports.set(peer, port)
     port.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => {
       const { received, receivedByKind } = this.options.ledger.link(peer)
-      count(data, received, receivedByKind)
+      countTraffic(data, received, receivedByKind)
       this.options.onMessage(peer, data)
     }
   }
 }
 
-function count(
+function countTraffic(
   message: ArrayBuffer,
   bytes: LinkCounts['sent'],
   byKind: LinkCounts['sentByKind'],
 ): void {
-  addBytes(bytes, countFrame(message, framingBytes(message.byteLength)))
-  addPayload(byKind, countByKind(message))
+  addBytes(bytes, countFrame(message, countChunkHeaderBytes(message.byteLength)))
+  addPayload(byKind, countPayloadByKind(message))
 }

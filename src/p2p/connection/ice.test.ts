@@ -52,7 +52,7 @@ it('gets a relay’s new password every hour, and keeps the old one while the la
   expect(iceServers[0].credential).toBe(String(before + 1))
 })
 
-it('learns of a relay that the lab was started again with', async () => {
+it('learns of a new relay after a restart of the lab', async () => {
   const iceServers: RTCIceServer[] = []
   const { room, say } = fakeRoom()
   renewIceServers(ask, room, iceServers)

@@ -1,13 +1,17 @@
+/*
+ * Parses the addresses of STUN and TURN servers, and keeps the passwords of TURN relays fresh.
+ */
+
 import type { Room } from '../room/room.ts'
 
 /** A host or [IPv6], with an optional port. */
-const PLACE = String.raw`(?<host>[A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(?::(?<port>\d{1,5}))?`
-const STUN = new RegExp(`^(?<url>stuns?:${PLACE})$`)
-const TURN = new RegExp(
-  String.raw`^(?<scheme>turns?):(?<username>[^:@/?#\s]+):(?<credential>[^@\s]+)@(?<place>${PLACE}(?:\?transport=(?:udp|tcp))?)$`,
+const HOST_AND_PORT = String.raw`(?<host>[A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(?::(?<port>\d{1,5}))?`
+const STUN_PATTERN = new RegExp(`^(?<url>stuns?:${HOST_AND_PORT})$`)
+const TURN_PATTERN = new RegExp(
+  String.raw`^(?<scheme>turns?):(?<username>[^:@/?#\s]+):(?<credential>[^@\s]+)@(?<place>${HOST_AND_PORT}(?:\?transport=(?:udp|tcp))?)$`,
 )
 
-export const ICE_EXPECTED = 'stun:host:port, or turn:user:password@host:port'
+export const ICE_SERVER_SYNTAX = 'stun:host:port, or turn:user:password@host:port'
 
 /**
  * Parses one line that describes a STUN or TURN server: a URI as in RFC 7064 and RFC 7065, with the
@@ -15,9 +19,9 @@ export const ICE_EXPECTED = 'stun:host:port, or turn:user:password@host:port'
  * @returns null if it is not valid
  */
 export function parseIceServer(text: string): RTCIceServer | null {
-  const stun = STUN.exec(text)?.groups
+  const stun = STUN_PATTERN.exec(text)?.groups
   if (stun) return isPort(stun.port) ? { urls: stun.url } : null
-  const turn = TURN.exec(text)?.groups
+  const turn = TURN_PATTERN.exec(text)?.groups
   if (!turn || !isPort(turn.port)) return null
   return {
     urls: `${turn.scheme}:${turn.place}`,
@@ -38,18 +42,18 @@ const RENEW_EVERY_MS = 60 * 60_000
  * it is then.
  */
 export function renewIceServers(
-  ask: () => Promise<RTCIceServer[]>,
+  fetchServers: () => Promise<RTCIceServer[]>,
   room: Room,
   iceServers: RTCIceServer[],
 ): void {
   const renew = async () => {
-    const fresh = await ask()
-    if (fresh.length > 0) iceServers.splice(0, iceServers.length, ...fresh)
+    const freshServers = await fetchServers()
+    if (freshServers.length > 0) iceServers.splice(0, iceServers.length, ...freshServers)
   }
   setInterval(renew, RENEW_EVERY_MS)
-  let before = room.getState().signaling
+  let previousState = room.getState().signaling
   room.subscribe(({ signaling }) => {
-    if (signaling === 'connected' && before === 'lost') void renew()
-    before = signaling
+    if (signaling === 'connected' && previousState === 'lost') void renew()
+    previousState = signaling
   })
 }

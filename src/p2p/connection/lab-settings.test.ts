@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseIceServer } from './ice.ts'
-import { labSettings, parsePeerPlace } from './lab-settings.ts'
+import { labSettingsSchema, parsePeerServerLocation } from './lab-settings.ts'
 
 it('reads STUN and TURN servers as in RFC 7064 and 7065, with credentials before the host', () => {
   expect(parseIceServer('stun:stun.example.org:3478')).toEqual({
@@ -28,19 +28,23 @@ it('reads STUN and TURN servers as in RFC 7064 and 7065, with credentials before
 })
 
 it('reads where a PeerServer is', () => {
-  expect(parsePeerPlace('peers.example')).toEqual({
+  expect(parsePeerServerLocation('peers.example')).toEqual({
     host: 'peers.example',
     port: null,
     path: '/peer',
   })
-  expect(parsePeerPlace('0.peerjs.com:443/')).toEqual({
+  expect(parsePeerServerLocation('0.peerjs.com:443/')).toEqual({
     host: '0.peerjs.com',
     port: 443,
     path: '/',
   })
-  expect(parsePeerPlace('[::1]:9000/p/q')).toEqual({ host: '[::1]', port: 9_000, path: '/p/q' })
+  expect(parsePeerServerLocation('[::1]:9000/p/q')).toEqual({
+    host: '[::1]',
+    port: 9_000,
+    path: '/p/q',
+  })
   for (const text of ['', ':::', 'a:0', 'a:70000', 'https://a', 'a/<b>'])
-    expect(parsePeerPlace(text), text).toBeNull()
+    expect(parsePeerServerLocation(text), text).toBeNull()
 })
 
 it('checks the settings of a host by name', () => {
@@ -51,9 +55,9 @@ it('checks the settings of a host by name', () => {
     address: 'https://192.0.2.1:5173/',
     secret: 'a-B_1',
   }
-  expect(labSettings.parse(settings)).toEqual(settings)
-  expect(labSettings.parse({})).toEqual({})
-  const { error } = labSettings.safeParse({
+  expect(labSettingsSchema.parse(settings)).toEqual(settings)
+  expect(labSettingsSchema.parse({})).toEqual({})
+  const { error } = labSettingsSchema.safeParse({
     peer: '::',
     ice: ['stun:a', 'nonsense'],
     address: 'ftp://a',

@@ -1,11 +1,15 @@
+/*
+ * The settings file with which the server of the pages decides how tabs reach each other: through
+ * which PeerJS signaling server (PeerServer), and which STUN and TURN servers.
+ */
+
 import { z } from 'zod'
-import { ICE_EXPECTED, parseIceServer } from './ice.ts'
+import { ICE_SERVER_SYNTAX, parseIceServer } from './ice.ts'
 
 /**
- * Name of the file beside the pages with which their server decides how tabs reach each other.
- * Without the file, there is a PeerServer beside the pages.
+ * The file's name, beside the pages. Without the file, the PeerServer is at the pages' own address.
  */
-export const SETTINGS_FILE = 'tabswarm.json'
+export const LAB_SETTINGS_FILE = 'tabswarm.json'
 
 /**
  * A header of the response with that file, in which the lab names its own STUN server. That is no
@@ -13,20 +17,20 @@ export const SETTINGS_FILE = 'tabswarm.json'
  */
 export const LOCAL_STUN_HEADER = 'Tabswarm-Local-Stun'
 
-export const PEER_EXPECTED = 'host, host:port or host:port/path'
+export const PEER_SERVER_SYNTAX = 'host, host:port or host:port/path'
 const PEER_PATTERN =
   /^(?<host>[A-Za-z0-9.-]+|\[[0-9a-fA-F:]+\])(?::(?<port>\d{1,5}))?(?<path>\/[A-Za-z0-9/_.-]*)?$/
 
-/** Place of a PeerServer, without its scheme. */
-export interface PeerPlace {
+/** The location of a PeerServer, without its scheme. */
+export interface PeerServerLocation {
   host: string
   /** Null stands for the usual port of the scheme. */
   port: number | null
   path: string
 }
 
-/** @returns null if the text is not the place of a PeerServer */
-export function parsePeerPlace(text: string): PeerPlace | null {
+/** Returns null if the text is not the location of a PeerServer. */
+export function parsePeerServerLocation(text: string): PeerServerLocation | null {
   const match = PEER_PATTERN.exec(text)?.groups
   if (!match) return null
   const port = match.port === undefined ? null : Number(match.port)
@@ -37,12 +41,12 @@ export function parsePeerPlace(text: string): PeerPlace | null {
 /** Largest length of an error message, because messages quote the file. */
 const MAX_ISSUE_LENGTH = 200
 
-export const labSettings = z.strictObject({
+export const labSettingsSchema = z.strictObject({
   /** The PeerServer as host:port/path. Default: the one beside the pages. */
   peer: z
     .string()
-    .refine((text) => parsePeerPlace(text) !== null, {
-      error: ({ input }) => `got ${JSON.stringify(input)}; expected ${PEER_EXPECTED}`,
+    .refine((text) => parsePeerServerLocation(text) !== null, {
+      error: ({ input }) => `got ${JSON.stringify(input)}; expected ${PEER_SERVER_SYNTAX}`,
     })
     .optional(),
   /** Whether the PeerServer uses https and wss. Default: as the page itself. */
@@ -51,7 +55,7 @@ export const labSettings = z.strictObject({
   ice: z
     .array(
       z.string().refine((text) => parseIceServer(text) !== null, {
-        error: ({ input }) => `got ${JSON.stringify(input)}; expected ${ICE_EXPECTED}`,
+        error: ({ input }) => `got ${JSON.stringify(input)}; expected ${ICE_SERVER_SYNTAX}`,
       }),
     )
     .optional(),
@@ -76,20 +80,23 @@ export const labSettings = z.strictObject({
 })
 
 /** Content of `tabswarm.json`. */
-export type LabSettings = z.output<typeof labSettings>
+export type LabSettings = z.output<typeof labSettingsSchema>
 
 /**
- * Checks the content of the file. If a part cannot be used, all of it is ignored, and the problem
- * is a sentence for the user.
+ * Validates the content of the file. If a part is invalid, all of it is ignored, and `problem` is a
+ * sentence for the user.
  */
-export function readSettings(value: unknown): { settings: LabSettings; problem: string | null } {
-  const { data, error } = labSettings.safeParse(value)
+export function parseLabSettings(value: unknown): {
+  settings: LabSettings
+  problem: string | null
+} {
+  const { data, error } = labSettingsSchema.safeParse(value)
   if (data) return { settings: data, problem: null }
   const issues = error.issues.map(({ path, message }) =>
     [path.join('.'), message].filter(Boolean).join(': ').slice(0, MAX_ISSUE_LENGTH),
   )
   return {
     settings: {},
-    problem: `${SETTINGS_FILE} beside this page cannot be used. ${issues.join('; ')}.`,
+    problem: `${LAB_SETTINGS_FILE} beside this page cannot be used. ${issues.join('; ')}.`,
   }
 }

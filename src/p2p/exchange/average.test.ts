@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
-import { flush, members, swarm } from '../memory/swarm.fixture.ts'
+import { createSwarm, flush, listMemberIds } from '../memory/swarm.fixture.ts'
 import { CHUNK_HEADER_BYTES } from '../wire/chunks.ts'
-import { codingOf, countIn } from '../wire/codec.ts'
+import { chooseArrayCoding, countBlockElements } from '../wire/codec.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import { zeroPayload } from '../wire/ledger.ts'
 import {
-  bitsOf,
+  createUniformRandom,
   MESSAGE_KINDS,
   randomMessage,
   randomPositions,
-  uniformFrom,
+  toComparableBits,
   valueBits,
 } from '../wire/messages.fixture.ts'
 import type { Aggregation } from './average.ts'
@@ -28,7 +28,7 @@ const randomValues = (length: number, uniform: () => number) =>
  * tests.
  */
 function arraysOf(size: number): RoundArray[][] {
-  const uniform = uniformFrom(size)
+  const uniform = createUniformRandom(size)
   return Array.from({ length: size }, () => [
     { kind: 'model', values: randomValues(LENGTH, uniform) },
     { kind: 'momentum', values: randomValues(4, uniform) },
@@ -52,10 +52,10 @@ async function averaged(
   arrays: RoundArray[][],
   float16 = false,
 ) {
-  const { exchanges, net } = swarm(size, { aggregation, float16 })
+  const { exchanges, net } = createSwarm(size, { aggregation, float16 })
   await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
   expect(exchanges.map(({ dropped }) => dropped)).toEqual(exchanges.map(() => ({})))
-  for (const [i, peer] of members(size).entries())
+  for (const [i, peer] of listMemberIds(size).entries())
     expect(net.ledger(peer).sent()).toEqual(exchanges[i].sentBytes())
   return { exchanges, net }
 }
@@ -84,7 +84,7 @@ describe('dense arrays', () => {
     { tags: 'long' },
     async (size) => {
       const length = size * 100
-      const uniform = uniformFrom(size)
+      const uniform = createUniformRandom(size)
       const arrays = Array.from({ length: size }, (): RoundArray[] => [
         { kind: 'evaluation', values: randomValues(length, uniform) },
         { kind: 'evaluation', values: randomValues(3, uniform) },
@@ -103,7 +103,7 @@ describe('dense arrays', () => {
     async (size) => {
       const length = size * 1_000
       const createArrays = (isApproximate: boolean) => {
-        const uniform = uniformFrom(size)
+        const uniform = createUniformRandom(size)
         return Array.from({ length: size }, (): RoundArray[] => [
           { kind: 'evaluation', values: Float32Array.from({ length }, uniform), isApproximate },
         ])
@@ -199,13 +199,13 @@ describe('dense arrays', () => {
 
 describe('messages', () => {
   const messagesFor = (kind: Message['kind'], size: number): Message[] => {
-    const uniform = uniformFrom(size)
+    const uniform = createUniformRandom(size)
     const edges = randomPositions(4, LENGTH, uniform)
     return Array.from({ length: size }, () => {
       const message = randomMessage(kind, LENGTH, 0.3, uniform)
       const length =
         message.kind === 'blocks'
-          ? (countIn(edges) ?? 0)
+          ? (countBlockElements(edges) ?? 0)
           : 'values' in message
             ? message.values.length
             : 0
@@ -223,13 +223,13 @@ describe('messages', () => {
     for (const size of SIZES) {
       const messages = messagesFor(kind, size)
       const expected = mean(messages, LENGTH)
-      const { exchanges } = swarm(size, { aggregation })
+      const { exchanges } = createSwarm(size, { aggregation })
       const means = await Promise.all(
         exchanges.map((exchange, i) => exchange.averageMessage('gradient', messages[i])),
       )
       for (const got of means)
-        expect(bitsOf(got)).toEqual(
-          bitsOf(aggregation === 'ring' && kind === 'dense' ? means[0] : expected),
+        expect(toComparableBits(got)).toEqual(
+          toComparableBits(aggregation === 'ring' && kind === 'dense' ? means[0] : expected),
         )
       if (means[0].kind === 'dense' && expected.kind === 'dense')
         means[0].values.forEach((value, k) => expect(value).toBeCloseTo(expected.values[k], 5))
@@ -243,10 +243,10 @@ describe('messages', () => {
 
   test('sparse ones by server: up as they are, down at the union; by all-gather to everybody', async () => {
     const messages = messagesFor('sparse', 4)
-    const bytes = messages.map((message) => codingOf(message).bytes)
-    const answer = codingOf(mean(messages, LENGTH)).bytes
+    const bytes = messages.map((message) => chooseArrayCoding(message).bytes)
+    const answer = chooseArrayCoding(mean(messages, LENGTH)).bytes
     const payload = async (aggregation: Aggregation) => {
-      const { exchanges } = swarm(4, { aggregation })
+      const { exchanges } = createSwarm(4, { aggregation })
       await Promise.all(
         exchanges.map((exchange, i) => exchange.averageMessage('residual', messages[i])),
       )
@@ -258,7 +258,7 @@ describe('messages', () => {
   })
 
   test('are never rounded to float16', async () => {
-    const { exchanges } = swarm(2, { float16: true })
+    const { exchanges } = createSwarm(2, { float16: true })
     const message: Message = { kind: 'dense', size: 1, values: Float32Array.of(1 + 2 ** -20) }
     const [got] = await Promise.all(
       exchanges.map((exchange) => exchange.averageMessage('gradient', message)),
@@ -276,7 +276,7 @@ describe('a member lost', () => {
     const schedule = (deliver: () => void) => {
       if (left-- > 0) queueMicrotask(deliver)
     }
-    return swarm(4, { aggregation, network: { schedule } })
+    return createSwarm(4, { aggregation, network: { schedule } })
   }
 
   // Messages in all. Server: 3 up and 3 down. Ring: 4 in each of 6 phases.
@@ -314,7 +314,7 @@ describe('a member lost', () => {
     '%s: the others settle and go on in the next view',
     async (aggregation) => {
       for (const lost of [0, 2]) {
-        const { exchanges, net, without } = swarm(4, { aggregation })
+        const { exchanges, net, without } = createSwarm(4, { aggregation })
         const arrays = arraysOf(4)
         const survivors = [0, 1, 2, 3].filter((rank) => rank !== lost)
         const rounds = Promise.allSettled(survivors.map((i) => exchanges[i].average(arrays[i])))

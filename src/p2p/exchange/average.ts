@@ -4,7 +4,7 @@
  */
 
 import type { Averaging, Message } from '../../engine/index.ts'
-import { asReceived } from '../wire/codec.ts'
+import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { mean, meanOverSenders } from './combine.ts'
 import { gather } from './gather.ts'
@@ -146,7 +146,7 @@ function computeMeans(
 ): Message[] {
   const ownPart = own.map(({ kind, message, float16 }) => ({
     kind,
-    message: asReceived(message, float16),
+    message: roundAsReceived(message, float16),
   }))
   const ranks = of ?? Array.from({ length: size }, (_, j) => j)
   const admitted = guard.admitAll(

@@ -3,23 +3,23 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
-  expectedMean,
-  expectedMix,
+  computeExpectedMean,
+  computeExpectedMix,
+  createRandomPicker,
+  createShuffledDeliveries,
+  createSwarm,
   flush,
-  model,
-  picker,
   RUN,
   randomVectors,
+  readFirstValues,
   ringMatrix,
-  shuffledDeliveries,
-  swarm,
-  values,
+  toModelArrays,
 } from '../memory/swarm.fixture.ts'
-import { encodeFrame, type RoundFrame, runHash } from '../wire/frame.ts'
+import { encodeFrame, hashRunId, type RoundFrame } from '../wire/frame.ts'
 
 /** Returns `peer-0` of three. The frames of its neighbors are written by the test. */
 function alone(maxStaleRounds: number) {
-  const { net, exchanges } = swarm(3, { maxStaleRounds })
+  const { net, exchanges } = createSwarm(3, { maxStaleRounds })
   const receive = async (from: number, round: number, ...values: number[]) => {
     const arrays: RoundFrame['arrays'] = [
       {
@@ -29,7 +29,7 @@ function alone(maxStaleRounds: number) {
     ]
     const frame: RoundFrame = {
       type: 'round',
-      run: runHash(RUN),
+      run: hashRunId(RUN),
       roster: 1,
       round,
       phase: 0,
@@ -40,9 +40,9 @@ function alone(maxStaleRounds: number) {
     await flush()
   }
   const mix = async (value: number) => {
-    const arrays = model(value)
+    const arrays = toModelArrays(value)
     await exchanges[0].mix(arrays)
-    return values([arrays])[0][0]
+    return readFirstValues([arrays])[0][0]
   }
   return { exchange: exchanges[0], receive, mix }
 }
@@ -100,9 +100,9 @@ describe('asynchronous gossip', () => {
         fc.integer({ min: 0, max: 2 ** 31 }),
         fc.integer({ min: 1, max: 4 }),
         async (seed, maxStaleRounds) => {
-          const { schedule, until } = shuffledDeliveries(picker(seed))
-          const { exchanges, without } = swarm(5, { maxStaleRounds, network: { schedule } })
-          const arrays = start.map((vector) => model(...vector))
+          const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
+          const { exchanges, without } = createSwarm(5, { maxStaleRounds, network: { schedule } })
+          const arrays = start.map((vector) => toModelArrays(...vector))
           const train = async (workers: number[]) => {
             await Promise.all(
               workers.map(async (i) => {
@@ -111,9 +111,9 @@ describe('asynchronous gossip', () => {
             )
           }
           await until(train([0, 1, 2, 3, 4]))
-          const before = values(arrays)
+          const before = readFirstValues(arrays)
           await until(Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i]))))
-          expect(values(arrays)).toEqual(before.map(() => expectedMean(before)))
+          expect(readFirstValues(arrays)).toEqual(before.map(() => computeExpectedMean(before)))
 
           const left = [0, 1, 3, 4]
           for (const i of left) exchanges[i].changeRoster(without(2, 2))
@@ -121,11 +121,11 @@ describe('asynchronous gossip', () => {
           left.forEach((i) => arrays[i][0].values.set(start[i]))
           await until(Promise.all(left.map((i) => exchanges[i].mix(arrays[i]))))
           // The new roster has no older vectors yet, so the first round is exact.
-          const exact = expectedMix(
+          const exact = computeExpectedMix(
             ringMatrix(4),
             left.map((i) => start[i]),
           )
-          expect(values(left.map((i) => arrays[i]))).toEqual(exact)
+          expect(readFirstValues(left.map((i) => arrays[i]))).toEqual(exact)
         },
       ),
       { numRuns: 100 },

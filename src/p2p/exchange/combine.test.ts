@@ -4,10 +4,10 @@ import { decode } from '../../engine/base/message.ts'
 import type { Message } from '../../engine/index.ts'
 import {
   anyMessage,
-  dense,
+  createDenseMessage,
+  createUniformRandom,
   MESSAGE_KINDS,
   randomMessage,
-  uniformFrom,
   valueBits,
 } from '../wire/messages.fixture.ts'
 import { combine, mean } from './combine.ts'
@@ -54,19 +54,21 @@ test('by hand: the same blocks stay blocks, others become dense', () => {
   })
   const ends = [0, 1, 3, 4]
   expect(mean([blocks(ends, 4, 2), blocks(ends, 8, 4)], 4)).toEqual(blocks(ends, 6, 3))
-  expect(mean([blocks(ends, 4, 2), blocks([2, 4], 4, 8)], 4)).toEqual(dense(2, 0, 2, 5))
-  expect(mean([blocks(ends, 4, 2), blocks([3, 4], 4)], 4)).toEqual(dense(2, 0, 0, 3))
-  expect(mean([blocks(ends, 4, 2), sparse(4, [1, 2])], 4)).toEqual(dense(2, 1, 0, 1))
+  expect(mean([blocks(ends, 4, 2), blocks([2, 4], 4, 8)], 4)).toEqual(
+    createDenseMessage(2, 0, 2, 5),
+  )
+  expect(mean([blocks(ends, 4, 2), blocks([3, 4], 4)], 4)).toEqual(createDenseMessage(2, 0, 0, 3))
+  expect(mean([blocks(ends, 4, 2), sparse(4, [1, 2])], 4)).toEqual(createDenseMessage(2, 1, 0, 1))
 })
 
 test('by hand: quantized messages become dense', () => {
   const byte: Message = { kind: 'byte', size: 3, scale: 254, codes: Int8Array.of(-127, 0, 1) }
   const sign: Message = { kind: 'sign', size: 3, scale: 2, bits: Uint8Array.of(0b101) }
-  expect(combine([byte, sign], 3, [1, 1])).toEqual(dense(-252, -2, 4))
+  expect(combine([byte, sign], 3, [1, 1])).toEqual(createDenseMessage(-252, -2, 4))
 })
 
 test('nobody heard is zero everywhere', () => {
-  expect(combine([], 2, [])).toEqual(dense(0, 0))
+  expect(combine([], 2, [])).toEqual(createDenseMessage(0, 0))
 })
 
 describe('on random messages', () => {
@@ -85,7 +87,7 @@ describe('on random messages', () => {
     (kind) => {
       fc.assert(
         fc.property(sizes, fc.boolean(), ({ seed, size, count }, isMean) => {
-          const uniform = uniformFrom(seed)
+          const uniform = createUniformRandom(seed)
           const sort = () =>
             kind === 'any' ? MESSAGE_KINDS[Math.floor(uniform() * MESSAGE_KINDS.length)] : kind
           const messages = Array.from({ length: count }, () =>
@@ -107,7 +109,7 @@ describe('on random messages', () => {
   test('a sparse result names each position that any message names, once', () => {
     fc.assert(
       fc.property(sizes, ({ seed, size, count }) => {
-        const uniform = uniformFrom(seed)
+        const uniform = createUniformRandom(seed)
         const messages = Array.from({ length: count }, () =>
           randomMessage('sparse', size, uniform(), uniform),
         )

@@ -1,26 +1,26 @@
 import { describe, expect, test } from 'vitest'
 import type { RoundArray } from '../../engine/index.ts'
 import {
+  createSwarm,
   directedRingMatrix,
   flush,
-  model,
   RUN,
+  readFirstValues,
   ringMatrix,
-  swarm,
-  values,
+  toModelArrays,
 } from '../memory/swarm.fixture.ts'
 import {
   encodeFrame,
   type FrameArray,
+  hashRunId,
   type RoundFrame,
-  runHash,
   type SettleFrame,
 } from '../wire/frame.ts'
 
 type HandWritten = Partial<Omit<RoundFrame, 'arrays'>> & { arrays?: RoundArray[] }
 
 function framed(frame: HandWritten | Partial<SettleFrame>): FrameArray[] {
-  const arrays = ('arrays' in frame && frame.arrays) || model(1, 2)
+  const arrays = ('arrays' in frame && frame.arrays) || toModelArrays(1, 2)
   return arrays.map(({ kind, values }) => ({
     kind,
     message: { kind: 'dense', size: values.length, values },
@@ -29,11 +29,11 @@ function framed(frame: HandWritten | Partial<SettleFrame>): FrameArray[] {
 
 /** Returns one worker and a peer whose frames are written by the test. */
 function alone(mixing = ringMatrix) {
-  const { net, exchanges, without } = swarm(3, { mixing })
+  const { net, exchanges, without } = createSwarm(3, { mixing })
   const [exchange] = exchanges
   const base = {
     type: 'round',
-    run: runHash(RUN),
+    run: hashRunId(RUN),
     roster: 1,
     round: 0,
     phase: 0,
@@ -57,7 +57,13 @@ describe('frames that do not belong', () => {
   test('are dropped and counted by reason', async () => {
     const { exchange, receive } = alone()
     await receive(1, new ArrayBuffer(50))
-    const flipped = encodeFrame({ type: 'settle', run: runHash(RUN), roster: 1, phase: 0, step: 1 })
+    const flipped = encodeFrame({
+      type: 'settle',
+      run: hashRunId(RUN),
+      roster: 1,
+      phase: 0,
+      step: 1,
+    })
     new Uint8Array(flipped)[17] ^= 1
     await receive(1, flipped)
     await receive(1, { run: 5 })
@@ -78,42 +84,43 @@ describe('frames that do not belong', () => {
 
   test('wrong operation, number, kind or length of arrays never touch the round, and the right frame still completes it', async () => {
     const { exchange, receive } = alone()
-    const arrays = model(4, 5)
-    await receive(1, { arrays: model(1, 2, 3) })
+    const arrays = toModelArrays(4, 5)
+    await receive(1, { arrays: toModelArrays(1, 2, 3) })
     const round = exchange.average(arrays)
     await receive(2, { operation: 'mix' })
     await receive(2, { arrays: [] })
     await receive(2, { arrays: [{ kind: 'momentum', values: new Float32Array(2) }] })
-    await receive(2, { arrays: [...model(1, 2), ...model(1, 2)] })
+    await receive(2, { arrays: [...toModelArrays(1, 2), ...toModelArrays(1, 2)] })
     expect(exchange.waitingFor()).toEqual(['peer-1', 'peer-2'])
-    expect(values([arrays])).toEqual([[4, 5]])
-    await receive(2, { arrays: model(1, 1) })
+    expect(readFirstValues([arrays])).toEqual([[4, 5]])
+    await receive(2, { arrays: toModelArrays(1, 1) })
     expect(exchange.waitingFor()).toEqual(['peer-1'])
-    await receive(1, { arrays: model(1, 3) })
+    await receive(1, { arrays: toModelArrays(1, 3) })
     await round
-    expect(values([arrays])).toEqual([[2, 3]])
+    expect(readFirstValues([arrays])).toEqual([[2, 3]])
     expect(exchange.dropped).toEqual({ mismatch: 5 })
-    await receive(1, { arrays: model(1, 3) })
+    await receive(1, { arrays: toModelArrays(1, 3) })
     expect(exchange.dropped).toEqual({ mismatch: 5, 'old-round': 1 })
   })
 
   test('early frames wait for their round', async () => {
     const { exchange, receive } = alone()
     for (const round of [2, 1, 0])
-      for (const peer of [1, 2]) await receive(peer, { round, arrays: model(3 * round * peer) })
+      for (const peer of [1, 2])
+        await receive(peer, { round, arrays: toModelArrays(3 * round * peer) })
     for (const round of [0, 1, 2]) {
-      const arrays = model(0)
+      const arrays = toModelArrays(0)
       await exchange.average(arrays)
-      expect(values([arrays])).toEqual([[3 * round]])
+      expect(readFirstValues([arrays])).toEqual([[3 * round]])
     }
     expect(exchange.dropped).toEqual({})
   })
 
   test('a frame from a peer without weight in the round is counted when the round is over', async () => {
     const { exchange, receive } = alone(directedRingMatrix)
-    const round = exchange.mix(model(2))
-    await receive(1, { operation: 'mix', arrays: model(8) })
-    await receive(2, { operation: 'mix', arrays: model(4) })
+    const round = exchange.mix(toModelArrays(2))
+    await receive(1, { operation: 'mix', arrays: toModelArrays(8) })
+    await receive(2, { operation: 'mix', arrays: toModelArrays(4) })
     await round
     expect(exchange.dropped).toEqual({ unexpected: 1 })
   })
@@ -136,9 +143,9 @@ describe('frames that do not belong', () => {
     const { exchange, receive, without } = alone()
     // Vectors for a view that may never come would stay until the run ends. Honest workers cannot
     // send them before all have settled.
-    for (const roster of [2, 3, 1_000]) await receive(2, { roster, arrays: model(1) })
+    for (const roster of [2, 3, 1_000]) await receive(2, { roster, arrays: toModelArrays(1) })
     expect(exchange.dropped).toEqual({ unexpected: 3 })
-    await receive(2, { arrays: model(1) })
+    await receive(2, { arrays: toModelArrays(1) })
     exchange.changeRoster(without(2, 2))
     expect(exchange.dropped).toEqual({ unexpected: 3, 'old-roster': 1 })
     // It is back before this worker knows.

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
-import { directedRingMatrix, flush, ringMatrix, swarm } from '../memory/swarm.fixture.ts'
+import { createSwarm, directedRingMatrix, flush, ringMatrix } from '../memory/swarm.fixture.ts'
 import { CHUNK_HEADER_BYTES } from '../wire/chunks.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import {
-  bitsOf,
-  dense,
+  createDenseMessage,
+  createUniformRandom,
   MESSAGE_KINDS,
   randomMessage,
-  uniformFrom,
+  toComparableBits,
 } from '../wire/messages.fixture.ts'
 import { combine } from './combine.ts'
 
@@ -21,8 +21,8 @@ describe('mixMessages', () => {
     '%s: the row of W over the messages of those that have weight, in rank order',
     async (kind) => {
       for (const matrix of [ringMatrix, directedRingMatrix]) {
-        const uniform = uniformFrom(3)
-        const { exchanges } = swarm(5, { mixing: matrix })
+        const uniform = createUniformRandom(3)
+        const { exchanges } = createSwarm(5, { mixing: matrix })
         const messages = exchanges.map(() =>
           [0, 1].map(() => randomMessage(kind, 40, 0.2, uniform)),
         )
@@ -47,7 +47,7 @@ describe('mixMessages', () => {
               40,
               ranks.map((j) => row[j]),
             )
-            expect(bitsOf(got)).toEqual(bitsOf(expected))
+            expect(toComparableBits(got)).toEqual(toComparableBits(expected))
             expect(got.kind).toBe(kind === 'sparse' || kind === 'blocks' ? kind : 'dense')
           })
         })
@@ -56,7 +56,7 @@ describe('mixMessages', () => {
   )
 
   test('a message of another sort is taken, one for another vector is not', async () => {
-    const { exchanges } = swarm(2)
+    const { exchanges } = createSwarm(2)
     const sparse: Message = {
       kind: 'sparse',
       size: 3,
@@ -65,11 +65,11 @@ describe('mixMessages', () => {
     }
     const mixed = await Promise.all([
       exchanges[0].mixMessages('model', [sparse]),
-      exchanges[1].mixMessages('model', [dense(2, 2, 2)]),
+      exchanges[1].mixMessages('model', [createDenseMessage(2, 2, 2)]),
     ])
-    expect(mixed).toEqual([[dense(1, 3, 1)], [dense(1, 3, 1)]])
+    expect(mixed).toEqual([[createDenseMessage(1, 3, 1)], [createDenseMessage(1, 3, 1)]])
     const waiting = exchanges[0].mixMessages('model', [{ ...sparse, size: 4 }])
-    const other = exchanges[1].mixMessages('model', [dense(1, 2, 3)])
+    const other = exchanges[1].mixMessages('model', [createDenseMessage(1, 2, 3)])
     await flush()
     expect(exchanges.map(({ dropped }) => dropped)).toEqual([{ mismatch: 1 }, { mismatch: 1 }])
     for (const exchange of exchanges) exchange.close()
@@ -78,13 +78,13 @@ describe('mixMessages', () => {
   })
 
   test('a scale of more than float32 counts as the others read it', async () => {
-    const { exchanges } = swarm(2)
+    const { exchanges } = createSwarm(2)
     const message: Message = { kind: 'sign', size: 1, scale: 0.1, bits: Uint8Array.of(1) }
     const [[a], [b]] = await Promise.all(
       exchanges.map((exchange) => exchange.mixMessages('model', [message])),
     )
     expect(a).toEqual(b)
-    expect(a).toEqual(dense(Math.fround(0.1)))
+    expect(a).toEqual(createDenseMessage(Math.fround(0.1)))
   })
 })
 
@@ -92,8 +92,8 @@ describe('mix with float16', () => {
   const rounded = (values: Float32Array): Float32Array => fromFloat16(toFloat16(values))
 
   test('is of rounded values, the own ones too; each keeps what rounding took from its own; half the bytes', async () => {
-    const { exchanges } = swarm(4, { float16: true })
-    const uniform = uniformFrom(1)
+    const { exchanges } = createSwarm(4, { float16: true })
+    const uniform = createUniformRandom(1)
     const arrays = exchanges.map((): RoundArray[] => [
       { kind: 'model', values: Float32Array.from({ length: 20 }, uniform) },
     ])
@@ -118,7 +118,7 @@ describe('mix with float16', () => {
   })
 
   test('steps too small for float16 are not lost, however many: the mean is kept', async () => {
-    const { exchanges } = swarm(4, { float16: true })
+    const { exchanges } = createSwarm(4, { float16: true })
     const arrays = exchanges.map((_, i) => model(1 + i))
     const [step, rounds] = [1e-5, 200]
     // Float16 has no value between 2 and 2.00195.
@@ -139,7 +139,7 @@ describe('tradeWithNeighbors', () => {
   ]
 
   test('each neighbor gets its own, and the answer is by rank', async () => {
-    const { exchanges } = swarm(5)
+    const { exchanges } = createSwarm(5)
     expect(exchanges.map((exchange) => exchange.neighbors())).toEqual([
       [1, 4],
       [0, 2],
@@ -160,7 +160,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('on a directed graph one speaks to others than one hears', async () => {
-    const { exchanges } = swarm(4, { mixing: directedRingMatrix })
+    const { exchanges } = createSwarm(4, { mixing: directedRingMatrix })
     expect(exchanges.map((exchange) => exchange.neighbors())).toEqual([[1], [2], [3], [0]])
     const traded = await Promise.all(
       exchanges.map((exchange, i) =>
@@ -176,7 +176,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('messages: each neighbor gets as many as are meant for it, of any sort, and knows their weight', async () => {
-    const { exchanges } = swarm(4, { mixing: directedRingMatrix })
+    const { exchanges } = createSwarm(4, { mixing: directedRingMatrix })
     const sparse = (i: number): Message => ({
       kind: 'sparse',
       size: 9,
@@ -205,7 +205,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('the neighbors are those of the round', async () => {
-    const { exchanges } = swarm(4, {
+    const { exchanges } = createSwarm(4, {
       mixing: (size, round) => (round === 0 ? ringMatrix(size) : directedRingMatrix(size)),
     })
     expect(exchanges[0].neighbors()).toEqual([1, 3])
@@ -214,7 +214,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('arrays for others than the neighbors are an error, and the exchange can still be used', async () => {
-    const { exchanges } = swarm(4)
+    const { exchanges } = createSwarm(4)
     await expect(exchanges[0].tradeWithNeighbors(new Map([[1, model(1)]]))).rejects.toMatchObject({
       kind: 'neighbors',
     })
@@ -227,7 +227,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('a change of view rejects it', async () => {
-    const { exchanges, without } = swarm(3)
+    const { exchanges, without } = createSwarm(3)
     const trading = exchanges[0].tradeWithNeighbors(new Map([1, 2].map((j) => [j, model(1)])))
     await flush()
     exchanges[0].changeRoster(without(2, 2))
@@ -236,7 +236,7 @@ describe('tradeWithNeighbors', () => {
   })
 
   test('a worker alone has nobody to trade with', async () => {
-    const { exchanges } = swarm(1)
+    const { exchanges } = createSwarm(1)
     expect(await exchanges[0].tradeWithNeighbors(new Map())).toEqual(new Map())
   })
 })

@@ -4,19 +4,19 @@ import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { isChanging, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import {
+  computeExpectedMean,
+  computeExpectedMix,
+  createRandomPicker,
+  createShuffledDeliveries,
+  createSwarm,
   directedRingMatrix,
-  expectedMean,
-  expectedMix,
   InterruptedRound,
-  model,
-  picker,
   randomVectors,
+  readFirstValues,
   ringMatrix,
-  shuffledDeliveries,
-  swarm,
-  values,
+  toModelArrays,
 } from '../memory/swarm.fixture.ts'
-import { bitsOf, randomMessage, uniformFrom } from '../wire/messages.fixture.ts'
+import { createUniformRandom, randomMessage, toComparableBits } from '../wire/messages.fixture.ts'
 import type { Exchange } from './exchange.ts'
 
 // There are thousands of cases, and the machine may be busy.
@@ -31,20 +31,20 @@ describe('any order of delivery', () => {
     const expected = rounds.reduce<number[][]>(
       (vectors, operation, round) =>
         operation === 'mix'
-          ? expectedMix(matrix(4, round), vectors)
-          : vectors.map(() => expectedMean(vectors)),
+          ? computeExpectedMix(matrix(4, round), vectors)
+          : vectors.map(() => computeExpectedMean(vectors)),
       start,
     )
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
-        const { schedule, until } = shuffledDeliveries(picker(seed))
-        const { exchanges } = swarm(4, { mixing: matrix, network: { schedule } })
-        const arrays = start.map((vector) => model(...vector))
+        const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
+        const { exchanges } = createSwarm(4, { mixing: matrix, network: { schedule } })
+        const arrays = start.map((vector) => toModelArrays(...vector))
         const worker = async (exchange: Exchange, i: number) => {
           for (const operation of rounds) await exchange[operation](arrays[i])
         }
         await until(Promise.all(exchanges.map(worker)))
-        expect(values(arrays)).toEqual(expected)
+        expect(readFirstValues(arrays)).toEqual(expected)
         expect(exchanges.map(({ dropped }) => dropped)).toEqual([{}, {}, {}, {}])
       }),
       { numRuns: 300 },
@@ -58,19 +58,19 @@ describe('any order of delivery', () => {
         mixingMatrix(topology, size, { seed: 1, round })
       const start = randomVectors(7, 3)
       const expected = Array.from({ length: 20 }, (_, round) => matrix(7, round)).reduce(
-        (vectors, W) => expectedMix(W, vectors),
+        (vectors, W) => computeExpectedMix(W, vectors),
         start,
       )
       await fc.assert(
         fc.asyncProperty(fc.integer({ min: 0, max: 2 ** 31 }), async (seed) => {
-          const { schedule, until } = shuffledDeliveries(picker(seed))
-          const { exchanges } = swarm(7, { mixing: matrix, network: { schedule } })
-          const arrays = start.map((vector) => model(...vector))
+          const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
+          const { exchanges } = createSwarm(7, { mixing: matrix, network: { schedule } })
+          const arrays = start.map((vector) => toModelArrays(...vector))
           const worker = async (exchange: Exchange, i: number) => {
             for (let round = 0; round < 20; round++) await exchange.mix(arrays[i])
           }
           await until(Promise.all(exchanges.map(worker)))
-          expect(values(arrays)).toEqual(expected)
+          expect(readFirstValues(arrays)).toEqual(expected)
           expect(exchanges.map(({ dropped }) => dropped)).toEqual(exchanges.map(() => ({})))
         }),
         { numRuns: 100 },
@@ -82,22 +82,22 @@ describe('any order of delivery', () => {
     'gives bitwise equal results by %s, of arrays and of messages',
     async (aggregation) => {
       const start = randomVectors(4, 5)
-      const messages = start.map((_, i) => randomMessage('sparse', 20, 0.3, uniformFrom(i)))
+      const messages = start.map((_, i) => randomMessage('sparse', 20, 0.3, createUniformRandom(i)))
       const run = async (seed: number) => {
-        const { schedule, until } = shuffledDeliveries(picker(seed))
-        const { exchanges } = swarm(4, { aggregation, network: { schedule } })
-        const arrays = start.map((vector) => model(...vector))
+        const { schedule, until } = createShuffledDeliveries(createRandomPicker(seed))
+        const { exchanges } = createSwarm(4, { aggregation, network: { schedule } })
+        const arrays = start.map((vector) => toModelArrays(...vector))
         const worker = async (exchange: Exchange, i: number) => {
           await exchange.average(arrays[i])
           const first = await exchange.averageMessage('gradient', messages[i])
           await exchange.mix(arrays[i])
           const second = await exchange.averageMessage('gradient', first)
           await exchange.average(arrays[i])
-          return [first, second].map(bitsOf)
+          return [first, second].map(toComparableBits)
         }
         const means = await until(Promise.all(exchanges.map(worker)))
         expect(exchanges.map(({ dropped }) => dropped)).toEqual([{}, {}, {}, {}])
-        return { arrays: values(arrays), means }
+        return { arrays: readFirstValues(arrays), means }
       }
       const expected = await run(0)
       await fc.assert(
@@ -122,13 +122,16 @@ describe('any order of delivery', () => {
           fc.nat(3),
           fc.nat(5),
           async (seed, lost, lastStep) => {
-            const pick = picker(seed)
-            const { schedule, until } = shuffledDeliveries(pick)
-            const { exchanges, net, without } = swarm(4, { aggregation, network: { schedule } })
+            const pick = createRandomPicker(seed)
+            const { schedule, until } = createShuffledDeliveries(pick)
+            const { exchanges, net, without } = createSwarm(4, {
+              aggregation,
+              network: { schedule },
+            })
             const steps = lastStep + 6
             const settledOn: number[][] = [[], [], [], []]
             const worker = async (exchange: Exchange, i: number) => {
-              const arrays = model(i)
+              const arrays = toModelArrays(i)
               for (let step = 0; step < (i === lost ? lastStep : steps); ) {
                 try {
                   await (step % 3 === 2 ? exchange.average(arrays) : exchange.mix(arrays))

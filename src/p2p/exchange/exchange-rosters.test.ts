@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest'
 import {
-  expectedMix,
+  computeExpectedMix,
+  createSwarm,
   flush,
   InterruptedRound,
-  model,
   randomVectors,
+  readFirstValues,
   ringMatrix,
-  swarm,
-  values,
+  toModelArrays,
 } from '../memory/swarm.fixture.ts'
 
 describe('a change of view', () => {
   test('a member dies in the middle of a round: the others agree on the largest step and go on', async () => {
-    const { exchanges, net, without } = swarm(4)
-    const arrays = randomVectors(4).map((vector) => model(...vector))
-    const before = values(arrays)
+    const { exchanges, net, without } = createSwarm(4)
+    const arrays = randomVectors(4).map((vector) => toModelArrays(...vector))
+    const before = readFirstValues(arrays)
     // Workers 0 and 2 hear from all their neighbors; 1 and 3 need the one that dies.
     const rounds = [0, 1, 3].map((i) => exchanges[i].mix(arrays[i]))
     net.disconnect('peer-2')
@@ -27,7 +27,7 @@ describe('a change of view', () => {
     expect(
       results.map((result) => (result.status === 'rejected' ? result.reason : 'done')),
     ).toEqual(['done', expect.any(InterruptedRound), expect.any(InterruptedRound)])
-    expect(values([arrays[1], arrays[3]])).toEqual([before[1], before[3]])
+    expect(readFirstValues([arrays[1], arrays[3]])).toEqual([before[1], before[3]])
     expect(survivors.map(({ rank, size }) => [rank, size])).toEqual([
       [0, 3],
       [1, 3],
@@ -40,30 +40,32 @@ describe('a change of view', () => {
       await Promise.all(survivors.map((exchange, i) => exchange.settle([8, 7, 7][i]))),
     ).toEqual([8, 8, 8])
 
-    const now = values([arrays[0], arrays[1], arrays[3]])
+    const now = readFirstValues([arrays[0], arrays[1], arrays[3]])
     await Promise.all(survivors.map((exchange, i) => exchange.mix(arrays[[0, 1, 3][i]])))
-    expect(values([arrays[0], arrays[1], arrays[3]])).toEqual(expectedMix(ringMatrix(3), now))
+    expect(readFirstValues([arrays[0], arrays[1], arrays[3]])).toEqual(
+      computeExpectedMix(ringMatrix(3), now),
+    )
   })
 
   test('several changes before the next call are settled once, in the latest view', async () => {
-    const { exchanges, without } = swarm(4)
+    const { exchanges, without } = createSwarm(4)
     for (const i of [0, 1]) {
       exchanges[i].changeRoster(without(2, 3))
       exchanges[i].changeRoster(without(3, 2, 3))
     }
-    await expect(exchanges[0].average(model(1))).rejects.toMatchObject({
+    await expect(exchanges[0].average(toModelArrays(1))).rejects.toMatchObject({
       kind: 'roster-changed',
       roster: 3,
     })
     expect(await Promise.all([exchanges[0].settle(5), exchanges[1].settle(9)])).toEqual([9, 9])
     await expect(exchanges[0].settle(5)).rejects.toMatchObject({ kind: 'nothing-to-settle' })
-    const arrays = [model(2), model(4)]
+    const arrays = [toModelArrays(2), toModelArrays(4)]
     await Promise.all([exchanges[0].average(arrays[0]), exchanges[1].average(arrays[1])])
-    expect(values(arrays)).toEqual([[3], [3]])
+    expect(readFirstValues(arrays)).toEqual([[3], [3]])
   })
 
   test('a change while settling: settle again', async () => {
-    const { exchanges, without } = swarm(4)
+    const { exchanges, without } = createSwarm(4)
     for (const exchange of exchanges.slice(0, 3)) exchange.changeRoster(without(2, 3))
     const first = [0, 1].map((i) => exchanges[i].settle(i))
     await flush()
@@ -75,7 +77,7 @@ describe('a change of view', () => {
   })
 
   test('who learns of it last finds the frames of the others waiting', async () => {
-    const { exchanges, without } = swarm(3)
+    const { exchanges, without } = createSwarm(3)
     exchanges[1].changeRoster(without(2, 2))
     const settled = exchanges[1].settle(4)
     await flush()
@@ -86,8 +88,8 @@ describe('a change of view', () => {
   })
 
   test('frames of the view before are forgotten, and an older view is ignored', async () => {
-    const { exchanges, without } = swarm(3)
-    const early = exchanges[1].mix(model(1))
+    const { exchanges, without } = createSwarm(3)
+    const early = exchanges[1].mix(toModelArrays(1))
     await flush()
     for (const exchange of exchanges.slice(0, 2)) exchange.changeRoster(without(2, 2))
     exchanges[0].changeRoster(without(1))
@@ -97,22 +99,22 @@ describe('a change of view', () => {
   })
 
   test('whoever is left alone settles and goes on alone', async () => {
-    const { exchanges, without } = swarm(3)
-    const pending = exchanges[2].average(model(6))
+    const { exchanges, without } = createSwarm(3)
+    const pending = exchanges[2].average(toModelArrays(6))
     exchanges[2].changeRoster(without(2, 0, 1))
     await expect(pending).rejects.toBeInstanceOf(InterruptedRound)
     expect(await exchanges[2].settle(3)).toBe(3)
-    const arrays = model(6)
+    const arrays = toModelArrays(6)
     await exchanges[2].average(arrays)
-    expect(values([arrays])).toEqual([[6]])
+    expect(readFirstValues([arrays])).toEqual([[6]])
   })
 
   test('a worker that is not in the new view has ended', async () => {
-    const { exchanges, without } = swarm(3)
-    const pending = exchanges[0].mix(model(1))
+    const { exchanges, without } = createSwarm(3)
+    const pending = exchanges[0].mix(toModelArrays(1))
     exchanges[0].changeRoster(without(2, 0))
     await expect(pending).rejects.toMatchObject({ kind: 'not-a-member' })
-    await expect(exchanges[0].mix(model(1))).rejects.toMatchObject({ kind: 'not-a-member' })
+    await expect(exchanges[0].mix(toModelArrays(1))).rejects.toMatchObject({ kind: 'not-a-member' })
     expect(exchanges[0].waitingFor()).toEqual([])
   })
 })

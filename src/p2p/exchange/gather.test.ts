@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { RoundArray } from '../../engine/index.ts'
-import { members, swarm } from '../memory/swarm.fixture.ts'
+import { createSwarm, listMemberIds } from '../memory/swarm.fixture.ts'
 import { totalBytes } from '../wire/ledger.ts'
 import { listGatherPartners, listGatherSteps } from './gather.ts'
 
@@ -10,7 +10,7 @@ test.each(SIZES)(
   '%i workers: all get the mean of all in rank order, over few links and with no byte more than all to all',
   { tags: 'long' },
   async (size) => {
-    const { exchanges, net } = swarm(size)
+    const { exchanges, net } = createSwarm(size)
     const arraysOf = (i: number): RoundArray[] => [
       { kind: 'model', values: Float32Array.from({ length: 5 }, (_, k) => 1 / (i + k + 1)) },
       { kind: 'momentum', values: Float32Array.from({ length: 2 }, (_, k) => i - 3.3 * k) },
@@ -24,7 +24,7 @@ test.each(SIZES)(
     })
     for (const own of arrays) expect(own.map(({ values }) => values)).toEqual(expected)
 
-    for (const [i, peer] of members(size).entries()) {
+    for (const [i, peer] of listMemberIds(size).entries()) {
       const ledger = net.ledger(peer)
       expect(ledger.sent().payload).toBe((size - 1) * 4 * 7)
       const partners = listGatherPartners(i, size)
@@ -35,7 +35,7 @@ test.each(SIZES)(
           (other) =>
             totalBytes(ledger.link(other).sent) + totalBytes(ledger.link(other).received) > 0,
         )
-      expect(used.sort()).toEqual(partners.map((j) => members(size)[j]).sort())
+      expect(used.sort()).toEqual(partners.map((j) => listMemberIds(size)[j]).sort())
     }
   },
 )
@@ -43,7 +43,7 @@ test.each(SIZES)(
 test.each([7, 20, 65])(
   '%i workers: the mean of some reaches all, and nobody else sends a part of its own',
   async (size) => {
-    const { exchanges, net } = swarm(size)
+    const { exchanges, net } = createSwarm(size)
     const some = [1, 4, size - 1]
     const arrays = exchanges.map((_, i): RoundArray[] => [
       { kind: 'model', values: Float32Array.of(i, 2 * i, 1) },
@@ -55,7 +55,7 @@ test.each([7, 20, 65])(
       ),
     )
     for (const [{ values }] of arrays) expect(values).toEqual(mean)
-    const sent = members(size).map((peer) => net.ledger(peer).sent().payload)
+    const sent = listMemberIds(size).map((peer) => net.ledger(peer).sent().payload)
     expect(sent.reduce((a, b) => a + b, 0)).toBe(some.length * (size - 1) * 4 * 3)
   },
 )
@@ -71,9 +71,10 @@ test('up to eight workers need one step', () => {
 })
 
 test('twenty members of a new view agree on the furthest step', async () => {
-  const { exchanges } = swarm(21)
+  const { exchanges } = createSwarm(21)
   const left = exchanges.slice(1)
-  for (const exchange of left) exchange.changeRoster({ number: 2, members: members(21).slice(1) })
+  for (const exchange of left)
+    exchange.changeRoster({ number: 2, members: listMemberIds(21).slice(1) })
   expect(await Promise.all(left.map((exchange, i) => exchange.settle(i === 13 ? 50 : i)))).toEqual(
     left.map(() => 50),
   )

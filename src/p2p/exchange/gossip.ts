@@ -3,7 +3,7 @@
  */
 
 import type { Message } from '../../engine/index.ts'
-import { asReceived } from '../wire/codec.ts'
+import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { mixMessages } from './combine.ts'
 import { ExchangeError } from './exchange-errors.ts'
@@ -82,7 +82,7 @@ export async function gossip(
   })
   const ownRounded = arrays.map(({ kind, message, float16 }) => ({
     kind,
-    message: asReceived(message, float16),
+    message: roundAsReceived(message, float16),
   }))
   const admitted = guard.admitNeighbors(arrived, ownRounded, form === 'message')
   const ranks = [...weights.keys()].filter(

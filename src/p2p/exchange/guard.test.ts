@@ -1,7 +1,17 @@
 import { expect, it } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
-import { model, type SwarmOptions, swarm, values } from '../memory/swarm.fixture.ts'
-import { bitsOf, dense, randomPositions, uniformFrom } from '../wire/messages.fixture.ts'
+import {
+  createSwarm,
+  readFirstValues,
+  type SwarmOptions,
+  toModelArrays,
+} from '../memory/swarm.fixture.ts'
+import {
+  createDenseMessage,
+  createUniformRandom,
+  randomPositions,
+  toComparableBits,
+} from '../wire/messages.fixture.ts'
 import type { RefusalReason } from './guard.ts'
 import { averageRobustly, mixRobustly, type RobustAggregator } from './robust-aggregation.ts'
 
@@ -25,7 +35,7 @@ const against = (expectedByzantine: number, rule: RobustAggregator['rule']): Rob
 function attacked(size: number, factor: number, options: SwarmOptions = {}) {
   const refused: [from: string, reason: RefusalReason][] = []
   const onRefused = (from: string, reason: RefusalReason) => void refused.push([from, reason])
-  const { exchanges } = swarm(size, {
+  const { exchanges } = createSwarm(size, {
     ...options,
     ofRank: (rank) => ({ onRefused, attackScale: rank === size - 1 ? factor : 1 }),
   })
@@ -40,10 +50,10 @@ it.each([
   'gossip: what a neighbor sends times %d is left out, its weight goes to the worker itself, and its own training goes on',
   async (factor, reason) => {
     const { exchanges, refused } = attacked(4, factor)
-    const arrays = [3, 6, 9, 12].map((value) => model(value))
+    const arrays = [3, 6, 9, 12].map((value) => toModelArrays(value))
     await Promise.all(exchanges.map((exchange, i) => exchange.mix(arrays[i])))
     // Worker 3 hears 2 and 0, which do not hear it.
-    expect(values(arrays)).toEqual(
+    expect(readFirstValues(arrays)).toEqual(
       [[4], [6], [8], [8]].map(([value]) => [expect.closeTo(value, 5)]),
     )
     expect(refused).toEqual([
@@ -62,7 +72,7 @@ it.each(['all-gather', 'server'] as const)(
         { kind: 'gradient', values: Float32Array.of(value) },
       ])
       await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
-      expect(values(arrays)).toEqual([[6], [6], [6], [6]])
+      expect(readFirstValues(arrays)).toEqual([[6], [6], [6], [6]])
       expect(new Set(refused.map(([from]) => from))).toEqual(new Set(['peer-3']))
     }
   },
@@ -70,7 +80,7 @@ it.each(['all-gather', 'server'] as const)(
 
 it('a defended average of messages is the same on all workers, attackers too, whoever makes it', async () => {
   for (const rule of rules) {
-    const uniform = uniformFrom(5)
+    const uniform = createUniformRandom(5)
     const messages = [0, 1, 2, 3, 4].map(
       (): Message => ({
         kind: 'sparse',
@@ -87,7 +97,7 @@ it('a defended average of messages is the same on all workers, attackers too, wh
           await Promise.all(
             exchanges.map((exchange, i) => exchange.averageMessage('residual', messages[i])),
           )
-        ).map(bitsOf),
+        ).map(toComparableBits),
       )
     }
     for (const result of results) expect(result).toEqual(results[0])
@@ -98,17 +108,17 @@ it.each(['all-gather', 'server', 'ring'] as const)(
   '%s: a mean over some of the workers, which all get',
   async (aggregation) => {
     const { exchanges } = attacked(4, 1, { aggregation })
-    const arrays = [5, 2, 5, 5].map((value) => model(value))
+    const arrays = [5, 2, 5, 5].map((value) => toModelArrays(value))
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], [1, 3])))
-    expect(values(arrays)).toEqual([[3.5], [3.5], [3.5], [3.5]])
+    expect(readFirstValues(arrays)).toEqual([[3.5], [3.5], [3.5], [3.5]])
   },
 )
 
 it('round a ring, a sum that is not finite is replaced, the same for all that are sound', async () => {
   const { exchanges, refused } = attacked(4, Number.NaN, { aggregation: 'ring' })
-  const arrays = exchanges.map(() => model(8, 8, 8, 8))
+  const arrays = exchanges.map(() => toModelArrays(8, 8, 8, 8))
   await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
-  expect(values(arrays).slice(0, 3)).toEqual([0, 1, 2].map(() => [8, 8, 8, 8]))
+  expect(readFirstValues(arrays).slice(0, 3)).toEqual([0, 1, 2].map(() => [8, 8, 8, 8]))
   expect(refused.length).toBeGreaterThan(0)
 })
 
@@ -128,26 +138,26 @@ it('honest workers are not refused: zeros at the start, one long gradient late, 
   const roster = { number: 2, members: ['peer-0', 'peer-1', 'peer-2', 'peer-3'] }
   for (const exchange of exchanges) exchange.changeRoster(roster)
   await Promise.all(exchanges.map((exchange) => exchange.settle(4)))
-  await Promise.all(exchanges.map((exchange) => exchange.average(model(10))))
+  await Promise.all(exchanges.map((exchange) => exchange.average(toModelArrays(10))))
   await average(1e-3, 1e-3, 1e-3, 5)
   expect(refused).toEqual([])
 })
 
 it('an exchange that goes on where another has stopped knows what is usual', async () => {
   const refused: string[] = []
-  const average = (exchanges: ReturnType<typeof swarm>['exchanges'], ...numbers: number[]) =>
+  const average = (exchanges: ReturnType<typeof createSwarm>['exchanges'], ...numbers: number[]) =>
     Promise.all(
       exchanges.map((exchange, i) =>
         exchange.average([{ kind: 'gradient', values: Float32Array.of(numbers[i]) }]),
       ),
     )
-  const before = swarm(4).exchanges
+  const before = createSwarm(4).exchanges
   await average(before, 4, 5, 6, 5)
   const ofRank = (rank: number) => ({
     usualNorms: before[rank].usualNorms(),
     onRefused: (from: string) => void refused.push(from),
   })
-  await average(swarm(4, { ofRank }).exchanges, 1e-3, 1e-3, 1e-3, 5)
+  await average(createSwarm(4, { ofRank }).exchanges, 1e-3, 1e-3, 1e-3, 5)
   expect(refused).toEqual([])
 })
 
@@ -188,7 +198,7 @@ it('averages: two of eight cannot move the result beyond what honest workers hav
   const honest = [1, 2, 3, 4, 5, 6]
   for (const rule of rules) {
     const result = averageRobustly(
-      [...honest, 90, 90].map((value) => dense(value)),
+      [...honest, 90, 90].map((value) => createDenseMessage(value)),
       1,
       against(2, rule),
     )

@@ -1,6 +1,6 @@
-import { framingBytes } from '../wire/chunks.ts'
+import { countChunkHeaderBytes } from '../wire/chunks.ts'
 import { encodeFrame, type Frame, type FrameArray } from '../wire/frame.ts'
-import { countByKind, countFrame } from '../wire/frame-count.ts'
+import { countFrame, countPayloadByKind } from '../wire/frame-count.ts'
 import { ENTRY_BYTES, HEADER_BYTES } from '../wire/frame-layout.ts'
 import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
 import type { PeerId, Transport } from '../wire/types.ts'
@@ -24,8 +24,8 @@ export class Outbox {
     if (to.length === 0) return
     const began = performance.now()
     const message = encodeFrame(frame, this.maxFrameBytes)
-    const count = countFrame(message, framingBytes(message.byteLength, this.chunkBytes))
-    const byKind = countByKind(message)
+    const count = countFrame(message, countChunkHeaderBytes(message.byteLength, this.chunkBytes))
+    const byKind = countPayloadByKind(message)
     for (let i = 0; isCounted && i < to.length; i++) {
       addBytes(this.sent, count)
       addPayload(this.sentByKind, byKind)
@@ -42,7 +42,7 @@ export class Outbox {
     const payload = arrays.reduce((sum, { message }) => sum + 4 * message.size, 0)
     addBytes(this.sent, {
       payload,
-      framing: headers + framingBytes(headers + payload, this.chunkBytes),
+      framing: headers + countChunkHeaderBytes(headers + payload, this.chunkBytes),
       control: 0,
     })
     for (const { kind, message } of arrays)

@@ -1,4 +1,4 @@
-import { asReceived } from '../wire/codec.ts'
+import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { Guard } from './guard.ts'
 import { addressToEach, createDenseArray, expectLike, getDenseValues, type Round } from './round.ts'
@@ -58,7 +58,7 @@ export async function averageByRing(
   for (const { kind, message, float16 } of chunk(rank + 1)) {
     const sum = getDenseValues({ kind, message })
     for (let k = 0; k < sum.length; k++) sum[k] /= size
-    sum.set(getDenseValues({ kind, message: asReceived(message, float16) }))
+    sum.set(getDenseValues({ kind, message: roundAsReceived(message, float16) }))
   }
   for (let p = 0; p < size - 1; p++)
     await pass(rank + 1 - p, rank - p, (own, mean) => own.set(mean), 1 / (p + 1))

@@ -6,7 +6,7 @@
  */
 
 import type { RoundTimes } from '../../engine/index.ts'
-import { type Frame, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
+import { type Frame, hashRunId, type RoundFrame, type SettleFrame } from '../wire/frame.ts'
 import { DEFAULT_FRAME_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
 import type { PeerId, Roster, Transport } from '../wire/types.ts'
 import { createNotAMemberError, type DropReason, ExchangeError } from './exchange-errors.ts'
@@ -74,7 +74,7 @@ export class Rounds {
       maxFrameBytes = DEFAULT_FRAME_BYTES,
       onStalled,
     } = options
-    this.runHash = runHash(options.run)
+    this.runHash = hashRunId(options.run)
     this.outbox = new Outbox(transport, maxFrameBytes, options.chunkBytes)
     this.reception = new Reception({
       self,

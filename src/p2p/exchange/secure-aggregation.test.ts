@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../memory/memory-network.ts'
-import { members, swarm, values } from '../memory/swarm.fixture.ts'
+import { createSwarm, listMemberIds, readFirstValues } from '../memory/swarm.fixture.ts'
 import { decodeFrame } from '../wire/frame.ts'
 import type { Transport } from '../wire/types.ts'
 import { getDenseValues } from './round.ts'
@@ -17,7 +17,7 @@ const arraysOf = (size: number) =>
 
 /** Returns a swarm and what each worker has sent of its model, as 32-bit words, by round. */
 function tapped(size: number) {
-  const network = createMemoryNetwork(members(size))
+  const network = createMemoryNetwork(listMemberIds(size))
   const sent: { from: number; words: Uint32Array }[] = []
   const tap = (from: number, transport: Transport): Transport => ({
     send: (to, message) => {
@@ -31,10 +31,10 @@ function tapped(size: number) {
     },
     onMessage: (handler) => transport.onMessage(handler),
   })
-  const world = swarm(size, {
+  const world = createSwarm(size, {
     secureAggregation: true,
     aggregation: 'server',
-    ofRank: (rank) => ({ transport: tap(rank, network.transport(members(size)[rank])) }),
+    ofRank: (rank) => ({ transport: tap(rank, network.transport(listMemberIds(size)[rank])) }),
   })
   return { ...world, sent }
 }
@@ -42,7 +42,7 @@ function tapped(size: number) {
 describe('averages that hide what each worker sends', () => {
   test('a sum of one worker is refused', async () => {
     await expect(
-      swarm(1, { secureAggregation: true }).exchanges[0].average(arraysOf(1)[0]),
+      createSwarm(1, { secureAggregation: true }).exchanges[0].average(arraysOf(1)[0]),
     ).rejects.toThrow('only 1 is left')
   })
 
@@ -54,7 +54,7 @@ describe('averages that hide what each worker sends', () => {
         [shared, 'all-gather'] as const,
         [served, 'server'] as const,
       ]) {
-        const { exchanges } = swarm(size, { secureAggregation: true, aggregation })
+        const { exchanges } = createSwarm(size, { secureAggregation: true, aggregation })
         await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i])))
       }
       for (const own of [...shared, ...served]) expect(own).toEqual(shared[0])
@@ -95,12 +95,12 @@ describe('averages that hide what each worker sends', () => {
   })
 
   test('a subset counts alone, and blocks stay blocks', async () => {
-    const { exchanges } = swarm(4, { secureAggregation: true })
+    const { exchanges } = createSwarm(4, { secureAggregation: true })
     const arrays = [1, 2, 30, 400].map((value): RoundArray[] => [
       { kind: 'model', values: Float32Array.of(value) },
     ])
     await Promise.all(exchanges.map((exchange, i) => exchange.average(arrays[i], [0, 1, 2])))
-    expect(values(arrays)).toEqual([[11], [11], [11], [11]])
+    expect(readFirstValues(arrays)).toEqual([[11], [11], [11], [11]])
     const block = (...values: number[]): Message => ({
       kind: 'blocks',
       size: 10,
@@ -114,7 +114,7 @@ describe('averages that hide what each worker sends', () => {
   })
 
   test('two workers are too few', async () => {
-    const { exchanges } = swarm(2, { secureAggregation: true })
+    const { exchanges } = createSwarm(2, { secureAggregation: true })
     await expect(exchanges[0].average(arraysOf(2)[0])).rejects.toMatchObject({
       kind: 'too-few-to-hide',
     })

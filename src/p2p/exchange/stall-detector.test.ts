@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { model, swarm } from '../memory/swarm.fixture.ts'
+import { createSwarm, toModelArrays } from '../memory/swarm.fixture.ts'
 import type { Stall } from './stall-detector.ts'
 
 beforeEach(() => void vi.useFakeTimers())
@@ -13,13 +13,13 @@ const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
  */
 function running(size: number, computeMs: (worker: number, round: number) => number) {
   const told: (Stall | null)[][] = Array.from({ length: size }, () => [])
-  const { exchanges, net, without } = swarm(size, {
+  const { exchanges, net, without } = createSwarm(size, {
     ofRank: (self) => ({ onStalled: (stall) => told[self].push(stall) }),
   })
   const train = async (i: number, from: number, to: number) => {
     for (let round = from; round < to; round++) {
       await sleep(computeMs(i, round))
-      await exchanges[i].mix(model(i))
+      await exchanges[i].mix(toModelArrays(i))
     }
   }
   const all = (from: number, to: number) => Promise.all(exchanges.map((_, i) => train(i, from, to)))
@@ -66,7 +66,7 @@ describe('a worker that waits', () => {
     )
     await until(all(0, 42))
     expect(told[0]).toEqual([{ roster: 1, peers: ['peer-2'], overdue: false, again: false }, null])
-    const round = exchanges[0].mix(model(1))
+    const round = exchanges[0].mix(toModelArrays(1))
     await vi.advanceTimersByTimeAsync(80_000)
     expect(told[0].at(-1)).toEqual({
       roster: 1,
@@ -125,7 +125,7 @@ describe('a worker that waits', () => {
   it('is more patient after a round that had to begin again', async () => {
     const { told, exchanges, without } = running(3, () => 0)
     const overdue = () => told[0].some((stall) => stall?.overdue)
-    const first = exchanges[0].mix(model(1))
+    const first = exchanges[0].mix(toModelArrays(1))
     await vi.advanceTimersByTimeAsync(59_000)
     expect(overdue()).toBe(false)
     await vi.advanceTimersByTimeAsync(1_000)

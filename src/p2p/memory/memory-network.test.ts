@@ -96,7 +96,7 @@ test('a schedule in any order keeps the order between two peers', () => {
   expect(heard.b).toEqual(['a: 1', 'c: 2', 'a: 3'])
 })
 
-test('a disconnected peer gets and gives nothing any more, and sending to it is no error', async () => {
+test('a disconnected peer neither receives nor sends, and sending to it is no error', async () => {
   const { net, heard, say } = network()
   say('a', 'b', 'under way to it')
   say('b', 'c', 'under way from it')
@@ -109,6 +109,6 @@ test('a disconnected peer gets and gives nothing any more, and sending to it is 
   expect(heard).toEqual({ a: [], b: [], c: ['a: still here'] })
 })
 
-test('an unknown peer has no end', () => {
+test('an unknown peer has no transport', () => {
   expect(() => createMemoryNetwork(['a']).transport('b')).toThrow(RangeError)
 })

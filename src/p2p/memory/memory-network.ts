@@ -1,12 +1,15 @@
-/* A network within one process, for simulations and tests. */
+/*
+ * A network within one process, for simulations and tests. It counts bytes as real links do, and
+ * simulates their time (simulated-time.ts). The networks of several threads are joined by ports.
+ */
 
-import { framingBytes } from '../wire/chunks.ts'
-import { countByKind, countFrame } from '../wire/frame-count.ts'
+import { countChunkHeaderBytes } from '../wire/chunks.ts'
+import { countFrame, countPayloadByKind } from '../wire/frame-count.ts'
 import { addBytes, addPayload, Ledger } from '../wire/ledger.ts'
 import type { PeerId, Transport } from '../wire/types.ts'
 import {
-  type Arrival,
   type LinkModel,
+  type SimulatedArrival,
   type SimulatedClock,
   SimulatedPeer,
 } from './simulated-time.ts'
@@ -56,7 +59,7 @@ export function createMemoryNetwork(
   peers: readonly PeerId[],
   options: MemoryNetworkOptions = {},
 ): MemoryNetwork {
-  return new PeersHere(peers, options)
+  return new LocalMemoryNetwork(peers, options)
 }
 
 interface NetworkNode {
@@ -64,27 +67,27 @@ interface NetworkNode {
   ledger: Ledger
   time: SimulatedPeer
   /** Arrival of each message that was delivered to this peer. */
-  arrivals: WeakMap<ArrayBuffer, Arrival>
+  arrivals: WeakMap<ArrayBuffer, SimulatedArrival>
 }
 
 interface Delivery {
   message: ArrayBuffer
-  arrival: Arrival
+  arrival: SimulatedArrival
 }
 
 /** Content of a port's message: one message for one or more peers in the other thread. */
-interface Parcel {
+interface PortMessage {
   from: PeerId
-  to: { peer: PeerId; arrival: Arrival }[]
+  to: { peer: PeerId; arrival: SimulatedArrival }[]
   message: ArrayBuffer
 }
 
 /** The peers of a network that are in this thread. */
-class PeersHere implements MemoryNetwork {
+class LocalMemoryNetwork implements MemoryNetwork {
   private readonly nodes: ReadonlyMap<PeerId, NetworkNode>
   private readonly ports: ReadonlyMap<PeerId, MessagePort>
   private readonly schedule: NonNullable<MemoryNetworkOptions['schedule']>
-  private readonly gone = new Set<PeerId>()
+  private readonly disconnectedPeers = new Set<PeerId>()
   /** Deliveries under way, by sender and receiver. */
   private readonly queues = new Map<string, Delivery[]>()
 
@@ -98,22 +101,22 @@ class PeersHere implements MemoryNetwork {
       schedule = queueMicrotask,
       ports = new Map<PeerId, MessagePort>(),
     } = options
-    const modelOf = typeof links === 'function' ? links : () => links
-    const nodeOf = (peer: PeerId): NetworkNode => ({
+    const getLinkModel = typeof links === 'function' ? links : () => links
+    const createNode = (peer: PeerId): NetworkNode => ({
       handler: null,
       ledger: new Ledger(),
-      time: new SimulatedPeer(peer, modelOf, seed),
+      time: new SimulatedPeer(peer, getLinkModel, seed),
       arrivals: new WeakMap(),
     })
-    this.nodes = new Map(peers.map((peer) => [peer, nodeOf(peer)]))
+    this.nodes = new Map(peers.map((peer) => [peer, createNode(peer)]))
     this.schedule = schedule
     this.ports = ports
     for (const port of new Set(ports.values()))
-      port.onmessage = ({ data }: MessageEvent<Parcel>) => this.unpack(data)
+      port.onmessage = ({ data }: MessageEvent<PortMessage>) => this.receiveFromPort(data)
   }
 
   transport(peer: PeerId): Transport {
-    const node = this.node(peer)
+    const node = this.getNode(peer)
     return {
       send: (to, message) => this.send(peer, [to], message),
       sendToAll: (to, message) => this.send(peer, to, message),
@@ -131,20 +134,20 @@ class PeersHere implements MemoryNetwork {
   }
 
   ledger(peer: PeerId): Ledger {
-    return this.node(peer).ledger
+    return this.getNode(peer).ledger
   }
 
   clock(peer: PeerId): SimulatedClock {
-    return this.node(peer).time
+    return this.getNode(peer).time
   }
 
   disconnect(peer: PeerId): void {
     // The handler may hold much memory.
-    this.node(peer).handler = null
-    this.gone.add(peer)
+    this.getNode(peer).handler = null
+    this.disconnectedPeers.add(peer)
   }
 
-  private node(peer: PeerId): NetworkNode {
+  private getNode(peer: PeerId): NetworkNode {
     const node = this.nodes.get(peer)
     if (!node)
       throw new RangeError(
@@ -154,84 +157,91 @@ class PeersHere implements MemoryNetwork {
   }
 
   private send(from: PeerId, to: readonly PeerId[], buffer: ArrayBuffer): void {
-    if (this.gone.has(from)) return
+    if (this.disconnectedPeers.has(from)) return
     const message = structuredClone(buffer, { transfer: [buffer] })
-    const bytes = message.byteLength + framingBytes(message.byteLength, this.options.chunkBytes)
-    const parcels = new Map<MessagePort, Parcel['to']>()
+    const bytes =
+      message.byteLength + countChunkHeaderBytes(message.byteLength, this.options.chunkBytes)
+    const receiversByPort = new Map<MessagePort, PortMessage['to']>()
     let isNeededHere = false
     for (const peer of to) {
       const port = this.ports.get(peer)
-      if (this.gone.has(peer) || !(port || this.nodes.has(peer))) continue
-      this.count(from, peer, 'sent', message)
-      const arrival = this.node(from).time.send(peer, bytes)
+      if (this.disconnectedPeers.has(peer) || !(port || this.nodes.has(peer))) continue
+      this.countTraffic(from, peer, 'sent', message)
+      const arrival = this.getNode(from).time.send(peer, bytes)
       if (port) {
-        const receivers = parcels.get(port) ?? []
+        const receivers = receiversByPort.get(port) ?? []
         receivers.push({ peer, arrival })
-        parcels.set(port, receivers)
+        receiversByPort.set(port, receivers)
       } else {
         isNeededHere = true
         this.deliverLater(from, peer, { message, arrival })
       }
     }
-    this.sendParcels(from, message, parcels, isNeededHere)
+    this.sendThroughPorts(from, message, receiversByPort, isNeededHere)
   }
 
   /**
    * Sends the message through each port. Its buffer moves to the last thread, unless it is needed
    * here; the others get copies.
    */
-  private sendParcels(
+  private sendThroughPorts(
     from: PeerId,
     message: ArrayBuffer,
-    parcels: ReadonlyMap<MessagePort, Parcel['to']>,
+    receiversByPort: ReadonlyMap<MessagePort, PortMessage['to']>,
     isNeededHere: boolean,
   ): void {
-    let owners = parcels.size + (isNeededHere ? 1 : 0)
-    for (const [port, to] of parcels) {
-      const parcel: Parcel = { from, to, message: owners-- > 1 ? message.slice(0) : message }
-      port.postMessage(parcel, [parcel.message])
+    let remainingOwners = receiversByPort.size + (isNeededHere ? 1 : 0)
+    for (const [port, to] of receiversByPort) {
+      const isLastOwner = remainingOwners === 1
+      remainingOwners--
+      const portMessage: PortMessage = {
+        from,
+        to,
+        message: isLastOwner ? message : message.slice(0),
+      }
+      port.postMessage(portMessage, [portMessage.message])
     }
   }
 
-  private unpack({ from, to, message }: Parcel): void {
+  private receiveFromPort({ from, to, message }: PortMessage): void {
     for (const { peer, arrival } of to) this.deliverLater(from, peer, { message, arrival })
   }
 
   private deliverLater(from: PeerId, to: PeerId, delivery: Delivery): void {
-    this.queue(from, to).push(delivery)
+    this.getQueue(from, to).push(delivery)
     // Browsers throw if queueMicrotask is called as a method of this object.
     const { schedule } = this
     schedule(() => this.deliverNext(from, to), from, to)
   }
 
   private deliverNext(from: PeerId, to: PeerId): void {
-    const delivery = this.queue(from, to).shift()
-    if (!delivery || this.gone.has(from) || this.gone.has(to)) return
+    const delivery = this.getQueue(from, to).shift()
+    if (!delivery || this.disconnectedPeers.has(from) || this.disconnectedPeers.has(to)) return
     const { message, arrival } = delivery
-    this.count(to, from, 'received', message)
-    const { arrivals, handler } = this.node(to)
+    this.countTraffic(to, from, 'received', message)
+    const { arrivals, handler } = this.getNode(to)
     arrivals.set(message, arrival)
     handler?.(from, message)
   }
 
-  private queue(from: PeerId, to: PeerId): Delivery[] {
+  private getQueue(from: PeerId, to: PeerId): Delivery[] {
     const key = JSON.stringify([from, to])
     const queue = this.queues.get(key) ?? []
     this.queues.set(key, queue)
     return queue
   }
 
-  private count(
+  private countTraffic(
     peer: PeerId,
-    other: PeerId,
+    otherPeer: PeerId,
     direction: 'sent' | 'received',
     message: ArrayBuffer,
   ): void {
-    const counts = this.node(peer).ledger.link(other)
+    const counts = this.getNode(peer).ledger.link(otherPeer)
     addBytes(
       counts[direction],
-      countFrame(message, framingBytes(message.byteLength, this.options.chunkBytes)),
+      countFrame(message, countChunkHeaderBytes(message.byteLength, this.options.chunkBytes)),
     )
-    addPayload(counts[`${direction}ByKind`], countByKind(message))
+    addPayload(counts[`${direction}ByKind`], countPayloadByKind(message))
   }
 }

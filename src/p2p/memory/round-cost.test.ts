@@ -3,7 +3,7 @@ import { roundCost } from '../../../scripts/bench/support/round-cost.ts'
 import { graphOf, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import { totalBytes } from '../wire/ledger.ts'
 import type { LinkModel } from './simulated-time.ts'
-import { members, swarm } from './swarm.fixture.ts'
+import { createSwarm, listMemberIds } from './swarm.fixture.ts'
 
 const LENGTH = 3_000
 const links: LinkModel = { bitsPerSecond: 20e6, downBitsPerSecond: 100e6, latencyMs: 15 }
@@ -13,8 +13,8 @@ const arrays = [
 ]
 
 /** Measures the lab's own exchange over the network in memory. */
-function measured({ net }: ReturnType<typeof swarm>, size: number) {
-  const peers = members(size)
+function measured({ net }: ReturnType<typeof createSwarm>, size: number) {
+  const peers = listMemberIds(size)
   return {
     seconds: [Math.max(...peers.map((peer) => net.clock(peer).seconds))],
     sentBytes: Math.max(...peers.map((peer) => totalBytes(net.ledger(peer).sent()))),
@@ -25,7 +25,10 @@ it.each(topologyNames)(
   'a round of gossip costs what it does over the network in memory: %s',
   async (topology) => {
     for (const size of [4, 12]) {
-      const run = swarm(size, { network: { links }, mixing: () => mixingMatrix(topology, size) })
+      const run = createSwarm(size, {
+        network: { links },
+        mixing: () => mixingMatrix(topology, size),
+      })
       await Promise.all(
         run.exchanges.map((exchange) => exchange.mix([{ kind: 'model', values: values() }])),
       )
@@ -36,15 +39,18 @@ it.each(topologyNames)(
   },
 )
 
-it.each(['all-gather', 'server', 'ring'] as const)('so does an average: %s', async (way) => {
-  for (const size of [4, 12]) {
-    const run = swarm(size, { network: { links }, aggregation: way })
-    await Promise.all(
-      run.exchanges.map((exchange) => exchange.average([{ kind: 'model', values: values() }])),
-    )
-    expect(await roundCost({ size, way, arrays, networks: [links] })).toEqual(measured(run, size))
-  }
-})
+it.each(['all-gather', 'server', 'ring'] as const)(
+  'a global average costs what it does over the network in memory: %s',
+  async (way) => {
+    for (const size of [4, 12]) {
+      const run = createSwarm(size, { network: { links }, aggregation: way })
+      await Promise.all(
+        run.exchanges.map((exchange) => exchange.average([{ kind: 'model', values: values() }])),
+      )
+      expect(await roundCost({ size, way, arrays, networks: [links] })).toEqual(measured(run, size))
+    }
+  },
+)
 
 it('computing and coding hold up what comes after them', async () => {
   const cost = (more: object) =>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { createMemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts'
 import { type LinkModel, SimulatedPeer } from './simulated-time.ts'
-import { members, swarm } from './swarm.fixture.ts'
+import { createSwarm, listMemberIds } from './swarm.fixture.ts'
 
 /** Together with a chunk header of 16 bytes, these are 1,000 bytes, which take 8 ms at 1 Mbit/s. */
 const MESSAGE_BYTES = 984
@@ -29,7 +29,7 @@ function network(options: MemoryNetworkOptions) {
 }
 
 describe('one message after the other', () => {
-  test('bits / bitsPerSecond and the latency', async () => {
+  test('a message takes bits / bitsPerSecond plus the latency', async () => {
     const { send, waited, net } = network({ links: SLOW })
     send('a', 'b')
     expect(await waited('b', 1)).toBeCloseTo(8 + 20)
@@ -117,7 +117,7 @@ describe('loss', () => {
     expect(Math.max(...losses)).toBeGreaterThanOrEqual(3)
   })
 
-  test('is as frequent as said: half of all messages come at once, a quarter after one loss', () => {
+  test('has the given rate: half of all messages come at once, a quarter after one loss', () => {
     const peer = new SimulatedPeer('a', () => ({ lossRate: 0.5, retransmissionTimeoutMs: 100 }), 1)
     const counts = [0, 0, 0]
     for (let i = 0; i < 10_000; i++) {
@@ -155,15 +155,15 @@ describe('rounds', () => {
    */
   const LENGTH = 240
   const FRAME_MS = 8.192
-  const clocks = (net: ReturnType<typeof swarm>['net'], size: number) =>
-    members(size).map((peer) => 1000 * net.clock(peer).seconds)
+  const clocks = (net: ReturnType<typeof createSwarm>['net'], size: number) =>
+    listMemberIds(size).map((peer) => 1000 * net.clock(peer).seconds)
 
   async function average(
     size: number,
     aggregation: 'all-gather' | 'server' | 'ring',
     links = SLOW,
   ) {
-    const { exchanges, net } = swarm(size, { aggregation, network: { links } })
+    const { exchanges, net } = createSwarm(size, { aggregation, network: { links } })
     await Promise.all(
       exchanges.map((exchange) =>
         exchange.average([{ kind: 'model', values: new Float32Array(LENGTH) }]),
@@ -196,7 +196,7 @@ describe('rounds', () => {
   })
 
   test('the slowest computer holds up all, whatever order the process runs them in', async () => {
-    const { exchanges, net } = swarm(3, { network: { links: SLOW } })
+    const { exchanges, net } = createSwarm(3, { network: { links: SLOW } })
     net.clock('peer-1').advance(2)
     await Promise.all(
       exchanges.map((exchange) =>
@@ -211,7 +211,7 @@ describe('rounds', () => {
   })
 })
 
-test('a clock that was saved goes on elsewhere, its links and their losses too', () => {
+test('a saved clock continues in another network, with its links and their losses', () => {
   const clock = () => new SimulatedPeer('a', () => ({ ...SLOW, lossRate: 0.5 }), 7)
   const [one, other] = [clock(), clock()]
   const arrivals = (peer: SimulatedPeer) =>

@@ -1,18 +1,16 @@
 /*
- * How long a simulated network would take. Nothing really waits: each worker has a clock, and each
- * message an arrival time.
+ * Computes how long a simulated network would take. Nothing really waits: each worker has a clock,
+ * and each message an arrival time.
  *
- *  - Computing advances a worker's clock by the time that the caller passes to `advance`.
- *  - Sending does not advance it. The worker's uplink sends one message after the other, at the
- *    bitsPerSecond of each link:
- *        left    = max(the sender's clock, uplink free) + bits / bitsPerSecond;   uplink free = left
- *        arrival = left + latency + losses * (retransmission timeout + bits / bitsPerSecond)
- *    A message never arrives before an earlier one on the same link. Each attempt is lost with probability lossRate. Further attempts do not delay
- *    the uplink's other messages.
- *  - A wait advances a worker's clock to the time at which the last message that it needed is
- *    received. The downlink receives these messages in order of arrival, and a single one at the
- *    moment of its arrival:
- *        received = max(arrival, received before + bits / downBitsPerSecond)
+ * - Computing advances a worker's clock by the time that the caller passes to `advance`.
+ * - Sending does not advance it. The worker's uplink sends one message after the other:
+ *       departure = max(sender's clock, previous departure) + bits / bitsPerSecond
+ *       arrival = departure + latency + losses * (retransmission timeout + bits / bitsPerSecond)
+ * - Each attempt is lost with probability lossRate. Further attempts do not delay the uplink's
+ *   other messages. A message never arrives before an earlier one on the same link.
+ * - A wait advances a worker's clock to the time at which the last message that it needed is
+ *   received. The downlink receives these messages in order of arrival:
+ *       received = max(arrival, previous received + bits / downBitsPerSecond)
  *
  * Bits include the chunk headers, but not what UDP, DTLS and SCTP add. Waiting for a worker that
  * computes longer counts as communicating.
@@ -53,17 +51,20 @@ export interface SimulatedClock {
   restore(state: ClockState): void
 }
 
-/** State of a worker's clock between two rounds, as plain data. */
+/** The state of a worker's clock between two rounds. Checkpoints store these keys. */
 export interface ClockState {
   computingSeconds: number
   communicatingSeconds: number
+  /** When the uplink has sent its last message. */
   uplinkFreeSeconds: number
+  /** When the downlink has received its last message. */
   lastInSeconds: number
+  /** `losses` is the state of the random generator that draws a link's losses. */
   links: { to: PeerId; lastArrivalSeconds: number; losses: readonly number[] }[]
 }
 
 /** Arrival of a message, which may be in the future. */
-export interface Arrival {
+export interface SimulatedArrival {
   seconds: number
   /** Time that the message takes on the receiver's downlink. */
   downSeconds: number
@@ -78,8 +79,8 @@ export class SimulatedPeer implements SimulatedClock {
   private readonly links = new Map<PeerId, SimulatedLink>()
 
   constructor(
-    private readonly self: PeerId,
-    private readonly modelOf: (from: PeerId, to: PeerId) => LinkModel,
+    private readonly selfId: PeerId,
+    private readonly getLinkModel: (from: PeerId, to: PeerId) => LinkModel,
     private readonly seed: number,
   ) {}
 
@@ -101,31 +102,29 @@ export class SimulatedPeer implements SimulatedClock {
 
   restore({ links, ...times }: ClockState): void {
     Object.assign(this, times)
-    for (const { to, ...state } of links) this.linkTo(to).restore(state)
+    for (const { to, ...state } of links) this.getLinkTo(to).restore(state)
   }
 
-  private linkTo(to: PeerId): SimulatedLink {
+  private getLinkTo(to: PeerId): SimulatedLink {
     let link = this.links.get(to)
     if (!link) {
-      link = new SimulatedLink(
-        this.modelOf(this.self, to),
-        crc32(new TextEncoder().encode(JSON.stringify([this.seed, this.self, to]))),
-      )
+      const linkSeed = crc32(new TextEncoder().encode(JSON.stringify([this.seed, this.selfId, to])))
+      link = new SimulatedLink(this.getLinkModel(this.selfId, to), linkSeed)
       this.links.set(to, link)
     }
     return link
   }
 
   /** Sends a message at the current time. */
-  send(to: PeerId, bytes: number): Arrival {
-    const link = this.linkTo(to)
+  send(to: PeerId, bytes: number): SimulatedArrival {
+    const link = this.getLinkTo(to)
     this.uplinkFreeSeconds =
-      Math.max(this.seconds, this.uplinkFreeSeconds) + link.sendingSeconds(bytes)
-    return link.arrive(this.uplinkFreeSeconds, bytes)
+      Math.max(this.seconds, this.uplinkFreeSeconds) + link.computeSendSeconds(bytes)
+    return link.drawArrival(this.uplinkFreeSeconds, bytes)
   }
 
   /** Called when a wait for these messages is over. */
-  receive(arrivals: readonly Arrival[]): void {
+  receive(arrivals: readonly SimulatedArrival[]): void {
     if (arrivals.length === 0) return
     for (const { seconds, downSeconds } of [...arrivals].sort((a, b) => a.seconds - b.seconds))
       this.lastInSeconds = Math.max(seconds, this.lastInSeconds + downSeconds)
@@ -148,16 +147,10 @@ class SimulatedLink {
     }
     const { latencyMs, bitsPerSecond, downBitsPerSecond, lossRate, retransmissionTimeoutMs } =
       this.model
-    if (
-      !(
-        latencyMs >= 0 &&
-        bitsPerSecond > 0 &&
-        downBitsPerSecond > 0 &&
-        lossRate >= 0 &&
-        lossRate < 1 &&
-        retransmissionTimeoutMs >= 0
-      )
-    )
+    const areTimesValid = latencyMs >= 0 && retransmissionTimeoutMs >= 0
+    const areSpeedsValid = bitsPerSecond > 0 && downBitsPerSecond > 0
+    const isLossRateValid = lossRate >= 0 && lossRate < 1
+    if (!areTimesValid || !areSpeedsValid || !isLossRateValid)
       throw new RangeError(
         `expected latencyMs and retransmissionTimeoutMs of 0 or more, rates above 0 and a lossRate from 0 to below 1, got ${JSON.stringify(model)}`,
       )
@@ -173,15 +166,15 @@ class SimulatedLink {
     this.random = xoroshiro128plusFromState(losses)
   }
 
-  sendingSeconds(bytes: number): number {
+  computeSendSeconds(bytes: number): number {
     return (8 * bytes) / this.model.bitsPerSecond
   }
 
-  arrive(leftSeconds: number, bytes: number): Arrival {
+  drawArrival(departureSeconds: number, bytes: number): SimulatedArrival {
     const { latencyMs, downBitsPerSecond, lossRate, retransmissionTimeoutMs } = this.model
-    let seconds = leftSeconds + latencyMs / 1000
+    let seconds = departureSeconds + latencyMs / 1000
     while (lossRate > 0 && uniformFloat64(this.random) < lossRate)
-      seconds += retransmissionTimeoutMs / 1000 + this.sendingSeconds(bytes)
+      seconds += retransmissionTimeoutMs / 1000 + this.computeSendSeconds(bytes)
     this.lastArrivalSeconds = Math.max(seconds, this.lastArrivalSeconds)
     return { seconds: this.lastArrivalSeconds, downSeconds: (8 * bytes) / downBitsPerSecond }
   }

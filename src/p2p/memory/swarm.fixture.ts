@@ -29,7 +29,7 @@ export class InterruptedRound extends Error {
 export const RUN = 'run-1'
 
 /** Returns the ids of the ranks 0, 1, 2, ... */
-export function members(size: number): PeerId[] {
+export function listMemberIds(size: number): PeerId[] {
   return Array.from({ length: size }, (_, i) => `peer-${i}`)
 }
 
@@ -60,11 +60,11 @@ export function directedRingMatrix(size: number): number[][] {
  * Links the members of a roster and a stranger in memory. `without` returns the roster after a
  * loss.
  */
-export function swarm(
+export function createSwarm(
   size: number,
   { network, mixing = ringMatrix, ofRank, ...options }: SwarmOptions = {},
 ) {
-  const peers = members(size)
+  const peers = listMemberIds(size)
   const net = createMemoryNetwork([...peers, 'stranger'], network)
   const roster: Roster = { number: 1, members: peers }
   const rosterChanged = (number: number) => new InterruptedRound(number)
@@ -97,7 +97,7 @@ export function flush(): Promise<void> {
  * Delivers messages in an order chosen by `pick`, a few microtasks apart, until every worker is
  * done. Throws if nothing happens any more.
  */
-export function shuffledDeliveries(pick: (count: number) => number) {
+export function createShuffledDeliveries(pick: (count: number) => number) {
   const deliveries: (() => void)[] = []
   const schedule = (deliver: () => void) => deliveries.push(deliver)
   const until = async <T>(work: Promise<T>, beforeEach: () => void = () => {}): Promise<T> => {
@@ -124,7 +124,7 @@ export function shuffledDeliveries(pick: (count: number) => number) {
  * Returns a small random number generator for one case, so that thousands of choices shrink as one
  * number.
  */
-export function picker(seed: number): (count: number) => number {
+export function createRandomPicker(seed: number): (count: number) => number {
   let state = seed | 1
   return (count) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
@@ -133,7 +133,7 @@ export function picker(seed: number): (count: number) => number {
 }
 
 /** A second implementation of the same arithmetic: float32 after every addition, in rank order. */
-export function expectedMix(matrix: number[][], vectors: number[][]): number[][] {
+export function computeExpectedMix(matrix: number[][], vectors: number[][]): number[][] {
   return matrix.map((row) =>
     vectors[0].map((_, k) =>
       row.reduce(
@@ -145,7 +145,7 @@ export function expectedMix(matrix: number[][], vectors: number[][]): number[][]
   )
 }
 
-export function expectedMean(vectors: number[][]): number[] {
+export function computeExpectedMean(vectors: number[][]): number[] {
   return vectors[0].map((_, k) =>
     Math.fround(
       vectors.reduce((sum, vector) => Math.fround(sum + Math.fround(vector[k])), 0) /
@@ -159,7 +159,7 @@ export const randomVectors = (size: number, length = 50) =>
     Array.from({ length }, (_, k) => Math.sin(1 + i * 97 + k * 3) * 10),
   )
 
-export const model = (...values: number[]): RoundArray[] => [
+export const toModelArrays = (...values: number[]): RoundArray[] => [
   { kind: 'model', values: Float32Array.from(values) },
 ]
-export const values = (arrays: RoundArray[][]) => arrays.map(([{ values }]) => [...values])
+export const readFirstValues = (arrays: RoundArray[][]) => arrays.map(([{ values }]) => [...values])

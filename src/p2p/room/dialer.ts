@@ -43,8 +43,8 @@ export class Dialer {
   /** Starts dialing all tabs, or stops that and closes the channels that nothing else needs. */
   setDialingAllTabs(isEnabled: boolean): void {
     this.isDialingAllTabs = isEnabled
-    const { host, hostsToDial: hosts } = this.membership
-    const neededPeers = [...hosts, ...this.partners]
+    const { host, hostsToDial } = this.membership
+    const neededPeers = [...hostsToDial, ...this.partners]
     if (!isEnabled && !host)
       for (const { peer } of this.links.openSessions)
         if (!neededPeers.includes(peer)) this.links.close(peer)
@@ -84,9 +84,9 @@ export class Dialer {
    * dials.
    */
   dialNeededPeers(): void {
-    const { phase, hostsToDial: hosts } = this.membership
+    const { phase, hostsToDial } = this.membership
     if (phase !== 'joined') return
-    const peers = [...hosts, ...this.listPartnersToDial()]
+    const peers = [...hostsToDial, ...this.listPartnersToDial()]
     this.links.dialMissing(peers.filter((id) => id !== this.selfId))
   }
 

@@ -1,7 +1,10 @@
 /*
  * What a page does while it is the host of its room: it owns the room's document (document.ts),
- * admits tabs, removes those that are gone, and broadcasts the changes. A host that takes over a
- * locked room is only an interim host until the tab that locked it, the owner, is back (lock.ts).
+ * admits tabs, removes those that are gone, and broadcasts the changes.
+ *
+ * The document's claim is the hash of a secret with which a host gets its role back after a reload.
+ * A host that takes over a locked room is only an interim host until the tab that locked it, the
+ * owner, is back (lock.ts).
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -95,7 +98,7 @@ export class Host {
       tabs[id] = { ...tabs[id], away: isAway }
       if (isAway) this.awaySinceS.set(id, unreachableIds.has(id) ? 0 : HOST_CHANGE_GRACE_S)
     }
-    // Another tab's claim stays in the document, so that this tab can get its role back.
+    // Another tab's claim stays in the document, so that the other tab can get its role back.
     const mayRenewClaim = document.claim === '' || claim.isOwn(document.claim)
     this.currentDocument = { ...document, tabs, ...(mayRenewClaim && claim.renew(document)) }
     // The document must be the first message of a host.
@@ -235,7 +238,7 @@ export class Host {
     this.awaySinceS.delete(peer)
     this.syncedSessions.delete(session)
     this.updateTab(peer, tab, report, formerName)
-    // If this id was taken for a reloaded page, its tab was only duplicated, and keeps its name.
+    // If another page has claimed to replace this id, it was only a duplicate. The name stays here.
     this.reloadedTabs.delete(peer)
     const { tabs } = this.currentDocument
     if (formerId !== null && tabs[formerId] && tab.name === '')

@@ -98,9 +98,7 @@ export class Links {
    */
   dialMissing(peers: Iterable<PeerId>): void {
     const dialedPeers = new Set(
-      [...this.openingSessions]
-        .filter(({ isOutgoing: outgoing }) => outgoing)
-        .map(({ peer }) => peer),
+      [...this.openingSessions].filter(({ isOutgoing }) => isOutgoing).map(({ peer }) => peer),
     )
     for (const peer of peers) {
       if (dialedPeers.size >= this.options.maxDialing) return

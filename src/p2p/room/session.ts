@@ -4,7 +4,7 @@
  * that. Afterwards, the sender of a message is known from its session, and its rate is limited.
  */
 
-import type { Arrival, DataKind, TrafficKind } from '../wire/chunks.ts'
+import type { DataKind, TrafficKind, TransferObserver } from '../wire/chunks.ts'
 import type { LinkCounts } from '../wire/ledger.ts'
 import { Link, type LinkChannel } from '../wire/link.ts'
 import type { PeerId } from '../wire/types.ts'
@@ -44,7 +44,7 @@ export interface SessionHandlers {
   onOpen(session: PeerSession): void
   onMessage(session: PeerSession, message: RoomMessage): void
   /** Decides whether to receive a binary message whose first chunk has arrived. Null skips it. */
-  admit(session: PeerSession, kind: DataKind, bytes: number): Arrival | null
+  admit(session: PeerSession, kind: DataKind, bytes: number): TransferObserver | null
   onData(session: PeerSession, kind: DataKind, message: ArrayBuffer): void
   /**
    * Not called after `close`. The reason is part of a sentence. `isViolation` is true if the other
@@ -189,8 +189,8 @@ export class PeerSession {
     this.link?.send('control', encodeMessage(message))
   }
 
-  private admit(kind: TrafficKind, bytes: number): Arrival | null {
-    // An empty `Arrival` accepts the message without following its progress.
+  private admit(kind: TrafficKind, bytes: number): TransferObserver | null {
+    // An empty observer accepts the message without following its progress.
     if (kind === 'control' && bytes <= MAX_MESSAGE_TEXT_BYTES) return {}
     if (kind === 'control') this.end('it sent a message that makes no sense', true)
     else if (this.state !== 'open')

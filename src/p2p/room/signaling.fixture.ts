@@ -2,7 +2,7 @@
 
 import { onTestFinished, vi } from 'vitest'
 import type { LinkChannel } from '../wire/link.ts'
-import { uniformFrom } from '../wire/messages.fixture.ts'
+import { createUniformRandom } from '../wire/messages.fixture.ts'
 import type { PeerId } from '../wire/types.ts'
 import { UNREACHABLE_REASONS } from './connectivity.ts'
 import type {
@@ -136,7 +136,7 @@ export class FakeNetwork {
  * also decides the tabs' ids and pauses.
  */
 export function createSlowNetwork(seed: number): FakeNetwork {
-  const uniform = uniformFrom(seed)
+  const uniform = createUniformRandom(seed)
   const spies = [
     vi.spyOn(Math, 'random').mockImplementation(uniform),
     vi.spyOn(crypto, 'getRandomValues').mockImplementation((array) => {

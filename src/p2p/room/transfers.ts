@@ -10,7 +10,7 @@
  *     room.sendData(host, 'worker', bytes)
  */
 
-import type { Arrival, DataKind } from '../wire/chunks.ts'
+import type { DataKind, TransferObserver } from '../wire/chunks.ts'
 import { MAX_MESSAGE_BYTES } from '../wire/frame-layout.ts'
 import type { PeerId } from '../wire/types.ts'
 
@@ -45,7 +45,7 @@ export class Transfers {
   }
 
   /** Called when a message begins. Returns null if it is to be skipped. */
-  admit(from: PeerId, kind: DataKind, bytes: number): Arrival | null {
+  admit(from: PeerId, kind: DataKind, bytes: number): TransferObserver | null {
     const receiver = this.receivers.get(kind)
     const allowedBytes = receiver?.allowedBytes(from) ?? 0
     // This is no violation: the sender may have heard of a change of the room earlier or later than

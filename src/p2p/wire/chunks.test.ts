@@ -3,9 +3,9 @@ import { describe, expect, test, vi } from 'vitest'
 import {
   CHUNK_HEADER_BYTES,
   type ChunkFault,
+  countChunkHeaderBytes,
   cutIntoChunks,
   DEFAULT_CHUNK_BYTES,
-  framingBytes,
   type Reassembled,
   Reassembler,
   type TrafficKind,
@@ -40,7 +40,7 @@ describe('round trip', () => {
             const chunks = cut(kind, id, bytes, chunkBytes)
             expect(chunks.every((chunk) => chunk.byteLength <= chunkBytes)).toBe(true)
             expect(chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0)).toBe(
-              bytes.byteLength + framingBytes(bytes.byteLength, chunkBytes),
+              bytes.byteLength + countChunkHeaderBytes(bytes.byteLength, chunkBytes),
             )
             const results = feed(reassembler, chunks)
             expect(results.pop()).toEqual({ fault: undefined, message: { kind, bytes } })

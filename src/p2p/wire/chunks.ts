@@ -15,14 +15,13 @@
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 
 /**
- * What a message carries, with its number in the header: membership and metrics, a frame of a
- * round, a worker that moves, a trained model, sums of tables, or a piece of imported weights.
+ * What a message carries, with its code in the header: control messages of the room, a frame of a
+ * training round, a worker's state, a trained model, sums of tables, or a piece of imported
+ * weights.
  */
 const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5, weights: 6 } as const
 export type TrafficKind = keyof typeof kindCodes
-/**
- * Everything large. The layers above take each kind with a receiver of its own (room/transfers.ts).
- */
+/** The kinds of binary messages. Each has a receiver of its own (room/transfers.ts). */
 export type DataKind = Exclude<TrafficKind, 'control'>
 
 /**
@@ -35,10 +34,10 @@ const TRANSFER_DEADLINE_MS = 30_000
 
 const VERSION = 1
 /**
- * Largest memory reserved because a sender announces a long message. Beyond that, at most twice the
- * size of what has arrived.
+ * The most memory that is reserved because a sender announces a long message. Beyond that, the
+ * buffer is at most twice as large as what has arrived.
  */
-const TRUSTED_BYTES = 2 ** 20
+const MAX_PREALLOCATED_BYTES = 2 ** 20
 
 export type ChunkFault =
   /** The chunk is too short, or has another version or an unknown kind. */
@@ -61,7 +60,10 @@ export interface Reassembled {
 }
 
 /** Returns the number of bytes in chunk headers that a link adds to a message of this length. */
-export function framingBytes(messageLength: number, chunkBytes = DEFAULT_CHUNK_BYTES): number {
+export function countChunkHeaderBytes(
+  messageLength: number,
+  chunkBytes = DEFAULT_CHUNK_BYTES,
+): number {
   return (
     CHUNK_HEADER_BYTES * Math.max(1, Math.ceil(messageLength / (chunkBytes - CHUNK_HEADER_BYTES)))
   )
@@ -77,10 +79,14 @@ export function* cutIntoChunks(
   message: ArrayBuffer,
   chunkBytes = DEFAULT_CHUNK_BYTES,
 ): Generator<ArrayBuffer, void> {
-  const room = chunkBytes - CHUNK_HEADER_BYTES
+  const dataBytesPerChunk = chunkBytes - CHUNK_HEADER_BYTES
   let offset = 0
   do {
-    const bytes = new Uint8Array(message, offset, Math.min(room, message.byteLength - offset))
+    const bytes = new Uint8Array(
+      message,
+      offset,
+      Math.min(dataBytesPerChunk, message.byteLength - offset),
+    )
     const chunk = new Uint8Array(CHUNK_HEADER_BYTES + bytes.length)
     const view = new DataView(chunk.buffer)
     view.setUint8(0, VERSION)
@@ -90,24 +96,24 @@ export function* cutIntoChunks(
     view.setUint32(12, offset, true)
     chunk.set(bytes, CHUNK_HEADER_BYTES)
     yield chunk.buffer
-    offset += room
+    offset += dataBytesPerChunk
   } while (offset < message.byteLength)
 }
 
-/** Follows a message that has been admitted. */
-export interface Arrival {
+/** The callbacks for an incoming message that has been admitted. */
+export interface TransferObserver {
   onProgress?(receivedBytes: number): void
   /** Called once, when the message is complete or lost. */
   onEnd?(): void
 }
 
 interface Transfer {
-  arrival: Arrival
+  observer: TransferObserver
   kind: TrafficKind
   id: number
   length: number
   bytes: Uint8Array<ArrayBuffer>
-  received: number
+  receivedBytes: number
   lastChunkMs: number
 }
 
@@ -126,7 +132,7 @@ export interface ReassemblerOptions {
    * Asked when a message begins. With null, its chunks are skipped, which is no fault. By default,
    * all are admitted.
    */
-  admit?: (kind: TrafficKind, bytes: number) => Arrival | null
+  admit?: (kind: TrafficKind, bytes: number) => TransferObserver | null
   /** Milliseconds after its last chunk when an incomplete message is given up. */
   deadlineMs?: number
   /** Milliseconds on any clock that never jumps. */
@@ -164,9 +170,9 @@ export class Reassembler {
   }
 
   accept(data: ArrayBuffer): Reassembled {
-    const late = this.expire()
-    const result = this.next(data)
-    return late && !result.fault ? { ...result, fault: late } : result
+    const deadlineFault = this.expire()
+    const result = this.processChunk(data)
+    return deadlineFault && !result.fault ? { ...result, fault: deadlineFault } : result
   }
 
   /**
@@ -176,79 +182,75 @@ export class Reassembler {
   expire(): ChunkFault | undefined {
     if (!this.transfer || this.now() - this.transfer.lastChunkMs <= this.deadlineMs)
       return undefined
-    return this.drop('deadline')
+    return this.dropTransfer('deadline')
   }
 
   /** Releases the memory of the current message. */
-  forget(): void {
-    this.transfer?.arrival.onEnd?.()
+  releaseTransfer(): void {
+    this.transfer?.observer.onEnd?.()
     this.transfer = null
   }
 
-  private next(data: ArrayBuffer): Reassembled {
+  private processChunk(data: ArrayBuffer): Reassembled {
     const chunk = readChunk(data)
-    if (!chunk) return { fault: this.drop('not-a-chunk') }
+    if (!chunk) return { fault: this.dropTransfer('not-a-chunk') }
     if (chunk.offset === 0) {
-      const fault = this.transfer ? this.drop('interrupted') : undefined
+      const fault = this.transfer ? this.dropTransfer('interrupted') : undefined
       this.lostId = null
       if (chunk.length > (this.maxMessageBytes() ?? MAX_MESSAGE_BYTES))
-        return { fault: this.lose(chunk.id, 'too-large') }
-      const arrival = this.admit(chunk.kind, chunk.length)
-      if (!arrival) {
+        return { fault: this.markLost(chunk.id, 'too-large') }
+      const observer = this.admit(chunk.kind, chunk.length)
+      if (!observer) {
         this.lostId = chunk.id
         return { fault }
       }
       this.transfer = {
         ...chunk,
-        arrival,
-        bytes: new Uint8Array(Math.min(chunk.length, TRUSTED_BYTES)),
-        received: 0,
+        observer,
+        bytes: new Uint8Array(Math.min(chunk.length, MAX_PREALLOCATED_BYTES)),
+        receivedBytes: 0,
         lastChunkMs: 0,
       }
       return { fault, ...this.append(this.transfer, chunk) }
     }
     if (!this.transfer && chunk.id === this.lostId) return {}
-    if (!this.transfer) return { fault: this.lose(chunk.id, 'out-of-order') }
+    if (!this.transfer) return { fault: this.markLost(chunk.id, 'out-of-order') }
     return this.append(this.transfer, chunk)
   }
 
   private append(transfer: Transfer, chunk: Chunk): Reassembled {
-    if (chunk.id !== transfer.id || chunk.offset !== transfer.received)
-      return { fault: this.drop('out-of-order') }
-    const end = transfer.received + chunk.bytes.length
-    const empty = chunk.bytes.length === 0 && transfer.length > 0
-    if (
-      chunk.length !== transfer.length ||
-      chunk.kind !== transfer.kind ||
-      end > transfer.length ||
-      empty
-    )
-      return { fault: this.drop('inconsistent') }
+    if (chunk.id !== transfer.id || chunk.offset !== transfer.receivedBytes)
+      return { fault: this.dropTransfer('out-of-order') }
+    const end = transfer.receivedBytes + chunk.bytes.length
+    const makesNoProgress = chunk.bytes.length === 0 && transfer.length > 0
+    const matchesHeader = chunk.length === transfer.length && chunk.kind === transfer.kind
+    if (!matchesHeader || end > transfer.length || makesNoProgress)
+      return { fault: this.dropTransfer('inconsistent') }
     if (end > transfer.bytes.length) {
-      const grown = new Uint8Array(
+      const grownBuffer = new Uint8Array(
         Math.min(transfer.length, Math.max(end, 2 * transfer.bytes.length)),
       )
-      grown.set(transfer.bytes.subarray(0, transfer.received))
-      transfer.bytes = grown
+      grownBuffer.set(transfer.bytes.subarray(0, transfer.receivedBytes))
+      transfer.bytes = grownBuffer
     }
-    transfer.bytes.set(chunk.bytes, transfer.received)
-    transfer.received = end
+    transfer.bytes.set(chunk.bytes, transfer.receivedBytes)
+    transfer.receivedBytes = end
     transfer.lastChunkMs = this.now()
     if (end < transfer.length) {
-      transfer.arrival.onProgress?.(end)
+      transfer.observer.onProgress?.(end)
       return {}
     }
-    this.forget()
+    this.releaseTransfer()
     return { message: { kind: transfer.kind, bytes: transfer.bytes.buffer } }
   }
 
-  private drop(fault: ChunkFault): ChunkFault {
+  private dropTransfer(fault: ChunkFault): ChunkFault {
     if (!this.transfer) return fault
-    return this.lose(this.transfer.id, fault)
+    return this.markLost(this.transfer.id, fault)
   }
 
-  private lose(id: number, fault: ChunkFault): ChunkFault {
-    this.forget()
+  private markLost(id: number, fault: ChunkFault): ChunkFault {
+    this.releaseTransfer()
     this.lostId = id
     return fault
   }
@@ -258,7 +260,9 @@ function readChunk(data: ArrayBuffer): Chunk | null {
   if (data.byteLength < CHUNK_HEADER_BYTES) return null
   const view = new DataView(data)
   const code = view.getUint8(1)
-  const kind = (Object.keys(kindCodes) as TrafficKind[]).find((one) => kindCodes[one] === code)
+  const kind = (Object.keys(kindCodes) as TrafficKind[]).find(
+    (candidate) => kindCodes[candidate] === code,
+  )
   if (!kind || view.getUint8(0) !== VERSION || view.getUint16(2, true) !== 0) return null
   return {
     kind,

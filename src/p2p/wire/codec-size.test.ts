@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { codingOf } from './codec.ts'
-import { randomMessage, uniformFrom } from './messages.fixture.ts'
+import { chooseArrayCoding } from './codec.ts'
+import { createUniformRandom, randomMessage } from './messages.fixture.ts'
 
 /** Number of parameters of ResNet20. */
 const SIZE = 272_474
@@ -26,8 +26,8 @@ test.each([0.0005, 0.001, 0.0025, 0.005, 0.01, 0.02, 0.03, 0.05])(
   'k/d = %s at random: within four thousandths of the information-theoretic bound',
   (density) => {
     for (const seed of [1, 2, 3]) {
-      const message = randomMessage('sparse', SIZE, density, uniformFrom(seed))
-      const { codec, bytes } = codingOf(message)
+      const message = randomMessage('sparse', SIZE, density, createUniformRandom(seed))
+      const { codec, bytes } = chooseArrayCoding(message)
       const excess = (8 * bytes) / boundBits(Math.round(density * SIZE), SIZE) - 1
       expect(codec).toBe('rice')
       expect(excess).toBeGreaterThan(0)

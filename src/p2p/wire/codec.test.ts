@@ -1,26 +1,26 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../engine/index.ts'
-import { asReceived, codingOf, readMessage, writeMessage } from './codec.ts'
+import { chooseArrayCoding, readMessage, roundAsReceived, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type FrameArray, type RoundFrame } from './frame.ts'
-import { MAX_ELEMENTS, padded } from './frame-layout.ts'
+import { MAX_ELEMENTS, padToFourBytes } from './frame-layout.ts'
 import {
-  anyBits,
-  bitsOf,
-  dense,
+  arbitraryMessages,
+  createDenseMessage,
+  createUniformRandom,
+  drawAnyBits,
   MESSAGE_KINDS,
-  messagesOf,
   randomMessage,
-  uniformFrom,
+  toComparableBits,
 } from './messages.fixture.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
 
 function throughBytes(message: Message, float16 = false): Message | null {
-  const coding = codingOf(message, float16)
-  const buffer = new ArrayBuffer(8 + padded(coding.bytes))
+  const coding = chooseArrayCoding(message, float16)
+  const buffer = new ArrayBuffer(8 + padToFourBytes(coding.bytes))
   writeMessage(message, coding, buffer, 4)
   return readMessage(coding, message.size, buffer, 4)
 }
@@ -30,22 +30,24 @@ describe('round trip', () => {
     '%s: sizes from 1 to 5,000, from nothing to everything, bit for bit',
     (kind) => {
       fc.assert(
-        fc.property(messagesOf(kind, 5_000), (message) => {
+        fc.property(arbitraryMessages(kind, 5_000), (message) => {
           const read = throughBytes(message)
-          expect(read && bitsOf(read)).toEqual(bitsOf(message))
+          expect(read && toComparableBits(read)).toEqual(toComparableBits(message))
         }),
         { numRuns: 300 },
       )
     },
   )
 
-  test('float16: what the sender holds to be received is received, and is received again unchanged', () => {
+  test('float16: the receiver gets what the sender predicts, and forwards it unchanged', () => {
     fc.assert(
-      fc.property(messagesOf('dense', 5_000), (message) => {
-        const received = asReceived(message, true)
+      fc.property(arbitraryMessages('dense', 5_000), (message) => {
+        const received = roundAsReceived(message, true)
         const read = throughBytes(message, true)
-        expect(read && bitsOf(read)).toEqual(bitsOf(received))
-        expect(bitsOf(asReceived(received, true))).toEqual(bitsOf(received))
+        expect(read && toComparableBits(read)).toEqual(toComparableBits(received))
+        expect(toComparableBits(roundAsReceived(received, true))).toEqual(
+          toComparableBits(received),
+        )
       }),
       { numRuns: 200 },
     )
@@ -53,8 +55,8 @@ describe('round trip', () => {
 
   test('a scale is received as float32', () => {
     const message: Message = { kind: 'byte', size: 2, scale: 0.1, codes: Int8Array.of(1, 2) }
-    expect(throughBytes(message)).toEqual(asReceived(message))
-    expect(asReceived(message)).toEqual({ ...message, scale: Math.fround(0.1) })
+    expect(throughBytes(message)).toEqual(roundAsReceived(message))
+    expect(roundAsReceived(message)).toEqual({ ...message, scale: Math.fround(0.1) })
   })
 })
 
@@ -94,18 +96,25 @@ describe('hostile frames', () => {
       ...MESSAGE_KINDS.map((kind) => ({ message: randomMessage(kind, 60, 0.2, uniform) })),
       { message: randomMessage('sparse', 30, 1, uniform) },
       {
-        message: { kind: 'sparse', size: 20_000, indices: clusters, values: anyBits(12, uniform) },
+        message: {
+          kind: 'sparse',
+          size: 20_000,
+          indices: clusters,
+          values: drawAnyBits(12, uniform),
+        },
       },
       { message: randomMessage('dense', 41, 1, uniform), float16: true },
     ]
   }
 
-  test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', {
+  test('100,000 random, truncated and changed frames: nothing is thrown, and nothing large is allocated', {
     tags: 'long',
   }, () => {
-    const uniform = uniformFrom(7)
+    const uniform = createUniformRandom(7)
     const arrays = samples(uniform)
-    const codecs = new Set(arrays.map(({ message, float16 }) => codingOf(message, float16).codec))
+    const codecs = new Set(
+      arrays.map(({ message, float16 }) => chooseArrayCoding(message, float16).codec),
+    )
     expect([...codecs].sort()).toEqual([
       'bitmap',
       'blocks',
@@ -146,7 +155,7 @@ describe('hostile frames', () => {
         accepted++
         for (const array of decoded.frame.arrays) {
           // An accepted message must be consistent, so it can be written again.
-          codingOf(array.message, array.float16)
+          chooseArrayCoding(array.message, array.float16)
           mostExtra = Math.max(mostExtra, extraBytes(array, buffer) / buffer.byteLength)
         }
       }
@@ -176,12 +185,12 @@ describe('hostile frames', () => {
       const buffer = encodeFrame(frameOf({ message }))
       const decoded = decodeFrame(buffer)
       if (!decoded.ok || decoded.frame.type !== 'round') throw new Error('not decoded')
-      expect(bitsOf(decoded.frame.arrays[0].message)).toEqual(bitsOf(message))
+      expect(toComparableBits(decoded.frame.arrays[0].message)).toEqual(toComparableBits(message))
       expect(extraBytes(decoded.frame.arrays[0], buffer)).toBeLessThan(100)
     }
     // The entry claims a huge dense vector, but only four values follow.
     for (const codec of [0, 1, 2, 3, 4, 5, 6, 7]) {
-      const buffer = encodeFrame(frameOf({ message: dense(1, 2, 3, 4) }))
+      const buffer = encodeFrame(frameOf({ message: createDenseMessage(1, 2, 3, 4) }))
       const view = new DataView(buffer)
       view.setUint8(33, codec)
       view.setUint32(36, MAX_ELEMENTS, true)

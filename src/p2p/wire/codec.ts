@@ -1,6 +1,8 @@
 /*
- * Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of
- * compression has its own form.
+ * Encodes one array of a frame in as few bytes as possible, and decodes it. A `Message` here is a
+ * vector in one of five forms: dense; sparse (values with their positions); blocks (values in
+ * ranges that `edges` delimit); byte (8-bit codes with a scale); or sign (one bit each, with a
+ * scale). frame-layout.ts describes the bytes.
  */
 
 import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/base/codes.ts'
@@ -8,12 +10,12 @@ import type { FewerBits, Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import { type Codec, FrameError } from './frame-layout.ts'
 import {
+  choosePositionCoding,
   type PositionCoding,
-  positionCodingOf,
   readPositions,
   writePositions,
 } from './positions.ts'
-import { readVarints, varintsLength, writeVarints } from './varint.ts'
+import { countVarintBytes, readVarints, writeVarints } from './varint.ts'
 
 /**
  * How an array is encoded in its frame. This is its table entry without the kind and length of the
@@ -21,15 +23,15 @@ import { readVarints, varintsLength, writeVarints } from './varint.ts'
  */
 export interface ArrayCoding {
   codec: Codec
-  /** Rice's parameter; 0 for other codecs. */
+  /** The parameter of the Golomb-Rice code; 0 for other codecs. */
   shift: number
   /** Number of values for sparse messages and blocks; otherwise 0. */
   argument: number
-  /** Length without the zeros that fill it up to a multiple of four. */
+  /** The length in bytes, without the padding to a multiple of four. */
   bytes: number
   /** Bits of each quantized value; absent for others. */
   bits?: FewerBits
-  /** The bytes of those values, in a coding for writing. */
+  /** The packed quantized values. Only set for writing. */
   packed?: Uint8Array
 }
 
@@ -39,35 +41,41 @@ const SCALE_BYTES = 4
  * Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the
  * message contradicts itself.
  */
-export function codingOf(message: Message, float16 = false): ArrayCoding {
-  const plain = plainCodingOf(message, float16)
-  if (float16 || !('values' in message) || !message.bits || !message.codes) return plain
+export function chooseArrayCoding(message: Message, float16 = false): ArrayCoding {
+  const unquantizedCoding = chooseUnquantizedCoding(message, float16)
+  if (float16 || !('values' in message) || !message.bits || !message.codes) return unquantizedCoding
   const { bits, codes } = message
   const count = message.kind === 'dense' ? message.size : message.values.length
-  check(
+  checkMessage(
     codes.length === valuesLength(count, bits),
     message,
     `${codes.length} bytes of codes for ${count} values`,
   )
-  return { ...plain, bits, packed: codes, bytes: plain.bytes - 4 * count + codes.length }
+  return {
+    ...unquantizedCoding,
+    bits,
+    packed: codes,
+    bytes: unquantizedCoding.bytes - 4 * count + codes.length,
+  }
 }
 
-function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
+function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
       if (!isCoded(message))
-        check(message.values.length === size, message, `${message.values.length} values`)
-      return float16 ? coding('float16', 2 * size) : coding('float32', 4 * size)
+        checkMessage(message.values.length === size, message, `${message.values.length} values`)
+      return float16 ? createCoding('float16', 2 * size) : createCoding('float32', 4 * size)
     case 'sparse': {
       const { indices, values } = message
-      check(
+      checkMessage(
         indices.length === values.length,
         message,
         `${values.length} values at ${indices.length} positions`,
       )
-      const positions = positionCodingOf(indices, size)
-      if (!positions) throw contradiction(message, 'positions that do not ascend below it')
+      const positions = choosePositionCoding(indices, size)
+      if (!positions)
+        throw createContradictionError(message, 'positions that do not ascend below it')
       return {
         codec: positions.name,
         shift: positions.shift,
@@ -77,28 +85,31 @@ function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
     }
     case 'blocks': {
       const { edges, values } = message
-      const bytes = varintsLength(edges, size + 1)
-      check(
-        bytes !== null && countIn(edges) === values.length,
+      const bytes = countVarintBytes(edges, size + 1)
+      checkMessage(
+        bytes !== null && countBlockElements(edges) === values.length,
         message,
         `${values.length} values between ${edges.length} edges`,
       )
-      return { ...coding('blocks', values.byteLength + (bytes ?? 0)), argument: values.length }
+      return {
+        ...createCoding('blocks', values.byteLength + (bytes ?? 0)),
+        argument: values.length,
+      }
     }
     case 'byte':
-      check(
+      checkMessage(
         message.codes.length === size && !message.codes.includes(-128),
         message,
         `${message.codes.length} codes, all from -127 to 127?`,
       )
-      return coding('byte', SCALE_BYTES + size)
+      return createCoding('byte', SCALE_BYTES + size)
     case 'sign':
-      check(
-        isBits(message.bits, size),
+      checkMessage(
+        isValidBitmap(message.bits, size),
         message,
         `${message.bits.length} bytes of bits, the unused ones zero?`,
       )
-      return coding('sign', SCALE_BYTES + message.bits.length)
+      return createCoding('sign', SCALE_BYTES + message.bits.length)
     default:
       message satisfies never
       throw new Error('unreachable')
@@ -112,12 +123,12 @@ export function writeMessage(
   buffer: ArrayBuffer,
   start: number,
 ): void {
-  /** @returns the bytes behind the values */
-  const writeValues = (of: { values: Float32Array }) => {
+  /** Writes the values, and returns the bytes after them. */
+  const writeValues = (source: { values: Float32Array }) => {
     if (coding.packed) new Uint8Array(buffer, start).set(coding.packed)
-    else new Float32Array(buffer, start, of.values.length).set(of.values)
+    else new Float32Array(buffer, start, source.values.length).set(source.values)
     return new Uint8Array(buffer, start, coding.bytes).subarray(
-      (coding.packed ?? of.values).byteLength,
+      (coding.packed ?? source.values).byteLength,
     )
   }
   switch (message.kind) {
@@ -127,10 +138,14 @@ export function writeMessage(
       else writeValues(message)
       break
     case 'sparse': {
-      const rest = writeValues(message)
+      const positionBytes = writeValues(message)
       writePositions(
-        { name: coding.codec as PositionCoding['name'], shift: coding.shift, bytes: rest.length },
-        rest,
+        {
+          name: coding.codec as PositionCoding['name'],
+          shift: coding.shift,
+          bytes: positionBytes.length,
+        },
+        positionBytes,
         message.indices,
       )
       break
@@ -164,17 +179,17 @@ export function readMessage(
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
   if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
-  const codesOf = (count: number) => new Uint8Array(buffer, start, valuesLength(count, bits))
-  const valuesOf = (count: number) =>
+  const viewCodes = (count: number) => new Uint8Array(buffer, start, valuesLength(count, bits))
+  const decodeValues = (count: number) =>
     bits
-      ? { values: readValues(codesOf(count), count, bits), bits, codes: codesOf(count) }
+      ? { values: readValues(viewCodes(count), count, bits), bits, codes: viewCodes(count) }
       : { values: new Float32Array(buffer, start, count) }
   switch (codec) {
     case 'float32':
       if (argument !== 0 || bytes !== valuesLength(size, bits)) return null
       return bits
-        ? codedMessage(size, bits, codesOf(size))
-        : { kind: 'dense', size, ...valuesOf(size) }
+        ? codedMessage(size, bits, viewCodes(size))
+        : { kind: 'dense', size, ...decodeValues(size) }
     case 'float16':
       if (argument !== 0 || bytes !== 2 * size) return null
       return { kind: 'dense', size, values: fromFloat16(new Uint16Array(buffer, start, size)) }
@@ -190,7 +205,7 @@ export function readMessage(
         argument,
         size,
       )
-      return indices && { kind: 'sparse', size, indices, ...valuesOf(argument) }
+      return indices && { kind: 'sparse', size, indices, ...decodeValues(argument) }
     }
     case 'blocks': {
       const valueBytes = valuesLength(argument, bits)
@@ -200,8 +215,8 @@ export function readMessage(
         null,
         size + 1,
       )
-      if (!edges || countIn(edges) !== argument) return null
-      return { kind: 'blocks', size, edges, ...valuesOf(argument) }
+      if (!edges || countBlockElements(edges) !== argument) return null
+      return { kind: 'blocks', size, edges, ...decodeValues(argument) }
     }
     case 'byte': {
       if (argument !== 0 || bytes !== SCALE_BYTES + size) return null
@@ -213,7 +228,7 @@ export function readMessage(
     case 'sign': {
       if (argument !== 0 || bytes !== SCALE_BYTES + Math.ceil(size / 8)) return null
       const bits = new Uint8Array(buffer, start + SCALE_BYTES, bytes - SCALE_BYTES)
-      return isBits(bits, size)
+      return isValidBitmap(bits, size)
         ? { kind: 'sign', size, scale: new Float32Array(buffer, start, 1)[0], bits }
         : null
     }
@@ -227,7 +242,7 @@ export function readMessage(
  * Returns the message as others will read it, with rounded scales and float16 values. Everything
  * else is shared with the original.
  */
-export function asReceived(message: Message, float16 = false): Message {
+export function roundAsReceived(message: Message, float16 = false): Message {
   switch (message.kind) {
     case 'dense':
       return float16 ? { ...message, values: fromFloat16(toFloat16(message.values)) } : message
@@ -243,36 +258,37 @@ export function asReceived(message: Message, float16 = false): Message {
   }
 }
 
-const coding = (codec: Codec, bytes: number): ArrayCoding => ({
+const createCoding = (codec: Codec, bytes: number): ArrayCoding => ({
   codec,
   shift: 0,
   argument: 0,
   bytes,
 })
 
-/** Returns the number of positions in the blocks, or null if a block has no end. */
-export function countIn(edges: Uint32Array): number | null {
+/** Returns the number of elements in the blocks, or null if a block has no end. */
+export function countBlockElements(edges: Uint32Array): number | null {
   if (edges.length % 2 !== 0) return null
   let count = 0
   for (let e = 0; e < edges.length; e += 2) count += edges[e + 1] - edges[e]
   return count
 }
 
-function isBits(bits: Uint8Array, size: number): boolean {
-  const unused = 8 * bits.length - size
+/** Returns whether these are exactly `size` packed bits, with zeros in the unused ones. */
+function isValidBitmap(bits: Uint8Array, size: number): boolean {
+  const unusedBits = 8 * bits.length - size
   return (
     bits.length === Math.ceil(size / 8) &&
-    (unused === 0 || bits[bits.length - 1] >>> (8 - unused) === 0)
+    (unusedBits === 0 || bits[bits.length - 1] >>> (8 - unusedBits) === 0)
   )
 }
 
-function check(holds: boolean, message: Message, has: string): void {
-  if (!holds) throw contradiction(message, has)
+function checkMessage(isConsistent: boolean, message: Message, finding: string): void {
+  if (!isConsistent) throw createContradictionError(message, finding)
 }
 
-function contradiction({ kind, size }: Message, has: string): FrameError {
+function createContradictionError({ kind, size }: Message, finding: string): FrameError {
   return new FrameError(
     'message',
-    `a ${kind} message for ${size} elements has ${has}; it contradicts itself and was not sent`,
+    `a ${kind} message for ${size} elements has ${finding}; it contradicts itself and was not sent`,
   )
 }

@@ -18,13 +18,15 @@ const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib')?.crc32 a
  * Returns the CRC-32 (IEEE 802.3) as an unsigned integer. To continue over further bytes, pass the
  * result so far.
  */
-export function crc32(bytes: Uint8Array, soFar = 0): number {
-  return nativeCrc32 && bytes.length > 0 ? nativeCrc32(bytes, soFar) : crc32ByTable(bytes, soFar)
+export function crc32(bytes: Uint8Array, previousCrc = 0): number {
+  return nativeCrc32 && bytes.length > 0
+    ? nativeCrc32(bytes, previousCrc)
+    : crc32ByTable(bytes, previousCrc)
 }
 
-/** Does the same in browsers, which offer no CRC. */
-export function crc32ByTable(bytes: Uint8Array, soFar = 0): number {
-  let c = ~soFar
+/** Computes the CRC-32 with slicing-by-8, for browsers, which have no native one. */
+export function crc32ByTable(bytes: Uint8Array, previousCrc = 0): number {
+  let c = ~previousCrc
   let i = 0
   for (const end = bytes.length - 7; i < end; i += 8) {
     const low = c ^ (bytes[i] | (bytes[i + 1] << 8) | (bytes[i + 2] << 16) | (bytes[i + 3] << 24))

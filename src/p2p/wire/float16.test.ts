@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { fromFloat16, toFloat16 } from './float16.ts'
-import { uniformFrom, valueBits } from './messages.fixture.ts'
+import { createUniformRandom, valueBits } from './messages.fixture.ts'
 
 /** Returns the value of a half according to the formula in the standard. */
 function standardValue(half: number): number {
@@ -24,7 +24,7 @@ test('every half is the value of the standard, and comes back bit for bit', () =
 })
 
 test('rounds to the nearest half, of two equally near to the even one', { tags: 'long' }, () => {
-  const uniform = uniformFrom(1)
+  const uniform = createUniformRandom(1)
   const finite = [...fromFloat16(ALL.subarray(0, 0x7c00))]
   const values: number[] = []
   // First values midway between two halves, and the float32 on either side of them. Then random

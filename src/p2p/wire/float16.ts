@@ -5,6 +5,7 @@
  */
 
 const FLOAT32_INFINITY = 0x7f800000
+const FLOAT16_INFINITY = 0x7c00
 /** 65520, the smallest float32 that rounds to infinity. */
 const FIRST_TOO_LARGE = 0x477ff000
 /** 2^-14, the smallest normal binary16. */
@@ -15,38 +16,42 @@ const LAST_ZERO = 0x33000000
 export function toFloat16(values: Float32Array): Uint16Array {
   const bits = new Uint32Array(values.buffer, values.byteOffset, values.length)
   const halves = new Uint16Array(bits.length)
-  for (let i = 0; i < bits.length; i++) halves[i] = halfOf(bits[i])
+  for (let i = 0; i < bits.length; i++) halves[i] = encodeHalf(bits[i])
   return halves
 }
 
 export function fromFloat16(halves: Uint16Array): Float32Array {
   const bits = new Uint32Array(halves.length)
-  for (let i = 0; i < halves.length; i++) bits[i] = floatOf(halves[i])
+  for (let i = 0; i < halves.length; i++) bits[i] = decodeHalf(halves[i])
   return new Float32Array(bits.buffer)
 }
 
-function halfOf(bits: number): number {
+function encodeHalf(bits: number): number {
   const sign = (bits >>> 16) & 0x8000
   const magnitude = bits & 0x7fffffff
-  if (magnitude > FLOAT32_INFINITY) return sign | 0x7c00 | ((magnitude >>> 13) & 0x3ff || 0x200)
-  if (magnitude >= FIRST_TOO_LARGE) return sign | 0x7c00
-  if (magnitude >= FIRST_NORMAL) return sign | roundedShift(magnitude - 0x38000000, 13)
+  // A NaN needs a nonzero mantissa, so it gets the quiet bit if its upper ten bits are zero.
+  if (magnitude > FLOAT32_INFINITY)
+    return sign | FLOAT16_INFINITY | ((magnitude >>> 13) & 0x3ff || 0x200)
+  if (magnitude >= FIRST_TOO_LARGE) return sign | FLOAT16_INFINITY
+  // The subtraction changes the exponent's bias from 127 to 15.
+  if (magnitude >= FIRST_NORMAL) return sign | shiftRightRounded(magnitude - 0x38000000, 13)
   if (magnitude <= LAST_ZERO) return sign
-  return sign | roundedShift((magnitude & 0x7fffff) | 0x800000, 126 - (magnitude >>> 23))
+  // A subnormal result is the mantissa with its implicit leading 1, in units of 2^-24.
+  return sign | shiftRightRounded((magnitude & 0x7fffff) | 0x800000, 126 - (magnitude >>> 23))
 }
 
 /**
  * Returns value / 2^places, rounded to the nearest integer, ties to even. A carry out of the
  * mantissa correctly increases the exponent.
  */
-function roundedShift(value: number, places: number): number {
+function shiftRightRounded(value: number, places: number): number {
   const floor = value >>> places
-  const rest = value - (floor << places)
+  const remainder = value - (floor << places)
   const half = 1 << (places - 1)
-  return rest > half || (rest === half && floor & 1) ? floor + 1 : floor
+  return remainder > half || (remainder === half && floor & 1) ? floor + 1 : floor
 }
 
-function floatOf(half: number): number {
+function decodeHalf(half: number): number {
   const sign = (half & 0x8000) << 16
   const exponent = (half >>> 10) & 31
   const mantissa = half & 0x3ff
@@ -54,6 +59,6 @@ function floatOf(half: number): number {
   if (exponent > 0) return (sign | ((exponent + 112) << 23) | (mantissa << 13)) >>> 0
   if (mantissa === 0) return sign >>> 0
   // A subnormal half is mantissa * 2^-24, which is a normal float32.
-  const leading = 31 - Math.clz32(mantissa)
-  return (sign | ((leading + 103) << 23) | ((mantissa << (23 - leading)) & 0x7fffff)) >>> 0
+  const leadingBit = 31 - Math.clz32(mantissa)
+  return (sign | ((leadingBit + 103) << 23) | ((mantissa << (23 - leadingBit)) & 0x7fffff)) >>> 0
 }

@@ -1,9 +1,14 @@
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { encodeFrame, type Frame, type FrameArray } from './frame.ts'
-import { countByKind, countFrame } from './frame-count.ts'
+import { countFrame, countPayloadByKind } from './frame-count.ts'
 import { totalBytes, zeroPayload } from './ledger.ts'
-import { anyMessage, dense, randomMessage, uniformFrom } from './messages.fixture.ts'
+import {
+  anyMessage,
+  createDenseMessage,
+  createUniformRandom,
+  randomMessage,
+} from './messages.fixture.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
@@ -17,8 +22,8 @@ const frameOf = (...arrays: FrameArray[]): Frame => ({
   operation: 'average',
   arrays,
 })
-const model: FrameArray = { kind: 'model', message: dense(1, 2, 3) }
-const evaluation: FrameArray = { kind: 'evaluation', message: dense(4) }
+const model: FrameArray = { kind: 'model', message: createDenseMessage(1, 2, 3) }
+const evaluation: FrameArray = { kind: 'evaluation', message: createDenseMessage(4) }
 
 test('values are payload, those for evaluation control, the rest framing', () => {
   expect(countFrame(encodeFrame(frameOf(model, evaluation)), 16)).toEqual({
@@ -45,7 +50,7 @@ test('a frame without training values is all control', () => {
 
 test('payload is the encoded bytes by formula, and zeros that fill up are framing', () => {
   const size = 1_001
-  const uniform = uniformFrom(1)
+  const uniform = createUniformRandom(1)
   const payloads = {
     float32: [{ message: randomMessage('dense', size, 1, uniform) }, 4 * size],
     float16: [{ message: randomMessage('dense', size, 1, uniform), float16: true }, 2 * size],
@@ -85,7 +90,7 @@ test('payload is the encoded bytes by formula, and zeros that fill up are framin
       framing: 32 + 16 + 16 + ((4 - (bytes % 4)) % 4),
       control: 0,
     })
-    expect(countByKind(message)).toEqual({ ...zeroPayload(), residual: bytes })
+    expect(countPayloadByKind(message)).toEqual({ ...zeroPayload(), residual: bytes })
   }
 })
 
@@ -104,7 +109,7 @@ test('by kind they add up to the payload', () => {
       fc.array(fc.record({ kind, message: anyMessage(40) }), { maxLength: 6 }),
       (arrays) => {
         const message = encodeFrame(frameOf(...arrays))
-        const byKind = countByKind(message)
+        const byKind = countPayloadByKind(message)
         expect(Object.values(byKind).reduce((a, b) => a + b)).toBe(countFrame(message, 0).payload)
         for (const [name, bytes] of Object.entries(byKind))
           if (!arrays.some((array) => array.kind === name)) expect(bytes).toBe(0)
@@ -137,7 +142,7 @@ test('every byte is counted once, whatever the message is', () => {
       const count = countFrame(buffer, headers)
       expect(totalBytes(count)).toBe(buffer.byteLength + headers)
       expect(
-        Math.min(...Object.values(count), ...Object.values(countByKind(buffer))),
+        Math.min(...Object.values(count), ...Object.values(countPayloadByKind(buffer))),
       ).toBeGreaterThanOrEqual(0)
     }),
     { numRuns: 3_000 },

@@ -1,13 +1,25 @@
-import { ENTRY_BYTES, HEADER_BYTES, KIND_CODES, MAGIC, nameLookup, padded } from './frame-layout.ts'
+/*
+ * Splits the bytes of a frame by purpose (payload, framing, control) for the traffic statistics. It
+ * reads only the header and the array table, whose offsets frame-layout.ts describes.
+ */
+
+import {
+  createNameLookup,
+  ENTRY_BYTES,
+  FRAME_MAGIC,
+  HEADER_BYTES,
+  KIND_CODES,
+  padToFourBytes,
+} from './frame-layout.ts'
 import { type ByteCount, type PayloadByKind, zeroPayload } from './ledger.ts'
 
-const kindOf = nameLookup(KIND_CODES)
+const findKindByCode = createNameLookup(KIND_CODES)
 
 /**
  * Counts a frame's bytes and the chunk headers around it by purpose. Encoded values of training
  * vectors, with their positions, are payload; what surrounds them is framing. Vectors for
- * evaluations are control, and so are whole frames without any training value (evaluation, settle).
- * A message that is no frame is framing. Only lengths are read: the receiver checks the checksum.
+ * evaluations are control, and so are whole frames without any training value. A message that is
+ * not a frame counts as framing. The checksum is not verified here.
  */
 export function countFrame(message: ArrayBuffer, chunkHeaderBytes: number): ByteCount {
   const length = message.byteLength + chunkHeaderBytes
@@ -22,7 +34,7 @@ export function countFrame(message: ArrayBuffer, chunkHeaderBytes: number): Byte
 }
 
 /** Returns a frame's payload by what the vectors hold. */
-export function countByKind(message: ArrayBuffer): PayloadByKind {
+export function countPayloadByKind(message: ArrayBuffer): PayloadByKind {
   return countValues(message)?.byKind ?? zeroPayload()
 }
 
@@ -36,15 +48,15 @@ function countValues(message: ArrayBuffer): ValueCount | null {
   const length = message.byteLength
   if (length < HEADER_BYTES) return null
   const view = new DataView(message)
-  const arrays = view.getUint16(20, true)
-  let end = HEADER_BYTES + ENTRY_BYTES * arrays
-  if (view.getUint32(0, true) !== MAGIC || end > length) return null
+  const arrayCount = view.getUint16(20, true)
+  let end = HEADER_BYTES + ENTRY_BYTES * arrayCount
+  if (view.getUint32(0, true) !== FRAME_MAGIC || end > length) return null
   const count: ValueCount = { training: 0, evaluation: 0, byKind: zeroPayload() }
-  for (let i = 0; i < arrays; i++) {
-    const entry = HEADER_BYTES + ENTRY_BYTES * i
-    const kind = kindOf(view.getUint8(entry))
-    const bytes = view.getUint32(entry + 12, true)
-    end += padded(bytes)
+  for (let i = 0; i < arrayCount; i++) {
+    const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
+    const kind = findKindByCode(view.getUint8(entryOffset))
+    const bytes = view.getUint32(entryOffset + 12, true)
+    end += padToFourBytes(bytes)
     if (!kind) return null
     if (kind === 'evaluation') count.evaluation += bytes
     else {

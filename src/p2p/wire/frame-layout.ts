@@ -1,36 +1,47 @@
-import type { VectorKind } from '../../engine/index.ts'
-
 /*
- * One message of a round, all integers little-endian, every section beginning at a multiple of four
- * bytes:
+ * The binary layout of a frame, the message between two workers. A round frame carries vectors. A
+ * settle frame has none; with it, the workers of a new roster agree on their step. All integers are
+ * little-endian, and every section begins at a multiple of four bytes. The header is:
  *
- *      0  u32  magic "TSWF"                    16  u32  round; the step in a settle frame
- *      4  u8   version                         20  u16  number of arrays
- *      5  u8   type: 1 round, 2 settle         22  u16  phase: which of its exchanges, from 0
- *      6  u8   operation, 0 in a settle frame  24  u32  length of the whole frame in bytes
- *      7  u8   zero                            28  u32  CRC-32 of all other bytes
- *      8  u32  hash of the run's id            32       one entry per array:
- *     12  u32  roster number                                u8 kind, u8 codec, u8 Rice shift, u8 bits or zero,
- *                                                         u32 elements of the whole vector,
- *                                                         u32 sparse, blocks: number of values, else zero,
- *                                                         u32 bytes, without the zeros up to a multiple of four
- *                                                       then the arrays' bytes, each filled up with zeros
+ *      0  u32  magic "TSWF"
+ *      4  u8   version
+ *      5  u8   type: 1 round, 2 settle
+ *      6  u8   operation; 0 in a settle frame
+ *      7  u8   zero
+ *      8  u32  hash of the run's id
+ *     12  u32  roster number
+ *     16  u32  round; the step in a settle frame
+ *     20  u16  number of arrays
+ *     22  u16  phase: the index of the exchange within the round
+ *     24  u32  length of the whole frame in bytes
+ *     28  u32  CRC-32 of all other bytes
  *
- * An array's bytes, by codec (see codec.ts):
+ * An entry for each array follows:
  *
- *     0 float32   the values                    5 blocks    float32 values, then the blocks' edges as in 3
- *     1 float16   the values                    6 byte      f32 scale, then one i8 code for each element
- *     2 bitmap  \                               7 sign      f32 scale, then one bit for each element
- *     3 varint   > sparse: float32 values,
- *     4 rice    /  then their positions
+ *      0  u8   kind of vector
+ *      1  u8   codec
+ *      2  u8   parameter of the Rice code
+ *      3  u8   bits of a quantized value, or zero
+ *      4  u32  elements of the whole vector
+ *      8  u32  number of values for the codecs 2 to 5, else zero
+ *     12  u32  length in bytes, without padding
  *
- * If the entry has bits, quantized values (engine/base/codes.ts) take the place of the float32 ones
- * in codecs 0 and 2 to 5.
+ * Then come the arrays, each padded with zeros. Their bytes, by codec (see codec.ts):
  *
- * Values are IEEE float32 in the order of the host's memory, which is little-endian wherever
- * browsers run; so received values are a view of their message and none is ever converted (but
- * float16): NaN payloads arrive bit for bit.
+ *     0 float32, 1 float16         the values
+ *     2 bitmap, 3 varint, 4 rice   float32 values, then their positions in this code
+ *     5 blocks                     float32 values, then the blocks' edges as varints
+ *     6 byte                       f32 scale, then one i8 code for each element
+ *     7 sign                       f32 scale, then one bit for each element
+ *
+ * If the entry has bits, quantized values take the place of the float32 ones in codecs 0 and 2 to
+ * 5.
+ *
+ * Float32 values are in the machine's byte order, which is little-endian wherever browsers run. So
+ * received values are a view of their message, and even NaN payloads arrive bit for bit.
  */
+
+import type { VectorKind } from '../../engine/index.ts'
 
 /**
  * Largest length of a message, before it is cut into chunks: two vectors of the largest model that
@@ -44,8 +55,8 @@ export const DEFAULT_FRAME_BYTES = 80 * 2 ** 20
 /** Largest number of elements of a vector, even if the message contains only a few of them. */
 export const MAX_ELEMENTS = 2 ** 28
 
-export const MAGIC = 0x46575354
-export const VERSION = 3
+export const FRAME_MAGIC = 0x46575354
+export const FRAME_VERSION = 3
 export const HEADER_BYTES = 32
 export const ENTRY_BYTES = 16
 export const CHECKSUM_OFFSET = 28
@@ -81,7 +92,7 @@ export type RoundOperation = keyof typeof OPERATION_CODES
 export type Codec = keyof typeof CODEC_CODES
 
 /** Returns a function that finds the name of a code, or undefined. */
-export function nameLookup<N extends string>(
+export function createNameLookup<N extends string>(
   codes: Readonly<Record<N, number>>,
 ): (code: number) => N | undefined {
   const names = new Map(Object.entries<number>(codes).map(([name, code]) => [code, name as N]))
@@ -89,7 +100,7 @@ export function nameLookup<N extends string>(
 }
 
 /** Rounds up to a multiple of four. */
-export function padded(bytes: number): number {
+export function padToFourBytes(bytes: number): number {
   return Math.ceil(bytes / 4) * 4
 }
 

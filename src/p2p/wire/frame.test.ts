@@ -6,12 +6,12 @@ import {
   encodeFrame,
   type Frame,
   type FrameArray,
+  hashRunId,
   type RoundFrame,
-  runHash,
 } from './frame.ts'
 import type { FrameFault } from './frame-layout.ts'
 import { DEFAULT_FRAME_BYTES, MAX_ELEMENTS } from './frame-layout.ts'
-import { anyMessage, bitsOf, dense, valueBits } from './messages.fixture.ts'
+import { anyMessage, createDenseMessage, toComparableBits, valueBits } from './messages.fixture.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
@@ -50,14 +50,14 @@ const anyFrame: fc.Arbitrary<Frame> = fc.oneof(
 
 const sample: RoundFrame = {
   type: 'round',
-  run: runHash('a run'),
+  run: hashRunId('a run'),
   roster: 3,
   round: 17,
   phase: 2,
   operation: 'mix',
   arrays: [
-    { kind: 'model', message: dense(1, -2, 3) },
-    { kind: 'evaluation', message: dense(4) },
+    { kind: 'model', message: createDenseMessage(1, -2, 3) },
+    { kind: 'evaluation', message: createDenseMessage(4) },
   ],
 }
 
@@ -79,7 +79,7 @@ const block = only({
 })
 const byte = only({ kind: 'byte', size: 3, scale: 2, codes: Int8Array.of(-127, 0, 127) })
 const sign = only({ kind: 'sign', size: 3, scale: 2, bits: Uint8Array.of(5) })
-const half = only(dense(1, 2, 3), { float16: true })
+const half = only(createDenseMessage(1, 2, 3), { float16: true })
 
 /** Changes a field and updates the checksum, as a faulty but consistent sender would. */
 function tamper(frame: Frame, write: (view: DataView) => void): ArrayBuffer {
@@ -97,8 +97,8 @@ describe('round trip', () => {
         const decoded = decodeFrame(encodeFrame(frame))
         expect(decoded).toEqual({ ok: true, frame })
         if (!decoded.ok || decoded.frame.type !== 'round' || frame.type !== 'round') return
-        expect(decoded.frame.arrays.map(({ message }) => bitsOf(message))).toEqual(
-          frame.arrays.map(({ message }) => bitsOf(message)),
+        expect(decoded.frame.arrays.map(({ message }) => toComparableBits(message))).toEqual(
+          frame.arrays.map(({ message }) => toComparableBits(message)),
         )
       }),
       { numRuns: 1_000 },
@@ -258,7 +258,7 @@ describe('hostile input', () => {
   })
 })
 
-describe('what is refused to be written', () => {
+describe('encoding refuses', () => {
   test('a frame over the cap', () => {
     const size = DEFAULT_FRAME_BYTES / 8
     const message: FrameArray['message'] = { kind: 'dense', size, values: new Float32Array(size) }
@@ -317,7 +317,7 @@ test('a vector longer than the caller accepts is refused before anything is made
 })
 
 test('the run hash depends on every character', () => {
-  expect(new Set(['', 'a', 'b', 'ab', 'ba', 'é'].map(runHash)).size).toBe(6)
+  expect(new Set(['', 'a', 'b', 'ab', 'ba', 'é'].map(hashRunId)).size).toBe(6)
 })
 
 function decodedArrays(message: ArrayBuffer): FrameArray[] {

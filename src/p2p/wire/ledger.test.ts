@@ -9,7 +9,7 @@ test('adds in place and by purpose', () => {
   expect(totalBytes(sum)).toBe(66)
 })
 
-test('keeps a live book of each link and sums over links', () => {
+test('keeps live counts for each link, and sums them over links', () => {
   const ledger = new Ledger()
   addBytes(ledger.link('a').sent, { payload: 5, framing: 1, control: 0 })
   addBytes(ledger.link('b').sent, { payload: 7, framing: 2, control: 4 })

@@ -1,3 +1,7 @@
+/*
+ * Counts traffic in bytes: for each link, by purpose, and the payload also by kind of vector.
+ */
+
 import type { PayloadByKind } from '../../engine/index.ts'
 import type { PeerId } from './types.ts'
 
@@ -38,22 +42,22 @@ export function zeroLinkCounts(): LinkCounts {
   }
 }
 
-/** Adds `more` to `total` in place and returns it. */
-export function addBytes(total: ByteCount, more: ByteCount): ByteCount {
-  total.payload += more.payload
-  total.framing += more.framing
-  total.control += more.control
+/** Adds `addend` to `total` in place and returns it. */
+export function addBytes(total: ByteCount, addend: ByteCount): ByteCount {
+  total.payload += addend.payload
+  total.framing += addend.framing
+  total.control += addend.control
   return total
 }
 
-/** Adds `more` to `total` in place and returns it. */
-export function addPayload(total: PayloadByKind, more: PayloadByKind): PayloadByKind {
-  total.model += more.model
-  total.momentum += more.momentum
-  total.tracker += more.tracker
-  total.gradient += more.gradient
-  total.residual += more.residual
-  total.state += more.state
+/** Adds `addend` to `total` in place and returns it. */
+export function addPayload(total: PayloadByKind, addend: PayloadByKind): PayloadByKind {
+  total.model += addend.model
+  total.momentum += addend.momentum
+  total.tracker += addend.tracker
+  total.gradient += addend.gradient
+  total.residual += addend.residual
+  total.state += addend.state
   return total
 }
 

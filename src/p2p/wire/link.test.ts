@@ -1,9 +1,9 @@
 import { describe, expect, expectTypeOf, test, vi } from 'vitest'
 import {
   CHUNK_HEADER_BYTES,
+  countChunkHeaderBytes,
   cutIntoChunks,
   DEFAULT_CHUNK_BYTES,
-  framingBytes,
   type TrafficKind,
 } from './chunks.ts'
 import { encodeFrame } from './frame.ts'
@@ -149,7 +149,7 @@ test('a pair carries 10 MB each way with control messages in between, and both e
     expect(sender.link.counts.sentByKind).toEqual({ ...zeroPayload(), model: 10_000_000 })
     expect(receiver.link.counts.receivedByKind).toEqual(sender.link.counts.sentByKind)
     expect(sender.link.counts.sent.framing).toBe(
-      sent.reduce((sum, frame) => sum + 48 + framingBytes(frame.byteLength), 0),
+      sent.reduce((sum, frame) => sum + 48 + countChunkHeaderBytes(frame.byteLength), 0),
     )
     expect(sender.link.counts.sent.control).toBe(
       notes(name).reduce((sum, note) => sum + note.byteLength + CHUNK_HEADER_BYTES, 0),

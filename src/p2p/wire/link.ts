@@ -1,19 +1,19 @@
 /*
- * A browser's data channel takes only short messages, and must not be filled too fast. Links send
- * long ones over it.
+ * Sends long messages over a WebRTC data channel, which takes only short ones and must not be
+ * filled too fast. A link adds chunking (chunks.ts), back-pressure and byte counts.
  */
 
 import {
   CHUNK_HEADER_BYTES,
   type ChunkFault,
+  countChunkHeaderBytes,
   cutIntoChunks,
   DEFAULT_CHUNK_BYTES,
-  framingBytes,
   Reassembler,
   type ReassemblerOptions,
   type TrafficKind,
 } from './chunks.ts'
-import { countByKind, countFrame } from './frame-count.ts'
+import { countFrame, countPayloadByKind } from './frame-count.ts'
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 import {
   addBytes,
@@ -77,7 +77,7 @@ const HIGH_WATER_BYTES = 2 ** 20
 const LOW_WATER_BYTES = 2 ** 18
 const MAX_QUEUED_BYTES = 2 * MAX_MESSAGE_BYTES
 
-interface Outgoing {
+interface OutgoingMessage {
   chunks: Generator<ArrayBuffer, void>
   count: ByteCount
   byKind: PayloadByKind
@@ -101,13 +101,14 @@ export class Link {
   readonly errorCounts: Partial<Record<LinkErrorKind, number>> = {}
   private readonly chunkBytes: number
   private readonly reassembler: Reassembler
-  private readonly waiting: Record<'control' | 'data', Outgoing[]> = { control: [], data: [] }
-  private current: Outgoing | null = null
+  private readonly queues: Record<'control' | 'data', OutgoingMessage[]> = { control: [], data: [] }
+  private currentMessage: OutgoingMessage | null = null
   private queuedBytes = 0
+  /** The bytes of the incoming message so far, with chunk headers. */
   private arrivingBytes = 0
   private nextId = 0
-  private pumping = false
-  private closed = false
+  private isPumping = false
+  private isClosed = false
 
   constructor(
     private readonly channel: LinkChannel,
@@ -126,7 +127,7 @@ export class Link {
 
   /** Queues a message, whose buffer must not be changed any more. Does nothing on a closed link. */
   send(kind: TrafficKind, message: ArrayBuffer): void {
-    if (this.closed) return
+    if (this.isClosed) return
     const bytes = message.byteLength
     if (bytes > MAX_MESSAGE_BYTES) {
       this.fail(
@@ -144,11 +145,11 @@ export class Link {
     }
     const chunks = cutIntoChunks(kind, this.nextId, message, this.chunkBytes)
     this.nextId = (this.nextId + 1) >>> 0
-    const count = countMessage(kind, message, framingBytes(bytes, this.chunkBytes))
-    this.waiting[kind === 'control' ? 'control' : 'data'].push({
+    const count = countMessage(kind, message, countChunkHeaderBytes(bytes, this.chunkBytes))
+    this.queues[kind === 'control' ? 'control' : 'data'].push({
       chunks,
       count,
-      byKind: payloadOf(kind, message),
+      byKind: countMessagePayload(kind, message),
       bytes,
       handedOverBytes: 0,
     })
@@ -160,7 +161,7 @@ export class Link {
    * Takes one message of the channel. Anything but an ArrayBuffer is an error of the other side.
    */
   receive(data: unknown): void {
-    if (this.closed) return
+    if (this.isClosed) return
     if (!(data instanceof ArrayBuffer)) {
       this.fail('not-a-chunk', `expected an ArrayBuffer from the channel, got ${typeof data}`)
       return
@@ -173,7 +174,7 @@ export class Link {
         this.counts.received,
         countMessage(message.kind, message.bytes, this.arrivingBytes - message.bytes.byteLength),
       )
-      addPayload(this.counts.receivedByKind, payloadOf(message.kind, message.bytes))
+      addPayload(this.counts.receivedByKind, countMessagePayload(message.kind, message.bytes))
       this.arrivingBytes = 0
     } else if (this.reassembler.heldBytes === 0) this.countLostArrivals()
     if (fault) this.fail(fault, `an incoming message was lost: ${fault}`)
@@ -182,7 +183,7 @@ export class Link {
 
   /** Gives up an incoming message whose next chunk is overdue. */
   expire(): void {
-    const fault = this.closed ? undefined : this.reassembler.expire()
+    const fault = this.isClosed ? undefined : this.reassembler.expire()
     if (!fault) return
     this.countLostArrivals()
     this.fail(fault, 'an incoming message stopped halfway and was given up')
@@ -190,28 +191,28 @@ export class Link {
 
   /** Discards waiting messages and stops listening. The channel itself is left to its owner. */
   close(): void {
-    if (this.closed) return
-    this.closed = true
-    this.counts.sent.framing += this.current?.handedOverBytes ?? 0
+    if (this.isClosed) return
+    this.isClosed = true
+    this.counts.sent.framing += this.currentMessage?.handedOverBytes ?? 0
     this.countLostArrivals()
     // Browsers keep a closed channel, and what belongs to it, for a long time.
-    this.reassembler.forget()
-    this.current = null
+    this.reassembler.releaseTransfer()
+    this.currentMessage = null
     this.queuedBytes = 0
-    this.waiting.control.length = 0
-    this.waiting.data.length = 0
+    this.queues.control.length = 0
+    this.queues.data.length = 0
     this.channel.removeEventListener('open', this.pump)
     this.channel.removeEventListener('bufferedamountlow', this.pump)
   }
 
   private readonly pump = (): void => {
-    if (this.pumping || this.closed || this.channel.readyState !== 'open') return
-    this.pumping = true
+    if (this.isPumping || this.isClosed || this.channel.readyState !== 'open') return
+    this.isPumping = true
     try {
-      while (!this.closed && this.channel.bufferedAmount < HIGH_WATER_BYTES) {
-        this.current ??= this.waiting.control.shift() ?? this.waiting.data.shift() ?? null
-        if (!this.current) return
-        this.sendNextChunk(this.current)
+      while (!this.isClosed && this.channel.bufferedAmount < HIGH_WATER_BYTES) {
+        this.currentMessage ??= this.queues.control.shift() ?? this.queues.data.shift() ?? null
+        if (!this.currentMessage) return
+        this.sendNextChunk(this.currentMessage)
       }
     } catch (cause) {
       this.close()
@@ -221,11 +222,11 @@ export class Link {
         { cause },
       )
     } finally {
-      this.pumping = false
+      this.isPumping = false
     }
   }
 
-  private sendNextChunk(outgoing: Outgoing): void {
+  private sendNextChunk(outgoing: OutgoingMessage): void {
     const chunk = outgoing.chunks.next()
     if (!chunk.done) {
       this.channel.send(chunk.value)
@@ -235,7 +236,7 @@ export class Link {
     addBytes(this.counts.sent, outgoing.count)
     addPayload(this.counts.sentByKind, outgoing.byKind)
     this.queuedBytes -= outgoing.bytes
-    this.current = null
+    this.currentMessage = null
   }
 
   private countLostArrivals(): void {
@@ -258,6 +259,6 @@ function countMessage(
   return { payload: 0, framing: 0, control: message.byteLength + chunkHeaderBytes }
 }
 
-function payloadOf(kind: TrafficKind, message: ArrayBuffer): PayloadByKind {
-  return kind === 'frame' ? countByKind(message) : zeroPayload()
+function countMessagePayload(kind: TrafficKind, message: ArrayBuffer): PayloadByKind {
+  return kind === 'frame' ? countPayloadByKind(message) : zeroPayload()
 }

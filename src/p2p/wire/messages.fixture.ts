@@ -3,19 +3,19 @@ import { uniformFloat64 } from 'pure-rand/distribution/uniformFloat64'
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
 import type { MessageKind } from '../../engine/base/message.ts'
 import type { Message } from '../../engine/index.ts'
-import { countIn } from './codec.ts'
+import { countBlockElements } from './codec.ts'
 
 /**
  * Returns a small random number generator for one case, so that thousands of choices shrink as one
  * number.
  */
-export function uniformFrom(seed: number): () => number {
+export function createUniformRandom(seed: number): () => number {
   const generator = xoroshiro128plus(seed | 0)
   return () => uniformFloat64(generator)
 }
 
 /** Returns any 32 bits as float32 values, including NaN payloads, infinities and subnormals. */
-export function anyBits(length: number, uniform: () => number): Float32Array {
+export function drawAnyBits(length: number, uniform: () => number): Float32Array {
   return new Float32Array(Uint32Array.from({ length }, () => uniform() * 2 ** 32).buffer)
 }
 
@@ -37,12 +37,17 @@ export function randomMessage(
   const k = Math.round(density * size)
   switch (kind) {
     case 'dense':
-      return { kind, size, values: anyBits(size, uniform) }
+      return { kind, size, values: drawAnyBits(size, uniform) }
     case 'sparse':
-      return { kind, size, indices: randomPositions(k, size, uniform), values: anyBits(k, uniform) }
+      return {
+        kind,
+        size,
+        indices: randomPositions(k, size, uniform),
+        values: drawAnyBits(k, uniform),
+      }
     case 'blocks': {
       const edges = randomPositions(2 * Math.round(Math.sqrt(k) / 2), size + 1, uniform)
-      return { kind, size, edges, values: anyBits(countIn(edges) ?? 0, uniform) }
+      return { kind, size, edges, values: drawAnyBits(countBlockElements(edges) ?? 0, uniform) }
     }
     case 'byte':
       return {
@@ -63,14 +68,14 @@ export function randomMessage(
 }
 
 /** Generates messages of one kind with every density: no values, one, some, nearly all, all. */
-export function messagesOf(kind: MessageKind, maxSize: number): fc.Arbitrary<Message> {
+export function arbitraryMessages(kind: MessageKind, maxSize: number): fc.Arbitrary<Message> {
   const density = fc.oneof(
     fc.constantFrom(0, 0.001, 0.01, 0.05, 0.5, 1),
     fc.double({ min: 0, max: 1, noNaN: true }),
   )
   return fc
     .tuple(fc.integer(), fc.integer({ min: 1, max: maxSize }), density)
-    .map(([seed, size, density]) => randomMessage(kind, size, density, uniformFrom(seed)))
+    .map(([seed, size, density]) => randomMessage(kind, size, density, createUniformRandom(seed)))
 }
 
 export const MESSAGE_KINDS = [
@@ -82,14 +87,14 @@ export const MESSAGE_KINDS = [
 ] as const satisfies MessageKind[]
 
 export function anyMessage(maxSize: number): fc.Arbitrary<Message> {
-  return fc.oneof(...MESSAGE_KINDS.map((kind) => messagesOf(kind, maxSize)))
+  return fc.oneof(...MESSAGE_KINDS.map((kind) => arbitraryMessages(kind, maxSize)))
 }
 
 /**
  * Returns a message as plain data with the bits of its values, because NaN values would count as
  * equal otherwise.
  */
-export function bitsOf(message: Message): unknown {
+export function toComparableBits(message: Message): unknown {
   if (!('values' in message)) return message
   return { ...message, values: new Uint32Array(message.values.slice().buffer) }
 }
@@ -98,6 +103,6 @@ export function valueBits(values: Float32Array): number[] {
   return [...new Uint32Array(values.slice().buffer)]
 }
 
-export function dense(...values: number[]): Message {
+export function createDenseMessage(...values: number[]): Message {
   return { kind: 'dense', size: values.length, values: Float32Array.from(values) }
 }

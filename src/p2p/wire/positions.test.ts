@@ -1,29 +1,33 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { randomPositions, uniformFrom } from './messages.fixture.ts'
-import { positionCodingOf, readPositions, writePositions } from './positions.ts'
+import { createUniformRandom, randomPositions } from './messages.fixture.ts'
+import { choosePositionCoding, readPositions, writePositions } from './positions.ts'
 import { readRice } from './rice.ts'
-import { readVarints, varintsLength } from './varint.ts'
+import { countVarintBytes, readVarints } from './varint.ts'
 
 // There are thousands of cases, and the machine may be busy.
 vi.setConfig({ testTimeout: 60_000 })
 
 function written(positions: Uint32Array, size: number) {
-  const coding = positionCodingOf(positions, size)
+  const coding = choosePositionCoding(positions, size)
   if (!coding) throw new Error('no positions')
   const bytes = new Uint8Array(coding.bytes)
   writePositions(coding, bytes, positions)
   return { coding, bytes }
 }
 
-test('come back as they were, however they are written', () => {
+test('positions survive a round trip in every code', () => {
   fc.assert(
     fc.property(
       fc.integer(),
       fc.integer({ min: 1, max: 5_000 }),
       fc.double({ min: 0, max: 1, noNaN: true }),
       (seed, size, density) => {
-        const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
+        const positions = randomPositions(
+          Math.round(density * size),
+          size,
+          createUniformRandom(seed),
+        )
         const { coding, bytes } = written(positions, size)
         expect(readPositions(coding.name, coding.shift, bytes, positions.length, size)).toEqual(
           positions,
@@ -41,7 +45,7 @@ test.each([
     2 ** 28,
     Uint32Array.from({ length: 1_000 }, (_, i) => 2 ** 20 * (i >> 3) + (i & 7)),
   ],
-  ['at random', 'rice', 10_000, randomPositions(100, 10_000, uniformFrom(1))],
+  ['at random', 'rice', 10_000, randomPositions(100, 10_000, createUniformRandom(1))],
   ['all', 'bitmap', 1_000, Uint32Array.from({ length: 1_000 }, (_, i) => i)],
   ['the last of a long vector', 'varint', 2 ** 28, Uint32Array.of(2 ** 28 - 1)],
   ['the first and the last of the longest', 'varint', 2 ** 32 - 1, Uint32Array.of(0, 2 ** 32 - 2)],
@@ -54,7 +58,7 @@ test.each([
 test('a gap takes as many bytes as it has groups of seven bits', () => {
   expect(
     [0, 127, 128, 16_383, 16_384, 2 ** 21 - 1, 2 ** 21, 2 ** 28 - 1, 2 ** 28].map((gap) =>
-      varintsLength(Uint32Array.of(gap), 2 ** 29),
+      countVarintBytes(Uint32Array.of(gap), 2 ** 29),
     ),
   ).toEqual([1, 1, 2, 2, 3, 3, 4, 4, 5])
 })
@@ -64,7 +68,7 @@ test.each([
   ['descending', Uint32Array.of(2, 1)],
   ['beyond the vector', Uint32Array.of(1, 10)],
 ])('what does not ascend below the size has no coding: %s', (_, positions) => {
-  expect(positionCodingOf(positions, 10)).toBeNull()
+  expect(choosePositionCoding(positions, 10)).toBeNull()
 })
 
 describe('bytes that are not exactly the positions', () => {
@@ -75,7 +79,11 @@ describe('bytes that are not exactly the positions', () => {
         fc.integer({ min: 1, max: 2_000 }),
         fc.double({ min: 0, max: 1, noNaN: true }),
         (seed, size, density) => {
-          const positions = randomPositions(Math.round(density * size), size, uniformFrom(seed))
+          const positions = randomPositions(
+            Math.round(density * size),
+            size,
+            createUniformRandom(seed),
+          )
           const { coding, bytes } = written(positions, size)
           const read = (changed: Uint8Array) =>
             readPositions(coding.name, coding.shift, changed, positions.length, size)
@@ -87,7 +95,7 @@ describe('bytes that are not exactly the positions', () => {
     )
   })
 
-  test('whatever is read ascends below the size, and is written in one way only', () => {
+  test('whatever is read ascends below the size, and has only one encoding', () => {
     const names = fc.constantFrom('bitmap', 'varint', 'rice' as const)
     const bytes = fc.uint8Array({ maxLength: 12 })
     fc.assert(
@@ -101,7 +109,7 @@ describe('bytes that are not exactly the positions', () => {
           const positions = readPositions(name, shift, given, count, size)
           if (!positions) return
           expect(positions).toHaveLength(count)
-          expect(positionCodingOf(positions, size)).not.toBeNull()
+          expect(choosePositionCoding(positions, size)).not.toBeNull()
           const again = new Uint8Array(given.length)
           writePositions({ name, shift, bytes: given.length }, again, positions)
           expect(again).toEqual(new Uint8Array(given))

@@ -1,5 +1,10 @@
-import { readRice, riceCodingOf, writeRice } from './rice.ts'
-import { readVarints, varintsLength, writeVarints } from './varint.ts'
+/*
+ * Encodes the positions of a sparse vector's values in the shortest of three codes: a bitmap,
+ * varint gaps (varint.ts) or Golomb-Rice gaps (rice.ts).
+ */
+
+import { chooseRiceCoding, readRice, writeRice } from './rice.ts'
+import { countVarintBytes, readVarints, writeVarints } from './varint.ts'
 
 /**
  * How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for other
@@ -15,13 +20,15 @@ export interface PositionCoding {
  * Returns the shortest way to write the positions, or null if they are not strictly ascending and
  * below `size`.
  */
-export function positionCodingOf(positions: Uint32Array, size: number): PositionCoding | null {
-  const varintBytes = varintsLength(positions, size)
+export function choosePositionCoding(positions: Uint32Array, size: number): PositionCoding | null {
+  const varintBytes = countVarintBytes(positions, size)
   if (varintBytes === null) return null
-  const bitmap: PositionCoding = { name: 'bitmap', shift: 0, bytes: bitmapLength(size) }
+  const bitmap: PositionCoding = { name: 'bitmap', shift: 0, bytes: countBitmapBytes(size) }
   const varint: PositionCoding = { name: 'varint', shift: 0, bytes: varintBytes }
-  const rice: PositionCoding = { name: 'rice', ...riceCodingOf(positions) }
-  return [bitmap, varint, rice].reduce((best, other) => (other.bytes < best.bytes ? other : best))
+  const rice: PositionCoding = { name: 'rice', ...chooseRiceCoding(positions) }
+  return [bitmap, varint, rice].reduce((best, candidate) =>
+    candidate.bytes < best.bytes ? candidate : best,
+  )
 }
 
 /** Writes into `bytes`, which must be zero and as long as the coding says. */
@@ -67,7 +74,7 @@ export function readPositions(
   }
 }
 
-function bitmapLength(size: number): number {
+function countBitmapBytes(size: number): number {
   return Math.ceil(size / 8)
 }
 
@@ -80,14 +87,15 @@ function writeBitmap(bytes: Uint8Array, positions: Uint32Array): void {
  * set.
  */
 function readBitmap(bytes: Uint8Array, count: number, size: number): Uint32Array | null {
-  if (bytes.length !== bitmapLength(size)) return null
+  if (bytes.length !== countBitmapBytes(size)) return null
   const positions = new Uint32Array(count)
-  let found = 0
-  for (let at = 0; at < bytes.length; at++) {
-    for (let bits = bytes[at]; bits !== 0; bits &= bits - 1) {
-      if (found === count) return null
-      positions[found++] = 8 * at + 31 - Math.clz32(bits & -bits)
+  let foundCount = 0
+  for (let byteIndex = 0; byteIndex < bytes.length; byteIndex++) {
+    // Each iteration reads the lowest set bit, and clears it.
+    for (let bits = bytes[byteIndex]; bits !== 0; bits &= bits - 1) {
+      if (foundCount === count) return null
+      positions[foundCount++] = 8 * byteIndex + 31 - Math.clz32(bits & -bits)
     }
   }
-  return found === count && (count === 0 || positions[count - 1] < size) ? positions : null
+  return foundCount === count && (count === 0 || positions[count - 1] < size) ? positions : null
 }

@@ -15,44 +15,49 @@ export interface RiceCoding {
 }
 
 /** Returns the shift that takes the fewest bytes. It is near the one that fits the mean gap. */
-export function riceCodingOf(positions: Uint32Array): RiceCoding {
+export function chooseRiceCoding(positions: Uint32Array): RiceCoding {
   const count = positions.length
   if (count === 0) return { shift: 0, bytes: 0 }
   const meanGap = (positions[count - 1] + 1 - count) / count
-  const middle = 31 - Math.clz32(Math.max(1, meanGap))
+  const estimatedShift = 31 - Math.clz32(Math.max(1, meanGap))
   let best: RiceCoding | null = null
-  for (let shift = Math.max(0, middle - 2); shift <= Math.min(MAX_SHIFT, middle + 1); shift++) {
-    const bytes = Math.ceil(bitsAt(positions, shift) / 8)
+  for (
+    let shift = Math.max(0, estimatedShift - 2);
+    shift <= Math.min(MAX_SHIFT, estimatedShift + 1);
+    shift++
+  ) {
+    const bytes = Math.ceil(countRiceBits(positions, shift) / 8)
     if (!best || bytes < best.bytes) best = { shift, bytes }
   }
   return best as RiceCoding
 }
 
-function bitsAt(positions: Uint32Array, shift: number): number {
+function countRiceBits(positions: Uint32Array, shift: number): number {
   let bits = positions.length * (shift + 1)
-  let next = 0
+  let nextPosition = 0
   for (let k = 0; k < positions.length; k++) {
-    bits += (positions[k] - next) >>> shift
-    next = positions[k] + 1
+    bits += (positions[k] - nextPosition) >>> shift
+    nextPosition = positions[k] + 1
   }
   return bits
 }
 
 /** Writes into `bytes`, which must be zero and as long as the coding says. */
 export function writeRice(bytes: Uint8Array, positions: Uint32Array, shift: number): void {
-  let at = 0
-  let next = 0
+  let bitOffset = 0
+  let nextPosition = 0
   for (const position of positions) {
-    const gap = position - next
-    next = position + 1
-    for (let ones = gap >>> shift; ones > 0; ones--, at++) bytes[at >>> 3] |= 1 << (at & 7)
-    at++
-    for (let low = gap, left = shift; left > 0; ) {
-      const taken = Math.min(left, 8 - (at & 7))
-      bytes[at >>> 3] |= (low & ((1 << taken) - 1)) << (at & 7)
-      low >>>= taken
-      left -= taken
-      at += taken
+    const gap = position - nextPosition
+    nextPosition = position + 1
+    for (let ones = gap >>> shift; ones > 0; ones--, bitOffset++)
+      bytes[bitOffset >>> 3] |= 1 << (bitOffset & 7)
+    bitOffset++
+    for (let lowBits = gap, bitsToWrite = shift; bitsToWrite > 0; ) {
+      const bitsInByte = Math.min(bitsToWrite, 8 - (bitOffset & 7))
+      bytes[bitOffset >>> 3] |= (lowBits & ((1 << bitsInByte) - 1)) << (bitOffset & 7)
+      lowBits >>>= bitsInByte
+      bitsToWrite -= bitsInByte
+      bitOffset += bitsInByte
     }
   }
 }
@@ -67,27 +72,29 @@ export function readRice(
   size: number,
   shift: number,
 ): Uint32Array | null {
-  const end = 8 * bytes.length
-  if (shift > MAX_SHIFT || count * (shift + 1) > end) return null
+  const totalBits = 8 * bytes.length
+  if (shift > MAX_SHIFT || count * (shift + 1) > totalBits) return null
   const positions = new Uint32Array(count)
-  const unit = 2 ** shift
-  let at = 0
-  let next = 0
+  const unaryStep = 2 ** shift
+  let bitOffset = 0
+  let nextPosition = 0
   for (let k = 0; k < count; k++) {
-    for (; at < end && (bytes[at >>> 3] >>> (at & 7)) & 1; at++) next += unit
-    at++
-    if (at + shift > end) return null
-    for (let filled = 0; filled < shift; ) {
-      const taken = Math.min(shift - filled, 8 - (at & 7))
-      next += ((bytes[at >>> 3] >>> (at & 7)) & ((1 << taken) - 1)) * 2 ** filled
-      filled += taken
-      at += taken
+    for (; bitOffset < totalBits && (bytes[bitOffset >>> 3] >>> (bitOffset & 7)) & 1; bitOffset++)
+      nextPosition += unaryStep
+    bitOffset++
+    if (bitOffset + shift > totalBits) return null
+    for (let bitsRead = 0; bitsRead < shift; ) {
+      const bitsInByte = Math.min(shift - bitsRead, 8 - (bitOffset & 7))
+      nextPosition +=
+        ((bytes[bitOffset >>> 3] >>> (bitOffset & 7)) & ((1 << bitsInByte) - 1)) * 2 ** bitsRead
+      bitsRead += bitsInByte
+      bitOffset += bitsInByte
     }
-    if (next >= size) return null
-    positions[k] = next++
+    if (nextPosition >= size) return null
+    positions[k] = nextPosition++
   }
-  const unused = end - at
-  return unused < 8 && (unused === 0 || bytes[bytes.length - 1] >>> (8 - unused) === 0)
-    ? positions
-    : null
+  const unusedBits = totalBits - bitOffset
+  if (unusedBits >= 8) return null
+  const isPaddingZero = unusedBits === 0 || bytes[bytes.length - 1] >>> (8 - unusedBits) === 0
+  return isPaddingZero ? positions : null
 }

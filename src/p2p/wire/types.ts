@@ -12,8 +12,8 @@ export interface Roster {
 }
 
 /**
- * Carries whole messages to peers. Sums, barriers and codecs are built on it; WebRTC or memory is
- * below it.
+ * Carries whole messages to peers, over WebRTC or through memory. The exchange of vectors between
+ * workers is built on it.
  */
 export interface Transport {
   /**

@@ -9,64 +9,68 @@
  * Returns the number of bytes for strictly ascending positions below `size`, or null if they are
  * not that.
  */
-export function varintsLength(positions: Uint32Array, size: number): number | null {
+export function countVarintBytes(positions: Uint32Array, size: number): number | null {
   let bytes = 0
-  let next = 0
+  let nextPosition = 0
   for (const position of positions) {
-    if (position < next) return null
-    bytes += varintLength(position - next)
-    next = position + 1
+    if (position < nextPosition) return null
+    bytes += countGapBytes(position - nextPosition)
+    nextPosition = position + 1
   }
-  return next > size ? null : bytes
+  return nextPosition > size ? null : bytes
 }
 
 /** Returns the number of bytes for a gap. */
-function varintLength(gap: number): number {
-  return gap < 0x80 ? 1 : gap < 0x4000 ? 2 : gap < 0x20_0000 ? 3 : gap < 0x1000_0000 ? 4 : 5
+function countGapBytes(gap: number): number {
+  if (gap < 2 ** 7) return 1
+  if (gap < 2 ** 14) return 2
+  if (gap < 2 ** 21) return 3
+  return gap < 2 ** 28 ? 4 : 5
 }
 
 /** Writes the gaps between strictly ascending positions into exactly as many bytes as they take. */
 export function writeVarints(bytes: Uint8Array, positions: Uint32Array): void {
-  let at = 0
-  let next = 0
+  let offset = 0
+  let nextPosition = 0
   for (const position of positions) {
-    let gap = position - next
-    for (; gap >= 0x80; gap >>>= 7) bytes[at++] = (gap & 0x7f) | 0x80
-    bytes[at++] = gap
-    next = position + 1
+    let gap = position - nextPosition
+    for (; gap >= 0x80; gap >>>= 7) bytes[offset++] = (gap & 0x7f) | 0x80
+    bytes[offset++] = gap
+    nextPosition = position + 1
   }
 }
 
 /**
- * Returns the positions, or null unless the bytes contain exactly `expected` ascending positions
- * below `size`. With null, any number of positions is accepted.
+ * Returns the positions, or null unless the bytes contain exactly `expectedCount` ascending
+ * positions below `size`. With null, any number of positions is accepted.
  */
 export function readVarints(
   bytes: Uint8Array,
-  expected: number | null,
+  expectedCount: number | null,
   size: number,
 ): Uint32Array | null {
-  const count = expected ?? bytes.reduce((ends, byte) => ends + (byte < 0x80 ? 1 : 0), 0)
+  const count =
+    expectedCount ?? bytes.reduce((lastByteCount, byte) => lastByteCount + (byte < 0x80 ? 1 : 0), 0)
   if (bytes.length < count) return null
   const positions = new Uint32Array(count)
-  let at = 0
-  let next = 0
+  let offset = 0
+  let nextPosition = 0
   for (let k = 0; k < count; k++) {
     let gap = 0
-    let unit = 1
+    let placeValue = 1
     let byte: number
     do {
-      if (at === bytes.length || unit > 2 ** 28) return null
-      byte = bytes[at++]
-      gap += (byte & 0x7f) * unit
-      unit *= 0x80
+      if (offset === bytes.length || placeValue > 2 ** 28) return null
+      byte = bytes[offset++]
+      gap += (byte & 0x7f) * placeValue
+      placeValue *= 0x80
     } while (byte & 0x80)
     // A zero as the last byte only makes the varint longer. There must be only one way to write a
     // number.
-    if (byte === 0 && unit > 0x80) return null
-    next += gap
-    if (next >= size) return null
-    positions[k] = next++
+    if (byte === 0 && placeValue > 0x80) return null
+    nextPosition += gap
+    if (nextPosition >= size) return null
+    positions[k] = nextPosition++
   }
-  return at === bytes.length ? positions : null
+  return offset === bytes.length ? positions : null
 }

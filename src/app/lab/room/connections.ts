@@ -1,6 +1,6 @@
 import { logIgnored } from '../../../engine/index.ts'
-import { LOOPBACK, type PeerId, type Room } from '../../../p2p/index.ts'
-import type { OwnAddresses } from '../../base/reach.ts'
+import { LOOPBACK_HOST_PATTERN, type PeerId, type Room } from '../../../p2p/index.ts'
+import type { IceCandidateKinds } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { useLab } from '../store.ts'
 import { createInvitation } from './invitation.ts'
@@ -20,7 +20,7 @@ const FIND_EVERY_MS = 15_000
  */
 export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
   const bytes = new Map<PeerId, { total: number; atMs: number }>()
-  let addresses: OwnAddresses | null = null
+  let addresses: IceCandidateKinds | null = null
   let measuredAtMs = 0
   let foundAtMs = Number.NEGATIVE_INFINITY
 
@@ -41,7 +41,7 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
     }))
     const failed = room.listUnreachablePeers()
     for (const { peer, reason } of failed)
-      if (peer !== null) peers.push({ peer, reason, way: null, bytesPerSecond: 0 })
+      if (peer !== null) peers.push({ peer, reason, route: null, bytesPerSecond: 0 })
     const { signaling, phase, tabs } = room.getState()
     const device = {
       server: signaling,
@@ -69,7 +69,7 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
     const nowMs = performance.now()
     if (asksWhy && nowMs - foundAtMs > FIND_EVERY_MS) {
       foundAtMs = nowMs
-      const keep = (current: OwnAddresses) => {
+      const keep = (current: IceCandidateKinds) => {
         addresses = current
       }
       findOwnAddresses(iceServers).then(keep, logIgnored('room', 'finding this tab’s addresses'))
@@ -91,22 +91,27 @@ const UNAUTHORIZED = 401
  * Finds the addresses at which others may reach this device, in the way the browser does it for
  * every connection.
  */
-async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresses> {
-  const addresses: OwnAddresses = { own: false, outside: false, relay: false, refused: false }
+async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<IceCandidateKinds> {
+  const addresses: IceCandidateKinds = {
+    hasLocal: false,
+    hasPublic: false,
+    hasRelayed: false,
+    isRelayLoginRefused: false,
+  }
   const connection = new RTCPeerConnection({ iceServers })
   const done = new Promise<void>((resolve) => {
     setTimeout(resolve, LIMIT_MS)
     connection.addEventListener('icecandidate', ({ candidate }) => {
       if (!candidate) return resolve()
-      if (candidate.type === 'host') addresses.own = true
+      if (candidate.type === 'host') addresses.hasLocal = true
       // The lab's own STUN server sees a loopback address, which only serves this computer.
-      if (candidate.type === 'srflx' && !LOOPBACK.test(candidate.address ?? ''))
-        addresses.outside = true
-      if (candidate.type === 'relay') addresses.relay = true
+      if (candidate.type === 'srflx' && !LOOPBACK_HOST_PATTERN.test(candidate.address ?? ''))
+        addresses.hasPublic = true
+      if (candidate.type === 'relay') addresses.hasRelayed = true
     })
   })
   connection.addEventListener('icecandidateerror', ({ errorCode }) => {
-    if (errorCode === UNAUTHORIZED) addresses.refused = true
+    if (errorCode === UNAUTHORIZED) addresses.isRelayLoginRefused = true
   })
   try {
     connection.createDataChannel('')

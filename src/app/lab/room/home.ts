@@ -9,13 +9,13 @@ import type { About, Tab } from '../../../cluster/index.ts'
 import { secretStream } from '../../../engine/index.ts'
 import {
   ANNOUNCE_EVERY_MS,
-  announce,
-  codeLetters,
-  codeSyllables,
   DEFAULT_ROOM,
-  isSomebodysHome,
-  LOOPBACK,
+  isHomeRoom,
+  LOOPBACK_HOST_PATTERN,
   type Presence,
+  postPresence,
+  roomCodeLetters,
+  roomCodeSyllables,
 } from '../../../p2p/index.ts'
 import { isActive, type ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
@@ -31,13 +31,13 @@ type RoomAddress = Pick<UrlState, 'room' | 'secret'>
 
 /** A name for a room that is easy to say, hear and type, such as “vulito”. */
 export function generateRoomCode(
-  of: keyof typeof codeSyllables,
+  of: keyof typeof roomCodeSyllables,
   { uniform } = secretStream(),
 ): string {
   const pickLetter = (letters: string) => letters[Math.floor(uniform() * letters.length)]
   return Array.from(
-    { length: codeSyllables[of] },
-    () => pickLetter(codeLetters.consonants) + pickLetter(codeLetters.vowels),
+    { length: roomCodeSyllables[of] },
+    () => pickLetter(roomCodeLetters.consonants) + pickLetter(roomCodeLetters.vowels),
   ).join('')
 }
 
@@ -66,7 +66,7 @@ export function resolveRoom(
 ): RoomAddress & { isHome: boolean } {
   const home = isOwnServer
     ? {
-        room: LOOPBACK.test(address.hostname)
+        room: LOOPBACK_HOST_PATTERN.test(address.hostname)
           ? DEFAULT_ROOM
           : getOrCreate(storage, keys.home, () => generateRoomCode('home')),
         secret: '',
@@ -123,7 +123,7 @@ function findActivity(state: LabState): About['keepsTo'] {
  * with a name, has chosen to be taken along.
  */
 export const findProtectedActivity = (state: LabState): ReturnType<typeof findActivity> =>
-  isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other')
+  isHomeRoom(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other')
     ? findActivity(state)
     : null
 
@@ -153,7 +153,7 @@ function describePresence(state: LabState): Presence['doing'] {
 export function announcePresence(address: URL, { room }: Tab): void {
   const browser = getOrCreate(browserStorage, keys.browser)
   const sendPresence = (doing: Presence['doing']) =>
-    announce(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
+    postPresence(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
   const refresh = async () => {
     const company = await sendPresence(describePresence(useLab.getState()))
     useLab.setState((state) => ({ company: reuseIfEqual(state.company, company) }))
@@ -169,7 +169,7 @@ export function announcePresence(address: URL, { room }: Tab): void {
     if (!company || !state.room.isHome || state.lesson || state.room.tabs.length > 1) return
     addToLog('info', swarmTexts.company.offer(company), {
       label: swarmTexts.company.join,
-      go: () => void join(),
+      onClick: () => void join(),
     })
   })
   setInterval(refresh, ANNOUNCE_EVERY_MS)

@@ -1,4 +1,4 @@
-import { LOOPBACK } from '../../../p2p/index.ts'
+import { LOOPBACK_HOST_PATTERN } from '../../../p2p/index.ts'
 
 /** The address at which other devices can open this page. */
 export interface Invitation {
@@ -14,7 +14,7 @@ export interface Invitation {
  */
 export function createInvitation(page: URL, address: string | undefined): Invitation | null {
   const url = address === undefined ? new URL(page) : new URL(address)
-  if (LOOPBACK.test(url.hostname)) return null
+  if (LOOPBACK_HOST_PATTERN.test(url.hostname)) return null
   url.search = page.search
   url.hash = page.hash
   return { url, secure: url.protocol === 'https:' }

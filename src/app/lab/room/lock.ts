@@ -4,7 +4,7 @@
  */
 
 import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
-import { isSomebodysHome } from '../../../p2p/index.ts'
+import { isHomeRoom } from '../../../p2p/index.ts'
 import { isLockedByOtherTab, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import type { LabActions } from '../action-types.ts'
@@ -25,7 +25,7 @@ const LESSON_KEY = 'tabswarm-lesson-lock'
  */
 export function rememberLock(locked: boolean, { name }: ShownRoom): void {
   tabStorage.removeItem(LESSON_KEY)
-  if (locked && !isSomebodysHome(name)) tabStorage.setItem(CLASS_KEY, name)
+  if (locked && !isHomeRoom(name)) tabStorage.setItem(CLASS_KEY, name)
   else tabStorage.removeItem(CLASS_KEY)
 }
 

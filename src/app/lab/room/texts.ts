@@ -1,5 +1,5 @@
 import type { RefusedEvent } from '../../../engine/index.ts'
-import type { Company } from '../../../p2p/index.ts'
+import type { SuggestedRoom } from '../../../p2p/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const swarmTexts = {
@@ -74,7 +74,7 @@ export const swarmTexts = {
     leave: 'Leave room',
   },
   company: {
-    offer({ people, isTraining }: Company) {
+    offer({ people, isTraining }: SuggestedRoom) {
       if (people === 0) return 'Workers without a browser are waiting here. Join them?'
       const who =
         ['One person is', 'Two people are', 'Three people are'][people - 1] ??

@@ -11,7 +11,7 @@ import {
   sum,
 } from '../../../engine/index.ts'
 import * as memory from '../../../p2p/memory/memory-network.ts'
-import { countByKind } from '../../../p2p/wire/frame-count.ts'
+import { countPayloadByKind } from '../../../p2p/wire/frame-count.ts'
 import { communicationChart } from '../charts/bytes.ts'
 import { highKey } from '../charts/rows.ts'
 import { createMetricsStore } from './store.fixture.ts'
@@ -48,7 +48,7 @@ function countFrames(): number[][] {
     network.transport = (sender) => {
       const transport = openTransport(sender)
       const sendToAll = (receivers: readonly string[], frame: ArrayBuffer) => {
-        const { state: _, ...vectors } = countByKind(frame)
+        const { state: _, ...vectors } = countPayloadByKind(frame)
         for (const receiver of receivers)
           crossed[parseRank(sender)][parseRank(receiver)] += sum(Object.values(vectors))
         transport.sendToAll?.(receivers, frame)

@@ -11,7 +11,7 @@ import {
   toTrainedModel,
 } from '../../../cluster/model-files/models-of-runs.ts'
 import { buildBaseModel, parseRunConfig, type StepEvent } from '../../../engine/index.ts'
-import { uniformFrom } from '../../../p2p/wire/messages.fixture.ts'
+import { createUniformRandom } from '../../../p2p/wire/messages.fixture.ts'
 import { listStepNames, StorageAudit } from './audit.fixture.ts'
 import { Browser } from './browser.fixture.ts'
 import { addWorker, STEPS } from './worker.fixture.ts'
@@ -56,7 +56,7 @@ export class Schedule {
     private readonly world: ReturnType<typeof freshWorld>,
     private readonly seed: number,
   ) {
-    this.uniform = uniformFrom(seed)
+    this.uniform = createUniformRandom(seed)
     // The first numbers of neighboring seeds are alike.
     for (let draw = 0; draw < 16; draw++) this.uniform()
     this.workerCount = this.pick([2, 3, 4])

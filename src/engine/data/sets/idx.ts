@@ -293,9 +293,9 @@ export function toImageRecords(
   partial: boolean,
 ): ImageRecords {
   const { title, classNames, imageShape, firstLabel = 0, isTransposed = false } = format
-  const { count, imagesFileName: images, labels, getPixels, getOwner } = raw
+  const { count, imagesFileName, labels, getPixels, getOwner } = raw
   const { classes } = labels
-  if (count === 0) throw new LabError('dataset', `${images}: has no images.`)
+  if (count === 0) throw new LabError('dataset', `${imagesFileName}: has no images.`)
   const lastLabel = firstLabel + classNames.length - 1
   const invalidIndex = classes.findIndex((label) => label < firstLabel || label > lastLabel)
   if (invalidIndex >= 0)
@@ -303,7 +303,7 @@ export function toImageRecords(
       'dataset',
       `${labels.name}: label ${classes[invalidIndex]} of image ${invalidIndex} is out of range; ${title} has ${firstLabel} to ${lastLabel}. The file is damaged or not of ${title}.`,
     )
-  if (!partial) checkImageCount(format, split, images, count)
+  if (!partial) checkImageCount(format, split, imagesFileName, count)
   const order = shuffleIfSorted(classes, split)
   const toFileIndex = (record: number) => (order ? order[record] : record)
   const copyPixels = isTransposed ? copyTransposed : copyRows

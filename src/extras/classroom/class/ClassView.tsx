@@ -1,7 +1,7 @@
 import {
-  classNamesOf,
-  isHost,
   isLockedByOtherTab,
+  isOwnTabHost,
+  listClassNames,
   pageTexts,
   type ShownRun,
   type ShownTab,
@@ -9,7 +9,7 @@ import {
 import { Controls, LockButton, useStart } from '../../../app/api/dashboard.ts'
 import { useActions, useLab, useLiveMetrics } from '../../../app/api/lab.ts'
 import { isText } from '../../../engine/index.ts'
-import { isSomebodysHome } from '../../../p2p/index.ts'
+import { isHomeRoom } from '../../../p2p/index.ts'
 import { ownTextTexts } from '../../own-data/page/text/texts.ts'
 import { Assign } from './Assign.tsx'
 import { ClassDoor } from './ClassDoor.tsx'
@@ -35,12 +35,12 @@ export default function ClassView() {
   const [assigning, setAssigning] = useState(false)
   const [pendingOrder, setPendingOrder] = useState<{ id: string; order: TileOrder } | null>(null)
   if (room.phase === 'removed') return <Outside />
-  const host = isHost(room)
+  const host = isOwnTabHost(room)
   const steered = isLockedByOtherTab(room) && !allowed
   const tiles = tilesOf(room, run, metrics)
   const shards = run?.simulation ? [] : (run?.shards ?? [])
   const mostPictures = Math.max(1, ...shards.flat())
-  const classNames = run ? classNamesOf(run.config, shards[0]?.length ?? 0) : []
+  const classNames = run ? listClassNames(run.config, shards[0]?.length ?? 0) : []
   const dense = tiles.length >= MANY
   return (
     <Stack className="class-view" gap={10} data-steered={steered || undefined}>
@@ -149,7 +149,7 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
 
 /** Leads from somebody's home to a class with a room of its own. */
 function DoorButton() {
-  const isHome = useLab(({ room }) => isSomebodysHome(room.name))
+  const isHome = useLab(({ room }) => isHomeRoom(room.name))
   const [isOpen, setOpen] = useState(false)
   if (!isHome) return null
   return (
@@ -177,7 +177,7 @@ function placeText({ rank, coming, busy, sitsOut }: ClassTile, tiles: ClassTile[
 
 function shardText({ shard, rank }: ClassTile, run: ShownRun | null): string {
   if (!shard || !run || rank === null) return ''
-  const most = mostOf(shard, classNamesOf(run.config, shard.length), NAMED)
+  const most = mostOf(shard, listClassNames(run.config, shard.length), NAMED)
   const hasText = isText(run.config.dataset)
   if (run.config.dataset === 'own-texts')
     return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))

@@ -1,5 +1,10 @@
 import { create } from 'zustand'
-import { isHost, isLockedByOtherTab, type ShownRoom, tabStorage } from '../../../app/api/base.ts'
+import {
+  isLockedByOtherTab,
+  isOwnTabHost,
+  type ShownRoom,
+  tabStorage,
+} from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
 import {
   CLASS_KEY,
@@ -12,7 +17,7 @@ import {
   useLab,
 } from '../../../app/api/lab.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
-import { isCode, isSomebodysHome, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
+import { isHomeRoom, isRoomCode, readRoomFromFragment, repairLink } from '../../../p2p/index.ts'
 import { classTexts } from './texts.ts'
 
 /**
@@ -36,9 +41,9 @@ export async function joinClass(
   isRoomOccupied: LabActions['isRoomOccupied'],
 ): Promise<string> {
   const [found] = /https?:\/\/\S+/.exec(typed) ?? []
-  const link = found && URL.canParse(found) ? mendedLink(new URL(found)) : null
+  const link = found && URL.canParse(found) ? repairLink(new URL(found)) : null
   const problems: ConfigIssue[] = []
-  const { room, secret } = readRoomPlace(
+  const { room, secret } = readRoomFromFragment(
     new URLSearchParams(link ? link.hash.slice(1) : { room: codeIn(typed) }),
     problems,
   )
@@ -55,7 +60,7 @@ export async function joinClass(
 /** The code as it was made, or the name of a room as it was typed. */
 function codeIn(typed: string): string {
   const code = typed.toLowerCase().replace(/[\s-]/g, '').replaceAll('0', 'o')
-  return isCode(code, 'class') || isCode(code, 'home') ? code : typed.trim()
+  return isRoomCode(code, 'class') || isRoomCode(code, 'home') ? code : typed.trim()
 }
 
 /** Takes control of the class that this tab has opened, as soon as it is there. */
@@ -86,7 +91,7 @@ export function keepClass({ setLocked, rename }: Pick<LabActions, 'setLocked' | 
       !room.locked &&
       room.tabs.length > 1 &&
       room !== before.room &&
-      !isHost(room)
+      !isOwnTabHost(room)
     )
       leaveStartPage()
   })
@@ -94,16 +99,19 @@ export function keepClass({ setLocked, rename }: Pick<LabActions, 'setLocked' | 
 
 /** Whether this tab is the teacher's. A class stays one while it is unlocked. */
 export const leadsClass = (room: ShownRoom): boolean =>
-  isHost(room) &&
-  !isSomebodysHome(room.name) &&
-  (room.locked || (isCode(room.name, 'class') && room.tabs.length > 1))
+  isOwnTabHost(room) &&
+  !isHomeRoom(room.name) &&
+  (room.locked || (isRoomCode(room.name, 'class') && room.tabs.length > 1))
 
 export const isPupilIn = (room: ShownRoom): boolean =>
-  !isSomebodysHome(room.name) && isLockedByOtherTab(room)
+  !isHomeRoom(room.name) && isLockedByOtherTab(room)
 
 /** Whether a link has led to the code of a class that nobody has opened. */
 export const isNobodyThere = ({ name, tabs, locked }: ShownRoom): boolean =>
-  isCode(name, 'class') && tabs.length === 1 && !locked && name !== tabStorage.getItem(CLASS_KEY)
+  isRoomCode(name, 'class') &&
+  tabs.length === 1 &&
+  !locked &&
+  name !== tabStorage.getItem(CLASS_KEY)
 
 export const showClassView = (): void => useLab.setState({ screen: 'dashboard', view: 'class' })
 

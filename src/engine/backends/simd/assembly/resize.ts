@@ -1,30 +1,33 @@
-// Bicubic interpolation as in data/resized.ts.
+// Resizes images by bicubic interpolation, with the coefficient -0.75 that PyTorch uses.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
 
-function cubic(distance: f32): f32 {
+function cubicWeight(distance: f32): f32 {
   const d = abs(distance)
   return d <= 1 ? (1.25 * d - 2.25) * d * d + 1 : ((d - 5) * d + 8) * d * -0.75 + 3
 }
 
-/** Scales `lines` lines from `from` to `to` values, times a factor plus an offset. Distances between lines and between values are in floats. */
+/** Resizes `lines` lines from `inLength` to `outLength` values, and applies a factor and an offset. `xLine` and `yLine` are the floats
+ * between lines, and `xValue` and `yValue` those between the values of a line. */
 function resizeLines(
   x: usize,
   xLine: i32,
   xValue: i32,
-  from: i32,
+  inLength: i32,
   y: usize,
   yLine: i32,
   yValue: i32,
-  to: i32,
+  outLength: i32,
   lines: i32,
   factor: f32,
   offset: f32,
 ): void {
-  for (let i = 0; i < to; i++) {
-    const center: f32 = ((<f32>i + 0.5) * <f32>from) / <f32>to - 0.5
+  for (let i = 0; i < outLength; i++) {
+    const center: f32 = ((<f32>i + 0.5) * <f32>inLength) / <f32>outLength - 0.5
     for (let tap = 0; tap < 4; tap++) {
       const at = <i32>floor(center) + tap - 1
-      const weight = factor * cubic(center - <f32>at)
-      let source = x + ((<usize>(max(0, min(from - 1, at)) * xValue)) << 2)
+      const weight = factor * cubicWeight(center - <f32>at)
+      let source = x + ((<usize>(max(0, min(inLength - 1, at)) * xValue)) << 2)
       let target = y + ((<usize>(i * yValue)) << 2)
       for (let line = 0; line < lines; line++) {
         store<f32>(target, (tap ? load<f32>(target) : offset) + weight * load<f32>(source))

@@ -81,7 +81,7 @@ store_y(i, sum);`,
   }
 }
 
-/** Each thread computes one pixel, by bicubic interpolation as in data/resized.ts. */
+/** Each thread computes one pixel, by bicubic interpolation as in data/resize.ts. */
 export function resize({
   shape: { batch, height, width, channels },
   side,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { mendedLink } from './mended-link.ts'
+import { repairLink } from './repair-link.ts'
 
 it.each([
   ['?utm_source=news&amp;fbclid=a&gclid=b&_hsenc=c&mc_eid=d', ''],
@@ -7,7 +7,7 @@ it.each([
   ['?ref=forum%23room%3Dx', '#room=x'],
   ['?simulated=true&sizeAlpha=1&alhpa=1', '?simulated=true&sizeAlpha=1&alhpa=1'],
 ])('removes tracking parameters, and nothing else, from %s', (given, expected) => {
-  expect(mendedLink(new URL(`https://lab.example/${given}`)).href).toBe(
+  expect(repairLink(new URL(`https://lab.example/${given}`)).href).toBe(
     `https://lab.example/${expected}`,
   )
 })
