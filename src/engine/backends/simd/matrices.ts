@@ -40,13 +40,13 @@ export const createFloat64Products =
   (heap: Heap): Products =>
   (a, b, { n, m, length, isSymmetric }) => {
     const addressA = heap.allocate(
-      2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)),
+      2 * (a.length + b.length + n * m + heap.kernels.multiplyLinesScratch(length)),
     )
     const addressB = addressA + 8 * a.length
     const resultAddress = addressB + 8 * b.length
     heap.doubles(addressA, a.length).set(a)
     heap.doubles(addressB, b.length).set(b)
-    heap.kernels.products(
+    heap.kernels.multiplyLines(
       addressA,
       addressB,
       resultAddress,

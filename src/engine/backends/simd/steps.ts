@@ -64,7 +64,8 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     kernels,
     { addressOf, pixels, crops, table },
   ) => ({
-    run: () => kernels.pictures(pixels, crops, table, addressOf(x), batch, height, width, channels),
+    run: () =>
+      kernels.decodeImages(pixels, crops, table, addressOf(x), batch, height, width, channels),
   }),
 
   conv({ shape, x, weight, bias, addend, relu = false, y }, kernels, { addressOf }) {
@@ -364,7 +365,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
   },
   columns: ({ rows, from, to, shift, factor, x, addend, y }, kernels, { addressOf }) => ({
     run: () =>
-      kernels.columns(
+      kernels.shiftColumns(
         addressOf(x),
         addend ? addressOf(addend) : 0,
         addressOf(y),
@@ -456,7 +457,16 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     { addressOf },
   ) => ({
     run: () =>
-      kernels.patches(addressOf(x), addressOf(y), batch, height, width, channels, size, shift),
+      kernels.extractPatches(
+        addressOf(x),
+        addressOf(y),
+        batch,
+        height,
+        width,
+        channels,
+        size,
+        shift,
+      ),
   }),
   embedding: (
     { shape: { batch, rows, columns }, token, position, x, y },
@@ -502,7 +512,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     { addressOf },
   ) => ({
     run: ({ parameters }) =>
-      kernels.tokens(
+      kernels.addClassToken(
         addressOf(x),
         parameters + 4 * classToken.offset,
         parameters + 4 * position.offset,
@@ -522,7 +532,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
         gradient + 4 * classToken.offset,
         gradient + 4 * position.offset,
       ]
-      kernels.tokensGradient(
+      kernels.classTokenGradient(
         addressOf(dy),
         classTokenGradient,
         positionGradient,

@@ -111,7 +111,7 @@ export class SimdVector implements Vector {
   async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
     const { heap, address, size } = this
     const buffer = heap.allocate(2 * maxCount)
-    const count = heap.kernels.reaching(
+    const count = heap.kernels.findLargeEntries(
       address,
       size,
       threshold,

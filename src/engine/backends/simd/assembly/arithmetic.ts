@@ -1,4 +1,9 @@
-// Arithmetic on each value of two vectors, which the functions in models/activations.ts are made of, and on vectors that are repeated for each row.
+// Element-wise arithmetic on two vectors, from which models/activations.ts composes its functions, and
+// arithmetic with a vector that is repeated for each row.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0. A loop marked `@widen` is unrolled for 256-bit SIMD by
+// setup/widen-kernels.mjs.
 
 import { addTo, storeLanes } from './lanes'
 
@@ -38,6 +43,7 @@ export function div(a: usize, b: usize, y: usize, count: i32): void {
   }
 }
 
+/** Computes y = a / sqrt(b). */
 export function overRoot(a: usize, b: usize, y: usize, count: i32): void {
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
@@ -63,6 +69,7 @@ export function maximum(a: usize, b: usize, y: usize, count: i32): void {
   }
 }
 
+/** Computes y = 1 where a > b, and 0 elsewhere. */
 export function above(a: usize, b: usize, y: usize, count: i32): void {
   const one = f32x4.splat(1)
   // @widen
@@ -82,7 +89,7 @@ export function broadcast(multiplies: bool, a: usize, b: usize, y: usize, batch:
       else add(a, b, y, channels)
 }
 
-/** Computes sums [batch, channels] over the positions of a [batch, positions, channels], or of a b unless b is 0. */
+/** Computes sums [batch, channels] over the positions of a [batch, positions, channels], or of the product a b if b is present. */
 export function sumPositions(a: usize, b: usize, sums: usize, batch: i32, positions: i32, channels: i32): void {
   const row = (<usize>channels) << 2
   memory.fill(sums, 0, <usize>batch * row)

@@ -1,34 +1,40 @@
-// The quantizer for whole vectors, and its inverse. Both give the bits of compression/quantizer.ts and codes.ts, so they round in float64 where those do.
+// The quantizer for whole vectors, and its inverse. Values form groups of 64. Each group has a header, and each
+// value a code of `bits` bits. With 4 bits or more, the header is the largest magnitude as a float32, and codes
+// are uniform steps of it. With 1 or 2 bits, the header holds one or two magnitudes (levels) as bfloat16, and a
+// code is a sign and the choice of a level. Results equal those of compression/quantizer.ts bit for bit, so they
+// round in float64 where that does.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
 
 import { storeLanes } from './lanes'
 
-const GROUP = 64
+const GROUP_SIZE = 64
 const LLOYD_ITERATIONS = 2
 
 /** a group's values, with zeros behind the last one */
-const group: usize = memory.data(4 * GROUP, 16)
+const paddedGroup: usize = memory.data(4 * GROUP_SIZE, 16)
 
 function largestCode(bits: i32): i32 {
   return (1 << (bits - 1)) - 1
 }
 
-function upperHalf(four: v128): v128 {
-  return v128.shuffle<f64>(four, four, 1, 1)
+function upperHalf(lanes: v128): v128 {
+  return v128.shuffle<f64>(lanes, lanes, 1, 1)
 }
 
-function asFloats(low: v128, high: v128): v128 {
+function joinAsFloats(low: v128, high: v128): v128 {
   return v128.shuffle<f64>(f32x4.demote_f64x2_zero(low), f32x4.demote_f64x2_zero(high), 0, 2)
 }
 
 /** Writes the codes of v to `headers` and `codes`, which must have room for a whole last group. */
 export function quantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
-  for (let first = 0; first < count; first += GROUP) {
+  for (let first = 0; first < count; first += GROUP_SIZE) {
     let values = v + 4 * <usize>first
-    const size = min(GROUP, count - first)
-    if (size < GROUP) {
-      memory.fill(group, 0, 4 * GROUP)
-      memory.copy(group, values, 4 * size)
-      values = group
+    const size = min(GROUP_SIZE, count - first)
+    if (size < GROUP_SIZE) {
+      memory.fill(paddedGroup, 0, 4 * GROUP_SIZE)
+      memory.copy(paddedGroup, values, 4 * size)
+      values = paddedGroup
     }
     if (bits > 2) roundUniformly(values, bits, headers, codes)
     else roundToLevels(values, size, bits, headers, codes)
@@ -38,24 +44,27 @@ export function quantize(v: usize, count: i32, bits: i32, headers: usize, codes:
 }
 
 /** Math.round(x / scale * steps) for the first two floats. */
-function twoCodes(values: v128, scale: v128, steps: v128): v128 {
+function roundTwoCodes(values: v128, scale: v128, steps: v128): v128 {
   const exact = f64x2.mul(f64x2.div(f64x2.promote_low_f32x4(values), scale), steps)
   const above = f64x2.ceil(exact)
   return f64x2.sub(above, v128.and(f64x2.splat(1), f64x2.gt(f64x2.sub(above, f64x2.splat(0.5)), exact)))
 }
 
+/** Codes a group in uniform steps of its largest magnitude. */
 function roundUniformly(values: usize, bits: i32, header: usize, codes: usize): void {
-  // The bits of magnitudes are ordered as they are, with NaN on top.
+  // Magnitudes are compared as integers, which keeps their order and makes NaN the largest.
   let largest = i32x4.splat(0)
-  for (let k = 0; k < GROUP; k += 4) largest = i32x4.max_s(largest, f32x4.abs(v128.load(values + 4 * k)))
+  for (let k = 0; k < GROUP_SIZE; k += 4) largest = i32x4.max_s(largest, f32x4.abs(v128.load(values + 4 * k)))
   largest = i32x4.max_s(largest, upperHalf(largest))
   store<i32>(header, max(i32x4.extract_lane(largest, 0), i32x4.extract_lane(largest, 1)))
   const scale = f64x2.splat(load<f32>(header))
   const steps = f64x2.splat(largestCode(bits))
-  for (let k = 0; k < GROUP; k += 4) {
-    const four = v128.load(values + 4 * k)
-    const whole = i32x4.trunc_sat_f32x4_s(asFloats(twoCodes(four, scale, steps), twoCodes(upperHalf(four), scale, steps)))
-    const shorts = i16x8.narrow_i32x4_s(whole, whole)
+  for (let k = 0; k < GROUP_SIZE; k += 4) {
+    const lanes = v128.load(values + 4 * k)
+    const integers = i32x4.trunc_sat_f32x4_s(
+      joinAsFloats(roundTwoCodes(lanes, scale, steps), roundTwoCodes(upperHalf(lanes), scale, steps)),
+    )
+    const shorts = i16x8.narrow_i32x4_s(integers, integers)
     const bytes = i32x4.extract_lane(i8x16.narrow_i16x8_s(shorts, shorts), 0)
     const pairs = (bytes & 0x000f000f) | ((bytes >>> 4) & 0x00f000f0)
     if (bits === 16) v128.store64_lane(codes + 2 * k, shorts, 0)
@@ -65,64 +74,65 @@ function roundUniformly(values: usize, bits: i32, header: usize, codes: usize): 
 }
 
 /** Puts a zero before each of four bits. */
-function spread(four: i32): i32 {
-  const pairs = (four | (four << 2)) & 0x33
+function interleaveZeros(lanes: i32): i32 {
+  const pairs = (lanes | (lanes << 2)) & 0x33
   return (pairs | (pairs << 1)) & 0x55
 }
 
 /** The sum of the magnitudes at the set bits, in the order of their positions. */
-function sumAt(values: usize, chosen: u64): f64 {
+function sumMagnitudes(values: usize, positionMask: u64): f64 {
   let sum: f64 = 0
-  for (; chosen; chosen &= chosen - 1) sum += abs(load<f32>(values + 4 * <usize>ctz(chosen)))
+  for (; positionMask; positionMask &= positionMask - 1) sum += abs(load<f32>(values + 4 * <usize>ctz(positionMask)))
   return sum
 }
 
 /** One bit for each magnitude above the threshold. */
-function bitsAbove(values: usize, threshold: f64): u64 {
-  // The largest float that is not above it decides alike.
-  const near = <f32>threshold
-  const limit = f32x4.splat(reinterpret<f32>(reinterpret<i32>(near) - <i32>(<f64>near > threshold)))
+function maskAbove(values: usize, threshold: f64): u64 {
+  // Comparing with the largest float32 that is not above the threshold gives the same answers.
+  const nearestFloat = <f32>threshold
+  const limit = f32x4.splat(reinterpret<f32>(reinterpret<i32>(nearestFloat) - <i32>(<f64>nearestFloat > threshold)))
   let above: u64 = 0
-  for (let k = 0; k < GROUP; k += 4) above |= (<u64>i32x4.bitmask(f32x4.gt(f32x4.abs(v128.load(values + 4 * k)), limit))) << k
+  for (let k = 0; k < GROUP_SIZE; k += 4) above |= (<u64>i32x4.bitmask(f32x4.gt(f32x4.abs(v128.load(values + 4 * k)), limit))) << k
   return above
 }
 
+/** Codes a group with one or two magnitudes, which Lloyd's algorithm (k-means) fits to it. */
 function roundToLevels(values: usize, size: i32, bits: i32, header: usize, codes: usize): void {
-  const sum = sumAt(values, u64.MAX_VALUE)
+  const sum = sumMagnitudes(values, u64.MAX_VALUE)
   let low = <f32>(sum / size)
   let high = low
   let above: u64 = 0
   for (let iteration = 0; bits === 2 && iteration < LLOYD_ITERATIONS; iteration++) {
-    above = bitsAbove(values, (<f64>low + <f64>high) / 2)
+    above = maskAbove(values, (<f64>low + <f64>high) / 2)
     const count = <i32>popcnt(above)
     if (count === 0 || count === size) break
-    const upper = sumAt(values, above)
+    const upper = sumMagnitudes(values, above)
     low = <f32>(max<f64>(0, sum - upper) / (size - count))
     high = <f32>(upper / count)
   }
   store<u16>(header, reinterpret<u32>(low) >> 16)
   if (bits === 2) store<u16>(header, reinterpret<u32>(high) >> 16, 2)
   let signs: u64 = 0
-  for (let k = 0; k < GROUP; k += 4) {
+  for (let k = 0; k < GROUP_SIZE; k += 4) {
     const negative = i32x4.bitmask(f32x4.lt(v128.load(values + 4 * k), f32x4.splat(0)))
-    if (bits === 2) store<u8>(codes + (k >> 2), spread(negative) | (spread(<i32>(above >> k) & 15) << 1))
+    if (bits === 2) store<u8>(codes + (k >> 2), interleaveZeros(negative) | (interleaveZeros(<i32>(above >> k) & 15) << 1))
     else signs |= (<u64>negative) << k
   }
   if (bits === 1) store<u64>(codes, signs)
 }
 
-/** Writes the values of codes to v, and up to three more. */
+/** Decodes `count` values into v. It may write up to three floats beyond them. */
 export function dequantize(v: usize, count: i32, bits: i32, headers: usize, codes: usize): void {
   // These move each of four codes to the top of its lane.
   const shifts = i32x4(1 << (32 - bits), 1 << (32 - 2 * bits), 1 << (32 - 3 * bits), 1 << (32 - 4 * bits))
   const steps: f64 = largestCode(bits)
-  for (let first = 0; first < count; first += GROUP) {
+  for (let first = 0; first < count; first += GROUP_SIZE) {
     // This rounds to the same float32 as scale * code / steps: with an odd divisor, that quotient
     // is either a float32, or far from the middle between two of them.
     const unit = f64x2.splat(<f64>load<f32>(headers) / steps)
     const low = i32x4.splat((<i32>load<u16>(headers)) << 16)
     const high = bits === 2 ? i32x4.splat((<i32>load<u16>(headers, 2)) << 16) : low
-    for (let k = first; k < min(count, first + GROUP); k += 4) {
+    for (let k = first; k < min(count, first + GROUP_SIZE); k += 4) {
       const at = codes + ((k * bits) >>> 3)
       const top = i32x4.mul(i32x4.splat(load<i32>(at) >>> ((k * bits) & 7)), shifts)
       if (bits <= 2) {
@@ -130,10 +140,10 @@ export function dequantize(v: usize, count: i32, bits: i32, headers: usize, code
         v128.store(v + 4 * <usize>k, v128.xor(v128.bitselect(high, low, i32x4.shr_s(top, 31)), sign))
         continue
       }
-      const whole = bits === 16 ? v128.load16x4_s(at) : i32x4.shr_s(top, 32 - bits)
-      const lower = f64x2.mul(unit, f64x2.convert_low_i32x4_s(whole))
-      const upper = f64x2.mul(unit, f64x2.convert_low_i32x4_s(upperHalf(whole)))
-      v128.store(v + 4 * <usize>k, asFloats(lower, upper))
+      const integers = bits === 16 ? v128.load16x4_s(at) : i32x4.shr_s(top, 32 - bits)
+      const lower = f64x2.mul(unit, f64x2.convert_low_i32x4_s(integers))
+      const upper = f64x2.mul(unit, f64x2.convert_low_i32x4_s(upperHalf(integers)))
+      v128.store(v + 4 * <usize>k, joinAsFloats(lower, upper))
     }
     headers += bits === 1 ? 2 : 4
   }
@@ -144,9 +154,9 @@ export function addInDoubles(v: usize, a: f64, w: usize, count: i32): void {
   const factor = f64x2.splat(a)
   for (let i = 0; i < count; i += 4) {
     const sums = v128.load(v + 4 * <usize>i)
-    const added = v128.load(w + 4 * <usize>i)
-    const lower = f64x2.add(f64x2.promote_low_f32x4(sums), f64x2.mul(factor, f64x2.promote_low_f32x4(added)))
-    const upper = f64x2.add(f64x2.promote_low_f32x4(upperHalf(sums)), f64x2.mul(factor, f64x2.promote_low_f32x4(upperHalf(added))))
-    storeLanes(v + 4 * <usize>i, asFloats(lower, upper), count - i)
+    const addend = v128.load(w + 4 * <usize>i)
+    const lower = f64x2.add(f64x2.promote_low_f32x4(sums), f64x2.mul(factor, f64x2.promote_low_f32x4(addend)))
+    const upper = f64x2.add(f64x2.promote_low_f32x4(upperHalf(sums)), f64x2.mul(factor, f64x2.promote_low_f32x4(upperHalf(addend))))
+    storeLanes(v + 4 * <usize>i, joinAsFloats(lower, upper), count - i)
   }
 }

@@ -1,7 +1,12 @@
-// Convolutions of any shape, as matrix products over windows of a padded image. With a 1x1 kernel, stride 1 and no border (a dense layer), the
-// convolution is a matrix product already.
+// Convolutions of any shape, as matrix products over windows of a padded image. Images are [batch, height,
+// width, channels]. A convolution with a 1x1 kernel, stride 1 and no padding is a dense layer, which is a matrix
+// product already. `inputs` is the number of values that one output reads: kernel x kernel x channels. Packed
+// matrices are described in matmul.ts.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
-import { byPatches, FILTER_GRADIENT, FORWARD, hasQuantizedPatches, INPUT_GRADIENT, movePatches, PATCHES } from './im2col'
+import { convolveQuantizedPatches, FILTER_GRADIENT, FORWARD, hasQuantizedPatches, INPUT_GRADIENT, movePatches, PATCH_BLOCK } from './im2col'
 import { BLOCK, int16Multiply, int16Scratch, isQuantized } from './int16-matmul'
 import { copyTo } from './lanes'
 import {
@@ -18,27 +23,27 @@ import {
 import { paddedSize, padImage } from './padded'
 
 /** number of output pixels that are computed at once */
-const PIXELS: i32 = 64
+const PIXEL_BLOCK: i32 = 64
 /** number of floats between rows that are read column by column, so that they do not compete for the same cache lines */
 const ROW_PADDING: i32 = 16
 /**
  * A dense layer with more weights than this does not fit into a core's cache. With few rows, reading them takes longer than multiplying, so they are
  * read once, and not packed before. (The same number is in parts.ts, where such models get more rows.)
  */
-const MANY_WEIGHTS: i32 = 1 << 20
-/** number of inputs whose weights are used at once then: as many as fit into the fastest cache */
-const INPUTS: i32 = 32
+const MAX_CACHED_WEIGHTS: i32 = 1 << 20
+/** number of inputs whose weights such a layer uses at once: as many as fit into the fastest cache */
+const INPUT_BLOCK: i32 = 32
 /** number of inputs for which the gradient of the weights is written at once */
-const WRITTEN: i32 = 64
+const GRADIENT_BLOCK_INPUTS: i32 = 64
 
 /** Returns the number of floats of scratch for each of the three functions below. */
-export function convScratch(height: i32, width: i32, channels: i32, outChannels: i32, kernel: i32, border: i32): i32 {
+export function convScratch(height: i32, width: i32, channels: i32, outChannels: i32, kernel: i32, padding: i32): i32 {
   const inputs = kernel * kernel * channels
   return (
     int16Scratch(outChannels, BLOCK) +
-    (hasQuantizedPatches(kernel, inputs, outChannels) ? PATCHES * inputs : 0) +
+    (hasQuantizedPatches(kernel, inputs, outChannels) ? PATCH_BLOCK * inputs : 0) +
     max(packedSize(inputs, outChannels), packedSize(outChannels, inputs)) +
-    max(PIXELS * (inputs + outChannels + 2 * ROW_PADDING), paddedSize(height, width, channels, border))
+    max(PIXEL_BLOCK * (inputs + outChannels + 2 * ROW_PADDING), paddedSize(height, width, channels, padding))
   )
 }
 
@@ -57,44 +62,54 @@ export function conv(
   outChannels: i32,
   kernel: i32,
   stride: i32,
-  border: i32,
+  padding: i32,
   scratch: usize,
 ): void {
   const inputs = kernel * kernel * channels
-  const count = batch * outHeight * outWidth
-  const asItIs = kernel === 1 && stride === 1 && border === 0
-  if (asItIs && isQuantized(count, inputs, outChannels)) {
-    int16Multiply(x, false, weight, false, y, count, inputs, outChannels, bias, 0, scratch)
+  const pixelCount = batch * outHeight * outWidth
+  const isDense = kernel === 1 && stride === 1 && padding === 0
+  if (isDense && isQuantized(pixelCount, inputs, outChannels)) {
+    int16Multiply(x, false, weight, false, y, pixelCount, inputs, outChannels, bias, 0, scratch)
     return
   }
-  if (asItIs && count <= PIXELS && inputs * outChannels > MANY_WEIGHTS) {
-    for (let first = 0; first < inputs; first += INPUTS) {
-      const many = min(INPUTS, inputs - first)
+  if (isDense && pixelCount <= PIXEL_BLOCK && inputs * outChannels > MAX_CACHED_WEIGHTS) {
+    for (let first = 0; first < inputs; first += INPUT_BLOCK) {
+      const blockLength = min(INPUT_BLOCK, inputs - first)
       const weights = weight + ((<usize>(first * outChannels)) << 2)
-      multiplyUnpacked(x + ((<usize>first) << 2), inputs, weights, y, count, many, outChannels, first ? y : bias, first ? outChannels : 0)
+      multiplyUnpacked(
+        x + ((<usize>first) << 2),
+        inputs,
+        weights,
+        y,
+        pixelCount,
+        blockLength,
+        outChannels,
+        first ? y : bias,
+        first ? outChannels : 0,
+      )
     }
     return
   }
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
     // biome-ignore format: one line
-    byPatches(FORWARD, x, weight, bias, y, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
+    convolveQuantizedPatches(FORWARD, x, weight, bias, y, pixelCount, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, padding, scratch)
     return
   }
   pack(weight, outChannels, inputs, outChannels, scratch)
-  if (asItIs) {
-    for (let first = 0; first < count; first += PIXELS) {
+  if (isDense) {
+    for (let first = 0; first < pixelCount; first += PIXEL_BLOCK) {
       const from = x + ((<usize>(first * channels)) << 2)
       const to = y + ((<usize>(first * outChannels)) << 2)
-      multiply(from, inputs, scratch, to, outChannels, min(PIXELS, count - first), inputs, outChannels, bias)
+      multiply(from, inputs, scratch, to, outChannels, min(PIXEL_BLOCK, pixelCount - first), inputs, outChannels, bias)
     }
     return
   }
   const padded = scratch + ((<usize>packedSize(inputs, outChannels)) << 2)
-  const image = (<usize>(height * width * channels)) << 2
-  const pitch = (width + 2 * border) * channels
-  memory.fill(padded, 0, (<usize>paddedSize(height, width, channels, border)) << 2)
+  const imageBytes = (<usize>(height * width * channels)) << 2
+  const pitch = (width + 2 * padding) * channels
+  memory.fill(padded, 0, (<usize>paddedSize(height, width, channels, padding)) << 2)
   for (let n = 0; n < batch; n++) {
-    padImage(x + <usize>n * image, height, width, channels, border, padded)
+    padImage(x + <usize>n * imageBytes, height, width, channels, padding, padded)
     for (let row = 0; row < outHeight; row++) {
       const from = padded + ((<usize>(row * stride * pitch)) << 2)
       const to = y + ((<usize>((n * outHeight + row) * outWidth * outChannels)) << 2)
@@ -119,29 +134,40 @@ export function convInputGradient(
   outChannels: i32,
   kernel: i32,
   stride: i32,
-  border: i32,
+  padding: i32,
   scratch: usize,
 ): void {
   const inputs = kernel * kernel * channels
-  const count = batch * outHeight * outWidth
+  const pixelCount = batch * outHeight * outWidth
   const patches = scratch + ((<usize>packedSize(outChannels, inputs)) << 2)
   const size = (<usize>(batch * height * width * channels)) << 2
-  const asItIs = kernel === 1 && stride === 1 && border === 0
-  if (asItIs && isQuantized(count, inputs, outChannels)) {
-    int16Multiply(dy, false, weight, true, dx, count, outChannels, inputs, addend, inputs, scratch)
+  const isDense = kernel === 1 && stride === 1 && padding === 0
+  if (isDense && isQuantized(pixelCount, inputs, outChannels)) {
+    int16Multiply(dy, false, weight, true, dx, pixelCount, outChannels, inputs, addend, inputs, scratch)
     return
   }
-  if (asItIs && count <= PIXELS && outChannels % 4 === 0 && channels % 4 === 0 && channels * outChannels > MANY_WEIGHTS) {
-    multiplyRows(dy, weight, dx, count, outChannels, channels, addend)
+  if (isDense && pixelCount <= PIXEL_BLOCK && outChannels % 4 === 0 && channels % 4 === 0 && channels * outChannels > MAX_CACHED_WEIGHTS) {
+    multiplyRows(dy, weight, dx, pixelCount, outChannels, channels, addend)
     return
   }
   if (!hasQuantizedPatches(kernel, inputs, outChannels)) packTransposed(weight, outChannels, outChannels, inputs, scratch)
-  if (asItIs) {
-    for (let first = 0; first < count; first += PIXELS) {
+  if (isDense) {
+    for (let first = 0; first < pixelCount; first += PIXEL_BLOCK) {
       const from = dy + ((<usize>(first * outChannels)) << 2)
       const at = (<usize>(first * channels)) << 2
-      const added = addend ? addend + at : 0
-      multiply(from, outChannels, scratch, dx + at, channels, min(PIXELS, count - first), outChannels, channels, added, channels)
+      const blockAddend = addend ? addend + at : 0
+      multiply(
+        from,
+        outChannels,
+        scratch,
+        dx + at,
+        channels,
+        min(PIXEL_BLOCK, pixelCount - first),
+        outChannels,
+        channels,
+        blockAddend,
+        channels,
+      )
     }
     return
   }
@@ -149,14 +175,14 @@ export function convInputGradient(
   else memory.fill(dx, 0, size)
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
     // biome-ignore format: one line
-    byPatches(INPUT_GRADIENT, dx, weight, 0, dy, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
+    convolveQuantizedPatches(INPUT_GRADIENT, dx, weight, 0, dy, pixelCount, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, padding, scratch)
     return
   }
-  for (let first = 0; first < count; first += PIXELS) {
-    const many = min(PIXELS, count - first)
+  for (let first = 0; first < pixelCount; first += PIXEL_BLOCK) {
+    const blockLength = min(PIXEL_BLOCK, pixelCount - first)
     const from = dy + ((<usize>(first * outChannels)) << 2)
-    multiply(from, outChannels, scratch, patches, inputs, many, outChannels, inputs)
-    movePatches(false, patches, dx, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
+    multiply(from, outChannels, scratch, patches, inputs, blockLength, outChannels, inputs)
+    movePatches(false, patches, dx, first, blockLength, height, width, channels, outHeight, outWidth, kernel, stride, padding)
   }
 }
 
@@ -174,61 +200,74 @@ export function convFilterGradient(
   outChannels: i32,
   kernel: i32,
   stride: i32,
-  border: i32,
+  padding: i32,
   scratch: usize,
 ): void {
   const inputs = kernel * kernel * channels
-  const count = batch * outHeight * outWidth
+  const pixelCount = batch * outHeight * outWidth
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
     // biome-ignore format: one line
-    byPatches(FILTER_GRADIENT, x, gradient, 0, dy, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
+    convolveQuantizedPatches(FILTER_GRADIENT, x, gradient, 0, dy, pixelCount, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, padding, scratch)
     return
   }
-  if (kernel === 1 && stride === 1 && border === 0) {
-    if (isQuantized(count, channels, outChannels)) {
-      int16Multiply(x, true, dy, false, gradient, channels, count, outChannels, 0, 0, scratch)
+  if (kernel === 1 && stride === 1 && padding === 0) {
+    if (isQuantized(pixelCount, channels, outChannels)) {
+      int16Multiply(x, true, dy, false, gradient, channels, pixelCount, outChannels, 0, 0, scratch)
       return
     }
     const row = channels + ROW_PADDING
     const dRow = outChannels + ROW_PADDING
-    const dRows = scratch + ((<usize>(PIXELS * row)) << 2)
-    for (let first = 0; first < count; first += PIXELS) {
-      const many = min(PIXELS, count - first)
-      spread(x + ((<usize>(first * channels)) << 2), many, channels, scratch)
-      spread(dy + ((<usize>(first * outChannels)) << 2), many, outChannels, dRows)
-      for (let c = 0; c < channels; c += WRITTEN) {
+    const dRows = scratch + ((<usize>(PIXEL_BLOCK * row)) << 2)
+    for (let first = 0; first < pixelCount; first += PIXEL_BLOCK) {
+      const blockLength = min(PIXEL_BLOCK, pixelCount - first)
+      copyWithRowPadding(x + ((<usize>(first * channels)) << 2), blockLength, channels, scratch)
+      copyWithRowPadding(dy + ((<usize>(first * outChannels)) << 2), blockLength, outChannels, dRows)
+      for (let c = 0; c < channels; c += GRADIENT_BLOCK_INPUTS) {
         const to = gradient + ((<usize>(c * outChannels)) << 2)
-        const written = min(WRITTEN, channels - c)
-        multiplyTransposed(scratch + ((<usize>c) << 2), row, dRows, dRow, to, outChannels, written, many, outChannels, first > 0)
+        const inputCount = min(GRADIENT_BLOCK_INPUTS, channels - c)
+        multiplyTransposed(scratch + ((<usize>c) << 2), row, dRows, dRow, to, outChannels, inputCount, blockLength, outChannels, first > 0)
       }
     }
     return
   }
-  const image = (<usize>(height * width * channels)) << 2
-  const pitch = (width + 2 * border) * channels
+  const imageBytes = (<usize>(height * width * channels)) << 2
+  const pitch = (width + 2 * padding) * channels
   const line = kernel * channels
-  const rows = max(1, PIXELS / outWidth)
-  memory.fill(scratch, 0, (<usize>paddedSize(height, width, channels, border)) << 2)
+  const rows = max(1, PIXEL_BLOCK / outWidth)
+  memory.fill(scratch, 0, (<usize>paddedSize(height, width, channels, padding)) << 2)
   for (let n = 0; n < batch; n++) {
-    padImage(x + <usize>n * image, height, width, channels, border, scratch)
+    padImage(x + <usize>n * imageBytes, height, width, channels, padding, scratch)
     for (let row = 0; row < outHeight; row += rows) {
-      const many = min(rows, outHeight - row)
-      const by = dy + ((<usize>((n * outHeight + row) * outWidth * outChannels)) << 2)
-      const adds = n > 0 || row > 0
+      const blockLength = min(rows, outHeight - row)
+      const dyRows = dy + ((<usize>((n * outHeight + row) * outWidth * outChannels)) << 2)
+      const accumulates = n > 0 || row > 0
       for (let ky = 0; ky < kernel; ky++) {
         const from = scratch + ((<usize>((row * stride + ky) * pitch)) << 2)
         const to = gradient + ((<usize>(ky * line * outChannels)) << 2)
-        const apart = stride * channels
-        multiplyTransposedLines(from, apart, many, stride * pitch, by, outChannels, to, outChannels, line, outWidth, outChannels, adds)
+        const windowStride = stride * channels
+        multiplyTransposedLines(
+          from,
+          windowStride,
+          blockLength,
+          stride * pitch,
+          dyRows,
+          outChannels,
+          to,
+          outChannels,
+          line,
+          outWidth,
+          outChannels,
+          accumulates,
+        )
       }
     }
   }
 }
 
 /** Copies rows and leaves ROW_PADDING floats between them. */
-function spread(rows: usize, count: i32, columns: i32, to: usize): void {
+function copyWithRowPadding(rows: usize, pixelCount: i32, columns: i32, to: usize): void {
   const row = (<usize>columns) << 2
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < pixelCount; i++) {
     copyTo(to, rows, columns)
     rows += row
     to += row + ((<usize>ROW_PADDING) << 2)

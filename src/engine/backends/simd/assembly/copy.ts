@@ -1,3 +1,7 @@
+// Copies and fills arrays.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
+
 import { copyTo } from './lanes'
 
 /** Copies a box with three axes, outermost first. Each has its number of values, and how many floats they are apart in x and in y. */

@@ -1,5 +1,10 @@
-// Depthwise convolution, in which each channel has a filter of its own: weights [taps, channels]. Lanes are channels, and all three passes are sums of
-// products of pixels, from which taps in the padding are left out. The shape is that of window.ts.
+// Depthwise convolution, in which each channel has its own filter: weights are [taps, channels], where a tap is
+// a position in the window. SIMD lanes are channels. Each of the three passes first lists the addresses of the
+// pairs of pixels to multiply in `list`, leaving out taps in the padding, and then sums their products. The
+// shape (batch, height, kernelY and so on) is in the globals of window.ts.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
 import { multiplyAdd, storeLanes } from './lanes'
 import {
@@ -8,13 +13,13 @@ import {
   height,
   kernelX,
   kernelY,
-  LISTED,
   listPixels,
+  MAX_LISTED_PIXELS,
   outHeight,
   outWidth,
   padX,
   padY,
-  pixelAt,
+  pixelAddress,
   setPair,
   strideX,
   strideY,
@@ -23,7 +28,7 @@ import {
 
 /** Returns the number of floats of scratch for each of the functions below. */
 export function depthwiseScratch(taps: i32): i32 {
-  return 2 * max(taps, LISTED)
+  return 2 * max(taps, MAX_LISTED_PIXELS)
 }
 
 export function depthwise(x: usize, weight: usize, bias: usize, y: usize, list: usize): void {
@@ -38,8 +43,8 @@ export function depthwise(x: usize, weight: usize, bias: usize, y: usize, list: 
             setPair(
               list,
               count++,
-              pixelAt(x, (n * height + top + ky) * width + left + kx, channels),
-              pixelAt(weight, ky * kernelX + kx, channels),
+              pixelAddress(x, (n * height + top + ky) * width + left + kx, channels),
+              pixelAddress(weight, ky * kernelX + kx, channels),
             )
         sumProducts(list, count, bias, y)
         y += (<usize>channels) << 2
@@ -59,8 +64,8 @@ export function depthwiseInputGradient(dy: usize, weight: usize, addend: usize, 
             setPair(
               list,
               count++,
-              pixelAt(dy, (n * outHeight + oy) * outWidth + ox, channels),
-              pixelAt(weight, ky * kernelX + kx, channels),
+              pixelAddress(dy, (n * outHeight + oy) * outWidth + ox, channels),
+              pixelAddress(weight, ky * kernelX + kx, channels),
             )
         sumProducts(list, count, addend ? addend + at : 0, dx + at)
         at += (<usize>channels) << 2
@@ -69,9 +74,9 @@ export function depthwiseInputGradient(dy: usize, weight: usize, addend: usize, 
 }
 
 export function depthwiseFilterGradient(x: usize, dy: usize, gradient: usize, list: usize): void {
-  for (let first = 0; first < batch * outHeight * outWidth; first += LISTED)
+  for (let first = 0; first < batch * outHeight * outWidth; first += MAX_LISTED_PIXELS)
     for (let tap = 0; tap < kernelY * kernelX; tap++) {
-      const sums = pixelAt(gradient, tap, channels)
+      const sums = pixelAddress(gradient, tap, channels)
       sumProducts(list, listPixels(tap, first, x, dy, channels, list), first ? sums : 0, sums)
     }
 }
@@ -101,11 +106,11 @@ function sumProducts(list: usize, count: i32, start: usize, to: usize): void {
       s2 = multiplyAdd(v128.load(a, 32), v128.load(b, 32), s2)
       s3 = multiplyAdd(v128.load(a, 48), v128.load(b, 48), s3)
     }
-    const into = to + at
-    v128.store(into, s0)
-    v128.store(into, s1, 16)
-    v128.store(into, s2, 32)
-    v128.store(into, s3, 48)
+    const target = to + at
+    v128.store(target, s0)
+    v128.store(target, s1, 16)
+    v128.store(target, s2, 32)
+    v128.store(target, s3, 48)
   }
   for (; at < row; at += 16) {
     let sum = start ? v128.load(start + at) : f32x4.splat(0)

@@ -1,3 +1,7 @@
+// Token and position embeddings of a language model. Token ids are stored as floats.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
+
 import { add } from './arithmetic'
 import { addTo } from './lanes'
 

@@ -1,13 +1,18 @@
-import { firstLanes, multiplyAdd, sumOfLanes } from './lanes'
+// The exponential function on whole arrays.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. A loop
+// marked `@widen` is unrolled for 256-bit SIMD by setup/widen-kernels.mjs.
+
+import { keepFirstLanes, multiplyAdd, sumLanes } from './lanes'
 
 /** 1.5 x 2^23. A float of this size has no digits after the point, and its last bits are a whole number. */
-const MAGIC: f32 = 12582912
+const ROUNDING_SHIFT: f32 = 12582912
 
 // Constants are read from memory, because engines create other constants anew at every use, which takes longer than the arithmetic.
-const numbers: usize = memory.data<f32>([
+const constants: usize = memory.data<f32>([
   -87,
   <f32>Math.LOG2E,
-  MAGIC,
+  ROUNDING_SHIFT,
   // -ln 2, in two parts
   -0.693359375,
   2.1219444e-4,
@@ -22,13 +27,13 @@ const numbers: usize = memory.data<f32>([
 ])
 
 /** Does the same as `exponentiate`, with zeros behind the results up to a whole vector of four, and returns their sum. */
-export function exponentials(from: usize, to: usize, factor: f32, shift: f32, count: i32): f32 {
+export function exponentiateAndSum(from: usize, to: usize, factor: f32, shift: f32, count: i32): f32 {
   exponentiate(from, to, factor, shift, count)
   const last = to + ((<usize>(count & ~3)) << 2)
-  if (count & 3) v128.store(last, firstLanes(v128.load(last), count & 3))
+  if (count & 3) v128.store(last, keepFirstLanes(v128.load(last), count & 3))
   let sums = f32x4.splat(0)
   for (let i = 0; i < count; i += 4) sums = f32x4.add(sums, v128.load(to + ((<usize>i) << 2)))
-  return sumOfLanes(sums)
+  return sumLanes(sums)
 }
 
 /**
@@ -36,8 +41,8 @@ export function exponentials(from: usize, to: usize, factor: f32, shift: f32, co
  * e^88 above it. It uses Cody and Waite's reduction, as in Cephes' expf.
  */
 export function exponentiate(from: usize, to: usize, factor: f32, shift: f32, count: i32): void {
-  const magic = v128.load32_splat(numbers + 8)
-  const one = v128.load32_splat(numbers + 44)
+  const roundingShift = v128.load32_splat(constants + 8)
+  const one = v128.load32_splat(constants + 44)
   const factors = f32x4.splat(factor)
   const shifts = f32x4.splat(shift)
   // @widen
@@ -45,21 +50,21 @@ export function exponentiate(from: usize, to: usize, factor: f32, shift: f32, co
     const at = (<usize>i) << 2
     // This must round twice, so that e^(x - x) is 1.
     const x = f32x4.add(f32x4.mul(factors, v128.load(from + at)), shifts)
-    const bounded = f32x4.pmin(v128.load32_splat(numbers + 48), x)
-    const whole = multiplyAdd(bounded, v128.load32_splat(numbers + 4), magic)
-    const n = f32x4.sub(whole, magic)
+    const bounded = f32x4.pmin(v128.load32_splat(constants + 48), x)
+    const shiftedInteger = multiplyAdd(bounded, v128.load32_splat(constants + 4), roundingShift)
+    const n = f32x4.sub(shiftedInteger, roundingShift)
     // x = n ln 2 + r
-    const r = multiplyAdd(n, v128.load32_splat(numbers + 16), multiplyAdd(n, v128.load32_splat(numbers + 12), bounded))
+    const r = multiplyAdd(n, v128.load32_splat(constants + 16), multiplyAdd(n, v128.load32_splat(constants + 12), bounded))
     // Neighboring terms of the polynomial are combined first, because they can be computed at the same time.
     const square = f32x4.mul(r, r)
-    const high = multiplyAdd(v128.load32_splat(numbers + 20), r, v128.load32_splat(numbers + 24))
-    const middle = multiplyAdd(v128.load32_splat(numbers + 28), r, v128.load32_splat(numbers + 32))
-    const low = multiplyAdd(v128.load32_splat(numbers + 36), r, v128.load32_splat(numbers + 40))
+    const high = multiplyAdd(v128.load32_splat(constants + 20), r, v128.load32_splat(constants + 24))
+    const middle = multiplyAdd(v128.load32_splat(constants + 28), r, v128.load32_splat(constants + 32))
+    const low = multiplyAdd(v128.load32_splat(constants + 36), r, v128.load32_splat(constants + 40))
     const terms = multiplyAdd(multiplyAdd(high, square, middle), square, low)
     const p = f32x4.add(multiplyAdd(terms, square, r), one)
     // This computes 2^n by adding n to the exponent of 1.
-    const power = i32x4.add(i32x4.shl(whole, 23), one)
-    const found = v128.and(f32x4.mul(p, power), f32x4.ge(x, v128.load32_splat(numbers)))
-    v128.store(to + at, found)
+    const power = i32x4.add(i32x4.shl(shiftedInteger, 23), one)
+    const result = v128.and(f32x4.mul(p, power), f32x4.ge(x, v128.load32_splat(constants)))
+    v128.store(to + at, result)
   }
 }

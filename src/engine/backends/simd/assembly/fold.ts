@@ -1,5 +1,8 @@
 // Folds BatchNorm with constant statistics into a convolution, whose filter is [rows, channels]. `Fold` in plan/operations.ts has the formulas.
 // Statistics are those of normalization.ts, and `factors` is scratch for one float per channel, and three more.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
 import { broadcast, sumPositions } from './arithmetic'
 

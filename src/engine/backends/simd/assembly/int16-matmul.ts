@@ -1,12 +1,15 @@
 // Matrix products on integer dot products, which do eight multiplications where floats do four. Sums over blocks of at most BLOCK products are exact
 // (int16-pack.ts). Blocks are scaled, and added in order as floats. A row of the result depends on no other row of the left factor.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
-import { packColumns, packRows, panelBytes, placeOf } from './int16-pack'
+import { addressInPanels, packColumns, packRows, panelBytes } from './int16-pack'
 
 export const BLOCK: i32 = 512
 /** number of rows of the left factor that are packed at once */
-const ROWS: i32 = 32
-const packedLeft: usize = (memory.data(ROWS * (2 * BLOCK + 4) + 64) + 63) & ~63
+const ROW_BLOCK: i32 = 32
+const packedLeft: usize = (memory.data(ROW_BLOCK * (2 * BLOCK + 4) + 64) + 63) & ~63
 
 /** Whether this instance is the backend int16. Beyond that, shapes alone decide which products use integers. */
 export let usesIntegers = false
@@ -26,8 +29,8 @@ export function int16Scratch(n: i32, k: i32): i32 {
 }
 
 /**
- * Computes c [m, n] = a [m, k] b [k, n], where n is a multiple of 16. Either factor may be stored as its transpose. Unless `added` is 0, the matrix at
- * this address is added. Its rows are `ldAdded` floats apart; with 0, one row is added to all.
+ * Computes c [m, n] = a [m, k] b [k, n], where n is a multiple of 16. Either factor may be stored as its transpose. Unless `addend` is 0, the matrix at
+ * this address is added. Its rows are `ldAddend` floats apart; with 0, one row is added to all.
  */
 export function int16Multiply(
   a: usize,
@@ -38,8 +41,8 @@ export function int16Multiply(
   m: i32,
   k: i32,
   n: i32,
-  added: usize,
-  ldAdded: i32,
+  addend: usize,
+  ldAddend: i32,
   scratch: usize,
 ): void {
   const blocks = (k + BLOCK - 1) / BLOCK
@@ -59,11 +62,11 @@ export function int16Multiply(
       m,
       depth,
       n,
-      added,
-      ldAdded,
+      addend,
+      ldAddend,
     )
-    added = c
-    ldAdded = n
+    addend = c
+    ldAddend = n
   }
 }
 
@@ -78,29 +81,38 @@ export function multiplyPanels(
   m: i32,
   k: i32,
   n: i32,
-  added: usize = 0,
-  ldAdded: i32 = 0,
+  addend: usize = 0,
+  ldAddend: i32 = 0,
 ): void {
   const rowC = (<usize>ldc) << 2
-  const rowAdded = (<usize>ldAdded) << 2
-  const pairs = (<usize>((k + 3) & ~3)) << 5
-  for (let top = 0; top < m; top += ROWS) {
-    const rows = min(ROWS, m - top)
+  const rowAddend = (<usize>ldAddend) << 2
+  const pairBytes = (<usize>((k + 3) & ~3)) << 5
+  for (let top = 0; top < m; top += ROW_BLOCK) {
+    const rows = min(ROW_BLOCK, m - top)
     if (isTransposed) packColumns(a + ((<usize>top) << 2), lda, k, rows, packedLeft)
     else packRows(a + ((<usize>(top * lda)) << 2), lda, rows, k, packedLeft)
     for (let j = 0; j < n; j += 16)
       for (let i = 0; i < rows; i += 16) {
         const at = (<usize>j) << 2
         const row = <usize>(top + i)
-        const more = added ? added + row * rowAdded + at : 0
-        twoPanels(placeOf(packedLeft, i, k), placeOf(panels, j, k), pairs, min(16, rows - i), more, rowAdded, c + row * rowC + at, rowC)
+        const tileAddend = addend ? addend + row * rowAddend + at : 0
+        multiplyTwoPanels(
+          addressInPanels(packedLeft, i, k),
+          addressInPanels(panels, j, k),
+          pairBytes,
+          min(16, rows - i),
+          tileAddend,
+          rowAddend,
+          c + row * rowC + at,
+          rowC,
+        )
       }
   }
 }
 
-/** Computes c [rows, 16] (+ added), two rows at a time. Scales are `pairs` bytes behind the beginning of a panel. */
-function twoPanels(a: usize, b: usize, pairs: usize, rows: i32, added: usize, rowAdded: usize, c: usize, rowC: usize): void {
-  const scales = b + pairs
+/** Computes c [rows, 16] (+ addend), two rows at a time. Scales are `pairBytes` bytes behind the beginning of a panel. */
+function multiplyTwoPanels(a: usize, b: usize, pairBytes: usize, rows: i32, addend: usize, rowAddend: usize, c: usize, rowC: usize): void {
+  const scales = b + pairBytes
   do {
     let c00 = i32x4.splat(0)
     let c01 = c00
@@ -144,26 +156,26 @@ function twoPanels(a: usize, b: usize, pairs: usize, rows: i32, added: usize, ro
       left += 128
       right += 128
     } while (right !== scales)
-    inline.always(storeRow(c00, c01, c02, c03, v128.load32_splat(left), scales, added, c))
+    inline.always(storeRow(c00, c01, c02, c03, v128.load32_splat(left), scales, addend, c))
     if (rows === 1) return
-    inline.always(storeRow(c10, c11, c12, c13, v128.load32_splat(left, 4), scales, added ? added + rowAdded : 0, c + rowC))
-    if (added) added += 2 * rowAdded
+    inline.always(storeRow(c10, c11, c12, c13, v128.load32_splat(left, 4), scales, addend ? addend + rowAddend : 0, c + rowC))
+    if (addend) addend += 2 * rowAddend
     c += 2 * rowC
     a += 8
     rows -= 2
   } while (rows)
 }
 
-function storeRow(c0: v128, c1: v128, c2: v128, c3: v128, scale: v128, scales: usize, added: usize, to: usize): void {
+function storeRow(c0: v128, c1: v128, c2: v128, c3: v128, scale: v128, scales: usize, addend: usize, to: usize): void {
   c0 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c0), scale), v128.load(scales, 0))
   c1 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c1), scale), v128.load(scales, 16))
   c2 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c2), scale), v128.load(scales, 32))
   c3 = f32x4.mul(f32x4.mul(f32x4.convert_i32x4_s(c3), scale), v128.load(scales, 48))
-  if (added) {
-    c0 = f32x4.add(c0, v128.load(added, 0))
-    c1 = f32x4.add(c1, v128.load(added, 16))
-    c2 = f32x4.add(c2, v128.load(added, 32))
-    c3 = f32x4.add(c3, v128.load(added, 48))
+  if (addend) {
+    c0 = f32x4.add(c0, v128.load(addend, 0))
+    c1 = f32x4.add(c1, v128.load(addend, 16))
+    c2 = f32x4.add(c2, v128.load(addend, 32))
+    c3 = f32x4.add(c3, v128.load(addend, 48))
   }
   v128.store(to, c0, 0)
   v128.store(to, c1, 16)

@@ -5,13 +5,15 @@
 // L < 2^11 for k <= 2^9, L < 2^12 for k <= 2^7, and L < 2^13 for k <= 2^5.
 //
 // Magnitudes are compared by their bits, so NaN and infinity are the largest. They become the scale, and with it no result is finite.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
 
-function limitOf(k: i32): f32 {
+function quantizationLimit(k: i32): f32 {
   return k <= 32 ? 8191 : k <= 128 ? 4095 : 2047
 }
 
-/** Constants are in memory for the same reason as in exp.ts. */
-const numbers: usize = memory.data<u32>([
+/** Constants are read from memory, since engines would build SIMD literals anew at every use. */
+const constants: usize = memory.data<u32>([
   // all bits but the sign
   0x7fffffff,
   // 2^-100. No magnitude counts as smaller, so that its inverse is finite.
@@ -23,37 +25,37 @@ const zeros: usize = memory.data(64, 16)
 
 /** Packs the columns of matrix [k, n], which is read in whole panels. Zeros fill k up to a multiple of 4. */
 export function packColumns(matrix: usize, ld: i32, k: i32, n: i32, panels: usize): void {
-  const magnitude = v128.load32_splat(numbers)
-  const magic = v128.load32_splat(numbers + 8)
-  const limit = f32x4.splat(limitOf(k))
+  const magnitudeMask = v128.load32_splat(constants)
+  const roundingShift = v128.load32_splat(constants + 8)
+  const limit = f32x4.splat(quantizationLimit(k))
   const row = (<usize>ld) << 2
   for (let j = 0; j < n; j += 16) {
     let at = matrix + ((<usize>j) << 2)
     const end = at + <usize>k * row
-    let most0 = v128.load32_splat(numbers + 4)
-    let most1 = most0
-    let most2 = most0
-    let most3 = most0
+    let max0 = v128.load32_splat(constants + 4)
+    let max1 = max0
+    let max2 = max0
+    let max3 = max0
     let from = at
     do {
-      most0 = i32x4.max_s(most0, v128.and(v128.load(from, 0), magnitude))
-      most1 = i32x4.max_s(most1, v128.and(v128.load(from, 16), magnitude))
-      most2 = i32x4.max_s(most2, v128.and(v128.load(from, 32), magnitude))
-      most3 = i32x4.max_s(most3, v128.and(v128.load(from, 48), magnitude))
+      max0 = i32x4.max_s(max0, v128.and(v128.load(from, 0), magnitudeMask))
+      max1 = i32x4.max_s(max1, v128.and(v128.load(from, 16), magnitudeMask))
+      max2 = i32x4.max_s(max2, v128.and(v128.load(from, 32), magnitudeMask))
+      max3 = i32x4.max_s(max3, v128.and(v128.load(from, 48), magnitudeMask))
       from += row
     } while (from !== end)
-    const factor0 = f32x4.div(limit, most0)
-    const factor1 = f32x4.div(limit, most1)
-    const factor2 = f32x4.div(limit, most2)
-    const factor3 = f32x4.div(limit, most3)
+    const factor0 = f32x4.div(limit, max0)
+    const factor1 = f32x4.div(limit, max1)
+    const factor2 = f32x4.div(limit, max2)
+    const factor3 = f32x4.div(limit, max3)
     const scales = panels + panelBytes(k) - 64
     do {
       const first = at < end ? at : zeros
       const second = at + row < end ? at + row : zeros
-      const pairs0 = inline.always(paired(v128.load(first, 0), v128.load(second, 0), factor0, magic))
-      const pairs1 = inline.always(paired(v128.load(first, 16), v128.load(second, 16), factor1, magic))
-      const pairs2 = inline.always(paired(v128.load(first, 32), v128.load(second, 32), factor2, magic))
-      const pairs3 = inline.always(paired(v128.load(first, 48), v128.load(second, 48), factor3, magic))
+      const pairs0 = inline.always(quantizePair(v128.load(first, 0), v128.load(second, 0), factor0, roundingShift))
+      const pairs1 = inline.always(quantizePair(v128.load(first, 16), v128.load(second, 16), factor1, roundingShift))
+      const pairs2 = inline.always(quantizePair(v128.load(first, 32), v128.load(second, 32), factor2, roundingShift))
+      const pairs3 = inline.always(quantizePair(v128.load(first, 48), v128.load(second, 48), factor3, roundingShift))
       v128.store(panels, pairs0, 0)
       v128.store(panels, pairs1, 16)
       v128.store(panels, pairs2, 32)
@@ -61,28 +63,28 @@ export function packColumns(matrix: usize, ld: i32, k: i32, n: i32, panels: usiz
       at += 2 * row
       panels += 64
     } while (panels !== scales)
-    v128.store(scales, f32x4.div(most0, limit), 0)
-    v128.store(scales, f32x4.div(most1, limit), 16)
-    v128.store(scales, f32x4.div(most2, limit), 32)
-    v128.store(scales, f32x4.div(most3, limit), 48)
+    v128.store(scales, f32x4.div(max0, limit), 0)
+    v128.store(scales, f32x4.div(max1, limit), 16)
+    v128.store(scales, f32x4.div(max2, limit), 32)
+    v128.store(scales, f32x4.div(max3, limit), 48)
     panels += 64
   }
 }
 
 /** Packs the rows of matrix [m, k]. Zeros must follow each row up to a multiple of 4. The last row is repeated up to a multiple of 4, and the rest of its panel gets scale 0. */
 export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize): void {
-  const magic = v128.load32_splat(numbers + 8)
-  const limit = f32x4.splat(limitOf(k))
+  const roundingShift = v128.load32_splat(constants + 8)
+  const limit = f32x4.splat(quantizationLimit(k))
   const row = (<usize>ld) << 2
   const bytes = (<usize>((k + 3) & ~3)) << 2
   const last = matrix + <usize>(m - 1) * row
-  if (m & 15) memory.fill(placeOf(panels, m & ~15, k) + 8 * bytes, 0, 64)
+  if (m & 15) memory.fill(addressInPanels(panels, m & ~15, k) + 8 * bytes, 0, 64)
   // This is a loop of its own, so that no row waits for its division.
   for (let i = 0; i < m; i += 4) {
     const a = matrix + <usize>i * row
     v128.store(
-      placeOf(panels, i, k) + 8 * bytes,
-      largestOfRows(a, min(a + row, last), min(a + 2 * row, last), min(a + 3 * row, last), bytes),
+      addressInPanels(panels, i, k) + 8 * bytes,
+      findRowMaxima(a, min(a + row, last), min(a + 2 * row, last), min(a + 3 * row, last), bytes),
     )
   }
   for (let i = 0; i < m; i += 4) {
@@ -90,7 +92,7 @@ export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize):
     const b = min(a + row, last)
     const c = min(b + row, last)
     const d = min(c + row, last)
-    let to = placeOf(panels, i, k)
+    let to = addressInPanels(panels, i, k)
     const largest = v128.load(to + 8 * bytes)
     const factors = f32x4.div(limit, largest)
     let at: usize = 0
@@ -101,12 +103,24 @@ export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize):
       const z = v128.load(d + at)
       v128.store(
         to,
-        inline.always(paired(v128.shuffle<f64>(low(w, x), low(y, z), 0, 2), v128.shuffle<f64>(low(w, x), low(y, z), 1, 3), factors, magic)),
+        inline.always(
+          quantizePair(
+            v128.shuffle<f64>(interleaveLow(w, x), interleaveLow(y, z), 0, 2),
+            v128.shuffle<f64>(interleaveLow(w, x), interleaveLow(y, z), 1, 3),
+            factors,
+            roundingShift,
+          ),
+        ),
       )
       v128.store(
         to,
         inline.always(
-          paired(v128.shuffle<f64>(high(w, x), high(y, z), 0, 2), v128.shuffle<f64>(high(w, x), high(y, z), 1, 3), factors, magic),
+          quantizePair(
+            v128.shuffle<f64>(interleaveHigh(w, x), interleaveHigh(y, z), 0, 2),
+            v128.shuffle<f64>(interleaveHigh(w, x), interleaveHigh(y, z), 1, 3),
+            factors,
+            roundingShift,
+          ),
         ),
         64,
       )
@@ -122,36 +136,36 @@ export function panelBytes(k: i32): usize {
 }
 
 /** Returns the address of the first pair of row or column i. */
-export function placeOf(panels: usize, i: i32, k: i32): usize {
+export function addressInPanels(panels: usize, i: i32, k: i32): usize {
   return panels + <usize>(i >> 4) * panelBytes(k) + ((<usize>(i & 15)) << 2)
 }
 
-function largestOfRows(a: usize, b: usize, c: usize, d: usize, bytes: usize): v128 {
-  const magnitude = v128.load32_splat(numbers)
-  let w = v128.load32_splat(numbers + 4)
+function findRowMaxima(a: usize, b: usize, c: usize, d: usize, bytes: usize): v128 {
+  const magnitudeMask = v128.load32_splat(constants)
+  let w = v128.load32_splat(constants + 4)
   let x = w
   let y = w
   let z = w
   for (let at: usize = 0; at < bytes; at += 16) {
-    w = i32x4.max_s(w, v128.and(v128.load(a + at), magnitude))
-    x = i32x4.max_s(x, v128.and(v128.load(b + at), magnitude))
-    y = i32x4.max_s(y, v128.and(v128.load(c + at), magnitude))
-    z = i32x4.max_s(z, v128.and(v128.load(d + at), magnitude))
+    w = i32x4.max_s(w, v128.and(v128.load(a + at), magnitudeMask))
+    x = i32x4.max_s(x, v128.and(v128.load(b + at), magnitudeMask))
+    y = i32x4.max_s(y, v128.and(v128.load(c + at), magnitudeMask))
+    z = i32x4.max_s(z, v128.and(v128.load(d + at), magnitudeMask))
   }
-  const wx = i32x4.max_s(low(w, x), high(w, x))
-  const yz = i32x4.max_s(low(y, z), high(y, z))
+  const wx = i32x4.max_s(interleaveLow(w, x), interleaveHigh(w, x))
+  const yz = i32x4.max_s(interleaveLow(y, z), interleaveHigh(y, z))
   return i32x4.max_s(v128.shuffle<f64>(wx, yz, 0, 2), v128.shuffle<f64>(wx, yz, 1, 3))
 }
 
-function paired(first: v128, second: v128, factors: v128, magic: v128): v128 {
-  const upper = i32x4.shl(f32x4.add(f32x4.mul(second, factors), magic), 16)
-  return v128.shuffle<i16>(f32x4.add(f32x4.mul(first, factors), magic), upper, 0, 9, 2, 11, 4, 13, 6, 15)
+function quantizePair(first: v128, second: v128, factors: v128, roundingShift: v128): v128 {
+  const upper = i32x4.shl(f32x4.add(f32x4.mul(second, factors), roundingShift), 16)
+  return v128.shuffle<i16>(f32x4.add(f32x4.mul(first, factors), roundingShift), upper, 0, 9, 2, 11, 4, 13, 6, 15)
 }
 
-function low(a: v128, b: v128): v128 {
+function interleaveLow(a: v128, b: v128): v128 {
   return v128.shuffle<i32>(a, b, 0, 4, 1, 5)
 }
 
-function high(a: v128, b: v128): v128 {
+function interleaveHigh(a: v128, b: v128): v128 {
   return v128.shuffle<i32>(a, b, 2, 6, 3, 7)
 }

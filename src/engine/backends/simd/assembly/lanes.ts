@@ -1,3 +1,8 @@
+// Helpers for SIMD vectors of four floats (lanes), and for arrays whose length is no multiple of four.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. A loop
+// marked `@widen` is unrolled for 256-bit SIMD by setup/widen-kernels.mjs.
+
 /** true in the module for 256-bit SIMD, whose loops setup/widen-kernels.mjs has unrolled */
 export const IS_WIDE = false
 
@@ -12,11 +17,11 @@ export function storeLanes(at: usize, value: v128, count: i32): void {
   if (count > 2) v128.store32_lane(at, value, 2, 8)
 }
 
-export function sumOfLanes(value: v128): f32 {
+export function sumLanes(value: v128): f32 {
   return f32x4.extract_lane(value, 0) + f32x4.extract_lane(value, 1) + (f32x4.extract_lane(value, 2) + f32x4.extract_lane(value, 3))
 }
 
-export function largestOfLanes(value: v128): f32 {
+export function maxLanes(value: v128): f32 {
   const pairs = f32x4.pmax(value, v128.shuffle<f32>(value, value, 2, 3, 0, 1))
   return max(f32x4.extract_lane(pairs, 0), f32x4.extract_lane(pairs, 1))
 }
@@ -25,13 +30,13 @@ export function largestOfLanes(value: v128): f32 {
 const masks: usize = memory.data<i32>([-1, -1, -1, -1, 0, 0, 0, 0])
 
 /** Returns a mask with all bits set in the first `count` of four lanes. */
-export function lanesBelow(count: i32): v128 {
+export function maskFirstLanes(count: i32): v128 {
   return v128.load(masks + ((<usize>(4 - min(4, count))) << 2))
 }
 
 /** Returns the first `count` of four floats, followed by zeros. */
-export function firstLanes(value: v128, count: i32): v128 {
-  return v128.and(value, lanesBelow(count))
+export function keepFirstLanes(value: v128, count: i32): v128 {
+  return v128.and(value, maskFirstLanes(count))
 }
 
 /** Computes sums [count] += values. */

@@ -1,28 +1,31 @@
-import { firstLanes, multiplyAdd, storeLanes, sumOfLanes } from './lanes'
-
 // Normalization of each row of x [rows, columns]. Statistics are [rows, 2]: mean and 1 / sqrt(variance + epsilon).
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
+
+import { keepFirstLanes, multiplyAdd, storeLanes, sumLanes } from './lanes'
 
 /** Computes y = scale (x - mean) / sqrt(variance + epsilon) + bias, and the statistics. */
 export function layerNorm(x: usize, statistics: usize, scale: usize, bias: usize, y: usize, rows: i32, columns: i32, epsilon: f32): void {
   const zero = f32x4.splat(0)
   for (let r = 0; r < rows; r++) {
     let sums = zero
-    for (let c = 0; c < columns; c += 4) sums = f32x4.add(sums, firstLanes(v128.load(x + ((<usize>c) << 2)), columns - c))
-    const mean = sumOfLanes(sums) / <f32>columns
+    for (let c = 0; c < columns; c += 4) sums = f32x4.add(sums, keepFirstLanes(v128.load(x + ((<usize>c) << 2)), columns - c))
+    const mean = sumLanes(sums) / <f32>columns
     const means = f32x4.splat(mean)
     let squares = zero
     for (let c = 0; c < columns; c += 4) {
-      const centered = firstLanes(f32x4.sub(v128.load(x + ((<usize>c) << 2)), means), columns - c)
+      const centered = keepFirstLanes(f32x4.sub(v128.load(x + ((<usize>c) << 2)), means), columns - c)
       squares = multiplyAdd(centered, centered, squares)
     }
-    const inverse = <f32>1 / Mathf.sqrt(sumOfLanes(squares) / <f32>columns + epsilon)
+    const inverse = <f32>1 / Mathf.sqrt(sumLanes(squares) / <f32>columns + epsilon)
     store<f32>(statistics, mean)
     store<f32>(statistics, inverse, 4)
     const inverses = f32x4.splat(inverse)
     for (let c = 0; c < columns; c += 4) {
       const at = (<usize>c) << 2
-      const normal = f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses)
-      storeLanes(y + at, multiplyAdd(normal, v128.load(scale + at), v128.load(bias + at)), columns - c)
+      const normalized = f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses)
+      storeLanes(y + at, multiplyAdd(normalized, v128.load(scale + at), v128.load(bias + at)), columns - c)
     }
     x += (<usize>columns) << 2
     y += (<usize>columns) << 2
@@ -44,9 +47,9 @@ export function layerNormGradient(
   columns: i32,
 ): void {
   const zero = f32x4.splat(0)
-  const row = (<usize>columns) << 2
-  memory.fill(scaleGradient, 0, row)
-  memory.fill(biasGradient, 0, row)
+  const rowBytes = (<usize>columns) << 2
+  memory.fill(scaleGradient, 0, rowBytes)
+  memory.fill(biasGradient, 0, rowBytes)
   for (let r = 0; r < rows; r++) {
     const means = v128.load32_splat(statistics)
     const inverses = v128.load32_splat(statistics + 4)
@@ -54,30 +57,30 @@ export function layerNormGradient(
     let products = zero
     for (let c = 0; c < columns; c += 4) {
       const at = (<usize>c) << 2
-      const given = v128.load(dy + at)
-      // What lies behind the last row may be no number, which a factor of zero would not remove.
-      const normal = firstLanes(f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses), columns - c)
-      const scaled = firstLanes(f32x4.mul(given, v128.load(scale + at)), columns - c)
+      const outputGradient = v128.load(dy + at)
+      // Memory behind the last row may hold NaN, which a factor of zero would not remove. So those lanes are masked.
+      const normalized = keepFirstLanes(f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses), columns - c)
+      const scaled = keepFirstLanes(f32x4.mul(outputGradient, v128.load(scale + at)), columns - c)
       sums = f32x4.add(sums, scaled)
-      products = multiplyAdd(scaled, normal, products)
-      storeLanes(scaleGradient + at, multiplyAdd(given, normal, v128.load(scaleGradient + at)), columns - c)
-      storeLanes(biasGradient + at, f32x4.add(v128.load(biasGradient + at), given), columns - c)
+      products = multiplyAdd(scaled, normalized, products)
+      storeLanes(scaleGradient + at, multiplyAdd(outputGradient, normalized, v128.load(scaleGradient + at)), columns - c)
+      storeLanes(biasGradient + at, f32x4.add(v128.load(biasGradient + at), outputGradient), columns - c)
     }
     // dx = inverse (scale dy - mean(scale dy) - normal mean(scale dy normal))
-    const base = f32x4.splat(sumOfLanes(sums) / <f32>columns)
-    const slope = f32x4.splat(-sumOfLanes(products) / <f32>columns)
+    const base = f32x4.splat(sumLanes(sums) / <f32>columns)
+    const slope = f32x4.splat(-sumLanes(products) / <f32>columns)
     for (let c = 0; c < columns; c += 4) {
       const at = (<usize>c) << 2
-      const normal = f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses)
-      const straight = f32x4.sub(f32x4.mul(v128.load(dy + at), v128.load(scale + at)), base)
-      const change = multiplyAdd(normal, slope, straight)
-      const found = addend ? multiplyAdd(change, inverses, v128.load(addend + at)) : f32x4.mul(change, inverses)
-      storeLanes(dx + at, found, columns - c)
+      const normalized = f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses)
+      const directTerm = f32x4.sub(f32x4.mul(v128.load(dy + at), v128.load(scale + at)), base)
+      const change = multiplyAdd(normalized, slope, directTerm)
+      const result = addend ? multiplyAdd(change, inverses, v128.load(addend + at)) : f32x4.mul(change, inverses)
+      storeLanes(dx + at, result, columns - c)
     }
-    x += row
-    dy += row
-    dx += row
-    if (addend) addend += row
+    x += rowBytes
+    dy += rowBytes
+    dx += rowBytes
+    if (addend) addend += rowBytes
     statistics += 8
   }
 }

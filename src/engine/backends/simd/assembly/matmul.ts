@@ -1,11 +1,14 @@
 // Matrices are row-major. A leading dimension (ld) is the distance between rows in floats. The right factor of a product is packed into panels
 // of 16 columns, [columns / 16][k][16], with zeros behind the last column. A tile of 2 x 16 results fits into the 16 registers of x86.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
-import { firstLanes, IS_WIDE, multiplyAdd, storeLanes } from './lanes'
-import { quads } from './wide-tile'
+import { IS_WIDE, keepFirstLanes, multiplyAdd, storeLanes } from './lanes'
+import { multiplyRowQuads } from './wide-tile'
 
 /** 2 x 16 or 4 x 8 floats for the results of a tile that is not entirely inside its matrix */
-const edge: usize = memory.data(128, 16)
+const edgeTile: usize = memory.data(128, 16)
 
 /** Returns the number of floats in a packed matrix [k, n]. */
 export function packedSize(k: i32, n: i32): i32 {
@@ -23,7 +26,8 @@ export function pack(b: usize, ldb: i32, k: i32, n: i32, packed: usize): void {
         v128.store(packed, v128.load(from, 32), 32)
         v128.store(packed, v128.load(from, 48), 48)
       } else
-        for (let c = 0; c < 16; c += 4) v128.store(packed + ((<usize>c) << 2), firstLanes(v128.load(from + ((<usize>c) << 2)), n - j - c))
+        for (let c = 0; c < 16; c += 4)
+          v128.store(packed + ((<usize>c) << 2), keepFirstLanes(v128.load(from + ((<usize>c) << 2)), n - j - c))
       from += (<usize>ldb) << 2
       packed += 64
     }
@@ -67,7 +71,7 @@ function transposeFour(from: usize, row: usize, to: usize): void {
 }
 
 /**
- * Computes c [m, n] = a [m, k] b, where b [k, n] is packed. Unless `added` is 0, the matrix at this address is added. Its rows are `ldAdded`
+ * Computes c [m, n] = a [m, k] b, where b [k, n] is packed. Unless `addend` is 0, the matrix at this address is added. Its rows are `ldAddend`
  * floats apart; with 0, one row is added to all.
  */
 export function multiply(
@@ -79,17 +83,17 @@ export function multiply(
   m: i32,
   k: i32,
   n: i32,
-  added: usize = 0,
-  ldAdded: i32 = 0,
+  addend: usize = 0,
+  ldAddend: i32 = 0,
 ): void {
-  multiplyWindows(a, lda, 1, 0, packed, c, ldc, m, k, n, added, ldAdded)
+  multiplyWindows(a, lda, 1, 0, packed, c, ldc, m, k, n, addend, ldAddend)
 }
 
 /** Does the same as `multiply`, but b [k, n] is not packed. */
-export function multiplyUnpacked(a: usize, lda: i32, b: usize, c: usize, m: i32, k: i32, n: i32, added: usize, ldAdded: i32): void {
+export function multiplyUnpacked(a: usize, lda: i32, b: usize, c: usize, m: i32, k: i32, n: i32, addend: usize, ldAddend: i32): void {
   for (let j = 0; j < n; j += 16) {
     const at = (<usize>j) << 2
-    columns(a, lda, 1, 1, 0, b + at, n, c + at, n, m, k, n - j, added ? added + at : 0, ldAdded)
+    multiplyPanel(a, lda, 1, 1, 0, b + at, n, c + at, n, m, k, n - j, addend ? addend + at : 0, ldAddend)
   }
 }
 
@@ -105,21 +109,21 @@ export function multiplyWindows(
   m: i32,
   k: i32,
   n: i32,
-  added: usize = 0,
-  ldAdded: i32 = 0,
+  addend: usize = 0,
+  ldAddend: i32 = 0,
 ): void {
   for (let j = 0; j < n; j += 16) {
     const at = (<usize>j) << 2
-    columns(a, lda, 1, lines, pitch - k, packed, 16, c + at, ldc, m, k, n - j, added ? added + at : 0, ldAdded)
+    multiplyPanel(a, lda, 1, lines, pitch - k, packed, 16, c + at, ldc, m, k, n - j, addend ? addend + at : 0, ldAddend)
     packed += (<usize>(lines * k)) << 6
   }
 }
 
 /**
- * Computes c [m, n] = a [m, k] b' (+ added, like c), where b [n, k] is read once, in order. k and n must be multiples of 4. Each result is the sum of
+ * Computes c [m, n] = a [m, k] b' (+ addend, like c), where b [n, k] is read once, in order. k and n must be multiples of 4. Each result is the sum of
  * four sums, over every fourth product.
  */
-export function multiplyRows(a: usize, b: usize, c: usize, m: i32, k: i32, n: i32, added: usize): void {
+export function multiplyRows(a: usize, b: usize, c: usize, m: i32, k: i32, n: i32, addend: usize): void {
   const row = (<usize>k) << 2
   const rowC = (<usize>n) << 2
   for (let j = 0; j < n; j += 4) {
@@ -128,19 +132,19 @@ export function multiplyRows(a: usize, b: usize, c: usize, m: i32, k: i32, n: i3
       const first = a + <usize>i * row
       const to = at + <usize>i * rowC
       const isPair = i + 1 < m
-      rowsByFour(first, isPair ? first + row : first, b, row, k)
-      v128.store(c + to, added ? f32x4.add(v128.load(edge), v128.load(added + to)) : v128.load(edge))
+      dotTwoByFour(first, isPair ? first + row : first, b, row, k)
+      v128.store(c + to, addend ? f32x4.add(v128.load(edgeTile), v128.load(addend + to)) : v128.load(edgeTile))
       if (isPair) {
         const next = to + rowC
-        v128.store(c + next, added ? f32x4.add(v128.load(edge, 16), v128.load(added + next)) : v128.load(edge, 16))
+        v128.store(c + next, addend ? f32x4.add(v128.load(edgeTile, 16), v128.load(addend + next)) : v128.load(edgeTile, 16))
       }
     }
     b += 4 * row
   }
 }
 
-/** Writes the products of two rows with four others to `edge`, as two vectors. */
-function rowsByFour(a0: usize, a1: usize, b: usize, row: usize, k: i32): void {
+/** Writes the products of two rows with four others to `edgeTile`, as two vectors. */
+function dotTwoByFour(a0: usize, a1: usize, b: usize, row: usize, k: i32): void {
   let c00 = f32x4.splat(0)
   let c01 = c00
   let c02 = c00
@@ -152,7 +156,7 @@ function rowsByFour(a0: usize, a1: usize, b: usize, row: usize, k: i32): void {
   let b1 = b + row
   let b2 = b1 + row
   let b3 = b2 + row
-  let left = k >> 2
+  let remaining = k >> 2
   do {
     const x0 = v128.load(a0)
     const x1 = v128.load(a1)
@@ -174,13 +178,13 @@ function rowsByFour(a0: usize, a1: usize, b: usize, row: usize, k: i32): void {
     b1 += 16
     b2 += 16
     b3 += 16
-  } while (--left)
-  v128.store(edge, sumsOf(c00, c01, c02, c03))
-  v128.store(edge, sumsOf(c10, c11, c12, c13), 16)
+  } while (--remaining)
+  v128.store(edgeTile, sumLanesOfEach(c00, c01, c02, c03))
+  v128.store(edgeTile, sumLanesOfEach(c10, c11, c12, c13), 16)
 }
 
 /** Returns the sum of the lanes of each vector. */
-function sumsOf(a: v128, b: v128, c: v128, d: v128): v128 {
+function sumLanesOfEach(a: v128, b: v128, c: v128, d: v128): v128 {
   const ab = f32x4.add(v128.shuffle<f32>(a, b, 0, 4, 1, 5), v128.shuffle<f32>(a, b, 2, 6, 3, 7))
   const cd = f32x4.add(v128.shuffle<f32>(c, d, 0, 4, 1, 5), v128.shuffle<f32>(c, d, 2, 6, 3, 7))
   return f32x4.add(v128.shuffle<f32>(ab, cd, 0, 1, 4, 5), v128.shuffle<f32>(ab, cd, 2, 3, 6, 7))
@@ -219,7 +223,7 @@ export function multiplyTransposedLines(
 ): void {
   for (let j = 0; j < n; j += 16) {
     const at = (<usize>j) << 2
-    columns(a, 1, lda, lines, pitch - k * lda, b + at, ldb, c + at, ldc, m, k, n - j, accumulate ? c + at : 0, ldc)
+    multiplyPanel(a, 1, lda, lines, pitch - k * lda, b + at, ldb, c + at, ldc, m, k, n - j, accumulate ? c + at : 0, ldc)
   }
 }
 
@@ -227,7 +231,7 @@ export function multiplyTransposedLines(
  * Computes up to 16 columns of c. Rows and columns of a are `rowA` and `columnA` floats apart. `skip` is the distance from the end of a line to
  * the next.
  */
-function columns(
+function multiplyPanel(
   a: usize,
   rowA: i32,
   columnA: i32,
@@ -240,54 +244,54 @@ function columns(
   m: i32,
   k: i32,
   width: i32,
-  added: usize,
-  rowAdded: i32,
+  addend: usize,
+  rowAddend: i32,
 ): void {
   const nextA = (<usize>rowA) << 2
   const stepA = (<usize>columnA) << 2
   const stepB = (<usize>rowB) << 2
   const nextC = (<usize>rowC) << 2
-  const nextAdded = (<usize>rowAdded) << 2
+  const nextAddend = (<usize>rowAddend) << 2
   const skipA = (<usize>skip) << 2
   if (width <= 8) {
     // A tile of 4 x 8 results wastes less than one of 2 x 16, and gives bitwise equal results.
     for (let i = 0; i < m; i += 4) {
       const rows = min(4, m - i)
-      fourRows(a, nextA, rows - 1, stepA, lines, skipA, b, stepB, k)
-      storeEdge(rows, width, 32, added, nextAdded, c, nextC)
+      multiplyNarrowTile(a, nextA, rows - 1, stepA, lines, skipA, b, stepB, k)
+      storeEdge(rows, width, 32, addend, nextAddend, c, nextC)
       a += 4 * nextA
       c += 4 * nextC
-      if (added) added += 4 * nextAdded
+      if (addend) addend += 4 * nextAddend
     }
     return
   }
   if (IS_WIDE && width >= 16 && m >= 4) {
     const rows = <usize>(m & ~3)
-    quads(m >> 2, a, nextA, stepA, lines, skipA, b, stepB, k, added, nextAdded, c, nextC)
+    multiplyRowQuads(m >> 2, a, nextA, stepA, lines, skipA, b, stepB, k, addend, nextAddend, c, nextC)
     a += rows * nextA
     c += rows * nextC
-    if (added) added += rows * nextAdded
+    if (addend) addend += rows * nextAddend
     m &= 3
   }
-  const whole = width >= 16 ? m >> 1 : 0
-  if (whole) {
-    pairs(whole, a, nextA, stepA, lines, skipA, b, stepB, k, added, nextAdded, c, nextC)
-    a += 2 * <usize>whole * nextA
-    c += 2 * <usize>whole * nextC
-    if (added) added += 2 * <usize>whole * nextAdded
+  const wholePairs = width >= 16 ? m >> 1 : 0
+  if (wholePairs) {
+    multiplyRowPairs(wholePairs, a, nextA, stepA, lines, skipA, b, stepB, k, addend, nextAddend, c, nextC)
+    a += 2 * <usize>wholePairs * nextA
+    c += 2 * <usize>wholePairs * nextC
+    if (addend) addend += 2 * <usize>wholePairs * nextAddend
   }
-  for (let i = 2 * whole; i < m; i += 2) {
+  for (let i = 2 * wholePairs; i < m; i += 2) {
     // With an odd number of rows, the last one is read twice, so that nothing beyond it is read.
-    pairs(1, a, i + 1 < m ? nextA : 0, stepA, lines, skipA, b, stepB, k, 0, 0, edge, 64)
-    storeEdge(min(2, m - i), min(16, width), 64, added, nextAdded, c, nextC)
+    multiplyRowPairs(1, a, i + 1 < m ? nextA : 0, stepA, lines, skipA, b, stepB, k, 0, 0, edgeTile, 64)
+    storeEdge(min(2, m - i), min(16, width), 64, addend, nextAddend, c, nextC)
     a += 2 * nextA
     c += 2 * nextC
-    if (added) added += 2 * nextAdded
+    if (addend) addend += 2 * nextAddend
   }
 }
 
-/** Computes `count` times two rows: c [2, 16] = a b (+ added). All distances are in bytes. */
-function pairs(
+/** Computes `count` times two rows: c [2, 16] = a b (+ addend). All distances are in bytes. */
+function multiplyRowPairs(
   count: i32,
   a: usize,
   nextA: usize,
@@ -297,8 +301,8 @@ function pairs(
   b: usize,
   stepB: usize,
   k: i32,
-  added: usize,
-  nextAdded: usize,
+  addend: usize,
+  nextAddend: usize,
   c: usize,
   nextC: usize,
 ): void {
@@ -311,24 +315,24 @@ function pairs(
     let c11 = c00
     let c12 = c00
     let c13 = c00
-    if (added) {
-      c00 = v128.load(added)
-      c01 = v128.load(added, 16)
-      c02 = v128.load(added, 32)
-      c03 = v128.load(added, 48)
-      added += nextAdded
-      c10 = v128.load(added)
-      c11 = v128.load(added, 16)
-      c12 = v128.load(added, 32)
-      c13 = v128.load(added, 48)
-      added += nextAdded
+    if (addend) {
+      c00 = v128.load(addend)
+      c01 = v128.load(addend, 16)
+      c02 = v128.load(addend, 32)
+      c03 = v128.load(addend, 48)
+      addend += nextAddend
+      c10 = v128.load(addend)
+      c11 = v128.load(addend, 16)
+      c12 = v128.load(addend, 32)
+      c13 = v128.load(addend, 48)
+      addend += nextAddend
     }
     let a0 = a
     let a1 = a + nextA
     let from = b
     let line = lines
     do {
-      let left = k
+      let remaining = k
       do {
         const b0 = v128.load(from)
         const b1 = v128.load(from, 16)
@@ -347,7 +351,7 @@ function pairs(
         a0 += stepA
         a1 += stepA
         from += stepB
-      } while (--left)
+      } while (--remaining)
       a0 += skip
       a1 += skip
     } while (--line)
@@ -366,7 +370,17 @@ function pairs(
 }
 
 /** Computes edge [4, 8] = a b. Rows behind the one with number `last` repeat it. All distances are in bytes. */
-function fourRows(a: usize, nextA: usize, last: i32, stepA: usize, lines: i32, skip: usize, b: usize, stepB: usize, k: i32): void {
+function multiplyNarrowTile(
+  a: usize,
+  nextA: usize,
+  last: i32,
+  stepA: usize,
+  lines: i32,
+  skip: usize,
+  b: usize,
+  stepB: usize,
+  k: i32,
+): void {
   let c00 = f32x4.splat(0)
   let c01 = c00
   let c10 = c00
@@ -379,7 +393,7 @@ function fourRows(a: usize, nextA: usize, last: i32, stepA: usize, lines: i32, s
   let a2 = a + <usize>min(2, last) * nextA
   let a3 = a + <usize>last * nextA
   do {
-    let left = k
+    let remaining = k
     do {
       const b0 = v128.load(b)
       const b1 = v128.load(b, 16)
@@ -400,29 +414,29 @@ function fourRows(a: usize, nextA: usize, last: i32, stepA: usize, lines: i32, s
       a2 += stepA
       a3 += stepA
       b += stepB
-    } while (--left)
+    } while (--remaining)
     a += skip
     a1 += skip
     a2 += skip
     a3 += skip
   } while (--lines)
-  v128.store(edge, c00)
-  v128.store(edge, c01, 16)
-  v128.store(edge, c10, 32)
-  v128.store(edge, c11, 48)
-  v128.store(edge, c20, 64)
-  v128.store(edge, c21, 80)
-  v128.store(edge, c30, 96)
-  v128.store(edge, c31, 112)
+  v128.store(edgeTile, c00)
+  v128.store(edgeTile, c01, 16)
+  v128.store(edgeTile, c10, 32)
+  v128.store(edgeTile, c11, 48)
+  v128.store(edgeTile, c20, 64)
+  v128.store(edgeTile, c21, 80)
+  v128.store(edgeTile, c30, 96)
+  v128.store(edgeTile, c31, 112)
 }
 
-/** Copies the part of `edge` that is inside the matrix to c, and adds `added`. Rows of `edge` are `row` bytes apart. */
-function storeEdge(rows: i32, columns: i32, row: usize, added: usize, nextAdded: usize, c: usize, nextC: usize): void {
+/** Copies the part of `edgeTile` that is inside the matrix to c, and adds `addend`. Rows of `edgeTile` are `row` bytes apart. */
+function storeEdge(rows: i32, columns: i32, row: usize, addend: usize, nextAddend: usize, c: usize, nextC: usize): void {
   for (let r: usize = 0; r < <usize>rows; r++)
     for (let j = 0; j < columns; j += 4) {
       const at = (<usize>j) << 2
-      let value = v128.load(edge + r * row + at)
-      if (added) value = f32x4.add(value, v128.load(added + r * nextAdded + at))
+      let value = v128.load(edgeTile + r * row + at)
+      if (addend) value = f32x4.add(value, v128.load(addend + r * nextAddend + at))
       storeLanes(c + r * nextC + at, value, columns - j)
     }
 }

@@ -1,3 +1,5 @@
+// Allocates the kernels' arrays in WebAssembly memory.
+
 /** Kernels read whole vectors of four floats, and so up to this many bytes behind the end of a matrix. */
 const OVERREAD: usize = 64
 

@@ -1,3 +1,5 @@
+// A loop that measures the CPU's peak rate of multiply-adds, against which benchmarks compare the kernels.
+
 import { multiplyAdd } from './lanes'
 
 /**

@@ -1,3 +1,9 @@
+// Element-wise layers: ReLU, dropout and GELU.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0. A loop marked `@widen` is unrolled for 256-bit SIMD by
+// setup/widen-kernels.mjs.
+
 import { exponentiate } from './exp'
 import { multiplyAdd, storeLanes } from './lanes'
 
@@ -36,20 +42,20 @@ export function dropout(
   threshold: u32,
   factor: f32,
 ): void {
-  const least = i32x4.splat(threshold)
+  const thresholds = i32x4.splat(threshold)
   const factors = f32x4.splat(factor)
   // With a period of 1, a whole image is one row whose values all have the same place.
   const row = period === 1 ? size : period
   const lanes = period === 1 ? i32x4.splat(0) : i32x4(0, 1, 2, 3)
-  const next = i32x4.splat(period === 1 ? 0 : 4)
+  const counterStep = i32x4.splat(period === 1 ? 0 : 4)
   for (let n = 0; n < batch; n++) {
-    const ofImage = mixBits(i32x4.splat(load<i32>(seeds + ((<usize>n) << 2)) + index))
+    const imageSeed = mixBits(i32x4.splat(load<i32>(seeds + ((<usize>n) << 2)) + index))
     for (let first = 0; first < size; first += row) {
-      let place = i32x4.add(ofImage, lanes)
+      let counters = i32x4.add(imageSeed, lanes)
       for (let i = 0; i < row; i += 4) {
         const at = (<usize>i) << 2
-        storeLanes(y + at, v128.and(f32x4.mul(v128.load(x + at), factors), i32x4.ge_u(mixBits(place), least)), row - i)
-        place = i32x4.add(place, next)
+        storeLanes(y + at, v128.and(f32x4.mul(v128.load(x + at), factors), i32x4.ge_u(mixBits(counters), thresholds)), row - i)
+        counters = i32x4.add(counters, counterStep)
       }
       x += (<usize>row) << 2
       y += (<usize>row) << 2
@@ -66,9 +72,9 @@ function mixBits(h: v128): v128 {
 
 /** number of values for which GELU is computed at once */
 const BLOCK: i32 = 512
-const bells: usize = (memory.data(4 * BLOCK + 64) + 63) & ~63
-/** Constants are in memory for the same reason as in exp.ts. */
-const numbers: usize = memory.data<f32>([
+const gaussians: usize = (memory.data(4 * BLOCK + 64) + 63) & ~63
+/** Constants are read from memory, since engines would build SIMD literals anew at every use. */
+const constants: usize = memory.data<f32>([
   -0.5,
   0.3989422804014327,
   <f32>(0.3275911 / Math.SQRT2),
@@ -88,42 +94,42 @@ const numbers: usize = memory.data<f32>([
 export function gelu(x: usize, dy: usize, y: usize, count: i32): void {
   for (let first = 0; first < count; first += BLOCK) {
     const at = (<usize>first) << 2
-    const many = min(BLOCK, count - first)
-    fillBells(x + at, many)
-    geluFromBells(x + at, dy ? dy + at : 0, y + at, many)
+    const blockLength = min(BLOCK, count - first)
+    fillGaussians(x + at, blockLength)
+    geluFromGaussians(x + at, dy ? dy + at : 0, y + at, blockLength)
   }
 }
 
-function geluFromBells(x: usize, dy: usize, y: usize, count: i32): void {
-  const one = v128.load32_splat(numbers + 36)
+function geluFromGaussians(x: usize, dy: usize, y: usize, count: i32): void {
+  const one = v128.load32_splat(constants + 36)
   // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
     const value = v128.load(x + at)
-    const bell = v128.load(bells + at)
-    const t = f32x4.div(one, multiplyAdd(v128.load32_splat(numbers + 8), f32x4.abs(value), one))
-    let tail = multiplyAdd(v128.load32_splat(numbers + 12), t, v128.load32_splat(numbers + 16))
-    tail = multiplyAdd(tail, t, v128.load32_splat(numbers + 20))
-    tail = multiplyAdd(tail, t, v128.load32_splat(numbers + 24))
-    tail = multiplyAdd(tail, t, v128.load32_splat(numbers + 28))
+    const gaussian = v128.load(gaussians + at)
+    const t = f32x4.div(one, multiplyAdd(v128.load32_splat(constants + 8), f32x4.abs(value), one))
+    let tail = multiplyAdd(v128.load32_splat(constants + 12), t, v128.load32_splat(constants + 16))
+    tail = multiplyAdd(tail, t, v128.load32_splat(constants + 20))
+    tail = multiplyAdd(tail, t, v128.load32_splat(constants + 24))
+    tail = multiplyAdd(tail, t, v128.load32_splat(constants + 28))
     // This is the probability beyond x, on the side away from zero.
-    const outside = f32x4.mul(f32x4.mul(f32x4.mul(tail, t), bell), v128.load32_splat(numbers + 32))
-    const probability = v128.bitselect(outside, f32x4.sub(one, outside), f32x4.lt(value, f32x4.splat(0)))
-    let found = f32x4.mul(value, probability)
+    const tailProbability = f32x4.mul(f32x4.mul(f32x4.mul(tail, t), gaussian), v128.load32_splat(constants + 32))
+    const probability = v128.bitselect(tailProbability, f32x4.sub(one, tailProbability), f32x4.lt(value, f32x4.splat(0)))
+    let result = f32x4.mul(value, probability)
     if (dy) {
-      const density = f32x4.mul(bell, v128.load32_splat(numbers + 4))
-      found = f32x4.mul(v128.load(dy + at), multiplyAdd(value, density, probability))
+      const density = f32x4.mul(gaussian, v128.load32_splat(constants + 4))
+      result = f32x4.mul(v128.load(dy + at), multiplyAdd(value, density, probability))
     }
-    storeLanes(y + at, found, count - i)
+    storeLanes(y + at, result, count - i)
   }
 }
 
-/** Fills `bells` with exp(-x^2 / 2). */
-function fillBells(x: usize, count: i32): void {
+/** Fills `gaussians` with exp(-x^2 / 2). */
+function fillGaussians(x: usize, count: i32): void {
   // @widen
   for (let i = 0; i < count; i += 4) {
     const value = v128.load(x + ((<usize>i) << 2))
-    v128.store(bells + ((<usize>i) << 2), f32x4.mul(value, value))
+    v128.store(gaussians + ((<usize>i) << 2), f32x4.mul(value, value))
   }
-  exponentiate(bells, bells, -0.5, 0, count)
+  exponentiate(gaussians, gaussians, -0.5, 0, count)
 }

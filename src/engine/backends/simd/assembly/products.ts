@@ -1,22 +1,24 @@
-// Products of lines in float64, with the bits of plain JavaScript: each sum is added up in order, and nothing is fused. Lanes are lines of b.
+// Dot products of the rows (lines) of two float64 matrices. Results equal those of plain JavaScript bit for bit:
+// each sum is added up in order, and nothing is fused. SIMD lanes hold different lines of b. Pointers are byte
+// addresses.
 
-/** Returns the number of float64 values of scratch for `products`. */
-export function productsScratch(length: i32): i32 {
+/** Returns the number of float64 values of scratch for `multiplyLines`. */
+export function multiplyLinesScratch(length: i32): i32 {
   return 8 * length + 16
 }
 
 /** Computes c [n, m], the products of the n lines of a with the m lines of b. If c is known to be symmetric, about half of it is copied, from the same places as in orthogonal.ts. */
-export function products(a: usize, b: usize, c: usize, n: i32, m: i32, length: i32, isSymmetric: bool, scratch: usize): void {
-  const line = (<usize>length) << 3
-  const block = scratch + 8 * line
+export function multiplyLines(a: usize, b: usize, c: usize, n: i32, m: i32, length: i32, isSymmetric: bool, scratch: usize): void {
+  const lineBytes = (<usize>length) << 3
+  const block = scratch + 8 * lineBytes
   for (let j = 0; j < m; j += 8) {
     for (let lane = 0; lane < 8; lane++) {
-      const from = b + <usize>min(j + lane, m - 1) * line
-      for (let k: usize = 0; k < line; k += 8) store<f64>(scratch + 8 * k + ((<usize>lane) << 3), load<f64>(from + k))
+      const from = b + <usize>min(j + lane, m - 1) * lineBytes
+      for (let k: usize = 0; k < lineBytes; k += 8) store<f64>(scratch + 8 * k + ((<usize>lane) << 3), load<f64>(from + k))
     }
     const rows = isSymmetric ? min(n, j + 8) : n
     for (let i = 0; i < rows; i += 2) {
-      twoByEight(a + <usize>i * line, a + <usize>min(i + 1, n - 1) * line, scratch, length, block)
+      multiplyTwoByEight(a + <usize>i * lineBytes, a + <usize>min(i + 1, n - 1) * lineBytes, scratch, length, block)
       for (let row = i; row < min(i + 2, n); row++)
         for (let column = j; column < min(j + 8, m); column++) {
           const value = load<f64>(block + ((<usize>(8 * (row - i) + column - j)) << 3))
@@ -28,7 +30,7 @@ export function products(a: usize, b: usize, c: usize, n: i32, m: i32, length: i
   }
 }
 
-function twoByEight(a0: usize, a1: usize, b: usize, length: i32, block: usize): void {
+function multiplyTwoByEight(a0: usize, a1: usize, b: usize, length: i32, block: usize): void {
   let c00 = f64x2.splat(0)
   let c01 = c00
   let c02 = c00

@@ -1,3 +1,8 @@
+// The squared error loss of regression, with its gradient.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
+
 /** Computes results [batch, 3]: (output - target)^2 / 2, 0 and the output. Unless dOutputs is 0, it becomes the gradient of the batch's mean loss. */
 export function squaredError(outputs: usize, targets: usize, results: usize, dOutputs: usize, batch: i32): void {
   for (let n = 0; n < batch; n++) {

@@ -1,3 +1,8 @@
+// Updates of whole parameter vectors, in place, as optimizers and compressors need them.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. A loop
+// marked `@widen` is unrolled for 256-bit SIMD by setup/widen-kernels.mjs.
+
 import { storeLanes } from './lanes'
 
 /** Computes v = a v. */
@@ -27,42 +32,42 @@ export function addSquare(v: usize, a: f32, w: usize, count: i32): void {
   const factor = f32x4.splat(a)
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    const other = v128.load(w + at)
-    storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, f32x4.mul(other, other))), count - i)
+    const values = v128.load(w + at)
+    storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, f32x4.mul(values, values))), count - i)
   }
 }
 
 /** Computes v = v + a u / (sqrt(w) + epsilon). */
 export function addRatio(v: usize, a: f32, u: usize, w: usize, epsilon: f32, count: i32): void {
   const factor = f32x4.splat(a)
-  const least = f32x4.splat(epsilon)
+  const bound = f32x4.splat(epsilon)
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    const ratio = f32x4.div(v128.load(u + at), f32x4.add(f32x4.sqrt(v128.load(w + at)), least))
+    const ratio = f32x4.div(v128.load(u + at), f32x4.add(f32x4.sqrt(v128.load(w + at)), bound))
     storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, ratio)), count - i)
   }
 }
 
 /**
- * Writes positions and values of the nonzero entries whose magnitude reaches the threshold. Returns their number, or `most` + 1 if there are
- * more than `most`.
+ * Writes positions and values of the nonzero entries whose magnitude reaches the threshold. Returns their number, or `maxCount` + 1 if there are
+ * more than `maxCount`.
  */
-export function reaching(v: usize, count: i32, threshold: f32, most: i32, indices: usize, values: usize): i32 {
-  const least = f32x4.splat(threshold)
+export function findLargeEntries(v: usize, count: i32, threshold: f32, maxCount: i32, indices: usize, values: usize): i32 {
+  const bound = f32x4.splat(threshold)
   const zero = f32x4.splat(0)
-  let found = 0
+  let foundCount = 0
   for (let i = 0; i < count; i += 4) {
-    const four = v128.load(v + ((<usize>i) << 2))
-    let mask = i32x4.bitmask(v128.and(f32x4.ge(f32x4.abs(four), least), f32x4.ne(four, zero)))
+    const lanes = v128.load(v + ((<usize>i) << 2))
+    let mask = i32x4.bitmask(v128.and(f32x4.ge(f32x4.abs(lanes), bound), f32x4.ne(lanes, zero)))
     if (count - i < 4) mask &= (1 << (count - i)) - 1
     while (mask) {
-      if (found === most) return most + 1
+      if (foundCount === maxCount) return maxCount + 1
       const index = i + ctz(mask)
-      store<i32>(indices + ((<usize>found) << 2), index)
-      store<f32>(values + ((<usize>found) << 2), load<f32>(v + ((<usize>index) << 2)))
-      found++
+      store<i32>(indices + ((<usize>foundCount) << 2), index)
+      store<f32>(values + ((<usize>foundCount) << 2), load<f32>(v + ((<usize>index) << 2)))
+      foundCount++
       mask &= mask - 1
     }
   }
-  return found
+  return foundCount
 }

@@ -1,7 +1,15 @@
+// The innermost loop of a matrix product for 256-bit SIMD. It is spelled out so that all sums stay in registers:
+// `c21` holds row 2 and the second four columns of the tile. `nextA`, `nextAddend` and `nextC` are the bytes
+// between rows, and `stepA` and `stepB` the bytes between the terms of a sum. A row of a consists of `lines`
+// runs of k terms, with `skip` bytes between the runs.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
+
 import { multiplyAdd } from './lanes'
 
-/** Does the same as `pairs` in matmul.ts with four rows, whose 4 x 16 results fit into eight registers of 256 bits. */
-export function quads(
+/** Computes `count` tiles c [4, 16] = a b (+ addend). The results of a tile fit into eight registers of 256 bits. */
+export function multiplyRowQuads(
   count: i32,
   a: usize,
   nextA: usize,
@@ -11,8 +19,8 @@ export function quads(
   b: usize,
   stepB: usize,
   k: i32,
-  added: usize,
-  nextAdded: usize,
+  addend: usize,
+  nextAddend: usize,
   c: usize,
   nextC: usize,
 ): void {
@@ -33,27 +41,27 @@ export function quads(
     let c31 = c00
     let c32 = c00
     let c33 = c00
-    if (added) {
-      c00 = v128.load(added)
-      c01 = v128.load(added, 16)
-      c02 = v128.load(added, 32)
-      c03 = v128.load(added, 48)
-      added += nextAdded
-      c10 = v128.load(added)
-      c11 = v128.load(added, 16)
-      c12 = v128.load(added, 32)
-      c13 = v128.load(added, 48)
-      added += nextAdded
-      c20 = v128.load(added)
-      c21 = v128.load(added, 16)
-      c22 = v128.load(added, 32)
-      c23 = v128.load(added, 48)
-      added += nextAdded
-      c30 = v128.load(added)
-      c31 = v128.load(added, 16)
-      c32 = v128.load(added, 32)
-      c33 = v128.load(added, 48)
-      added += nextAdded
+    if (addend) {
+      c00 = v128.load(addend)
+      c01 = v128.load(addend, 16)
+      c02 = v128.load(addend, 32)
+      c03 = v128.load(addend, 48)
+      addend += nextAddend
+      c10 = v128.load(addend)
+      c11 = v128.load(addend, 16)
+      c12 = v128.load(addend, 32)
+      c13 = v128.load(addend, 48)
+      addend += nextAddend
+      c20 = v128.load(addend)
+      c21 = v128.load(addend, 16)
+      c22 = v128.load(addend, 32)
+      c23 = v128.load(addend, 48)
+      addend += nextAddend
+      c30 = v128.load(addend)
+      c31 = v128.load(addend, 16)
+      c32 = v128.load(addend, 32)
+      c33 = v128.load(addend, 48)
+      addend += nextAddend
     }
     let column = a
     let from = b

@@ -1,5 +1,7 @@
 // The shape of the image and the window that the kernels of pool.ts, depthwise.ts and taps.ts work on. It is set before each of their calls, which
 // spares every function twelve arguments. A tap is a place in the window, and pixels are numbered through the whole batch.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset.
 
 export let batch: i32 = 0
 export let height: i32 = 0
@@ -31,14 +33,14 @@ export function setWindow(n: i32, h: i32, w: i32, c: i32, outH: i32, outW: i32, 
 }
 
 /** the most output pixels that `listPixels` takes */
-export const LISTED: i32 = 128
+export const MAX_LISTED_PIXELS: i32 = 128
 
 /**
  * Lists pairs of addresses: for the output pixels from `first` on, the pixel of x that a tap reads, and the pixel of y itself. Those whose tap is in
  * the padding are left out. @returns the number of pairs
  */
 export function listPixels(tap: i32, first: i32, x: usize, y: usize, outChannels: i32, list: usize): i32 {
-  const end = min(first + LISTED, batch * outHeight * outWidth)
+  const end = min(first + MAX_LISTED_PIXELS, batch * outHeight * outWidth)
   const down = tap / kernelX - padY
   const right = (tap % kernelX) - padX
   let column = first % outWidth
@@ -49,7 +51,7 @@ export function listPixels(tap: i32, first: i32, x: usize, y: usize, outChannels
     const inRow = row * strideY + down
     const inColumn = column * strideX + right
     if (<u32>inRow < <u32>height && <u32>inColumn < <u32>width)
-      setPair(list, count++, pixelAt(x, (n * height + inRow) * width + inColumn, channels), pixelAt(y, i, outChannels))
+      setPair(list, count++, pixelAddress(x, (n * height + inRow) * width + inColumn, channels), pixelAddress(y, i, outChannels))
     if (++column < outWidth) continue
     column = 0
     if (++row < outHeight) continue
@@ -64,6 +66,6 @@ export function setPair(list: usize, index: i32, a: usize, b: usize): void {
   store<usize>(list + ((<usize>index) << 3), b, 4)
 }
 
-export function pixelAt(pixels: usize, index: i32, floats: i32): usize {
+export function pixelAddress(pixels: usize, index: i32, floats: i32): usize {
   return pixels + ((<usize>(index * floats)) << 2)
 }

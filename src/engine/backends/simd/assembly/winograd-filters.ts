@@ -1,16 +1,22 @@
-// Transforms filters into Winograd's domain, and their gradients back from it (see winograd.ts).
+// Transforms 3x3 filters g into Winograd's domain as G g G', and their gradients back from it. G is the constant
+// 6x3 matrix of F(4x4, 3x3) in Lavin and Gray (2016), and ' is the transpose. A tap is one of the nine positions
+// of a filter, and a line holds one tap or intermediate value of many filters. Packed matrices are described in
+// matmul.ts.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. A loop
+// marked `@widen` is unrolled for 256-bit SIMD by setup/widen-kernels.mjs.
 
 import { pack, packedSize, packTransposed } from './matmul'
 import { MATRIX_PADDING } from './winograd-tiles'
 
 /** number of filters that are transformed at once: 16 rows of a packed panel */
-const FILTERS: i32 = 256
-const LINE: usize = 4 * (FILTERS + MATRIX_PADDING)
+const FILTER_BLOCK: i32 = 256
+const LINE_BYTES: usize = 4 * (FILTER_BLOCK + MATRIX_PADDING)
 /** Filters whose columns are combined, but not their rows: 6 x 3 lines. */
-const between: usize = (memory.data(18 * 4 * (FILTERS + MATRIX_PADDING) + 64) + 63) & ~63
+const halfTransformed: usize = (memory.data(18 * 4 * (FILTER_BLOCK + MATRIX_PADDING) + 64) + 63) & ~63
 
-/** Constants are in memory for the same reason as in exp.ts. */
-const numbers: usize = memory.data<f32>([0.25, 1.0 / 6, 1.0 / 12, 1.0 / 24])
+/** Constants are read from memory, since engines would build SIMD literals anew at every use. */
+const constants: usize = memory.data<f32>([0.25, 1.0 / 6, 1.0 / 12, 1.0 / 24])
 
 /** Transforms weight [3, 3, channels, outChannels] into 36 packed matrices [channels, outChannels]. */
 export function transformFilters(weight: usize, channels: i32, outChannels: i32, to: usize): void {
@@ -31,22 +37,24 @@ function transform(weight: usize, tap: i32, isTransposed: bool, channels: i32, o
       const rows = min(16, channels - c)
       const columns = min(16, outChannels - o)
       for (let i = 0; i < 9; i++) {
-        const line = between + <usize>i * LINE
+        const line = halfTransformed + <usize>i * LINE_BYTES
         if (isTransposed) packTransposed(weight + ((<usize>(i * tap + o * channels + c)) << 2), channels, rows, columns, line)
         else pack(weight + ((<usize>(i * tap + c * outChannels + o)) << 2), outChannels, rows, columns, line)
       }
-      for (let at = between; at < between + 3 * LINE; at += LINE) combine(at, 3 * LINE, 16 * rows, at, 3 * LINE)
-      for (let r: usize = 0; r < 6; r++) combine(between + 3 * r * LINE, LINE, 16 * rows, to + 6 * r * matrix, matrix)
+      for (let at = halfTransformed; at < halfTransformed + 3 * LINE_BYTES; at += LINE_BYTES)
+        combineFilterLines(at, 3 * LINE_BYTES, 16 * rows, at, 3 * LINE_BYTES)
+      for (let r: usize = 0; r < 6; r++)
+        combineFilterLines(halfTransformed + 3 * r * LINE_BYTES, LINE_BYTES, 16 * rows, to + 6 * r * matrix, matrix)
       to += (<usize>rows) << 6
     }
 }
 
 /** Computes G g, which turns three lines of `count` floats into six, perhaps in their place. */
-function combine(from: usize, step: usize, count: i32, to: usize, toStep: usize): void {
-  const quarter = v128.load32_splat(numbers)
-  const sixth = v128.load32_splat(numbers + 4)
-  const twelfth = v128.load32_splat(numbers + 8)
-  const twentyFourth = v128.load32_splat(numbers + 12)
+function combineFilterLines(from: usize, step: usize, count: i32, to: usize, toStep: usize): void {
+  const quarter = v128.load32_splat(constants)
+  const sixth = v128.load32_splat(constants + 4)
+  const twelfth = v128.load32_splat(constants + 8)
+  const twentyFourth = v128.load32_splat(constants + 12)
   // @widen
   for (let c = 0; c < count; c += 4) {
     const p = from + ((<usize>c) << 2)
@@ -74,23 +82,24 @@ function combine(from: usize, step: usize, count: i32, to: usize, toStep: usize)
 
 /** Computes G' sums G, which turns 36 matrices of `size` floats, with MATRIX_PADDING floats between them, into nine. */
 export function transformFilterGradient(sums: usize, size: i32, gradient: usize): void {
-  const apart = (<usize>(size + MATRIX_PADDING)) << 2
+  const matrixBytes = (<usize>(size + MATRIX_PADDING)) << 2
   const tap = (<usize>size) << 2
-  for (let first = 0; first < size; first += FILTERS) {
-    const count = min(FILTERS, size - first)
+  for (let first = 0; first < size; first += FILTER_BLOCK) {
+    const count = min(FILTER_BLOCK, size - first)
     const at = (<usize>first) << 2
     for (let column: usize = 0; column < 6; column++)
-      combineGradient(sums + at + column * apart, 6 * apart, count, between + column * LINE, 6 * LINE)
-    for (let r: usize = 0; r < 3; r++) combineGradient(between + 6 * r * LINE, LINE, count, gradient + at + 3 * r * tap, tap)
+      combineGradient(sums + at + column * matrixBytes, 6 * matrixBytes, count, halfTransformed + column * LINE_BYTES, 6 * LINE_BYTES)
+    for (let r: usize = 0; r < 3; r++)
+      combineGradient(halfTransformed + 6 * r * LINE_BYTES, LINE_BYTES, count, gradient + at + 3 * r * tap, tap)
   }
 }
 
 /** Computes G' s, which turns six lines of `count` floats into three. */
 function combineGradient(from: usize, step: usize, count: i32, to: usize, toStep: usize): void {
-  const quarter = v128.load32_splat(numbers)
-  const sixth = v128.load32_splat(numbers + 4)
-  const twelfth = v128.load32_splat(numbers + 8)
-  const twentyFourth = v128.load32_splat(numbers + 12)
+  const quarter = v128.load32_splat(constants)
+  const sixth = v128.load32_splat(constants + 4)
+  const twelfth = v128.load32_splat(constants + 8)
+  const twentyFourth = v128.load32_splat(constants + 12)
   // @widen
   for (let c = 0; c < count; c += 4) {
     let p = from + ((<usize>c) << 2)

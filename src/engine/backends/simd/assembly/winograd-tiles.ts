@@ -1,35 +1,41 @@
-// Transforms tiles of 4x4 outputs into Winograd's domain and back (see winograd.ts). There is a matrix for each number in a transformed tile.
-// Each transform first combines the columns of a tile and then its rows.
+// Transforms tiles of 4x4 outputs, with their 6x6 inputs, into Winograd's domain and back. A and B are the
+// constant matrices of F(4x4, 3x3) in Lavin and Gray (2016), and ' is the transpose. Each of the 36 values of a
+// transformed tile goes into its own matrix [tiles, channels]. Each transform first combines the columns of a
+// tile and then its rows. A line holds one position of a tile for many channels.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0. A loop marked `@widen` is unrolled for 256-bit SIMD by
+// setup/widen-kernels.mjs.
 
 import { multiplyAdd } from './lanes'
 
 /** number of tiles that are computed at once */
-export const TILES: i32 = 32
+export const TILE_BLOCK: i32 = 32
 /** number of floats between the 36 transformed matrices, so that they do not compete for the same cache lines */
 export const MATRIX_PADDING: i32 = 16
 
 /** number of channels that are transformed at once */
-const CHANNELS: i32 = 32
-const PIXEL: usize = 4 * CHANNELS
-const ROW: usize = 6 * PIXEL
+const CHANNEL_BLOCK: i32 = 32
+const PIXEL_BYTES: usize = 4 * CHANNEL_BLOCK
+const ROW_BYTES: usize = 6 * PIXEL_BYTES
 /** A tile whose columns are already combined, but not its rows: 6 x 6 pixels. */
-const between: usize = (memory.data(36 * 4 * CHANNELS + 64) + 63) & ~63
+const halfTransformed: usize = (memory.data(36 * 4 * CHANNEL_BLOCK + 64) + 63) & ~63
 
-/** Constants are in memory for the same reason as in exp.ts. */
-const numbers: usize = memory.data<f32>([-5, -4, -2, 2, 4, 8, 0])
+/** Constants are read from memory, since engines would build SIMD literals anew at every use. */
+const constants: usize = memory.data<f32>([-5, -4, -2, 2, 4, 8, 0])
 
 /** Returns the number of tiles in an image. */
-export function tilesOf(height: i32, width: i32): i32 {
+export function countTiles(height: i32, width: i32): i32 {
   return (height >> 2) * (width >> 2)
 }
 
 /** Returns the offset of a tile's upper left output for one channel, in floats. */
-function cornerOf(tile: i32, height: i32, width: i32): i32 {
-  const across = width >> 2
-  const perImage = tilesOf(height, width)
-  const image = tile / perImage
-  const at = tile % perImage
-  return (image * height + (at / across) * 4) * width + (at % across) * 4
+function tileCornerOffset(tile: i32, height: i32, width: i32): i32 {
+  const tilesPerRow = width >> 2
+  const tilesPerImage = countTiles(height, width)
+  const image = tile / tilesPerImage
+  const at = tile % tilesPerImage
+  return (image * height + (at / tilesPerRow) * 4) * width + (at % tilesPerRow) * 4
 }
 
 /** Returns the number of floats in a strip: six rows of inputs with their border, and a row of zeros. */
@@ -41,26 +47,37 @@ export function stripSize(width: i32, channels: i32): i32 {
  * Computes B' d B from the 6x6 inputs of a tile, for the 36 matrices. The first tile of a row combines the columns for all of them, in `strip`. So
  * tiles must come in order, and `strip` must begin as zeros.
  */
-export function transformInput(x: usize, border: i32, strip: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
-  const across = width >> 2
-  const pixel = (<usize>channels) << 2
-  const row = <usize>(width + 2) * pixel
-  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
-  if (tile % across === 0) {
-    const top = ((tile / across) * 4) % height
-    const floats = (width + 2 - 2 * border) * channels
+export function transformInput(x: usize, padding: i32, strip: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
+  const tilesPerRow = width >> 2
+  const pixelBytes = (<usize>channels) << 2
+  const rowBytes = <usize>(width + 2) * pixelBytes
+  const matrixBytes = (<usize>(TILE_BLOCK * channels + MATRIX_PADDING)) << 2
+  if (tile % tilesPerRow === 0) {
+    const top = ((tile / tilesPerRow) * 4) % height
+    const floats = (width + 2 - 2 * padding) * channels
     const line = (<usize>floats) << 2
-    const from = x + <usize>((tile / tilesOf(height, width)) * (height + 2 - 2 * border) + top + 1 - border) * line
-    const zeros = strip + 6 * row - from
-    const first = border && top === 0 ? zeros : 0 - line
-    const last = border && top + 4 === height ? zeros : 4 * line
-    combineInput(from, first, line, last, 0, 1, floats, strip + <usize>border * pixel, row, 0)
+    const from = x + <usize>((tile / countTiles(height, width)) * (height + 2 - 2 * padding) + top + 1 - padding) * line
+    const zeros = strip + 6 * rowBytes - from
+    const first = padding && top === 0 ? zeros : 0 - line
+    const last = padding && top + 4 === height ? zeros : 4 * line
+    combineInput(from, first, line, last, 0, 1, floats, strip + <usize>padding * pixelBytes, rowBytes, 0)
   }
-  combineInput(strip + <usize>((tile % across) * 4 + 1) * pixel, 0 - pixel, pixel, 4 * pixel, row, 6, channels, to, apart, 6 * apart)
+  combineInput(
+    strip + <usize>((tile % tilesPerRow) * 4 + 1) * pixelBytes,
+    0 - pixelBytes,
+    pixelBytes,
+    4 * pixelBytes,
+    rowBytes,
+    6,
+    channels,
+    to,
+    matrixBytes,
+    6 * matrixBytes,
+  )
 }
 
 /**
- * Computes B' d `times` times, where d is six lines of `count` floats. The inner four begin at `from`, `step` bytes apart. The outer two are `first` and
+ * Computes B' d `repeats` times, where d is six lines of `count` floats. The inner four begin at `from`, `step` bytes apart. The outer two are `first` and
  * `last` bytes behind `from`, and the next d begins `next` bytes later.
  */
 function combineInput(
@@ -69,18 +86,18 @@ function combineInput(
   step: usize,
   last: usize,
   next: usize,
-  times: i32,
+  repeats: i32,
   count: i32,
   to: usize,
   toStep: usize,
   toNext: usize,
 ): void {
-  const minusFive = v128.load32_splat(numbers)
-  const minusFour = v128.load32_splat(numbers + 4)
-  const minusTwo = v128.load32_splat(numbers + 8)
-  const two = v128.load32_splat(numbers + 12)
-  const four = v128.load32_splat(numbers + 16)
-  for (let i = 0; i < times; i++) {
+  const minusFive = v128.load32_splat(constants)
+  const minusFour = v128.load32_splat(constants + 4)
+  const minusTwo = v128.load32_splat(constants + 8)
+  const two = v128.load32_splat(constants + 12)
+  const four = v128.load32_splat(constants + 16)
+  for (let i = 0; i < repeats; i++) {
     // @widen
     for (let c = 0; c < count; c += 4) {
       let p = from + ((<usize>c) << 2)
@@ -128,26 +145,39 @@ export function transformOutput(
   mask: usize,
   y: usize,
 ): void {
-  const pixel = (<usize>channels) << 2
-  const row = <usize>width * pixel
-  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
-  let at = <usize>cornerOf(tile, height, width) * pixel
-  for (let c = 0; c < channels; c += CHANNELS) {
-    const count = min(CHANNELS, channels - c)
-    combineOutput(from, 6 * apart, apart, 6, count, 0, 0, false, 0, between, ROW, PIXEL)
-    combineOutput(between, PIXEL, ROW, 4, count, bias, addend ? addend + at : 0, relu, mask ? mask + at : 0, y + at, pixel, row)
-    if (bias) bias += PIXEL
-    from += PIXEL
-    at += PIXEL
+  const pixelBytes = (<usize>channels) << 2
+  const rowBytes = <usize>width * pixelBytes
+  const matrixBytes = (<usize>(TILE_BLOCK * channels + MATRIX_PADDING)) << 2
+  let at = <usize>tileCornerOffset(tile, height, width) * pixelBytes
+  for (let c = 0; c < channels; c += CHANNEL_BLOCK) {
+    const count = min(CHANNEL_BLOCK, channels - c)
+    combineOutput(from, 6 * matrixBytes, matrixBytes, 6, count, 0, 0, false, 0, halfTransformed, ROW_BYTES, PIXEL_BYTES)
+    combineOutput(
+      halfTransformed,
+      PIXEL_BYTES,
+      ROW_BYTES,
+      4,
+      count,
+      bias,
+      addend ? addend + at : 0,
+      relu,
+      mask ? mask + at : 0,
+      y + at,
+      pixelBytes,
+      rowBytes,
+    )
+    if (bias) bias += PIXEL_BYTES
+    from += PIXEL_BYTES
+    at += PIXEL_BYTES
   }
 }
 
-/** Computes A' m `times` times. It turns six lines of `count` floats into four. `addend` and `mask` lie like the result. */
+/** Computes A' m `repeats` times. It turns six lines of `count` floats into four. `addend` and `mask` lie like the result. */
 function combineOutput(
   from: usize,
   step: usize,
   next: usize,
-  times: i32,
+  repeats: i32,
   count: i32,
   bias: usize,
   addend: usize,
@@ -157,11 +187,11 @@ function combineOutput(
   toStep: usize,
   toNext: usize,
 ): void {
-  const two = v128.load32_splat(numbers + 12)
-  const four = v128.load32_splat(numbers + 16)
-  const eight = v128.load32_splat(numbers + 20)
-  const zero = v128.load32_splat(numbers + 24)
-  for (let i = 0; i < times; i++) {
+  const two = v128.load32_splat(constants + 12)
+  const four = v128.load32_splat(constants + 16)
+  const eight = v128.load32_splat(constants + 20)
+  const zero = v128.load32_splat(constants + 24)
+  for (let i = 0; i < repeats; i++) {
     // @widen
     for (let c = 0; c < count; c += 4) {
       const k = (<usize>c) << 2
@@ -235,34 +265,34 @@ function combineOutput(
 
 /** Computes A dy A' from the 4x4 output gradients of a tile, for the 36 matrices. */
 export function transformOutputGradient(dy: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
-  const pixel = (<usize>channels) << 2
-  const row = <usize>width * pixel
-  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
-  let from = dy + <usize>cornerOf(tile, height, width) * pixel
-  for (let c = 0; c < channels; c += CHANNELS) {
-    const count = min(CHANNELS, channels - c)
-    combineOutputGradient(from, row, pixel, 4, count, between, ROW, PIXEL)
-    combineOutputGradient(between, PIXEL, ROW, 6, count, to, apart, 6 * apart)
-    from += PIXEL
-    to += PIXEL
+  const pixelBytes = (<usize>channels) << 2
+  const rowBytes = <usize>width * pixelBytes
+  const matrixBytes = (<usize>(TILE_BLOCK * channels + MATRIX_PADDING)) << 2
+  let from = dy + <usize>tileCornerOffset(tile, height, width) * pixelBytes
+  for (let c = 0; c < channels; c += CHANNEL_BLOCK) {
+    const count = min(CHANNEL_BLOCK, channels - c)
+    combineOutputGradient(from, rowBytes, pixelBytes, 4, count, halfTransformed, ROW_BYTES, PIXEL_BYTES)
+    combineOutputGradient(halfTransformed, PIXEL_BYTES, ROW_BYTES, 6, count, to, matrixBytes, 6 * matrixBytes)
+    from += PIXEL_BYTES
+    to += PIXEL_BYTES
   }
 }
 
-/** Computes A dy `times` times. It turns four lines of `count` floats into six. */
+/** Computes A dy `repeats` times. It turns four lines of `count` floats into six. */
 function combineOutputGradient(
   from: usize,
   step: usize,
   next: usize,
-  times: i32,
+  repeats: i32,
   count: i32,
   to: usize,
   toStep: usize,
   toNext: usize,
 ): void {
-  const minusTwo = v128.load32_splat(numbers + 8)
-  const two = v128.load32_splat(numbers + 12)
-  const four = v128.load32_splat(numbers + 16)
-  for (let i = 0; i < times; i++) {
+  const minusTwo = v128.load32_splat(constants + 8)
+  const two = v128.load32_splat(constants + 12)
+  const four = v128.load32_splat(constants + 16)
+  for (let i = 0; i < repeats; i++) {
     // @widen
     for (let c = 0; c < count; c += 4) {
       let p = from + ((<usize>c) << 2)
@@ -300,16 +330,17 @@ function combineOutputGradient(
  * tiles overlap.
  */
 export function transformInputGradient(from: usize, tile: i32, height: i32, width: i32, channels: i32, dx: usize): void {
-  const across = width >> 2
-  const perImage = tilesOf(height, width)
-  const at = tile % perImage
-  const pixel = (<usize>channels) << 2
-  const row = <usize>(width + 2) * pixel
-  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
-  let to = dx + <usize>((tile / perImage) * (height + 2) + (at / across) * 4) * row + <usize>((at % across) * 4) * pixel
+  const tilesPerRow = width >> 2
+  const tilesPerImage = countTiles(height, width)
+  const at = tile % tilesPerImage
+  const pixelBytes = (<usize>channels) << 2
+  const rowBytes = <usize>(width + 2) * pixelBytes
+  const matrixBytes = (<usize>(TILE_BLOCK * channels + MATRIX_PADDING)) << 2
+  let to =
+    dx + <usize>((tile / tilesPerImage) * (height + 2) + (at / tilesPerRow) * 4) * rowBytes + <usize>((at % tilesPerRow) * 4) * pixelBytes
   for (let c = 0; c < channels; c += 4) {
-    combineInputGradient(from, 6 * apart, apart, false, between, ROW, 16)
-    combineInputGradient(between, 16, ROW, true, to, pixel, row)
+    combineInputGradient(from, 6 * matrixBytes, matrixBytes, false, halfTransformed, ROW_BYTES, 16)
+    combineInputGradient(halfTransformed, 16, ROW_BYTES, true, to, pixelBytes, rowBytes)
     from += 16
     to += 16
   }
@@ -317,10 +348,10 @@ export function transformInputGradient(from: usize, tile: i32, height: i32, widt
 
 /** Computes B m six times, and with `adds` adds it to what is there. */
 function combineInputGradient(from: usize, step: usize, next: usize, adds: bool, to: usize, toStep: usize, toNext: usize): void {
-  const minusFive = v128.load32_splat(numbers)
-  const minusFour = v128.load32_splat(numbers + 4)
-  const two = v128.load32_splat(numbers + 12)
-  const four = v128.load32_splat(numbers + 16)
+  const minusFive = v128.load32_splat(constants)
+  const minusFour = v128.load32_splat(constants + 4)
+  const two = v128.load32_splat(constants + 12)
+  const four = v128.load32_splat(constants + 16)
   for (let i = 0; i < 6; i++) {
     let p = from
     const m0 = v128.load(p)

@@ -2,17 +2,20 @@
 // are divided into tiles of 4x4, which need 6x6 inputs. In the transformed domain, a convolution is 36 matrix products, with 36 instead of 144
 // multiplications for each tile. `height` and `width` are those of the outputs. They and the numbers of channels must be multiples of 4. With a
 // border of 1, the inputs have the same size, and with a border of 0 they are 2 pixels higher and wider.
+//
+// Pointers (`usize`) are byte addresses of float32 arrays, so `<< 2` turns an index into an offset. An optional
+// array is absent if its address is 0.
 
 import { BLOCK, int16Multiply, int16Scratch, multiplyPanels, usesIntegers } from './int16-matmul'
-import { packColumns, placeOf } from './int16-pack'
+import { addressInPanels, packColumns } from './int16-pack'
 import { addTo } from './lanes'
 import { multiply, multiplyTransposed, packedSize } from './matmul'
 import { transformFilterGradient, transformFilters, transposeFilters } from './winograd-filters'
 import {
+  countTiles,
   MATRIX_PADDING,
   stripSize,
-  TILES,
-  tilesOf,
+  TILE_BLOCK,
   transformInput,
   transformInputGradient,
   transformOutput,
@@ -24,7 +27,7 @@ const POINTS: i32 = 36
 
 /** Returns the number of floats in the transformed tiles of a block. */
 function blockSize(channels: i32): i32 {
-  return POINTS * (TILES * channels + MATRIX_PADDING)
+  return POINTS * (TILE_BLOCK * channels + MATRIX_PADDING)
 }
 
 /** Returns the number of floats of scratch for `winogradConv` and, with the numbers of channels exchanged, for `winogradInputGradient`. */
@@ -44,19 +47,19 @@ export function winogradFilterScratch(width: i32, channels: i32, outChannels: i3
     blockSize(channels) +
     blockSize(outChannels) +
     stripSize(width, channels) +
-    int16Scratch(outChannels, TILES)
+    int16Scratch(outChannels, TILE_BLOCK)
   )
 }
 
 /**
  * Computes y [batch, height, width, outChannels] = [relu] (conv(x, weight [3, 3, channels, outChannels]) [+ bias] [+ addend]), or 0 wherever a mask is
- * not positive. With `turned`, it computes the gradient of the input of a convolution with a border instead: x is dy, and weight [3, 3, outChannels,
+ * not positive. With `isInputGradient`, it computes the gradient of the input of a convolution with a border instead: x is dy, and weight [3, 3, outChannels,
  * channels] is rotated by 180 degrees.
  */
 export function winogradConv(
   x: usize,
   weight: usize,
-  turned: bool,
+  isInputGradient: bool,
   bias: usize,
   addend: usize,
   relu: bool,
@@ -67,7 +70,7 @@ export function winogradConv(
   width: i32,
   channels: i32,
   outChannels: i32,
-  border: i32,
+  padding: i32,
   scratch: usize,
 ): void {
   const filters = scratch
@@ -75,17 +78,17 @@ export function winogradConv(
   const tiles = filters + ((<usize>(POINTS * panel)) << 2)
   const products = tiles + ((<usize>blockSize(channels)) << 2)
   const strip = products + ((<usize>blockSize(outChannels)) << 2)
-  if (turned) transposeFilters(weight, channels, outChannels, true, filters)
+  if (isInputGradient) transposeFilters(weight, channels, outChannels, true, filters)
   else transformFilters(weight, channels, outChannels, filters)
   memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
-  const count = batch * tilesOf(height, width)
-  for (let first = 0; first < count; first += TILES) {
-    const many = min(TILES, count - first)
-    for (let t = 0; t < many; t++)
-      transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
-    multiplyPoints(tiles, filters, first === 0, products, many, channels, outChannels)
-    for (let t = 0; t < many; t++)
+  const totalTiles = batch * countTiles(height, width)
+  for (let first = 0; first < totalTiles; first += TILE_BLOCK) {
+    const tileCount = min(TILE_BLOCK, totalTiles - first)
+    for (let t = 0; t < tileCount; t++)
+      transformInput(x, padding, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
+    multiplyPoints(tiles, filters, first === 0, products, tileCount, channels, outChannels)
+    for (let t = 0; t < tileCount; t++)
       transformOutput(products + ((<usize>(t * outChannels)) << 2), first + t, height, width, outChannels, bias, addend, relu, mask, y)
   }
 }
@@ -115,13 +118,14 @@ export function winogradInputGradient(
   if (addend) memory.copy(dx, addend, size)
   else memory.fill(dx, 0, size)
 
-  const count = batch * tilesOf(height, width)
-  for (let first = 0; first < count; first += TILES) {
-    const many = min(TILES, count - first)
-    for (let t = 0; t < many; t++)
+  const totalTiles = batch * countTiles(height, width)
+  for (let first = 0; first < totalTiles; first += TILE_BLOCK) {
+    const tileCount = min(TILE_BLOCK, totalTiles - first)
+    for (let t = 0; t < tileCount; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, tiles + ((<usize>(t * outChannels)) << 2))
-    multiplyPoints(tiles, filters, first === 0, products, many, outChannels, channels)
-    for (let t = 0; t < many; t++) transformInputGradient(products + ((<usize>(t * channels)) << 2), first + t, height, width, channels, dx)
+    multiplyPoints(tiles, filters, first === 0, products, tileCount, outChannels, channels)
+    for (let t = 0; t < tileCount; t++)
+      transformInputGradient(products + ((<usize>(t * channels)) << 2), first + t, height, width, channels, dx)
   }
 }
 
@@ -136,7 +140,7 @@ export function winogradFilterGradient(
   width: i32,
   channels: i32,
   outChannels: i32,
-  border: i32,
+  padding: i32,
   scratch: usize,
 ): void {
   const sums = scratch
@@ -144,27 +148,27 @@ export function winogradFilterGradient(
   const tiles = sums + ((<usize>(POINTS * (size + MATRIX_PADDING))) << 2)
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
   const packed = dTiles + ((<usize>blockSize(outChannels)) << 2)
-  const strip = packed + ((<usize>int16Scratch(outChannels, TILES)) << 2)
+  const strip = packed + ((<usize>int16Scratch(outChannels, TILE_BLOCK)) << 2)
   // The second row of A is all ones, so point (1, 1) of a transformed tile is the sum of its gradients.
-  const tileSums = dTiles + ((<usize>(7 * (TILES * outChannels + MATRIX_PADDING))) << 2)
+  const tileSums = dTiles + ((<usize>(7 * (TILE_BLOCK * outChannels + MATRIX_PADDING))) << 2)
   if (biasGradient) memory.fill(biasGradient, 0, (<usize>outChannels) << 2)
   memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
-  const count = batch * tilesOf(height, width)
-  for (let first = 0; first < count; first += TILES) {
-    const many = min(TILES, count - first)
-    for (let t = 0; t < many; t++)
-      transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
-    for (let t = 0; t < many; t++)
+  const totalTiles = batch * countTiles(height, width)
+  for (let first = 0; first < totalTiles; first += TILE_BLOCK) {
+    const tileCount = min(TILE_BLOCK, totalTiles - first)
+    for (let t = 0; t < tileCount; t++)
+      transformInput(x, padding, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
+    for (let t = 0; t < tileCount; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, dTiles + ((<usize>(t * outChannels)) << 2))
-    if (biasGradient) for (let t = 0; t < many; t++) addTo(biasGradient, tileSums + ((<usize>(t * outChannels)) << 2), outChannels)
+    if (biasGradient) for (let t = 0; t < tileCount; t++) addTo(biasGradient, tileSums + ((<usize>(t * outChannels)) << 2), outChannels)
     for (let i = 0; i < POINTS; i++) {
-      const a = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
-      const b = dTiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
+      const a = tiles + ((<usize>(i * (TILE_BLOCK * channels + MATRIX_PADDING))) << 2)
+      const b = dTiles + ((<usize>(i * (TILE_BLOCK * outChannels + MATRIX_PADDING))) << 2)
       const to = sums + ((<usize>(i * (size + MATRIX_PADDING))) << 2)
       if (isQuantized(channels, outChannels))
-        int16Multiply(a, true, b, false, to, channels, many, outChannels, first ? to : 0, outChannels, packed)
-      else multiplyTransposed(a, channels, b, outChannels, to, outChannels, channels, many, outChannels, first > 0)
+        int16Multiply(a, true, b, false, to, channels, tileCount, outChannels, first ? to : 0, outChannels, packed)
+      else multiplyTransposed(a, channels, b, outChannels, to, outChannels, channels, tileCount, outChannels, first > 0)
     }
   }
   transformFilterGradient(sums, size, gradient)
@@ -179,11 +183,11 @@ function isQuantized(inputs: i32, outputs: i32): bool {
 function multiplyPoints(tiles: usize, filters: usize, isFirst: bool, products: usize, m: i32, k: i32, n: i32): void {
   for (let i = 0; i < POINTS; i++) {
     if (isQuantized(k, n)) {
-      if (isFirst) for (let j = 0; j < n; j += 16) packColumns(filters + ((<usize>(j * k)) << 2), 16, k, 16, placeOf(filters, j, k))
+      if (isFirst) for (let j = 0; j < n; j += 16) packColumns(filters + ((<usize>(j * k)) << 2), 16, k, 16, addressInPanels(filters, j, k))
       multiplyPanels(tiles, k, false, filters, products, n, m, k, n)
     } else multiply(tiles, k, filters, products, n, m, k, n)
-    tiles += (<usize>(TILES * k + MATRIX_PADDING)) << 2
+    tiles += (<usize>(TILE_BLOCK * k + MATRIX_PADDING)) << 2
     filters += (<usize>(packedSize(k, n) + MATRIX_PADDING)) << 2
-    products += (<usize>(TILES * n + MATRIX_PADDING)) << 2
+    products += (<usize>(TILE_BLOCK * n + MATRIX_PADDING)) << 2
   }
 }
