@@ -11,10 +11,10 @@ import { pages, pagesAtRoot } from './scripts/vite/pages-at-root.mts'
 import { policyInPages, zodWithoutEval } from './scripts/vite/security-policy.mts'
 import { staticHostFiles } from './scripts/vite/static-host-files.mts'
 import { sharedInWorkers, unsharedEntries, workerPackages } from './scripts/vite/workers.mts'
-import { plainRoot } from './src/cli/system/paths.ts'
+import { getViteRootOptions } from './src/cli/system/paths.ts'
 
 export default defineConfig({
-  ...plainRoot(),
+  ...getViteRootOptions(),
   plugins: [
     react(),
     labServer(),

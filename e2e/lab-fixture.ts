@@ -1,6 +1,10 @@
 import { type BrowserContext, test as base, expect, type Page, type Worker } from '@playwright/test'
 import { type LabServer, startServer } from '../src/cli/server/server.ts'
-import { linkedTabs, openTabs as openLinkedTabs, stateOf } from '../src/cli/tabs/pages.ts'
+import {
+  countLinkedTabs,
+  openTabs as openLinkedTabs,
+  readPageState,
+} from '../src/cli/tabs/pages.ts'
 import type { AutomationState, LabAutomation } from '../src/cluster/index.ts'
 import type { AutomationLink } from '../src/cluster/tab/automation.ts'
 import { CONFIG_VERSION, type MetricEvent, type RunConfigInput } from '../src/engine/index.ts'
@@ -156,7 +160,7 @@ export class Tab {
    * room.
    */
   async memberCount(): Promise<number> {
-    return linkedTabs(await stateOf(this.page))
+    return countLinkedTabs(await readPageState(this.page))
   }
 }
 

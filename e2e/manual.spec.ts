@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import express from 'express'
 import { buildManual } from '../setup/index.mjs'
-import { staticHeaders } from '../src/cli/server/headers.ts'
+import { staticHostHeaders } from '../src/cli/server/headers.ts'
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
@@ -37,7 +37,7 @@ test('below a path, and without any other host, the manual has its search, formu
   browser,
 }) => {
   const files = express.static(await buildManual(), {
-    setHeaders: (response) => response.set(staticHeaders),
+    setHeaders: (response) => response.set(staticHostHeaders),
   })
   const host = express().use('/a/lab/manual', files).listen(0, '127.0.0.1')
   await once(host, 'listening')

@@ -11,7 +11,7 @@ export const FAR_HOST = 'lab.test'
 
 export async function startFarServer() {
   const server = await startServer({ allow: [FAR_HOST] })
-  return { address: server.urlAt(FAR_HOST), close: server.close }
+  return { address: server.getUrlForHost(FAR_HOST), close: server.close }
 }
 
 /**

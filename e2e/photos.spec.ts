@@ -3,9 +3,9 @@ import { pathToFileURL } from 'node:url'
 import type { Page } from '@playwright/test'
 import sharp from 'sharp'
 import { ensureBackbone } from '../src/cli/datasets/backbone.ts'
+import { findExistingCopy } from '../src/cli/datasets/existing-copy.ts'
 import { findFileDataset } from '../src/cli/datasets/file-dataset.ts'
 import { ensureDataset } from '../src/cli/datasets/prepare-dataset.ts'
-import { findUsualSource } from '../src/cli/datasets/usual-source.ts'
 import { startServer } from '../src/cli/server/server.ts'
 import { datasetsFolder } from '../src/cli/system/paths.ts'
 import { backbone, cifarFormats, messageOf, sum } from '../src/engine/index.ts'
@@ -16,7 +16,7 @@ import { press } from './people.ts'
 const test = base.extend({
   // biome-ignore lint/correctness/noEmptyPattern: Playwright wants the destructuring
   server: async ({}, use) => {
-    const server = await startServer({ photos: true })
+    const server = await startServer({ offersBackbone: true })
     await use(server)
     await server.close()
   },
@@ -54,7 +54,7 @@ test('five tabs teach three things with ten photos each, on a pretrained backbon
 }, info) => {
   const cifar =
     (await findFileDataset(datasetsFolder, 'cifar10')) ??
-    (await findUsualSource(cifarFormats.cifar10))
+    (await findExistingCopy(cifarFormats.cifar10))
   test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
   const photos = await cifarPhotos(THINGS, TAUGHT + TRIED)

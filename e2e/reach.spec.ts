@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { BrowserContext } from '@playwright/test'
-import { openLan } from '../src/cli/lan/lan.ts'
+import { prepareLan } from '../src/cli/lan/lan.ts'
 import { startServer } from '../src/cli/server/server.ts'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
 
@@ -32,7 +32,7 @@ test('tabs meet over https and wss, and train; a page by plain http says what it
   context,
 }) => {
   const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
-  const { host, certificate } = await openLan('127.0.0.1', path.join(folder, 'lan.pem'))
+  const { host, certificate } = await prepareLan('127.0.0.1', path.join(folder, 'lan.pem'))
   const server = await startServer({
     host,
     certificate,

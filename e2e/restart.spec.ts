@@ -131,7 +131,7 @@ test('a script’s run survives crashed tabs before and after its first checkpoi
     count: 2,
     drawn: 0,
     lab: new URL(server.url),
-    photos: false,
+    offersBackbone: false,
   })
   const getTab = (rank: number) => new Tab(cluster.pages[rank])
   const crash = ({ page }: Tab) => page.goto('chrome://crash').catch(() => {})

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process'
 import path from 'node:path'
 import { tsImport } from 'tsx/esm/api'
 
-const { plainRoot } = await tsImport('../src/cli/system/paths.ts', import.meta.url)
-const { root, resolve } = plainRoot()
+const { getViteRootOptions } = await tsImport('../src/cli/system/paths.ts', import.meta.url)
+const { root, resolve } = getViteRootOptions()
 const vite = path.join(root, 'node_modules/vite/bin/vite.js')
 const flags = resolve?.preserveSymlinks ? ['--preserve-symlinks', '--preserve-symlinks-main'] : []
 const child = spawn(process.execPath, [...flags, vite, ...process.argv.slice(2)], {

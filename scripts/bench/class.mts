@@ -10,7 +10,12 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
-import { DASHBOARD, hide, linkedTabs, stateOf } from '../../src/cli/tabs/pages.ts'
+import {
+  countLinkedTabs,
+  DASHBOARD_VIEWPORT,
+  hidePage,
+  readPageState,
+} from '../../src/cli/tabs/pages.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import {
   beginProfile,
@@ -92,16 +97,16 @@ async function train(size: number): Promise<string[]> {
     const link = `${server.url}#room=class&secret=bench`
     const pages: Page[] = []
     const open = async () => {
-      const page = await browser.newPage({ viewport: DASHBOARD })
+      const page = await browser.newPage({ viewport: DASHBOARD_VIEWPORT })
       await page.addInitScript(watch, TIMER_MS)
       // Only the host's dashboard is drawn.
-      if (pages.length > 0) await hide(page)
+      if (pages.length > 0) await hidePage(page)
       await page.goto(link)
       pages.push(page)
     }
     await open()
     const [host] = pages
-    await until(async () => (await stateOf(host))?.room.phase === 'open')
+    await until(async () => (await readPageState(host))?.room.phase === 'open')
 
     const others = size - Math.min(size, browserTabs)
     const startMs = performance.now()
@@ -141,13 +146,13 @@ async function train(size: number): Promise<string[]> {
       ? await beginProfile(host, path.join(flags.profile, `host-of-${size}.cpuprofile`))
       : null
     const askedMs = performance.now()
-    await until(async () => (await stateOf(host))?.run?.phase !== 'preparing')
+    await until(async () => (await readPageState(host))?.run?.phase !== 'preparing')
     const runningMs = performance.now()
     await until(async () =>
-      ['finished', 'failed', 'stopped'].includes((await stateOf(host))?.run?.phase ?? ''),
+      ['finished', 'failed', 'stopped'].includes((await readPageState(host))?.run?.phase ?? ''),
     )
     const stepMs = (performance.now() - runningMs) / steps
-    const state = await stateOf(host)
+    const state = await readPageState(host)
     if (state?.run?.phase !== 'finished') throw new Error(state?.run?.message)
     const end = await now()
     await endProfile?.()
@@ -221,7 +226,7 @@ async function measure(browser: Browser, pages: Page[], parts: ChildProcess[]): 
   const browserMs = 1_000 * (await browserSeconds(browser))
   const ofPages = pages.map(async (page): Promise<PartState> => {
     const { sent } = await page.evaluate(() => ({ sent: (globalThis as unknown as Watched).sent }))
-    return { members: [linkedTabs(await stateOf(page))], ...sent, cpuMs: 0 }
+    return { members: [countLinkedTabs(await readPageState(page))], ...sent, cpuMs: 0 }
   })
   const ofParts = parts.map(async (part): Promise<PartState> => {
     part.send('how are you?')

@@ -7,7 +7,7 @@
 
 import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
-import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
+import { DASHBOARD_VIEWPORT } from '../../src/cli/tabs/pages.ts'
 import { createMetricHeader, formatMetricLines } from '../../src/cluster/index.ts'
 import {
   findNextEvaluation,
@@ -33,7 +33,7 @@ const WARM_UP_MS = 2_000
 const { server, browser, end } = await openLab()
 const page = await browser.newPage({
   baseURL: server.url,
-  viewport: DASHBOARD,
+  viewport: DASHBOARD_VIEWPORT,
   reducedMotion: 'reduce',
 })
 const session = await page.context().newCDPSession(page)

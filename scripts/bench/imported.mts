@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
+import { enableWideSimd } from '../../src/cli/system/wide-vectors.ts'
 import { createTrialBatch } from '../../src/engine/backends/trial-data.ts'
 import {
   buildBaseModel,
@@ -31,7 +31,7 @@ const [flags] = readFlags({
 })
 const BATCH = 32
 
-widenVectors()
+enableWideSimd()
 const backend = await openBackend(await chooseBackend('simd'))
 const python = spawn(flags.python, [path.join(projectFolder, 'docs/compare/imported.py')], {
   stdio: ['pipe', 'pipe', 'inherit'],

@@ -7,7 +7,7 @@
 import { execFileSync } from 'node:child_process'
 import { setUp } from '../../setup/index.mjs'
 import { startServer } from '../../src/cli/server/server.ts'
-import { launchChromium, launchOptionsFor } from '../../src/cli/system/chromium.ts'
+import { getChromiumLaunchOptions, launchChromium } from '../../src/cli/system/chromium.ts'
 import { predictStepSeconds } from '../../src/cluster/limits/dry-run.ts'
 import {
   chooseBatchSizesBySpeed,
@@ -76,14 +76,14 @@ for (const mbits of [100 / 8, 100]) {
 
 // By a loopback address, both would count as one computer.
 const server = await startServer({ allow: ['lab.test'] })
-const options = launchOptionsFor({ softwareGpu: true })
+const options = getChromiumLaunchOptions({ softwareGpu: true })
 options.args.push('--host-resolver-rules=MAP lab.test 127.0.0.1')
 
 async function deviceOn(core: number) {
   const browser = await launchChromium({}, { options })
   const page = await browser.newPage()
   await page.addInitScript("Object.defineProperty(navigator, 'hardwareConcurrency', { value: 1 })")
-  await page.goto(`${server.urlAt('lab.test')}?v=8#room=stragglers`)
+  await page.goto(`${server.getUrlForHost('lab.test')}?v=8#room=stragglers`)
   await until(() =>
     page.evaluate(
       (count) => window.lab?.state().room.members.filter(({ backend }) => backend).length === count,

@@ -2,7 +2,7 @@
 // carry the same bytes between the same tabs:
 //   npx tsx scripts/bench/wire.mts [--tabs 4] [--model cnn] [--steps 40] [--turns 3]
 
-import { DASHBOARD, openTabs } from '../../src/cli/tabs/pages.ts'
+import { DASHBOARD_VIEWPORT, openTabs } from '../../src/cli/tabs/pages.ts'
 import type { RunConfigInput, StepEvent } from '../../src/engine/index.ts'
 import { browserSeconds, openLab, readFlags } from '../support/harness.mts'
 
@@ -19,7 +19,7 @@ const config = {
 } as RunConfigInput
 
 const { server, browser, end } = await openLab()
-const context = await browser.newContext({ viewport: DASHBOARD })
+const context = await browser.newContext({ viewport: DASHBOARD_VIEWPORT })
 // Only the first tab is drawn, because people look at one tab at a time.
 const pages = await openTabs(context, server.url, { count: tabs, drawn: 1 })
 

@@ -93,7 +93,7 @@ export async function joinRoom(
   cores: number,
 ): Promise<HeadlessWorker[]> {
   // Loaded here, because it brings WebRTC as a native library, which most scripts do not need.
-  const { startWorkers } = await import('../../src/cli/worker/start-workers.ts')
+  const { startHeadlessWorkers } = await import('../../src/cli/worker/start-workers.ts')
   const invitation = await readInvitation(
     link,
     console.error,
@@ -102,14 +102,14 @@ export async function joinRoom(
   const onBroken = (error: Error) => {
     throw error
   }
-  return startWorkers({
+  return startHeadlessWorkers({
     invitation,
     count,
-    nameOf: () => '',
+    getWorkerName: () => '',
     cores,
     backend: 'simd',
     extras: roomExtras,
-    onBroken,
+    onThreadError: onBroken,
   })
 }
 

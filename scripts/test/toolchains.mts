@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import express from 'express'
 import { chromium } from 'playwright'
-import { launchOptionsFor } from '../../src/cli/system/chromium.ts'
+import { getChromiumLaunchOptions } from '../../src/cli/system/chromium.ts'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 
 const LIMIT_MS = 600_000
@@ -76,7 +76,7 @@ function compiles(version: string, resolutions: string[]): void {
 }
 
 async function trainsInPage(url: string): Promise<void> {
-  const browser = await chromium.launch(launchOptionsFor({ softwareGpu: true }))
+  const browser = await chromium.launch(getChromiumLaunchOptions({ softwareGpu: true }))
   try {
     const page = await browser.newPage()
     await page.goto(url)

@@ -6,7 +6,7 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
+import { enableWideSimd } from '../../src/cli/system/wide-vectors.ts'
 import {
   type BackendName,
   buildBaseModel,
@@ -57,7 +57,7 @@ if (batches) {
   process.exit()
 }
 
-widenVectors()
+enableWideSimd()
 const backend = await openBackend(await chooseBackend(name as BackendName))
 console.log(machine())
 const printRow = beginTable(

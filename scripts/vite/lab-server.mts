@@ -14,19 +14,19 @@ export function labServer(): Plugin {
       const {
         createLabApp,
         datasetsFolder,
-        keptRoomSecret,
+        loadOrCreateRoomSecret,
       }: typeof import('../../src/cli/server/index.ts') = await tsImport(
         '../../src/cli/server/index.ts',
         import.meta.url,
       )
-      const secret = await keptRoomSecret()
+      const secret = await loadOrCreateRoomSecret()
       const allow = Array.isArray(config.server.allowedHosts) ? config.server.allowedHosts : []
       const lab = createLabApp(httpServer as Server, {
         datasets: datasetsFolder,
         built: null,
         settings: () => ({ secret }),
         allow,
-        photos: true,
+        offersBackbone: true,
       })
       httpServer.on('close', () => void lab.close())
       middlewares.use(lab.app)

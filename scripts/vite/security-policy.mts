@@ -1,5 +1,5 @@
 import type { Plugin } from 'vite'
-import { staticPolicy } from '../../src/cli/server/headers.ts'
+import { staticHostPolicy } from '../../src/cli/server/headers.ts'
 
 /**
  * Writes the Content Security Policy into each page, because a static host may send none
@@ -12,7 +12,7 @@ export function policyInPages(): Plugin {
     transformIndexHtml: () => [
       {
         tag: 'meta',
-        attrs: { 'http-equiv': 'Content-Security-Policy', content: staticPolicy },
+        attrs: { 'http-equiv': 'Content-Security-Policy', content: staticHostPolicy },
         injectTo: 'head-prepend',
       },
     ],

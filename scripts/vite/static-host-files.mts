@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Plugin } from 'vite'
-import { MANUAL_INDEX } from '../../src/app/base/site.ts'
-import { staticHeaders } from '../../src/cli/server/headers.ts'
+import { MANUAL_INDEX_PATH } from '../../src/app/base/site.ts'
+import { staticHostHeaders } from '../../src/cli/server/headers.ts'
 import { allHeadings } from '../manual/pages.mts'
 
 /**
@@ -21,7 +21,9 @@ export function staticHostFiles(): Plugin {
     async generateBundle() {
       // Cloudflare Pages and Netlify send what stands there; GitHub Pages takes files as they are
       // where there is a .nojekyll.
-      const headers = Object.entries(staticHeaders).map(([name, value]) => `  ${name}: ${value}\n`)
+      const headers = Object.entries(staticHostHeaders).map(
+        ([name, value]) => `  ${name}: ${value}\n`,
+      )
       // Pages elsewhere load the library, and what it reads. GitHub Pages allows that for all
       // files.
       const forOthers = ['/library/*', '/datasets/*', '/tabswarm.json'].map(
@@ -39,7 +41,7 @@ export function staticHostFiles(): Plugin {
       this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: settings })
       this.emitFile({
         type: 'asset',
-        fileName: MANUAL_INDEX,
+        fileName: MANUAL_INDEX_PATH,
         source: JSON.stringify(allHeadings()),
       })
       // The example of an article is copied as it is, so that people can read and take its source.

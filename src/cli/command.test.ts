@@ -123,7 +123,7 @@ function effective(config: RunConfig): Draft {
   )
 }
 
-it('a copied command means the same run, in every shell', async () => {
+it('a copied command resolves to the same run in every shell', async () => {
   const runs = fc.sample(configs, { numRuns: 25, seed: 7 })
   const commands = runs.map((config) =>
     formatRepeatCommand(buildRepeatCommand({ config }, { evaluations: true }), 'lab'),
@@ -136,12 +136,12 @@ it('a copied command means the same run, in every shell', async () => {
   expect(new Set(runs.flatMap((config) => config.algorithm.id)).size).toBeGreaterThan(10)
 })
 
-it('the main job of the last release keeps its trainer', async () => {
+it('the command for a CIFAR-10 run of the last release keeps its trainerVersion', async () => {
   const { config } = resolveConfig({ recipe: 'cifar10-resnet20' }, { version: 7 })
   expect((await configOf(copied(config).split(' '))).trainerVersion).toBe(7)
 })
 
-it('is as short as possible, and asks for the GPU that a browser has taken by itself', () => {
+it('the command has as few flags as possible, and names the GPU backend that a browser has chosen', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })
   expect(copied(config)).toBe('lab simulate --algorithm gt-dsum')
   expect(copied(parseRunConfig({ augment: false, epochs: 2 }))).toBe(
@@ -176,7 +176,7 @@ it('is as short as possible, and asks for the GPU that a browser has taken by it
   )
 })
 
-it('leaves out only what the model does not depend on', async () => {
+it('the command omits only settings on which the model does not depend', async () => {
   const small = {
     workers: 3,
     trainImages: 60,
@@ -214,7 +214,7 @@ it('leaves out only what the model does not depend on', async () => {
   expect(again.accuracy).toEqual(first.accuracy)
 })
 
-it('says what a command alone cannot repeat', () => {
+it('adds a note if the command alone cannot repeat the run', () => {
   const noteOn = (input: object, run: Omit<PastRun, 'config'> = {}) =>
     buildRepeatCommand({ config: parseRunConfig(input), ...run }).note
   expect(noteOn({})).toBeNull()

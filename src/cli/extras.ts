@@ -1,23 +1,18 @@
 /*
- * The seam through which extras join the command line. main.ts hands the lists to `labProgram`, and
- * nothing else here imports an extra.
+ * The plug-in interface of the command line. An extra is an optional feature under src/extras, such
+ * as training on the user's own data. main.ts passes the lists of extras to `createLabProgram`, and
+ * nothing else here imports one.
  */
 
 import type { Command } from 'commander'
 import type { DataSource, RoomExtra, Tab } from '../cluster/index.ts'
-import type {
-  Examples,
-  Provenance,
-  ResolveOptions,
-  RunConfig,
-  SettingValues,
-  TrainedModel,
-} from '../engine/index.ts'
-import type { Example } from './help/examples.ts'
-import type { InterruptedRun } from './runs/interrupted-run.ts'
-import type { RunSettings } from './runs/run-settings.ts'
+import type { ResolveOptions, RunConfig, SettingValues, TrainedModel } from '../engine/index.ts'
+import type { InterruptedRun, PartitionedUserData, RunSettings } from './runs/types.ts'
 
 type Flags = Record<string, unknown>
+
+/** An example for the help: a command line without the program's name, and what it does. */
+export type CommandExample = readonly [line: string, effect: string]
 
 export interface Extras {
   commands: readonly CommandExtra[]
@@ -27,81 +22,72 @@ export interface Extras {
 
 export interface CommandExtra {
   commands?(extras: Extras): Command[]
-  /** for the help of its commands */
-  examples?: readonly Example[]
+  /** Examples for the help of its commands. */
+  examples?: readonly CommandExample[]
   /** Adds its flags to `lab run` and `lab simulate`. */
   addRunFlags?(command: Command): void
   /**
    * Finds the user's data that these flags name; null if they name none of its kind.
    * @throws ConfigError, LabError
    */
-  findData?(flags: Flags, earlier: Earlier): Promise<FoundData | null>
+  findData?(flags: Flags, start: RunStart): Promise<UserDataFiles | null>
   /**
    * Reads the model that these flags name; undefined if they name none of its kind.
    * @throws ConfigError, LabError
    */
-  findModel?(flags: Flags): Promise<FoundModel | undefined>
-  /** More files for a model that a run leaves under this name. */
-  filesBeside?(name: string, trained: TrainedModel): Record<string, Uint8Array>
-  /** Sentences about the averaged model of a run that has ended. */
-  notesOn?(config: RunConfig, averaged: Float32Array): string[]
-  /** What `lab worker` can bring to its room. */
+  findModel?(flags: Flags): Promise<ImportedModelFile | undefined>
+  /** Returns further files, by name, to write beside the model file with this name. */
+  createModelSideFiles?(name: string, trained: TrainedModel): Record<string, Uint8Array>
+  /** Returns sentences about the averaged model of a run that has ended. */
+  describeAveragedModel?(config: RunConfig, averaged: Float32Array): string[]
+  /** Lets `lab worker` offer the user's data to its room. */
   worker?: {
     addFlags(command: Command): void
     /**
-     * Reads what the flags name, and returns the function that is called every second with the
-     * worker's tab. Null if they name nothing.
+     * Reads the data that the flags name. Returns a function that is called every second with the
+     * worker's tab, or null if the flags name no data.
      */
     open(
       flags: Flags,
-      say: (sentence: string) => void,
+      printLine: (sentence: string) => void,
     ): Promise<((tab: Tab, log: (sentence: string) => void) => Promise<void>) | null>
   }
 }
 
-/** What a run continues. */
-export interface Earlier {
+/** What a run begins from: the run that --resume names, or the model that --from names. */
+export interface RunStart {
   run?: InterruptedRun
   trained?: TrainedModel | null
 }
 
-export interface FoundData {
-  /** the value of the setting `dataset` */
+export interface UserDataFiles {
+  /** The value of the setting `dataset`. */
   dataset: string
-  /** what was guessed, left out or found doubtful so far */
+  /** Notes on what was guessed, left out or found suspicious while the data was read. */
   notes: readonly string[]
-  /** Resolves the flags for a new run, and deals the data. */
-  begin(flags: Flags, options: ResolveOptions): Promise<RunSettings>
-  /** Deals it for a run that continues with these settings. */
-  resume(config: RunConfig): Promise<{ user: DealtData; notes: string[] }>
+  /** Resolves the flags for a new run, and partitions the data. */
+  prepareNewRun(flags: Flags, options: ResolveOptions): Promise<RunSettings>
+  /** Partitions the data for a run that is resumed with these settings. */
+  prepareResumedRun(config: RunConfig): Promise<{ user: PartitionedUserData; notes: string[] }>
 }
 
-export interface DealtData {
-  /** by rank */
-  shards: Examples[]
-  provenance: Provenance
-  /** more files for the run's folder, by name */
-  files?: Record<string, string>
-  /** Returns sentences about the model that the run has left. */
-  findings?(trained: TrainedModel): Promise<string[]> | undefined
-}
-
-export interface FoundModel {
+/** A model that was imported from a file, such as ONNX, and from which a run begins. */
+export interface ImportedModelFile {
   settings: SettingValues
-  /** for the resolver: that the run begins from a file, and from which */
+  /** The settings that record from which file the run begins, for the resolver's option `found`. */
   found: SettingValues
   startOf(config: RunConfig): TrainedModel
   notesFor(config: RunConfig): string[]
 }
 
-/** Resolves with what the first extra finds. */
-export async function firstOf<Found>(
+/** Asks each extra in turn, and returns the first result. */
+export async function findInExtras<Result>(
   { commands }: Extras,
-  find: (extra: CommandExtra) => Promise<Found | null | undefined> | undefined,
+  find: (extra: CommandExtra) => Promise<Result | null | undefined> | undefined,
 ) {
   for (const extra of commands) {
-    const found = await find(extra)
-    if (found) return found
+    const result = await find(extra)
+    if (result) return result
   }
   return undefined
 }

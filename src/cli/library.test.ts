@@ -34,7 +34,7 @@ const rows = (count: number): Data => ({
   labels: Array.from({ length: count }, (_, i) => i % 2),
 })
 
-it('has the names that it promises, and no others', () => {
+it('exports exactly the names that its types declare', () => {
   expect(Object.keys(library).sort()).toEqual(['ConfigError', 'join', 'loadModel', 'simulate'])
 })
 
@@ -123,13 +123,13 @@ describe('simulate', () => {
     )
   })
 
-  it('takes data sets from no lab', async () => {
+  it('refuses the option lab in Node', async () => {
     await expect(simulate({}, { lab: 'http://127.0.0.1/' })).rejects.toThrow(
       'allowed: none outside of a page',
     )
   })
 
-  it('gives the bits of the lab’s own simulation, with progress and all events', async () => {
+  it('is bitwise equal to the lab’s own simulation, and reports progress and all events', async () => {
     const settings = { workers: 3, steps: 6, batchSize: 8, trainImages: 300, testImages: 30 }
     const events: RunEvent[] = []
     for await (const event of simulate({
@@ -155,7 +155,7 @@ describe('simulate', () => {
     })
   })
 
-  it('learns images of which each worker has one class, with layers that its file keeps', async () => {
+  it('trains on images with one class per worker, and stores custom layers in the model’s file', async () => {
     const layers = [{ op: 'conv', out: 4 }, { op: 'relu' }, { op: 'mean-pool' }] as const
     const trained = await simulate(
       { ...quick, model: layers, learningRate: 0.05 },
@@ -236,7 +236,7 @@ describe('in a room', () => {
     await lab.close()
   })
 
-  it('two programs learn each other’s images, one that watches gets the model, and a signal stops the next run for all', async () => {
+  it('two programs train on each other’s images, an observer gets the model, and a signal stops the next run for all', async () => {
     const ada = await enter('colors', { lab: lab.url, name: 'Ada', data: picturesOf('red') })
     const ben = await enter(`${lab.url}#room=colors`, { name: 'Ben', data: picturesOf('blue') })
     const eve = await enter('Colors', { lab: lab.url })

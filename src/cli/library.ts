@@ -1,5 +1,6 @@
 /*
- * The library in Node. Data sets are files of this computer, and WebRTC is loaded only for a room.
+ * The entry point of the library in Node. Data sets are files on this computer, and WebRTC is
+ * loaded only when a room is joined.
  */
 
 import { availableParallelism } from 'node:os'
@@ -7,23 +8,25 @@ import { createLibrary } from '../library/api/library.ts'
 import { ensureBackbone } from './datasets/backbone.ts'
 import { startTrainingThread } from './worker/start-training-thread.ts'
 
-/** Rooms that need the globals of a page. */
-let rooms = 0
-let takeGlobalsBack = () => {}
+/**
+ * The number of joined rooms. While there is one, Node has the browser globals that WebRTC needs.
+ */
+let openRoomCount = 0
+let removePageGlobals = () => {}
 
 export const { simulate, join, loadModel } = createLibrary({
   cores: availableParallelism(),
   lab: null,
   loadBackbone: () => ensureBackbone(),
 
-  startWorker(onEvent, onBroken, datasetsUrl) {
+  startWorker(onEvent, onError, datasetsUrl) {
     const { port1, port2 } = new MessageChannel()
     const workers = [
       { port: port2, folder: null, keepsModel: true, hasOwnFiles: datasetsUrl === '' },
     ]
     // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
     const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) =>
-      onBroken(message),
+      onError(message),
     )
     port1.onmessage = ({ data }) => onEvent(data)
     return {
@@ -35,15 +38,15 @@ export const { simulate, join, loadModel } = createLibrary({
     }
   },
 
-  async openWebRtc(all) {
-    const [{ providePageGlobals }, { usableServers }] = await Promise.all([
+  async openWebRtc(iceServers) {
+    const [{ providePageGlobals }, { filterUsableIceServers }] = await Promise.all([
       import('./worker/page-globals.ts'),
       import('./worker/invitation.ts'),
     ])
-    if (rooms++ === 0) takeGlobalsBack = providePageGlobals()
+    if (openRoomCount++ === 0) removePageGlobals = providePageGlobals()
     return {
-      iceServers: usableServers(all, () => {}).iceServers,
-      close: () => --rooms === 0 && takeGlobalsBack(),
+      iceServers: filterUsableIceServers(iceServers, () => {}).iceServers,
+      close: () => --openRoomCount === 0 && removePageGlobals(),
     }
   },
 })

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
-import { refuseCopiedSigns } from './program.ts'
+import { refuseMangledFlags } from './program.ts'
 import { labScript } from './system/paths.ts'
 
 it.each([
@@ -13,11 +13,13 @@ it.each([
     '--workers\u00a02',
     '--workers: is followed by a space that was copied from a page; type this space again',
   ],
-])('names the sign in %s, copied from Word or a page', (arg, message) => {
-  expect(() => refuseCopiedSigns(['simulate', '--learning-rate', '–5', '-h', arg])).toThrow(message)
+])('names the wrong character in %s, copied from Word or a page', (arg, message) => {
+  expect(() => refuseMangledFlags(['simulate', '--learning-rate', '–5', '-h', arg])).toThrow(
+    message,
+  )
 })
 
-it('ends at once when nobody reads what it says, as after `2>&1 | head -1`', {
+it('exits at once when its output pipe is closed, as after `2>&1 | head -1`', {
   tags: 'long',
 }, async () => {
   const flags =

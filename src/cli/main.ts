@@ -1,34 +1,45 @@
+/*
+ * The entry point of the command line. It runs a command, and turns its errors into messages and
+ * exit codes.
+ */
+
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setWebGpuInstaller } from '../engine/index.ts'
 import { commandExtras } from '../extras/commands.ts'
-import { shortLines } from './help/help-style.ts'
-import { labProgram, refuseCopiedSigns } from './program.ts'
+import { truncateLongLines } from './help/help-style.ts'
+import { createLabProgram, refuseMangledFlags } from './program.ts'
 import { Interrupted } from './system/interrupt.ts'
-import { commandName, isPackage, projectFolder, shellWord, userFolder } from './system/paths.ts'
+import {
+  commandName,
+  isPackage,
+  projectFolder,
+  quoteShellWord,
+  userFolder,
+} from './system/paths.ts'
 import { installWebGpu } from './system/set-up.ts'
-import { widenVectors } from './system/wide-vectors.ts'
+import { enableWideSimd } from './system/wide-vectors.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
-const CLOSED_PIPE = 141
+const SIGPIPE_EXIT_CODE = 141
 
 // A reader such as `| head -1` closes the pipe early, which is no error.
 for (const stream of [process.stdout, process.stderr])
   stream.on('error', (error: NodeJS.ErrnoException) => {
-    // The terminal has hung up, and a run is writing its last checkpoint.
+    // EIO means that the terminal has hung up. A run may still be writing its last checkpoint.
     if (error.code === 'EIO') return
     if (error.code !== 'EPIPE') throw error
-    process.exit(CLOSED_PIPE)
+    process.exit(SIGPIPE_EXIT_CODE)
   })
 
 // Relative paths on the command line are relative to where the user is.
 process.chdir(userFolder)
 
 try {
-  widenVectors()
+  enableWideSimd()
   setWebGpuInstaller(installWebGpu)
-  refuseCopiedSigns(process.argv.slice(2))
-  await labProgram(commandExtras).parseAsync()
+  refuseMangledFlags(process.argv.slice(2))
+  await createLabProgram(commandExtras).parseAsync()
 } catch (error) {
   if (error instanceof Interrupted) {
     process.stderr.write(`${error.message}\n`)
@@ -36,10 +47,10 @@ try {
   } else {
     // Errors with a `kind` tell the user what to do. Any other error is a bug in the lab, and keeps
     // its stack trace.
-    const text =
-      error instanceof Error ? ('kind' in error ? error.message : missingPackageText(error)) : null
+    if (!(error instanceof Error)) throw error
+    const text = 'kind' in error ? error.message : explainMissingPackage(error)
     if (text === null) throw error
-    for (const line of shortLines(text).split('\n'))
+    for (const line of truncateLongLines(text).split('\n'))
       process.stderr.write(`${commandName}: ${line}\n`)
     process.exitCode = 1
   }
@@ -53,7 +64,7 @@ process.stdout.write('', () => process.exit())
  * Says how to install a missing package; null for any other error. Packages are missing after
  * `npm install --omit=optional`, or because few people need them.
  */
-function missingPackageText(error: Error & { code?: string }): string | null {
+function explainMissingPackage(error: Error & { code?: string }): string | null {
   const name =
     error.code === 'ERR_MODULE_NOT_FOUND' &&
     /Cannot find package '([^']+)'/.exec(error.message)?.[1]
@@ -64,9 +75,9 @@ function missingPackageText(error: Error & { code?: string }): string | null {
   const version = { ...devDependencies, ...optionalDependencies }[name]?.replace('^', '@') ?? ''
   // The package must be installed where the lab is. Only a global installation has no package.json
   // there.
-  const owner = path.resolve(projectFolder, '../..')
-  const where = existsSync(path.join(owner, 'package.json'))
-    ? `--prefix ${shellWord(owner)}`
+  const installingProject = path.resolve(projectFolder, '../..')
+  const locationFlag = existsSync(path.join(installingProject, 'package.json'))
+    ? `--prefix ${quoteShellWord(installingProject)}`
     : '--global'
-  return `this needs the package ${name}, which is not installed. To add it: npm install ${where} ${name}${version}`
+  return `this needs the package ${name}, which is not installed. To add it: npm install ${locationFlag} ${name}${version}`
 }

@@ -10,8 +10,12 @@ import { type Argument, Command, type Option } from 'commander'
 import { slug } from 'github-slugger'
 import type { Extras } from '../../../src/cli/extras.ts'
 import { addConfigFlags } from '../../../src/cli/flags/config-flags.ts'
-import { commandsBelow, examplesOf, namesOf } from '../../../src/cli/help/examples.ts'
-import { labProgram } from '../../../src/cli/program.ts'
+import {
+  getCommandPath,
+  listCommandExamples,
+  listSubcommands,
+} from '../../../src/cli/help/examples.ts'
+import { createLabProgram } from '../../../src/cli/program.ts'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
 import { algorithms, modelNames, settingGroupNames } from '../../../src/engine/index.ts'
 import { aliases } from '../../../src/engine/settings/versions/aliases.ts'
@@ -51,7 +55,7 @@ export const referencePages = (extras: Extras): Record<string, string> => ({
 })
 
 function commandsPage(extras: Extras): string {
-  const commands = commandsBelow(labProgram(extras))
+  const commands = listSubcommands(createLabProgram(extras))
   return `# Commands
 
 ${GENERATED}
@@ -71,7 +75,7 @@ ${commands.map((one, i) => commandSection(one, commands.slice(0, i), extras)).jo
 }
 
 const linkTo = (command: Command) =>
-  `[\`${namesOf(command)}\`](#${slug(`lab ${namesOf(command)}`)})`
+  `[\`${getCommandPath(command)}\`](#${slug(`lab ${getCommandPath(command)}`)})`
 
 const hasSettings = ({ options }: Command) =>
   runOptions.every(({ flags }) => options.some((one) => !one.hidden && one.flags === flags))
@@ -79,12 +83,12 @@ const hasSettings = ({ options }: Command) =>
 const flagsOf = (command: Command) =>
   command.options
     .filter((one) => !one.hidden && !(hasSettings(command) && isOfRun(one)))
-    .map((one) => rowOf(one, localDefaults[`${namesOf(command)} ${one.long}`]))
+    .map((one) => rowOf(one, localDefaults[`${getCommandPath(command)} ${one.long}`]))
 
 /** Those of its subcommands stand in their own sections. */
 function ownExamplesOf(command: Command, extras: Extras) {
-  const ofSubcommands = command.commands.flatMap((one) => examplesOf(one, extras))
-  return examplesOf(command, extras).filter((example) => !ofSubcommands.includes(example))
+  const ofSubcommands = command.commands.flatMap((one) => listCommandExamples(one, extras))
+  return listCommandExamples(command, extras).filter((example) => !ofSubcommands.includes(example))
 }
 
 /** From this many on, flags that an earlier command explains are only named. */
@@ -109,7 +113,7 @@ function commandSection(command: Command, earlier: readonly Command[], extras: E
     ([line, effect]) => `# ${effect}\n${LAB} ${line}`,
   )
   return [
-    `## \`lab ${namesOf(command)}\``,
+    `## \`lab ${getCommandPath(command)}\``,
     `${cell(command.description())}.${hasSettings(command) ? ' It also takes [all settings of a run](settings.md).' : ''}`,
     ...(examples.length > 0 ? [`\`\`\`sh\n${examples.join('\n')}\n\`\`\``] : []),
     ...(rows.length > 0 ? [table(['argument or flag', 'meaning', 'default'], rows)] : []),

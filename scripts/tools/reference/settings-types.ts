@@ -1,6 +1,6 @@
 /* Writes the library's types of all settings from their schema. */
 
-import { helpOf } from '../../../src/cli/flags/flag-help.ts'
+import { formatFlagHelp } from '../../../src/cli/flags/flag-help.ts'
 import { findStandardName, privacySwitches, toStandardValue } from '../../../src/engine/index.ts'
 import {
   type FieldSpec,
@@ -16,7 +16,7 @@ export function settingsTypes(): string {
   )
   const members = fields.flatMap((field) => {
     const [stored, standard] = [getStoredFieldName(field), findStandardName(field.path)]
-    const current = member(standard ?? stored, typeOf(field), helpOf(field))
+    const current = member(standard ?? stored, typeOf(field), formatFlagHelp(field))
     return standard
       ? [current, member(stored, typeOf(field), `The older name of \`${standard}\``)]
       : [current]

@@ -10,7 +10,7 @@ import {
   openBackend,
 } from '../../engine/index.ts'
 import { projectFolder } from '../system/paths.ts'
-import { computedBytes, measuredBytes, setting } from './bytes.ts'
+import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
 
 const methods: readonly AlgorithmDefinition[] = algorithms
 const docs = (name: string) => readFile(path.join(projectFolder, 'docs', name), 'utf8')
@@ -19,10 +19,10 @@ it.each(methods)(
   '$id sends what its formula says; sparse positions cost less than 4 bytes each',
   async (definition) => {
     const backend = await openBackend(await chooseBackend('simd'))
-    const small = { ...setting, dimension: 27_247, kept: 272 }
+    const small = { ...referenceSetup, dimension: 27_247, kept: 272 }
     const [measured, bytes] = [
-      await measuredBytes(definition, backend, small),
-      computedBytes(definition.bytesPerStep, small),
+      await measureBytesPerStep(definition, backend, small),
+      evaluateBytesFormula(definition.bytesPerStep, small),
     ]
     if (definition.compressors === 0) expect(measured).toBe(bytes)
     else {
@@ -32,15 +32,15 @@ it.each(methods)(
     }
     if (definition.samplesWorkers)
       expect(definition.clientsSendMore ?? false, 'clientsSendMore').toBe(
-        measured > computedBytes('4D (N-1) / K', small),
+        measured > evaluateBytesFormula('4D (N-1) / K', small),
       )
   },
 )
 
-it('formulas are read as they are written', () => {
-  const { workers: N, kept: k, localSteps: K } = setting
-  expect(computedBytes('8k (N-1) (1 + 1/H)')).toBe(8 * k * (N - 1) * (1 + 1 / K))
-  expect(() => computedBytes('8q')).toThrow('got q')
+it('evaluates byte formulas with implicit multiplication and the usual precedence', () => {
+  const { workers: N, topK: k, localSteps: K } = referenceSetup
+  expect(evaluateBytesFormula('8k (N-1) (1 + 1/H)')).toBe(8 * k * (N - 1) * (1 + 1 / K))
+  expect(() => evaluateBytesFormula('8q')).toThrow('got q')
 })
 
 it('docs/reference/algorithms.md has a section for each algorithm, with what it sends', async () => {
@@ -63,7 +63,7 @@ const lists: [page: string, what: string, belongs: (method: AlgorithmDefinition)
 ]
 
 it.each(lists)(
-  'docs/%s has a sentence that names all methods that %s',
+  'docs/%s has a sentence that names all algorithms that %s',
   async (page, _, belongs) => {
     const sentences = (await docs(page))
       .split(/\.\s|\n/)

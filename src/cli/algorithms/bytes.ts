@@ -1,3 +1,8 @@
+/*
+ * Finds how many bytes an algorithm sends per worker and step, for the manual: once from the
+ * formula in its definition, and once by running it.
+ */
+
 import { runQuadratic } from '../../cluster/index.ts'
 import {
   type AlgorithmDefinition,
@@ -10,25 +15,25 @@ import {
 } from '../../engine/index.ts'
 
 /**
- * Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, k/d = 0.01, and
- * 4 local steps if an algorithm has them.
+ * Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, top-k with 1 %
+ * of the entries, and 4 local steps if an algorithm has them.
  */
-export const setting = {
+export const referenceSetup = {
   workers: 8,
   degree: 2,
   dimension: buildModel('resnet20-gn', shapes10.manifest).size,
   localSteps: 4,
-  kept: 2_725,
+  topK: 2_725,
 }
 
-/** The letters of `bytesPerStep`. */
-const lettersOf = ({
+/** Returns the values of the variables that an algorithm's formula `bytesPerStep` may use. */
+const getFormulaVariables = ({
   dimension,
-  kept,
+  topK: kept,
   workers,
   degree,
   localSteps,
-}: typeof setting): Readonly<Record<string, number>> => ({
+}: typeof referenceSetup): Readonly<Record<string, number>> => ({
   D: dimension,
   k: kept,
   N: workers,
@@ -37,71 +42,84 @@ const lettersOf = ({
   H: localSteps,
 })
 
-/** Computes the value of a formula such as `8k (N-1) / K`. Factors side by side are multiplied. */
-export function computedBytes(formula: string, at = setting): number {
-  const letters = lettersOf(at)
+/**
+ * Evaluates a formula such as `8k (N-1) / K` by recursive descent. Adjacent factors are multiplied.
+ */
+export function evaluateBytesFormula(formula: string, setup = referenceSetup): number {
+  const variables = getFormulaVariables(setup)
   const tokens: string[] = formula.match(/\d+|[a-zA-Z]+|[-+/()]/g) ?? []
-  const sum = (): number => {
-    let total = product()
+  const parseSum = (): number => {
+    let total = parseProduct()
     while (tokens[0] === '+' || tokens[0] === '-')
-      total += tokens.shift() === '+' ? product() : -product()
+      total += tokens.shift() === '+' ? parseProduct() : -parseProduct()
     return total
   }
-  const product = (): number => {
-    let total = factor()
+  const parseProduct = (): number => {
+    let total = parseFactor()
     while (tokens.length > 0 && !/^[-+)]$/.test(tokens[0])) {
-      if (tokens[0] !== '/') total *= factor()
-      else if (tokens.shift()) total /= factor()
+      if (tokens[0] === '/') {
+        tokens.shift()
+        total /= parseFactor()
+      } else total *= parseFactor()
     }
     return total
   }
-  const factor = (): number => {
+  const parseFactor = (): number => {
     const token = tokens.shift() ?? ''
     if (token !== '(') {
-      const value = letters[token] ?? Number(token)
+      const value = variables[token] ?? Number(token)
       if (Number.isNaN(value))
         throw new RangeError(
-          `${formula}: got ${token}; expected a number or one of ${Object.keys(letters).join(', ')}`,
+          `${formula}: got ${token}; expected a number or one of ${Object.keys(variables).join(', ')}`,
         )
       return value
     }
-    const inner = sum()
+    const inner = parseSum()
     tokens.shift()
     return inner
   }
-  return sum()
+  return parseSum()
 }
 
-/** Payload bytes per worker and step that the real codec sends, measured over one round. */
-export async function measuredBytes(
+/**
+ * Measures the payload bytes per worker and step, by running one round on a quadratic problem with
+ * the real codec.
+ */
+export async function measureBytesPerStep(
   definition: AlgorithmDefinition,
   backend: Backend,
-  at = setting,
+  setup = referenceSetup,
 ): Promise<number> {
-  const workers = Math.min(at.workers, definition.maxWorkers ?? at.workers)
-  const { dimension: D, localSteps: K, kept: k } = at
-  const own = definition.hyperparameters.shape
+  const workers = Math.min(setup.workers, definition.maxWorkers ?? setup.workers)
+  const { dimension: D, localSteps: K, topK: k } = setup
+  const hyperparameterSchemas = definition.hyperparameters.shape
   const hyperparameters = definition.hyperparameters.parse({
-    ...('localSteps' in own && { localSteps: K }),
-    ...('resetInterval' in own && { resetInterval: K }),
+    ...('localSteps' in hyperparameterSchemas && { localSteps: K }),
+    ...('resetInterval' in hyperparameterSchemas && { resetInterval: K }),
   })
-  const place = { size: D, seed: 1, worker: 0 }
-  const compressor = createCompressor(compressorSchema.parse({ id: 'top-k', ratio: k / D }), place)
-  // Pseudorandom values, different on every worker, so that top-k chooses positions as in real
-  // vectors. Their compressed size depends on that.
-  const wave = (i: number, d: number) => {
-    const large = Math.sin(d * 12.9898 + i * 78.233) * 43758.5453
-    return large - Math.floor(large)
+  const compressorContext = { size: D, seed: 1, worker: 0 }
+  const compressor = createCompressor(
+    compressorSchema.parse({ id: 'top-k', ratio: k / D }),
+    compressorContext,
+  )
+  // Returns a pseudorandom value for worker i and coordinate d, so that top-k chooses positions as
+  // in real vectors. Their compressed size depends on that.
+  const pseudorandom = (i: number, d: number) => {
+    const scaledSine = Math.sin(d * 12.9898 + i * 78.233) * 43758.5453
+    return scaledSine - Math.floor(scaledSine)
   }
-  const rows = (value: (i: number, d: number) => number) =>
+  const fillMatrix = (value: (i: number, d: number) => number) =>
     Array.from({ length: workers }, (_, i) => Array.from({ length: D }, (_, d) => value(i, d)))
-  let sent = 0
+  let sentBytes = 0
   await runQuadratic(
     {
       workers,
       dimension: D,
       steps: K,
-      problem: { curvature: rows(() => 1), minimizer: rows((i, d) => wave(i, d) - 0.5) },
+      problem: {
+        curvature: fillMatrix(() => 1),
+        minimizer: fillMatrix((i, d) => pseudorandom(i, d) - 0.5),
+      },
       definition,
       hyperparameters,
       compressor,
@@ -117,9 +135,9 @@ export async function measuredBytes(
       initial: new Array<number>(D).fill(0),
     },
     backend,
-    async (_, all) => {
-      sent = all.reduce((sum, worker) => sum + worker.sentPayloadBytes(), 0)
+    async (_, workerStates) => {
+      sentBytes = workerStates.reduce((sum, worker) => sum + worker.sentPayloadBytes(), 0)
     },
   )
-  return sent / workers / K
+  return sentBytes / workers / K
 }

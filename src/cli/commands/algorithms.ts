@@ -9,16 +9,19 @@ import {
   LabError,
   openBackend,
 } from '../../engine/index.ts'
-import { algorithmsPage } from '../algorithms/page.ts'
-import { hyperparameterHelp } from '../flags/flag-help.ts'
-import { parseOneOf } from '../flags/flag-values.ts'
+import { renderAlgorithmsPage } from '../algorithms/page.ts'
+import { listHyperparameterHelp } from '../flags/flag-help.ts'
+import { createNameParser } from '../flags/flag-values.ts'
 import { projectFolder } from '../system/paths.ts'
-import { usualPlace } from '../system/user-paths.ts'
+import { resolveDefaultPath } from '../system/user-paths.ts'
 
-/** The project's own reference cases, for graphs that change from round to round. */
-const OWN_CASES = 'src/cluster/reference/cases'
+/**
+ * Reference cases are trajectories of a second implementation. These are for time-varying
+ * topologies.
+ */
+const BUNDLED_CASES_FOLDER = 'src/cluster/reference/cases'
 
-const ids = algorithms.map(({ id }) => id)
+const algorithmIds = algorithms.map(({ id }) => id)
 
 interface AlgorithmsFlags {
   markdown?: boolean
@@ -26,49 +29,53 @@ interface AlgorithmsFlags {
 }
 
 /** `lab algorithms [ID]`: lists all algorithms, or describes one. */
-export function algorithmsCommand(): Command {
+export function createAlgorithmsCommand(): Command {
   return new Command('algorithms')
     .description(
       'List all algorithms, what each is good for and what it sends, or show one of them with its hyperparameters',
     )
-    .addArgument(new Argument('[id]', 'one of them').choices(ids).argParser(parseOneOf(ids)))
+    .addArgument(
+      new Argument('[id]', 'one of them')
+        .choices(algorithmIds)
+        .argParser(createNameParser(algorithmIds)),
+    )
     .option('--markdown', 'print docs/reference/algorithms.md, with bytes measured')
     .option(
       '--cases <folder>',
       'more reference cases to mention',
-      usualPlace('../shared/reference/cases'),
+      resolveDefaultPath('../shared/reference/cases'),
     )
     .action(async (id: string | undefined, { markdown, cases }: AlgorithmsFlags) => {
       if (markdown) {
-        const withCases = new Set([
-          ...(await idsWithCases(cases)),
-          ...(await idsWithCases(path.join(projectFolder, OWN_CASES))),
+        const idsWithCases = new Set([
+          ...(await readCaseAlgorithmIds(cases)),
+          ...(await readCaseAlgorithmIds(path.join(projectFolder, BUNDLED_CASES_FOLDER))),
         ])
         const backend = await openBackend(await chooseBackend('simd'))
-        process.stdout.write(await algorithmsPage(backend, withCases))
+        process.stdout.write(await renderAlgorithmsPage(backend, idsWithCases))
         return
       }
-      const one = id === undefined ? undefined : findAlgorithm(id)
-      process.stdout.write(one ? describe(one) : listing())
+      const algorithm = id === undefined ? undefined : findAlgorithm(id)
+      process.stdout.write(algorithm ? describeAlgorithm(algorithm) : formatAlgorithmList())
     })
 }
 
-function listing(): string {
-  const width = Math.max(...ids.map((id) => id.length))
-  const below = ' '.repeat(width + 2)
+function formatAlgorithmList(): string {
+  const width = Math.max(...algorithmIds.map((id) => id.length))
+  const indent = ' '.repeat(width + 2)
   return algorithms
     .map(({ id, title, source, goodFor, whatIsSent }) =>
       [
         `${id.padEnd(width)}  ${title} (${source})`,
-        `${below}${goodFor}.`,
-        `${below}Sent: ${whatIsSent}`,
+        `${indent}${goodFor}.`,
+        `${indent}Sent: ${whatIsSent}`,
         '',
       ].join('\n'),
     )
     .join('')
 }
 
-function describe({
+function describeAlgorithm({
   id,
   title,
   source,
@@ -80,7 +87,7 @@ function describe({
   onStaleVectors,
   maxWorkers,
 }: AlgorithmDefinition): string {
-  const flags = hyperparameterHelp(id)
+  const flags = listHyperparameterHelp(id)
   const width = Math.max(...flags.map(([usage]) => usage.length))
   return [
     `${title} (${source})`,
@@ -101,9 +108,10 @@ function describe({
 }
 
 /**
- * Returns the id of the algorithm of each reference case in a folder. @throws LabError `reference`
+ * Returns the id of the algorithm of each reference case in a folder.
+ * @throws LabError `reference`
  */
-async function idsWithCases(folder: string): Promise<string[]> {
+async function readCaseAlgorithmIds(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((error: unknown) => {
     throw new LabError(
       'reference',

@@ -1,26 +1,30 @@
 import { Argument, Command } from 'commander'
-import { completionScript, type Shell, shells } from '../completion/index.ts'
-import { parseOneOf } from '../flags/flag-values.ts'
+import { buildCompletionScript, completionShells, type Shell } from '../completion/index.ts'
+import { createNameParser } from '../flags/flag-values.ts'
 import { labScript } from '../system/paths.ts'
 
 /** `lab completion SHELL`: prints a script for the shell to source. */
-export function completionCommand(): Command {
+export function createCompletionCommand(): Command {
   return new Command('completion')
     .description(
       'Print a script that adds the command `lab` to your shell, with completion of commands, options and values',
     )
-    .addArgument(new Argument('<shell>', 'which').choices(shells).argParser(parseOneOf(shells)))
-    .addHelpText('after', installation())
+    .addArgument(
+      new Argument('<shell>', 'which')
+        .choices(completionShells)
+        .argParser(createNameParser(completionShells)),
+    )
+    .addHelpText('after', describeInstallation())
     .action((shell: Shell, _, { parent }: Command) => {
-      if (parent) process.stdout.write(completionScript(shell, parent, labScript))
+      if (parent) process.stdout.write(buildCompletionScript(shell, parent, labScript))
     })
 }
 
 /**
- * Says how to install the script. It lists today's commands and flags, so a saved copy must be
- * written again after an update.
+ * Returns the help on installing the script. The script lists the current commands and flags, so a
+ * saved copy must be written again after an update.
  */
-function installation(): string {
+function describeInstallation(): string {
   const script = `node '${labScript}' completion`
   return `
 It takes effect where it is sourced. To have it in every new shell, add a line:

@@ -1,3 +1,8 @@
+/*
+ * `lab run` trains in real tabs of headless Chromium, one for each worker, or with
+ * --headless-workers in workers that use WebRTC without a browser.
+ */
+
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
 import {
@@ -13,24 +18,23 @@ import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
 import {
   addRunFlags,
-  carryOut,
-  plannedRun,
-  printResult,
+  executeRun,
+  planRun,
+  printRunResult,
   type RunFlags,
 } from '../runs/planned-run.ts'
-import { limitLine } from '../runs/run-progress.ts'
+import { formatBottleneckLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../system/chromium.ts'
-import { makeReady } from '../system/set-up.ts'
+import { ensurePrerequisites } from '../system/set-up.ts'
 
-interface TabFlags extends RunFlags {
+interface RunCommandFlags extends RunFlags {
   headlessWorkers?: boolean
   headed?: boolean
   softwareGpu?: boolean
 }
 
-/** `lab run`: trains in real tabs of headless Chromium. */
-export function runCommand(extras: Extras): Command {
+export function createRunCommand(extras: Extras): Command {
   const command = addRunFlags(new Command('run'), extras)
     .description(
       'Train in real browser tabs: headless Chromium, one tab per worker, connected over WebRTC',
@@ -45,47 +49,49 @@ export function runCommand(extras: Extras): Command {
       ),
     )
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
-  return addConfigFlags(command).action(async (flags: TabFlags) => {
-    const run = await plannedRun(extras, flags, command, false)
-    const { config, user } = run
-    const cost =
+  return addConfigFlags(command).action(async (flags: RunCommandFlags) => {
+    const run = await planRun(extras, flags, command, false)
+    const { config, user: userData } = run
+    const bandwidthWarning =
       !flags.headlessWorkers &&
       !run.resumed &&
       wouldBenefitFromCompression(config) &&
       describeTrafficCost(config, await estimateWebRtcSecondsPerStep(config))
-    if (cost) console.error(`${cost} --value-bits 2 saves most of it.`)
+    if (bandwidthWarning) console.error(`${bandwidthWarning} --value-bits 2 saves most of it.`)
     if (run.resumed?.saved.links)
       console.error(
         'The run had simulated links. From here on, it has the real ones of this machine.',
       )
     if (flags.dryRun) return printDryRun(run, flags.json)
     if (flags.headed) checkDisplay('--headed')
-    let paces = new PaceMeter()
-    const ended = await carryOut(extras, run, async (toTrain) => {
+    let paceMeter = new PaceMeter()
+    const outcome = await executeRun(extras, run, async (runToTrain) => {
       const {
         progress,
         recorder: { signal },
-      } = toTrain
-      paces = progress.paces
-      if (!flags.headlessWorkers) await makeReady({ chromium: true, build: true })
-      if (!user && config.dataset !== 'shapes10')
+      } = runToTrain
+      paceMeter = progress.paceMeter
+      if (!flags.headlessWorkers) await ensurePrerequisites({ chromium: true, build: true })
+      if (!userData && config.dataset !== 'shapes10')
         await ensureDataset(config.dataset, {
           signal,
-          onProgress: ({ stage, fraction, detail }) => progress.prepare(stage, fraction, detail),
+          onProgress: ({ stage, fraction, detail }) =>
+            progress.showPreparation(stage, fraction, detail),
         })
       if (usesBackbone(config)) await loadBackbone(signal)
       // Playwright and WebRTC are slow to load, and other commands do not need them.
       return flags.headlessWorkers
-        ? (await import('../worker/run-headless.ts')).runHeadless(toTrain)
-        : (await import('../tabs/run-in-tabs.ts')).runInTabs(toTrain, flags)
+        ? (await import('../worker/run-headless.ts')).runHeadless(runToTrain)
+        : (await import('../tabs/run-in-tabs.ts')).runInTabs(runToTrain, flags)
     })
-    // The advice may be to use direct links, which workers without a browser do not have.
-    await printResult(ended, flags, async () =>
+    // The advice on the bottleneck may be to use direct links, which workers without a browser
+    // lack.
+    await printRunResult(outcome, flags, async () =>
       flags.headlessWorkers
         ? ''
-        : limitLine({
+        : formatBottleneckLine({
             config,
-            workers: paces.listWorkerPaces(),
+            workers: paceMeter.listWorkerPaces(),
             oneBrowser: { cores: availableParallelism() },
           }),
     )

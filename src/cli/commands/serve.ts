@@ -92,22 +92,24 @@ async function serve(options: ServeOptions): Promise<void> {
   // These modules are slow to load, and other commands do not need them.
   const {
     formatLanAnnouncement: announcement,
-    listLanAddresses: lanAddresses,
-    prepareLan: openLan,
-    listOwnHostNames: ownNames,
+    listLanAddresses,
+    prepareLan,
+    listOwnHostNames,
   } = await import('../lan/index.ts')
-  const { loadOrCreateRoomSecret: keptRoomSecret, startServer } = await import(
-    '../server/server.ts'
-  )
-  const network = servesLan ? await openLan(host, undefined, undefined, address) : null
+  const { loadOrCreateRoomSecret, startServer } = await import('../server/server.ts')
+  const network = servesLan ? await prepareLan(host, undefined, undefined, address) : null
   const relay = network && usesRelay ? await openRelay(network.addresses, relayPort) : undefined
   const server = await startServer({
     ...ports,
     ice,
-    roomSecret: await keptRoomSecret(),
+    roomSecret: await loadOrCreateRoomSecret(),
     relay,
     offersBackbone: options.photoNetwork,
-    allow: [...allow, ...(network || host ? ownNames() : []), ...(address ? [address] : [])],
+    allow: [
+      ...allow,
+      ...(network || host ? listOwnHostNames() : []),
+      ...(address ? [address] : []),
+    ],
     ...(network
       ? {
           host: network.host,
@@ -142,7 +144,7 @@ async function serve(options: ServeOptions): Promise<void> {
     process.stdout.write(
       `  The usual port ${DEFAULT_PORT} is taken. Browsers store runs, models and checkpoints for each port, so those from ${DEFAULT_PORT} are not shown here. They return when that port is free.\n`,
     )
-  const plainHttpAddresses = !network && isAllInterfaces(host) ? lanAddresses() : []
+  const plainHttpAddresses = !network && isAllInterfaces(host) ? listLanAddresses() : []
   for (const address of plainHttpAddresses)
     process.stdout.write(
       `  other devices: ${server.getUrlForHost(address)} (without https they train without WebGPU; --lan serves https)\n`,
@@ -167,10 +169,11 @@ async function openRelay(addresses: readonly string[], port: number | undefined)
 }
 
 /** Gets CIFAR-10 in the background, because the start page offers a run on it. */
-async function prepareCifar({ datasetManager: board }: LabServer): Promise<void> {
+async function prepareCifar({ datasetManager }: LabServer): Promise<void> {
   const line = createProgressLine(cifarFormats.cifar10.title)
-  const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) =>
-    line.update(stage, fraction, detail),
+  const { state, message } = await datasetManager.prepare(
+    'cifar10',
+    ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
   )
   if (state === 'ready') line.finish(`ready. ${message}`)
   else

@@ -1,3 +1,8 @@
+/*
+ * `lab simulate` trains all workers of a run in this process, on all cores. It can also estimate
+ * the run's duration on a network with limited bandwidth.
+ */
+
 import { randomUUID } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Command } from 'commander'
@@ -13,22 +18,22 @@ import type { LinkModel } from '../../p2p/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
-import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
-import type { InterruptedRun } from '../runs/interrupted-run.ts'
+import { createNumberParser, createPositiveIntegerParser } from '../flags/flag-values.ts'
 import {
   addRunFlags,
-  carryOut,
-  plannedRun,
-  printResult,
+  executeRun,
+  planRun,
+  printRunResult,
   type RunFlags,
   type RunToTrain,
 } from '../runs/planned-run.ts'
-import { limitLine } from '../runs/run-progress.ts'
+import { formatBottleneckLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
-import { machineMemory } from '../system/memory.ts'
-import { inNode } from '../system/tunings.ts'
-import { dataHere } from '../threads/data-place.ts'
-import { startThread } from '../threads/start-thread.ts'
+import type { InterruptedRun } from '../runs/types.ts'
+import { getMachineMemory } from '../system/memory.ts'
+import { nodeBackendOptions } from '../system/tunings.ts'
+import { createLocalDataAccess } from '../threads/local-data-access.ts'
+import { startSimulationThread } from '../threads/start-thread.ts'
 
 interface SimulateFlags extends RunFlags {
   threads?: number
@@ -37,8 +42,7 @@ interface SimulateFlags extends RunFlags {
   lossRate?: number
 }
 
-/** `lab simulate`: trains all workers in this process, on all cores. */
-export function simulateCommand(extras: Extras): Command {
+export function createSimulateCommand(extras: Extras): Command {
   const command = addRunFlags(new Command('simulate'), extras)
     .description(
       'Train simulated workers without a browser; gives bitwise the same results as real tabs',
@@ -46,27 +50,27 @@ export function simulateCommand(extras: Extras): Command {
     .option(
       '--threads <number>',
       'threads to spread the workers over, at most one for each; a single worker can use them all; default: one for each core. With wgsl always 1, for there is one GPU. The numbers are the same',
-      parseWholeFrom1('--threads'),
+      createPositiveIntegerParser('--threads'),
     )
     .option(
       '--bandwidth-mbits <number>',
       'simulated upload and download speed of every worker, in Mbit/s',
-      parseNumber('--bandwidth-mbits', { min: 0.001 }),
+      createNumberParser('--bandwidth-mbits', { min: 0.001 }),
     )
     .option(
       '--latency-ms <number>',
       'simulated latency of every link',
-      parseNumber('--latency-ms', { min: 0 }),
+      createNumberParser('--latency-ms', { min: 0 }),
     )
     .option(
       '--loss-rate <number>',
       'simulated chance of a message to be lost and sent again, which takes time; --drop-rate loses messages for good',
-      parseNumber('--loss-rate', { min: 0, max: 0.99 }),
+      createNumberParser('--loss-rate', { min: 0, max: 0.99 }),
     )
   return addConfigFlags(command).action(async (flags: SimulateFlags) => {
-    const run = await plannedRun(extras, flags, command, true)
-    // Clients are played by a worker for each thread, unless a flag or a file says how many workers
-    // there are.
+    const run = await planRun(extras, flags, command, true)
+    // With client sampling, each thread gets one worker to simulate clients, unless a flag or a
+    // file sets the number of workers.
     if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
       run.config.workers = Math.min(
         getMaxWorkersForClients(run.config),
@@ -74,39 +78,42 @@ export function simulateCommand(extras: Extras): Command {
       )
       run.origins.workers = 'implied'
     }
-    const links = run.resumed ? savedLinks(run.resumed, flags) : linksOf(flags)
+    const links = run.resumed ? getResumedLinkModel(run.resumed, flags) : toLinkModel(flags)
     if (flags.dryRun) return printDryRun(run, flags.json)
-    const ended = await carryOut(extras, { ...run, links }, (toTrain) =>
-      simulateHere(toTrain, { ...flags, links }),
+    const outcome = await executeRun(extras, { ...run, links }, (runToTrain) =>
+      simulateInProcess(runToTrain, { ...flags, links }),
     )
-    await printResult(ended, flags, () => timeLines(ended.summary, links))
+    await printRunResult(outcome, flags, () => describeSimulatedTime(outcome.summary, links))
   })
 }
 
-/** A resumed run keeps its network. @throws ConfigError if a flag says otherwise */
-function savedLinks(
+/**
+ * Returns the simulated network of a resumed run.
+ * @throws ConfigError if a flag asks for another one
+ */
+function getResumedLinkModel(
   { saved: { links } }: InterruptedRun,
   flags: SimulateFlags,
 ): LinkModel | undefined {
   const { bitsPerSecond, latencyMs, lossRate } = links ?? {}
-  const network = [
+  const networkFlags = [
     ['--bandwidth-mbits', flags.bandwidthMbits, bitsPerSecond && bitsPerSecond / 1e6],
     ['--latency-ms', flags.latencyMs, latencyMs],
     ['--loss-rate', flags.lossRate, lossRate],
   ] as const
-  for (const [field, value, saved] of network)
-    if (value !== undefined && value !== saved)
+  for (const [field, value, savedValue] of networkFlags)
+    if (value !== undefined && value !== savedValue)
       throw new ConfigError([
         {
           field,
-          message: `got ${value}, but a run that is resumed keeps its settings; this one has ${saved ?? 'none'}`,
+          message: `got ${value}, but a run that is resumed keeps its settings; this one has ${savedValue ?? 'none'}`,
         },
       ])
   return links
 }
 
 /** Trains all workers in this process. */
-export async function simulateHere(
+export async function simulateInProcess(
   { extras, config, shards, saved, progress, recorder }: RunToTrain,
   { links, ...flags }: { threads?: number; links?: LinkModel },
 ): Promise<SimulationResult> {
@@ -115,53 +122,61 @@ export async function simulateHere(
     ensureDataset(name, {
       signal,
       onProgress: ({ stage, fraction, detail }) =>
-        progress.prepare(`${stage} of ${name}`, fraction, detail),
+        progress.showPreparation(`${stage} of ${name}`, fraction, detail),
     })
-  const { choice, memoryNote, simulate } = await placeSimulation(
+  const {
+    choice: backendChoice,
+    memoryNote,
+    simulate,
+  } = await placeSimulation(
     {
       config,
       links,
-      onProgress: (stage, fraction) => progress.prepare(`the GPU: ${stage}`, fraction),
+      onProgress: (stage, fraction) => progress.showPreparation(`the GPU: ${stage}`, fraction),
     },
     {
-      backends: new BackendSelector(inNode),
+      backends: new BackendSelector(nodeBackendOptions),
       maxThreads: flags.threads ?? availableParallelism(),
-      memory: machineMemory(),
-      startThread,
+      memory: getMachineMemory(),
+      startThread: startSimulationThread,
       prepareDataset: openDataset,
-      localDataAccess: dataHere({
+      localDataAccess: createLocalDataAccess({
         openDataset,
         sources: extras.data,
         threads: flags.threads,
         signal,
-        tell: (line) => progress.tell(line),
+        tell: (line) => progress.print(line),
       }),
     },
   )
-  progress.tell(memoryNote ?? `backend: ${choice.reason}`)
-  if (isOnGpu(choice.name) && (flags.threads ?? 1) > 1)
+  progress.print(memoryNote ?? `backend: ${backendChoice.reason}`)
+  if (isOnGpu(backendChoice.name) && (flags.threads ?? 1) > 1)
     process.stderr.write(
-      `--threads: got ${flags.threads}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`,
+      `--threads: got ${flags.threads}, but ${backendChoice.name} computes on the one GPU: all workers stay in one thread\n`,
     )
   return simulate({
     ...recorder,
     run: randomUUID(),
     brought: shards,
     saved,
-    onProgress: (_, fraction) => progress.prepare('workers', fraction),
+    onProgress: (_, fraction) => progress.showPreparation('workers', fraction),
   })
 }
 
-/** The network to simulate; undefined when no flag asks for one. */
-function linksOf({ bandwidthMbits, latencyMs, lossRate }: SimulateFlags): LinkModel | undefined {
+/** Returns the network to simulate, or undefined if no flag asks for one. */
+function toLinkModel({
+  bandwidthMbits,
+  latencyMs,
+  lossRate,
+}: SimulateFlags): LinkModel | undefined {
   if (bandwidthMbits === undefined && latencyMs === undefined && lossRate === undefined)
     return undefined
   const bitsPerSecond = bandwidthMbits === undefined ? undefined : bandwidthMbits * 1e6
   return { bitsPerSecond, downBitsPerSecond: bitsPerSecond, latencyMs, lossRate }
 }
 
-/** How long the run would take on the simulated network, and what limits it. */
-async function timeLines(
+/** Says how long the run would take on the simulated network, and what its bottleneck is. */
+async function describeSimulatedTime(
   { config, steps, simulatedTime }: SimulationResult['summary'],
   links: LinkModel | undefined,
 ): Promise<string> {
@@ -177,5 +192,5 @@ async function timeLines(
     waitedFor: [],
   }))
   return `on the simulated network: ${totalSeconds.toFixed(1)} s, of these ${computingSeconds.toFixed(1)} s computing (as measured here) and ${communicatingSeconds.toFixed(1)} s communicating
-${steps > 0 ? await limitLine({ config, workers, links }) : ''}`
+${steps > 0 ? await formatBottleneckLine({ config, workers, links }) : ''}`
 }

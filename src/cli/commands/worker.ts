@@ -1,11 +1,16 @@
+/*
+ * `lab worker` joins a room, which is a group of browser tabs that train together, and trains there
+ * without a browser until it is stopped.
+ */
+
 import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
 import { logIgnored } from '../../engine/index.ts'
 import { renewIceServers } from '../../p2p/index.ts'
-import { type Extras, firstOf } from '../extras.ts'
-import { parseWholeFrom1 } from '../flags/flag-values.ts'
-import { interruptSignal } from '../system/interrupt.ts'
+import { type Extras, findInExtras } from '../extras.ts'
+import { createPositiveIntegerParser } from '../flags/flag-values.ts'
+import { createInterruptSignal } from '../system/interrupt.ts'
 
 interface WorkerFlags extends Record<string, unknown> {
   join: string
@@ -16,26 +21,25 @@ interface WorkerFlags extends Record<string, unknown> {
   state?: string
 }
 
-const LOOK_EVERY_MS = 1_000
-/** How long a worker tries to enter a room whose relays it cannot use. */
-const ENTER_LIMIT_MS = 60_000
+const POLL_INTERVAL_MS = 1_000
+/** How long a worker tries to enter a room whose TURN relays it cannot use. */
+const JOIN_TIMEOUT_MS = 60_000
 
 /** The worker cannot reach the room. */
 class UnreachableError extends Error {
   readonly kind = 'unreachable'
 }
 
-/** `lab worker`: trains in a room without a browser, until it is stopped. */
-export function workerCommand(extras: Extras): Command {
+export function createWorkerCommand(extras: Extras): Command {
   const command = new Command('worker')
     .description('Join a room and train in it without a browser, for example on a server')
     .requiredOption('--join <link>', 'link to the room, from “Copy link” in the dashboard')
-    .option('--count <number>', 'number of workers', parseWholeFrom1('--count'), 1)
+    .option('--count <number>', 'number of workers', createPositiveIntegerParser('--count'), 1)
     .option('--name <name>', 'name that others see', hostname().split('.')[0])
     .option(
       '--cores <number>',
       'CPU cores to train on, for all workers together',
-      parseWholeFrom1('--cores'),
+      createPositiveIntegerParser('--cores'),
       availableParallelism(),
     )
     .addOption(
@@ -51,63 +55,68 @@ export function workerCommand(extras: Extras): Command {
       'folder for the state of the workers, so that they can continue their run after a crash',
     )
   for (const extra of extras.commands) extra.worker?.addFlags(command)
-  return command.action((flags: WorkerFlags) => work(extras, flags))
+  return command.action((flags: WorkerFlags) => runWorkers(extras, flags))
 }
 
-async function work(extras: Extras, flags: WorkerFlags): Promise<void> {
-  const { join, count, name, cores, backend, state } = flags
-  const signal = interruptSignal()
-  const say = (sentence: string) => void process.stderr.write(`${sentence}\n`)
+async function runWorkers(extras: Extras, flags: WorkerFlags): Promise<void> {
+  const { join: roomLink, count, name, cores, backend, state: stateFolder } = flags
+  const signal = createInterruptSignal()
+  const printLine = (sentence: string) => void process.stderr.write(`${sentence}\n`)
   // These modules are slow to load, and other commands do not need them.
   const { readInvitation } = await import('../worker/invitation.ts')
-  const { leave, startWorkers } = await import('../worker/start-workers.ts')
+  const { leaveRoom, startHeadlessWorkers } = await import('../worker/start-workers.ts')
   const { WorkerLog } = await import('../worker/worker-log.ts')
-  const bring = await firstOf(extras, (extra) => extra.worker?.open(flags, say))
-  const invitation = await readInvitation(join, say, signal)
-  const nameOf = (worker: number) => (count === 1 ? name : `${name} ${worker + 1}`)
-  const broken = new AbortController()
-  const over = AbortSignal.any([signal, broken.signal])
-  const workers = startWorkers({
+  const offerData = await findInExtras(extras, (extra) => extra.worker?.open(flags, printLine))
+  const invitation = await readInvitation(roomLink, printLine, signal)
+  const getWorkerName = (worker: number) => (count === 1 ? name : `${name} ${worker + 1}`)
+  const failure = new AbortController()
+  const stopSignal = AbortSignal.any([signal, failure.signal])
+  const workers = startHeadlessWorkers({
     invitation,
     count,
-    nameOf,
+    getWorkerName,
     cores,
     backend,
-    state,
+    stateFolder,
     extras: extras.room,
-    onBroken: (error) => broken.abort(error),
+    onThreadError: (error) => failure.abort(error),
   })
-  const askAgain = () =>
-    readInvitation(join, () => {}, signal).then(
+  const fetchIceServers = () =>
+    readInvitation(roomLink, () => {}, signal).then(
       ({ iceServers }) => iceServers,
       () => [],
     )
-  renewIceServers(askAgain, workers[0].tab.room, invitation.iceServers)
+  renewIceServers(fetchIceServers, workers[0].tab.room, invitation.iceServers)
   const log = new WorkerLog(workers)
-  const isOut = () => workers.every(({ tab }) => tab.room.getState().phase === 'left')
-  let hasEntered = invitation.lostRelays.length === 0
-  for (const startedAtMs = performance.now(); !over.aborted && !isOut(); ) {
+  const haveAllLeft = () => workers.every(({ tab }) => tab.room.getState().phase === 'left')
+  let isReachable = invitation.unusableRelays.length === 0
+  const startedAtMs = performance.now()
+  while (!stopSignal.aborted && !haveAllLeft()) {
     log.update()
     const { phase, signaling } = workers[0].tab.room.getState()
     if (phase === 'joined')
-      bring?.(workers[0].tab, (sentence) => log.say(sentence)).catch((error) => broken.abort(error))
-    hasEntered ||= phase === 'joined'
+      offerData?.(workers[0].tab, (sentence) => log.print(sentence)).catch((error) =>
+        failure.abort(error),
+      )
+    isReachable ||= phase === 'joined'
     if (
-      !hasEntered &&
+      !isReachable &&
       signaling === 'connected' &&
-      performance.now() - startedAtMs > ENTER_LIMIT_MS
+      performance.now() - startedAtMs > JOIN_TIMEOUT_MS
     )
-      broken.abort(
+      failure.abort(
         new UnreachableError(
-          `no tab of this room can be reached from here, and its only relay, ${invitation.lostRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,
+          `no tab of this room can be reached from here, and its only relay, ${invitation.unusableRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,
         ),
       )
-    await sleep(LOOK_EVERY_MS, undefined, { signal: over }).catch(logIgnored('system', 'waiting'))
+    await sleep(POLL_INTERVAL_MS, undefined, { signal: stopSignal }).catch(
+      logIgnored('system', 'waiting'),
+    )
   }
   log.update()
-  await leave(workers)
+  await leaveRoom(workers)
   // If a thread stopped, this process exits with an error, so that systemd or the like starts it
   // again.
-  broken.signal.throwIfAborted()
-  log.say('Left the room.')
+  failure.signal.throwIfAborted()
+  log.print('Left the room.')
 }

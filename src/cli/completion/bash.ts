@@ -1,13 +1,18 @@
-import type { CommandWords, KnownWords } from './words.ts'
+/*
+ * Generates the completion script for bash. The script identifies the command that is being typed
+ * by its path, such as `/sweep/show`.
+ */
+
+import type { CommandWords, CompletableValues } from './words.ts'
 
 /**
- * Writes a script that also works in bash 3.2, which macOS has.
- * @param start the shell command that starts the lab
+ * Returns a script that also works in bash 3.2, which macOS has.
+ * @param launcher the shell command that starts the lab
  */
-export function bashCompletion(commands: CommandWords[], start: string): string {
-  const below = commands.filter(({ path }) => path.length > 0).map(placeOf)
+export function buildBashCompletion(commands: CommandWords[], launcher: string): string {
+  const subcommandPaths = commands.filter(({ path }) => path.length > 0).map(formatCommandPath)
   return `# Completion of lab for bash, made by: lab completion bash
-lab() { ${start} "$@"; }
+lab() { ${launcher} "$@"; }
 
 _lab() {
   local at='' word cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD - 1]}
@@ -15,16 +20,16 @@ _lab() {
   [[ $prev == = ]] && prev=\${COMP_WORDS[COMP_CWORD - 2]}
   [[ $cur == = ]] && cur=''
   for word in "\${COMP_WORDS[@]:1:COMP_CWORD - 1}"; do
-    case "$at/$word" in ${below.join(' | ')}) at="$at/$word" ;; esac
+    case "$at/$word" in ${subcommandPaths.join(' | ')}) at="$at/$word" ;; esac
   done
   COMPREPLY=()
   if [[ $cur != -* ]]; then
     case "$at $prev" in
-${valueCases(commands)}
+${buildValueCases(commands)}
     esac
   fi
   case "$at" in
-${commands.map(ownCase).join('\n')}
+${commands.map(buildCommandCase).join('\n')}
   esac
 }
 
@@ -48,38 +53,43 @@ complete -o filenames -F _lab lab
 `
 }
 
-const placeOf = ({ path }: CommandWords) => path.map((name) => `/${name}`).join('')
+const formatCommandPath = ({ path }: CommandWords) => path.map((name) => `/${name}`).join('')
 
-/** Completes the value of an option. Options with the same values share a case. */
-function valueCases(commands: CommandWords[]): string {
-  const placesByAction = new Map<string, string[]>()
+/**
+ * Returns the cases that complete the value of an option. Options with the same values share a
+ * case.
+ */
+function buildValueCases(commands: CommandWords[]): string {
+  const patternsByAction = new Map<string, string[]>()
   for (const command of commands)
     for (const { flag, values } of command.options)
       if (values) {
-        const action = actionOf(values)
-        placesByAction.set(action, [
-          ...(placesByAction.get(action) ?? []),
-          `'${placeOf(command)} ${flag}'`,
+        const action = toCompletionAction(values)
+        patternsByAction.set(action, [
+          ...(patternsByAction.get(action) ?? []),
+          `'${formatCommandPath(command)} ${flag}'`,
         ])
       }
-  return [...placesByAction]
-    .map(([action, places]) => `      ${places.join(' | ')}) ${action}; return ;;`)
+  return [...patternsByAction]
+    .map(([action, patterns]) => `      ${patterns.join(' | ')}) ${action}; return ;;`)
     .join('\n')
 }
 
-/** Completes what can follow a command: its options, subcommands or argument. */
-function ownCase(command: CommandWords): string {
+/**
+ * Returns the case that completes what can follow a command: its options, subcommands or argument.
+ */
+function buildCommandCase(command: CommandWords): string {
   const { commands, options, argument } = command
   const flags = options.map(({ flag }) => flag).join(' ')
   const names = argument?.kind === 'names' ? argument.names : commands.map(({ name }) => name)
-  const other =
+  const nonFlagAction =
     argument?.kind === 'files'
       ? ['_lab_files', ...names].join(' ')
       : `_lab_names '${names.join(' ')}'`
-  return `    '${placeOf(command)}') if [[ $cur == -* ]]; then _lab_names '${flags}'; else ${other}; fi ;;`
+  return `    '${formatCommandPath(command)}') if [[ $cur == -* ]]; then _lab_names '${flags}'; else ${nonFlagAction}; fi ;;`
 }
 
-function actionOf(values: KnownWords): string {
+function toCompletionAction(values: CompletableValues): string {
   switch (values.kind) {
     case 'names':
       return `_lab_names '${values.names.join(' ')}'`

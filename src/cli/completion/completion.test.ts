@@ -5,25 +5,25 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { algorithms, modelNames, publishedDatasetNames } from '../../engine/index.ts'
 import { commandExtras } from '../../extras/commands.ts'
-import { labProgram } from '../program.ts'
-import { completionScript, shells } from './index.ts'
-import { completionWords } from './words.ts'
+import { createLabProgram } from '../program.ts'
+import { buildCompletionScript, completionShells } from './index.ts'
+import { listCompletionWords } from './words.ts'
 
-const program = labProgram(commandExtras)
+const program = createLabProgram(commandExtras)
 const isThere = (shell: string) => spawnSync(shell, ['--version']).status === 0
 
 let folder: string
 const fileOf = (shell: string) => path.join(folder, `lab.${shell}`)
 beforeAll(() => {
   folder = mkdtempSync(path.join(tmpdir(), "tabswarm's completion-"))
-  for (const shell of shells)
-    writeFileSync(fileOf(shell), completionScript(shell, program, "/a user's/lab.mjs"))
+  for (const shell of completionShells)
+    writeFileSync(fileOf(shell), buildCompletionScript(shell, program, "/a user's/lab.mjs"))
   writeFileSync(path.join(folder, 'a case.json'), '')
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
 it('knows every command, and what each option takes', () => {
-  const words = completionWords(program)
+  const words = listCompletionWords(program)
   expect(words.map((command) => command.path.join(' '))).toContain('bench engine')
   const simulate = words.find((command) => command.path.join(' ') === 'simulate')
   const valuesOf = (flag: string) =>
@@ -90,7 +90,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     expect(offered(...words)).toEqual(candidates)
   })
 
-  it('the command lab starts the lab, wherever that is', () => {
+  it('defines a command lab that works wherever the lab is installed', () => {
     const script = 'node() { printf "%s|" "$@"; }; source "$1"; lab simulate --out "a b"'
     expect(execFileSync('bash', ['-c', script, 'bash', fileOf('bash')], { encoding: 'utf8' })).toBe(
       "/a user's/lab.mjs|simulate|--out|a b|",

@@ -1,51 +1,57 @@
-import type { CommandWords, KnownWords } from './words.ts'
+import type { CommandWords, CompletableValues } from './words.ts'
 
-/** @param start the shell command that starts the lab */
-export function fishCompletion(commands: CommandWords[], start: string): string {
+/**
+ * Returns the completion script for fish.
+ * @param launcher the shell command that starts the lab
+ */
+export function buildFishCompletion(commands: CommandWords[], launcher: string): string {
   return `# Completion of lab for fish, made by: lab completion fish
-function lab; ${start} $argv; end
+function lab; ${launcher} $argv; end
 
 complete -c lab -e
 complete -c lab -f
-${commands.flatMap(linesOf).join('\n')}
+${commands.flatMap(buildCompleteLines).join('\n')}
 `
 }
 
-function linesOf(command: CommandWords): string[] {
+function buildCompleteLines(command: CommandWords): string[] {
   const { commands, options, argument } = command
-  const where = `complete -c lab -n ${quoted(conditionOf(command))}`
+  const linePrefix = `complete -c lab -n ${quote(buildCondition(command))}`
   return [
-    ...commands.map(({ name, summary }) => `${where} -a ${name} -d ${quoted(summary)}`),
+    ...commands.map(({ name, summary }) => `${linePrefix} -a ${name} -d ${quote(summary)}`),
     ...options.map(({ flag, summary, values }) =>
       [
-        `${where} -l ${flag.slice(2)}`,
-        ...(values ? [optionValues(values)] : []),
-        `-d ${quoted(summary)}`,
+        `${linePrefix} -l ${flag.slice(2)}`,
+        ...(values ? [formatOptionValues(values)] : []),
+        `-d ${quote(summary)}`,
       ].join(' '),
     ),
     ...(argument
-      ? [`${where} ${argument.kind === 'files' ? '-F' : `-a ${candidates(argument)}`}`]
+      ? [`${linePrefix} ${argument.kind === 'files' ? '-F' : `-a ${formatCandidates(argument)}`}`]
       : []),
   ]
 }
 
-/** A condition of fish: the words so far name this command, and none of its subcommands. */
-function conditionOf({ path, commands }: CommandWords): string {
+/** Returns a fish condition: the words so far name this command, and none of its subcommands. */
+function buildCondition({ path, commands }: CommandWords): string {
   if (path.length === 0) return '__fish_use_subcommand'
-  const seen = path.map((name) => `__fish_seen_subcommand_from ${name}`)
-  const below = commands.map(({ name }) => name).join(' ')
-  return [...seen, ...(below ? [`not __fish_seen_subcommand_from ${below}`] : [])].join('; and ')
+  const pathConditions = path.map((name) => `__fish_seen_subcommand_from ${name}`)
+  const subcommandNames = commands.map(({ name }) => name).join(' ')
+  return [
+    ...pathConditions,
+    ...(subcommandNames ? [`not __fish_seen_subcommand_from ${subcommandNames}`] : []),
+  ].join('; and ')
 }
 
-const optionValues = (values: KnownWords) =>
-  values.kind === 'files' ? '-r -F' : `-x -a ${candidates(values)}`
+const formatOptionValues = (values: CompletableValues) =>
+  values.kind === 'files' ? '-r -F' : `-x -a ${formatCandidates(values)}`
 
-function candidates(values: KnownWords): string {
+function formatCandidates(values: CompletableValues): string {
   switch (values.kind) {
     case 'names':
-      return quoted(values.names.join(' '))
+      return quote(values.names.join(' '))
     case 'list':
-      return quoted(`(__fish_complete_list , 'string split " " "${values.names.join(' ')}"')`)
+      return quote(`(__fish_complete_list , 'string split " " "${values.names.join(' ')}"')`)
     case 'files':
     case 'other':
       return "''"
@@ -55,4 +61,4 @@ function candidates(values: KnownWords): string {
   }
 }
 
-const quoted = (text: string) => `'${text.replace(/['\\]/g, '\\$&')}'`
+const quote = (text: string) => `'${text.replace(/['\\]/g, '\\$&')}'`

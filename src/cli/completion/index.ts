@@ -1,20 +1,25 @@
 import type { Command } from 'commander'
-import { bashCompletion } from './bash.ts'
-import { fishCompletion } from './fish.ts'
-import { completionWords } from './words.ts'
-import { zshCompletion } from './zsh.ts'
+import { buildBashCompletion } from './bash.ts'
+import { buildFishCompletion } from './fish.ts'
+import { listCompletionWords } from './words.ts'
+import { buildZshCompletion } from './zsh.ts'
 
-const scripts = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion }
+const scriptBuilders = {
+  bash: buildBashCompletion,
+  zsh: buildZshCompletion,
+  fish: buildFishCompletion,
+}
 
-export type Shell = keyof typeof scripts
-export const shells = Object.keys(scripts) as Shell[]
+export type Shell = keyof typeof scriptBuilders
+export const completionShells = Object.keys(scriptBuilders) as Shell[]
 
 /**
- * Writes a script for the shell. It defines the command `lab`, and completes its commands, options
+ * Returns a script for the shell. It defines the command `lab`, and completes its commands, options
  * and values.
- * @param script path of the module that starts the lab
+ * @param scriptPath the module that starts the lab
  */
-export function completionScript(shell: Shell, program: Command, script: string): string {
-  const path = shell === 'fish' ? script.replace(/['\\]/g, '\\$&') : script.replaceAll("'", "'\\''")
-  return scripts[shell](completionWords(program), `node '${path}'`)
+export function buildCompletionScript(shell: Shell, program: Command, scriptPath: string): string {
+  const escapedPath =
+    shell === 'fish' ? scriptPath.replace(/['\\]/g, '\\$&') : scriptPath.replaceAll("'", "'\\''")
+  return scriptBuilders[shell](listCompletionWords(program), `node '${escapedPath}'`)
 }

@@ -1,20 +1,24 @@
+/*
+ * Extracts from the definitions of the commands the words that a shell can complete.
+ */
+
 import type { Argument, Command, Option } from 'commander'
 
 /** The values that an option or argument can take. */
-export type KnownWords =
+export type CompletableValues =
   | { kind: 'names'; names: readonly string[] }
-  /** several names, separated by commas */
+  /** Several names, separated by commas. */
   | { kind: 'list'; names: readonly string[] }
   | { kind: 'files' }
-  /** values that cannot be completed, such as numbers */
+  /** Values that cannot be completed, such as numbers. */
   | { kind: 'other' }
 
 export interface OptionWords {
   /** `--model` */
   flag: string
   summary: string
-  /** null for an option without a value */
-  values: KnownWords | null
+  /** Null for an option without a value. */
+  values: CompletableValues | null
 }
 
 /** The words that can follow a command. */
@@ -23,46 +27,60 @@ export interface CommandWords {
   path: string[]
   commands: { name: string; summary: string }[]
   options: OptionWords[]
-  /** values of the first argument; null if there is none */
-  argument: KnownWords | null
+  /** The values of the first argument; null if there is none. */
+  argument: CompletableValues | null
 }
 
 /**
  * Lists the words of a command and, after it, of all its subcommands. They come from the same
  * definitions that parse the command line.
  */
-export function completionWords(command: Command, path: string[] = []): CommandWords[] {
-  const own: CommandWords = {
+export function listCompletionWords(command: Command, path: string[] = []): CommandWords[] {
+  const ownWords: CommandWords = {
     path,
-    commands: command.commands.map((one) => ({
-      name: one.name(),
-      summary: summaryOf(one.description()),
+    commands: command.commands.map((subcommand) => ({
+      name: subcommand.name(),
+      summary: summarize(subcommand.description()),
     })),
     options: command
       .createHelp()
       .visibleOptions(command)
-      .flatMap(({ long }, i, all) =>
-        long
-          ? [{ flag: long, summary: summaryOf(all[i].description), values: valuesOf(all[i]) }]
+      .flatMap((option) =>
+        option.long
+          ? [
+              {
+                flag: option.long,
+                summary: summarize(option.description),
+                values: findOptionValues(option),
+              },
+            ]
           : [],
       ),
     argument:
       command.registeredArguments.length > 0
-        ? valuesBehind(command.registeredArguments[0], command.registeredArguments[0].name())
+        ? classifyValues(command.registeredArguments[0], command.registeredArguments[0].name())
         : null,
   }
-  return [own, ...command.commands.flatMap((one) => completionWords(one, [...path, one.name()]))]
+  return [
+    ownWords,
+    ...command.commands.flatMap((subcommand) =>
+      listCompletionWords(subcommand, [...path, subcommand.name()]),
+    ),
+  ]
 }
 
-function valuesOf(option: Option): KnownWords | null {
-  return option.required || option.optional ? valuesBehind(option, option.flags) : null
+function findOptionValues(option: Option): CompletableValues | null {
+  return option.required || option.optional ? classifyValues(option, option.flags) : null
 }
 
 /** @param usage how the help describes the value: `--out <folder>` */
-function valuesBehind({ argChoices }: Option | Argument, usage: string): KnownWords {
+function classifyValues({ argChoices }: Option | Argument, usage: string): CompletableValues {
   if (argChoices) return { kind: usage.includes('<list>') ? 'list' : 'names', names: argChoices }
   return { kind: /file|folder/.test(usage) ? 'files' : 'other' }
 }
 
-/** The first part of a description, which is short enough to stand beside a word in a list. */
-const summaryOf = (description: string) => description.split(/[;:.]( |$)/)[0]
+/**
+ * Returns the first clause of a description, which is short enough to stand beside a word in a
+ * list.
+ */
+const summarize = (description: string) => description.split(/[;:.]( |$)/)[0]

@@ -1,29 +1,34 @@
-import type { CommandWords, KnownWords, OptionWords } from './words.ts'
+import type { CommandWords, CompletableValues, OptionWords } from './words.ts'
 
-/** @param start the shell command that starts the lab */
-export function zshCompletion(commands: CommandWords[], start: string): string {
+/**
+ * Returns the completion script for zsh, with one function for each command.
+ * @param launcher the shell command that starts the lab
+ */
+export function buildZshCompletion(commands: CommandWords[], launcher: string): string {
   return `# Completion of lab for zsh, made by: lab completion zsh
-lab() { ${start} "$@" }
+lab() { ${launcher} "$@" }
 
-${commands.map(functionOf).join('\n\n')}
+${commands.map(buildCommandFunction).join('\n\n')}
 
 (( $+functions[compdef] )) || { autoload -Uz compinit && compinit }
 compdef _lab lab
 `
 }
 
-const nameOf = (path: string[]) => ['_lab', ...path].join('_')
+const toFunctionName = (path: string[]) => ['_lab', ...path].join('_')
 
-function functionOf({ path, commands, options, argument }: CommandWords): string {
-  const specs = options.map(optionSpec)
+function buildCommandFunction({ path, commands, options, argument }: CommandWords): string {
+  const specs = options.map(buildOptionSpec)
   if (commands.length === 0) {
     if (argument)
-      specs.push(quoted(`*:${argument.kind === 'files' ? 'file' : 'name'}:${actionOf(argument)}`))
-    return `${nameOf(path)}() {\n  _arguments \\\n    ${specs.join(' \\\n    ')}\n}`
+      specs.push(
+        quote(`*:${argument.kind === 'files' ? 'file' : 'name'}:${toCompletionAction(argument)}`),
+      )
+    return `${toFunctionName(path)}() {\n  _arguments \\\n    ${specs.join(' \\\n    ')}\n}`
   }
-  const described = commands.map(({ name, summary }) => quoted(`${name}:${summary}`))
-  const cases = commands.map(({ name }) => `${name}) ${nameOf([...path, name])} ;;`)
-  return `${nameOf(path)}() {
+  const commandDescriptions = commands.map(({ name, summary }) => quote(`${name}:${summary}`))
+  const cases = commands.map(({ name }) => `${name}) ${toFunctionName([...path, name])} ;;`)
+  return `${toFunctionName(path)}() {
   local curcontext="$curcontext" state state_descr line
   typeset -A opt_args
   _arguments -C \\
@@ -31,7 +36,7 @@ function functionOf({ path, commands, options, argument }: CommandWords): string
   case $state in
     command)
       local -a commands=(
-        ${described.join('\n        ')}
+        ${commandDescriptions.join('\n        ')}
       )
       _describe command commands${argument?.kind === 'files' ? '\n      _files' : ''} ;;
     rest)
@@ -42,12 +47,14 @@ function functionOf({ path, commands, options, argument }: CommandWords): string
 }`
 }
 
-function optionSpec({ flag, summary, values }: OptionWords): string {
-  const explained = `[${summary.replace(/[[\]\\]/g, '\\$&')}]`
-  return quoted(values ? `${flag}=${explained}:value:${actionOf(values)}` : `${flag}${explained}`)
+function buildOptionSpec({ flag, summary, values }: OptionWords): string {
+  const description = `[${summary.replace(/[[\]\\]/g, '\\$&')}]`
+  return quote(
+    values ? `${flag}=${description}:value:${toCompletionAction(values)}` : `${flag}${description}`,
+  )
 }
 
-function actionOf(values: KnownWords): string {
+function toCompletionAction(values: CompletableValues): string {
   switch (values.kind) {
     case 'names':
       return `(${values.names.join(' ')})`
@@ -63,4 +70,4 @@ function actionOf(values: KnownWords): string {
   }
 }
 
-const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`
+const quote = (text: string) => `'${text.replaceAll("'", "'\\''")}'`

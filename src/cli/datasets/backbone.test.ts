@@ -25,14 +25,14 @@ const rings = (side: number) =>
     return Math.floor((((x - 20) ** 2 + 2 * y * y) * (channel + 1)) / side) % 256
   })
 
-describe.skipIf(!packed)('the published network', () => {
+describe.skipIf(!packed)('the published backbone', () => {
   let opening: Promise<Embed> | undefined
   const embed: Embed = async (...picture) => {
     opening ??= openBackbone(packed as Uint8Array)
     return (await opening)(...picture)
   }
 
-  it.each([98, 32])('gives the row that PyTorch gives, for %i pixels', async (side) => {
+  it.each([98, 32])('gives the same embedding as PyTorch, for %i pixels', async (side) => {
     const rows = JSON.parse(
       await readFile(new URL('photo-rows.fixture.json', import.meta.url), 'utf8'),
     )
@@ -47,14 +47,14 @@ describe.skipIf(!packed)('the published network', () => {
     expect(off).toEqual([])
   })
 
-  it('takes a gray image as the same in color', async () => {
+  it('embeds a gray image like its color copy', async () => {
     const gray = rings(28).filter((_, i) => i % 3 === 0)
     const inColor = Uint8Array.from({ length: 3 * gray.length }, (_, i) => gray[Math.floor(i / 3)])
     expect(await embed(gray, [28, 28, 1])).toEqual(await embed(inColor, [28, 28, 3]))
   })
 
-  it('comes from a server that offers it, and from nowhere if the server does not', async () => {
-    const [offering, other] = [await startServer({ photos: true }), await startServer()]
+  it('is loaded from a server that offers it, and is unavailable otherwise', async () => {
+    const [offering, other] = [await startServer({ offersBackbone: true }), await startServer()]
     const asked = vi.spyOn(globalThis, 'fetch')
     try {
       expect(await fetchBackbone(`${offering.url}datasets`)).toEqual(
@@ -74,7 +74,7 @@ describe.skipIf(!packed)('the published network', () => {
   })
 })
 
-it('refuses a copy that is another file, and leaves it alone', async () => {
+it('refuses a local copy with the wrong content, and does not delete it', async () => {
   const from = path.join(root, 'model.safetensors')
   await expect(prepareBackbone({ root, from })).rejects.toThrow(
     `${from} is not there; expected a copy of https://huggingface.co/`,
@@ -85,7 +85,7 @@ it('refuses a copy that is another file, and leaves it alone', async () => {
   expect(await hasBackbone(root)).toBe(false)
 })
 
-it('asks the hub where a static host has no copy, and refuses what is not the published file', async () => {
+it('downloads from Hugging Face if a static host has no copy, and refuses a file with the wrong content', async () => {
   const { url } = backbone.published
   const asked = vi
     .spyOn(globalThis, 'fetch')

@@ -1,6 +1,6 @@
 /*
- * Makes sure that the packed backbone is in the folder of data sets: finds or downloads the
- * published file, and packs it.
+ * Makes sure that the pretrained backbone (DINOv2) is in the folder of data sets. This finds or
+ * downloads the published file, and packs it into the smaller format that workers load.
  */
 
 import { createHash } from 'node:crypto'
@@ -8,25 +8,25 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { renameWithRetries } from '../../../setup/files.mjs'
 import { backbone, LabError, messageOf, packBackbone } from '../../engine/index.ts'
-import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
-import { progressLine } from '../system/progress.ts'
-import { downloadAndUse, throughHubEndpoint } from './download-files.ts'
+import { datasetsFolder, downloadsFolder, terminalCommand } from '../system/paths.ts'
+import { createProgressLine } from '../system/progress.ts'
+import { applyHuggingFaceMirror, downloadFromBestSource } from './download-files.ts'
 import type { EnsureDatasetOptions } from './prepare-dataset.ts'
 
-const { packed, published } = backbone
+const { packed: packedFile, published: publishedFile } = backbone
 
-export const BACKBONE = backbone.folder
+export const BACKBONE_NAME = backbone.folder
 
 interface BackboneOptions extends EnsureDatasetOptions {
-  /** a copy of the published file; by default it is downloaded */
+  /** The path of a copy of the published file. Without it, the file is downloaded. */
   from?: string
 }
 
-const sizeOf = async (file: string) => (await stat(file).catch(() => null))?.size
-const sha256Of = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
+const findFileSize = async (file: string) => (await stat(file).catch(() => null))?.size
+const computeSha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
 
 export const hasBackbone = async (root = datasetsFolder): Promise<boolean> =>
-  (await sizeOf(path.join(root, packed.path))) === packed.bytes
+  (await findFileSize(path.join(root, packedFile.path))) === packedFile.bytes
 
 /**
  * Resolves with the packed backbone. If it is missing or damaged, prepares it first.
@@ -34,10 +34,10 @@ export const hasBackbone = async (root = datasetsFolder): Promise<boolean> =>
  */
 export async function ensureBackbone(options: EnsureDatasetOptions = {}): Promise<Uint8Array> {
   const findResult = async () => {
-    const kept = await readFile(path.join(options.root ?? datasetsFolder, packed.path)).catch(
-      () => null,
-    )
-    return kept && sha256Of(kept) === packed.sha256 ? kept : null
+    const storedBytes = await readFile(
+      path.join(options.root ?? datasetsFolder, packedFile.path),
+    ).catch(() => null)
+    return storedBytes && computeSha256(storedBytes) === packedFile.sha256 ? storedBytes : null
   }
   return (await findResult()) ?? downloadBackbone(options, findResult)
 }
@@ -53,38 +53,38 @@ async function packAndStore(
   source: string,
   { root = datasetsFolder, ...options }: EnsureDatasetOptions,
 ): Promise<Uint8Array> {
-  const size = await sizeOf(source)
-  const original = size === published.bytes ? await readFile(source) : null
-  if (!original || sha256Of(original) !== published.sha256)
+  const size = await findFileSize(source)
+  const originalBytes = size === publishedFile.bytes ? await readFile(source) : null
+  if (!originalBytes || computeSha256(originalBytes) !== publishedFile.sha256)
     throw new LabError(
       'model',
-      `${source} ${size === undefined ? 'is not there' : 'is another file'}; expected a copy of ${published.url}`,
+      `${source} ${size === undefined ? 'is not there' : 'is another file'}; expected a copy of ${publishedFile.url}`,
     )
   options.onProgress?.({ stage: 'convert', fraction: 0, detail: '' })
-  const file = packBackbone(original)
-  const target = path.join(root, packed.path)
-  // It is renamed when it is whole, so that nobody reads half of it.
-  const temporary = `${target}.${process.pid}`
-  await mkdir(path.dirname(target), { recursive: true })
+  const packedBytes = packBackbone(originalBytes)
+  const targetPath = path.join(root, packedFile.path)
+  // The file is renamed once it is complete, so that no other process reads half of it.
+  const temporaryPath = `${targetPath}.${process.pid}`
+  await mkdir(path.dirname(targetPath), { recursive: true })
   await writeFile(
-    path.join(path.dirname(target), 'NOTICE.txt'),
+    path.join(path.dirname(targetPath), 'NOTICE.txt'),
     `${backbone.credit}.\n${backbone.page}\n${backbone.license}\n`,
   )
-  await writeFile(temporary, file)
-  await renameWithRetries(temporary, target)
-  return file
+  await writeFile(temporaryPath, packedBytes)
+  await renameWithRetries(temporaryPath, targetPath)
+  return packedBytes
 }
 
 function downloadBackbone(
   options: EnsureDatasetOptions,
   findResult: () => Promise<Uint8Array | null>,
 ): Promise<Uint8Array> {
-  const file = path.join(downloadsFolder, published.fileName)
+  const file = path.join(downloadsFolder, publishedFile.fileName)
   const use = () => packAndStore(file, options).finally(() => rm(file, { force: true }))
-  const sources = [{ folder: downloadsFolder, files: [throughHubEndpoint(published)], use }]
-  return downloadAndUse({ ...options, sources, findResult }).catch((cause: unknown) => {
+  const sources = [{ folder: downloadsFolder, files: [applyHuggingFaceMirror(publishedFile)], use }]
+  return downloadFromBestSource({ ...options, sources, findResult }).catch((cause: unknown) => {
     options.signal?.throwIfAborted()
-    const advice = `With a copy of its model.safetensors: ${shownCommand} datasets backbone --from FILE`
+    const advice = `With a copy of its model.safetensors: ${terminalCommand} datasets backbone --from FILE`
     throw new LabError(
       'model',
       `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`,
@@ -101,11 +101,11 @@ function downloadBackbone(
  */
 export async function loadBackbone(signal?: AbortSignal): Promise<Uint8Array> {
   if (await hasBackbone()) return ensureBackbone({ signal })
-  const line = progressLine(backbone.title)
-  const packed = await ensureBackbone({
+  const line = createProgressLine(backbone.title)
+  const packedBytes = await ensureBackbone({
     signal,
     onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
   })
-  line.done(`ready (${backbone.credit})`)
-  return packed
+  line.finish(`ready (${backbone.credit})`)
+  return packedBytes
 }

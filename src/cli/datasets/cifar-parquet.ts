@@ -1,6 +1,7 @@
 /*
- * CIFAR-10 as Hugging Face has it: two Parquet files, with a PNG file in the column `img`, and its
- * class in `label`.
+ * Reads CIFAR-10 as Hugging Face distributes it: two Parquet files, with a PNG file in the column
+ * `img`, and its class in `label`. The result has the records of CIFAR's binary version: a label
+ * byte, then the red, green and blue planes.
  */
 
 import path from 'node:path'
@@ -23,16 +24,19 @@ import {
 } from '../../engine/index.ts'
 
 const COLUMNS = ['img', 'label']
-const SIDE = 32
-const PIXELS = SIDE * SIDE
+const IMAGE_SIZE = 32
+const PIXELS = IMAGE_SIZE * IMAGE_SIZE
 const RECORD_BYTES = 1 + 3 * PIXELS
 const MAX_ROWS = 200_000
-/** After so many rows, a server gets to answer its requests. */
-const ROWS_PER_TURN = 100
+/**
+ * After this many rows, the conversion yields to the event loop, so that a server can answer
+ * requests.
+ */
+const ROWS_BETWEEN_YIELDS = 100
 
 /**
- * All data sets of Hugging Face name their files alike. A damaged file counts as CIFAR-10, so that
- * reading it says what is wrong.
+ * Whether a file belongs to another data set, since Hugging Face names the files of all alike. A
+ * damaged file counts as CIFAR-10, so that reading it reports what is wrong.
  */
 export async function hasOtherColumns(file: string): Promise<boolean> {
   const metadata = await parquetMetadataAsync(await asyncBufferFromFile(file)).catch(() => null)
@@ -43,8 +47,8 @@ export async function hasOtherColumns(file: string): Promise<boolean> {
 }
 
 /**
- * Turns the rows into files of the binary version, in the order in which they stand.
- * `prepareImages` puts the batches back into their official order.
+ * Converts the rows, in their order, into the files of the binary version. `prepareImages` puts the
+ * batches back into their official order.
  * @throws LabError `dataset`
  */
 export async function readCifarParquet(
@@ -54,11 +58,11 @@ export async function readCifarParquet(
   onProgress: (fraction: number) => void,
 ): Promise<OfficialFiles> {
   const trainShare = train.bytes / (train.bytes + test.bytes)
-  const trainRecords = await readRecords(path.join(folder, train.fileName), (done) =>
-    onProgress(done * trainShare),
+  const trainRecords = await readRecords(path.join(folder, train.fileName), (fraction) =>
+    onProgress(fraction * trainShare),
   )
-  const testRecords = await readRecords(path.join(folder, test.fileName), (done) =>
-    onProgress(trainShare + done * (1 - trainShare)),
+  const testRecords = await readRecords(path.join(folder, test.fileName), (fraction) =>
+    onProgress(trainShare + fraction * (1 - trainShare)),
   )
   return { train: divideRecords(trainRecords, trainFiles.length), test: [testRecords] }
 }
@@ -86,7 +90,7 @@ async function readRecords(
       })) {
         writeRecord(img?.bytes, label, bytes.subarray(row * RECORD_BYTES))
         row++
-        if (row % ROWS_PER_TURN !== 0) continue
+        if (row % ROWS_BETWEEN_YIELDS !== 0) continue
         onProgress(row / rowCount)
         await nextTurn()
       }
@@ -104,7 +108,7 @@ async function readRecords(
 function writeRecord(png: Uint8Array, label: unknown, record: Uint8Array): void {
   if (!/^\d$/.test(String(label))) throw new Error(`got the label ${label}; allowed: 0 to 9`)
   const { width, height, channels, depth, data } = decode(png, { checkCrc: true })
-  if (width !== SIDE || height !== SIDE || channels !== 3 || depth !== 8)
+  if (width !== IMAGE_SIZE || height !== IMAGE_SIZE || channels !== 3 || depth !== 8)
     throw new Error(
       `got ${width} x ${height} pixels in ${channels} channels of ${depth} bits; allowed: 32 x 32 in 3 of 8`,
     )

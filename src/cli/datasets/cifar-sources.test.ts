@@ -19,10 +19,10 @@ import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { createDatasetLoader } from '../../cluster/datasets/dataset-loader.ts'
 import { buildOfficialArchive, buildOfficialFiles } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, type PublishedDataset, parseRunConfig } from '../../engine/index.ts'
+import { findExistingCopy } from './existing-copy.ts'
 import { openFileDataset } from './file-dataset.ts'
 import { findLocalSource } from './local-source.ts'
 import { ensureDataset, type PrepareDatasetOptions, prepareDataset } from './prepare-dataset.ts'
-import { findUsualSource } from './usual-source.ts'
 
 const RECORD_BYTES = 3_073
 const TRAIN = 'train-00000-of-00001.parquet'
@@ -131,7 +131,7 @@ describe('a download', () => {
     )
   }
 
-  it('has the same images from both sources, and workers can tell an unknown order', {
+  it('has the same images from both sources, and marks an unrecognized order', {
     tags: 'long',
   }, async () => {
     const config = parseRunConfig({
@@ -183,7 +183,7 @@ describe('a download', () => {
     expect(ofHub.files).toEqual(official.files)
   })
 
-  it('asks HF_ENDPOINT first, and refuses one that is no address', async () => {
+  it('tries HF_ENDPOINT first, and refuses a value that is not a URL', async () => {
     vi.stubEnv('HF_ENDPOINT', `${host}/mirror/`)
     await download()
     expect(requests).toEqual([`/mirror/${TRAIN} 0`, `/mirror/${TEST} 0`])
@@ -215,11 +215,11 @@ describe('a download', () => {
     expect(requests.slice(-2)).toEqual([`/${TRAIN} 100`, `/${TEST} 0`])
   })
 
-  it('waits for another one of the same files, and takes its result', async () => {
+  it('waits for a concurrent download of the same files, and uses its result', async () => {
     const stages = new Set<string>()
     await Promise.all(
       [1, 2].map(() =>
-        download({ unlessThere: true, onProgress: ({ stage }) => stages.add(stage) }),
+        download({ keepsExisting: true, onProgress: ({ stage }) => stages.add(stage) }),
       ),
     )
     expect(stages).toContain('wait')
@@ -227,7 +227,7 @@ describe('a download', () => {
   })
 })
 
-it('a run whose data set cannot be had fails, and names the demo', async () => {
+it('fails a run whose data set is unavailable, and suggests the demo', async () => {
   vi.stubEnv('no_proxy', '*')
   vi.spyOn(globalThis, 'fetch').mockRejectedValue(new Error('no network'))
   await expect(ensureDataset('mnist', { root })).rejects.toThrow(
@@ -238,7 +238,11 @@ it('a run whose data set cannot be had fails, and names the demo', async () => {
 describe('a copy', () => {
   const binaryFiles = Object.fromEntries(batches.map(({ name, bytes }) => [name, bytes]))
   const findUsual = () =>
-    findUsualSource(small, { project: path.join(folder, 'project'), current: folder, home: folder })
+    findExistingCopy(small, {
+      project: path.join(folder, 'project'),
+      current: folder,
+      home: folder,
+    })
   async function writeCopy(name: string, files: Record<string, Uint8Array>): Promise<string> {
     const place = path.join(folder, name)
     await mkdir(place, { recursive: true })
@@ -271,12 +275,12 @@ describe('a copy', () => {
     expect(await findUsual()).toEqual({
       kind: 'parquet',
       path: place,
-      partial: false,
+      isPartial: false,
       isOptional: true,
     })
   })
 
-  it('is not mistaken for other Parquet files, and is missed aloud', async () => {
+  it('is not confused with other Parquet files, and is reported if it is missing', async () => {
     vi.stubEnv(
       'TABSWARM_DATASETS',
       await writeCopy('mine', { [TRAIN]: writeParquet(batches, 'image') }),

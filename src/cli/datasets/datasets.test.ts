@@ -43,11 +43,11 @@ import {
 } from '../../engine/index.ts'
 import { claims } from '../../extras/experiments/commands/paper/index.ts'
 import { projectFolder } from '../system/paths.ts'
+import { findExistingCopy } from './existing-copy.ts'
 import { openFileDataset } from './file-dataset.ts'
 import { findLocalSource } from './local-source.ts'
 import { prepareDataset } from './prepare-dataset.ts'
-import { storePrepared } from './store.ts'
-import { findUsualSource } from './usual-source.ts'
+import { storePreparedDataset } from './store.ts'
 
 skipBackoffPauses()
 
@@ -80,7 +80,7 @@ async function writeOfficial(name: string, format = cifar10, perFile = 6): Promi
 
 /** Searches as if the test's folder were all that there is on this machine. */
 const findUsual = (format: PublishedDataset) =>
-  findUsualSource(format, {
+  findExistingCopy(format, {
     project: path.join(folder, 'project'),
     current: path.join(folder, 'current'),
     home: path.join(folder, 'home'),
@@ -89,7 +89,7 @@ const findUsual = (format: PublishedDataset) =>
 const leftBehind = () => readdir(root).catch(() => [])
 
 describe('prepareDataset', () => {
-  it('prepares a part, and the result opens', async () => {
+  it('prepares a partial copy that can then be opened', async () => {
     const source = await findLocalSource(cifar10, await writeOfficial('cifar-10-batches-bin-part'))
     const stages: string[] = []
     await prepareDataset(cifar10, { root, source, onProgress: ({ stage }) => stages.push(stage) })
@@ -115,7 +115,7 @@ describe('prepareDataset', () => {
     )
   })
 
-  it('reads a set in parts like one that an earlier version has stored whole', async () => {
+  it('reads a data set that is split into parts like one that an earlier version has stored whole', async () => {
     const files = buildOfficialFiles(cifar10, 6)
     const prepared = await prepareImages(
       cifar10,
@@ -145,7 +145,7 @@ describe('prepareDataset', () => {
     await writeFile(path.join(place, 'manifest.json'), JSON.stringify(prepared.manifest))
     await expectAll()
 
-    await storePrepared(root, prepared, undefined, 7 * IMAGE_BYTES)
+    await storePreparedDataset(root, prepared, undefined, 7 * IMAGE_BYTES)
     const parts = [1, 2, 3, 4, 5].map((i) => `train-${i}.bin`)
     expect((await readdir(place)).sort()).toEqual([
       'manifest.json',
@@ -159,7 +159,7 @@ describe('prepareDataset', () => {
     await expect(expectAll()).rejects.toThrow(/train-2\.bin: 1000 bytes, expected 21504/)
   })
 
-  it('replaces an older one, and takes a part from a folder of another name only when told', async () => {
+  it('replaces an existing data set, and accepts a partial copy in another folder only on request', async () => {
     const place = await writeOfficial('elsewhere', cifar100, 5)
     await expect(
       prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, place) }),
@@ -170,11 +170,11 @@ describe('prepareDataset', () => {
     expect((await openFileDataset(root, 'cifar100')).manifest.testRecords).toBe(9)
   })
 
-  it('keeps what another process has prepared in the meantime, for whoever only needs it to be there', async () => {
+  it('keeps a data set that another process has prepared in the meantime, if keepsExisting is set', async () => {
     const source = await findLocalSource(cifar10, await writeOfficial('cifar-10-batches-bin-part'))
     await prepareDataset(cifar10, { root, source })
     const stored = await stat(path.join(root, 'cifar10/manifest.json'))
-    await prepareDataset(cifar10, { root, source, unlessThere: true })
+    await prepareDataset(cifar10, { root, source, keepsExisting: true })
     expect((await stat(path.join(root, 'cifar10/manifest.json'))).ino).toBe(stored.ino)
     await prepareDataset(cifar10, { root, source })
     expect((await stat(path.join(root, 'cifar10/manifest.json'))).ino).not.toBe(stored.ino)
@@ -212,7 +212,7 @@ describe('prepareDataset', () => {
     expect(await leftBehind()).toEqual([])
   })
 
-  it('clears away what a killed preparer left', async () => {
+  it('removes the temporary folder of a killed process', async () => {
     const source = await findLocalSource(cifar10, await writeOfficial('cifar-10-batches-bin-part'))
     await mkdir(path.join(root, '.cifar10-preparing-999999999'), { recursive: true })
     await prepareDataset(cifar10, { root, source })
@@ -223,7 +223,7 @@ describe('prepareDataset', () => {
     const archive = path.join(folder, 'cifar-10-binary.tar.gz')
     await writeFile(archive, await buildOfficialArchive(cifar10, buildOfficialFiles(cifar10, 3)))
     const source = await findLocalSource(cifar10, folder, true)
-    expect(source).toEqual({ kind: 'archive', path: archive, partial: true })
+    expect(source).toEqual({ kind: 'archive', path: archive, isPartial: true })
     await expect(prepareDataset(cifar10, { root, source })).rejects.toThrow(
       /cut short at byte \d+.*--skip-checksum/,
     )
@@ -236,24 +236,24 @@ describe('prepareDataset', () => {
   })
 })
 
-describe('where a copy lies', () => {
-  it('finds the folder itself, one inside, a part and an archive', async () => {
+describe('finding a local copy', () => {
+  it('finds the official folder, a nested one, a partial copy and an archive', async () => {
     const whole = await writeOfficial('a/cifar-10-batches-bin')
     const part = await writeOfficial('a/cifar-100-binary-part', cifar100)
     expect(await findLocalSource(cifar10, whole)).toEqual({
       kind: 'folder',
       path: whole,
-      partial: false,
+      isPartial: false,
     })
     expect(await findLocalSource(cifar10, path.join(folder, 'a'))).toEqual({
       kind: 'folder',
       path: whole,
-      partial: false,
+      isPartial: false,
     })
     expect(await findLocalSource(cifar100, path.join(folder, 'a'))).toEqual({
       kind: 'folder',
       path: part,
-      partial: true,
+      isPartial: true,
     })
     expect(await findLocalSource(cifar10, part)).toBeNull()
     await expect(findLocalSource(cifar10, path.join(folder, 'nowhere'))).rejects.toThrow(
@@ -299,7 +299,7 @@ describe('the Python version of CIFAR', () => {
       expect(await prepare(python)).toEqual(expected)
       expect(await prepare(path.dirname(python))).toEqual(expected)
       vi.stubEnv('TABSWARM_DATASETS', path.dirname(python))
-      expect(await findUsual(format)).toEqual({ kind: 'folder', path: python, partial: false })
+      expect(await findUsual(format)).toEqual({ kind: 'folder', path: python, isPartial: false })
     },
   )
 
@@ -315,13 +315,13 @@ describe('the Python version of CIFAR', () => {
     expect(await findUsual(cifar10)).toEqual({
       kind: 'folder',
       path: place,
-      partial: false,
+      isPartial: false,
       isOptional: true,
     })
     expect(await findUsual(cifar100)).toBeNull()
   })
 
-  it('is not mistaken for other data, nor for a download that was given up', async () => {
+  it('is not confused with other data, nor with an unfinished download', async () => {
     await mkdir(path.join(folder, 'current/data/train'), { recursive: true })
     expect(await findLocalSource(cifar100, path.join(folder, 'current/data'))).toBeNull()
     const archive = path.join(folder, 'current/data/cifar-100-python.tar.gz')
@@ -335,7 +335,7 @@ describe('the Python version of CIFAR', () => {
     expect(await findUsual(ofThatSize)).toMatchObject({ kind: 'archive', path: archive })
   })
 
-  it('gives way to the download if it is damaged, unless the user has named it', async () => {
+  it('falls back to the download if it is damaged, unless the user has named it', async () => {
     const place = await writePython('current/data/cifar-10-batches-py')
     await truncate(path.join(place, 'data_batch_1'), 1_000)
     const server = createServer((_request, response) => response.writeHead(503).end())
@@ -376,10 +376,10 @@ describe('data sets in IDX files', () => {
     return place
   }
 
-  it('prepares a whole one from its published files, or from files that somebody has unpacked', async () => {
+  it('prepares a complete data set from its published files, compressed or not', async () => {
     const place = await writeIdx('a', mnist)
     const source = await findLocalSource(mnist, path.join(place, 'train-labels-idx1-ubyte.gz'))
-    expect(source).toEqual({ kind: 'folder', path: place, partial: false })
+    expect(source).toEqual({ kind: 'folder', path: place, isPartial: false })
     await prepareDataset(mnist, { root, source })
     const dataset = await openFileDataset(root, 'mnist')
     expect(dataset.manifest).toMatchObject({
@@ -400,7 +400,7 @@ describe('data sets in IDX files', () => {
   it('says what is missing or damaged', async () => {
     const place = await writeIdx('mnist-part', mnist, few)
     const source = await findLocalSource(mnist, folder)
-    expect(source).toEqual({ kind: 'folder', path: place, partial: true })
+    expect(source).toEqual({ kind: 'folder', path: place, isPartial: true })
     await truncate(path.join(place, 't10k-images-idx3-ubyte.gz'), 30)
     await expect(prepareDataset(mnist, { root, source })).rejects.toThrow(
       /t10k-images-idx3-ubyte\.gz: damaged or cut short/,
@@ -479,7 +479,7 @@ describe('data sets in IDX files', () => {
     const zip = path.join(folder, 'gzip.zip')
     await writeFile(zip, zipSync(packed))
     const source = await findLocalSource(digits, folder, true)
-    expect(source).toEqual({ kind: 'archive', path: zip, partial: true })
+    expect(source).toEqual({ kind: 'archive', path: zip, isPartial: true })
     expect(await findLocalSource(digits, zip, true)).toEqual(source)
     await prepareDataset(digits, { root, source })
     const { manifest } = await openFileDataset(root, 'emnist-digits')
@@ -489,7 +489,7 @@ describe('data sets in IDX files', () => {
       testRecords: 2,
     })
     await expect(
-      prepareDataset(digits, { root, source: { kind: 'archive', path: zip, partial: false } }),
+      prepareDataset(digits, { root, source: { kind: 'archive', path: zip, isPartial: false } }),
     ).rejects.toThrow('has 6 images, but EMNIST Digits has 240000 training images')
     await expect(prepareDataset(idxFormats['emnist-letters'], { root, source })).rejects.toThrow(
       'gzip.zip: no emnist-letters-train-images-idx3-ubyte.gz inside.',
@@ -520,7 +520,7 @@ function characters(count: number) {
   }
 }
 
-it('repeats the benchmark with the characters of 3,400 people on made-up ones of 25', async () => {
+it('runs the FEMNIST benchmark of 3,400 writers on synthetic data of 25', async () => {
   const byClass = idxFormats['emnist-byclass']
   const file = path.join(folder, 'emnist-byclass.mat')
   await writeFile(

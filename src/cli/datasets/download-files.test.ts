@@ -7,21 +7,21 @@ import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { TransientError } from '../../cluster/index.ts'
 import { LabError } from '../../engine/index.ts'
-import { downloadAndUse } from './download-files.ts'
-import { SourceChoice } from './source-choice.ts'
+import { downloadFromBestSource } from './download-files.ts'
+import { SourceSelector } from './source-selector.ts'
 
 describe('the choice of a source', () => {
   let nowMs: number
-  let choice: SourceChoice<string>
+  let choice: SourceSelector<string>
   const busy = (retryAfterMs = 0) => new TransientError('dataset', 'HTTP 429', { retryAfterMs })
   beforeEach(() => {
     nowMs = 0
     vi.spyOn(performance, 'now').mockImplementation(() => nowMs)
-    choice = new SourceChoice(['hub', 'official'], (name) => (name === 'hub' ? 100 : 300), 1_000)
+    choice = new SourceSelector(['hub', 'official'], (name) => (name === 'hub' ? 100 : 300), 1_000)
   })
   afterEach(() => vi.restoreAllMocks())
 
-  it('takes the one that would finish first, by its missing bytes', () => {
+  it('chooses the source that would finish first, judging by its missing bytes', () => {
     choice.recordTrial('hub', { bytesPerSecond: 1 })
     expect(choice.chooseNext()).toBe('official')
     choice.recordTrial('official', { bytesPerSecond: 2 })
@@ -29,7 +29,7 @@ describe('the choice of a source', () => {
     expect(choice.estimateOthers('hub', true)).toEqual([150])
   })
 
-  it('tries a failed one again after growing pauses, and not before it has asked for', () => {
+  it('retries a failed source with growing pauses, and respects Retry-After', () => {
     const countSecondsUntilDue = (failure: LabError) => {
       choice.recordTrial('hub', { failure })
       const startMs = nowMs
@@ -40,7 +40,7 @@ describe('the choice of a source', () => {
     expect(failures.map(countSecondsUntilDue)).toEqual([10, 20, 300, 1_000])
   })
 
-  it('lets silent hosts fail, instead of taking turns', () => {
+  it('lets hosts that send nothing time out, instead of alternating between them', () => {
     expect(choice.estimateOthers('hub', false)).toEqual([undefined])
     choice.recordTrial('official', { failure: busy() })
     nowMs = 1e6
@@ -99,22 +99,22 @@ describe('a download with two sources', () => {
         return name
       },
     }))
-    const used = await downloadAndUse({ sources, findResult: async () => null, tickMs: 10 })
+    const used = await downloadFromBestSource({ sources, findResult: async () => null, tickMs: 10 })
     expect(await readdir(folder)).toEqual([])
     return used
   }
 
-  it('leaves a slow one for a fast one', async () => {
+  it('abandons a slow source for a fast one', async () => {
     expect(await downloadFrom({ hub: slow, official: fast })).toBe('official')
   })
 
-  it('returns from a slow one to the first after its HTTP 429', async () => {
+  it('returns from a slow source to the first after its HTTP 429', async () => {
     const busyOnce: Answer = (response, rest) =>
       asked.includes('official') ? fast(response, rest) : response.writeHead(429).end()
     expect(await downloadFrom({ hub: busyOnce, official: slow })).toBe('hub')
   })
 
-  it('continues the slow one if the other fails', async () => {
+  it('continues with the slow source if the other fails', async () => {
     const hub: Answer = (response, rest) =>
       (asked.includes('official') ? fast : slow)(response, rest)
     expect(await downloadFrom({ hub, official: (response) => response.writeHead(404).end() })).toBe(

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Download, download } from './download.ts'
+import { type DownloadTarget, downloadFile } from './download.ts'
 import type { DownloadProgress } from './download-progress.ts'
 import { diagnoseFailure } from './route.ts'
 
@@ -25,7 +25,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-async function from(listener: RequestListener): Promise<Download> {
+async function from(listener: RequestListener): Promise<DownloadTarget> {
   server = createServer(listener)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return {
@@ -39,13 +39,13 @@ async function from(listener: RequestListener): Promise<Download> {
 it('downloads and reports progress', async () => {
   const what = await from((_request, response) => response.end(content))
   const seen: number[] = []
-  await download(what, { onProgress: ({ storedBytes }) => seen.push(storedBytes) })
+  await downloadFile(what, { onProgress: ({ storedBytes }) => seen.push(storedBytes) })
   expect(await readFile(what.file)).toEqual(content)
   expect(seen.at(-1)).toBe(content.length)
   expect(await readdir(folder)).toEqual(['a.tar.gz'])
 })
 
-it('continues one that broke off, at once and in the next try', async () => {
+it('resumes a broken download, both at once and in the next attempt', async () => {
   const ranges: unknown[] = []
   const what = await from((request, response) => {
     const count = ranges.push(request.headers.range)
@@ -53,9 +53,9 @@ it('continues one that broke off, at once and in the next try', async () => {
     else if (count === 2) response.writeHead(503).end()
     else response.writeHead(206).end(content.subarray(100_000))
   })
-  await expect(download(what)).rejects.toThrow(/HTTP 503/)
+  await expect(downloadFile(what)).rejects.toThrow(/HTTP 503/)
   expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
-  await download(what)
+  await downloadFile(what)
   expect(await readFile(what.file)).toEqual(content)
   expect(ranges).toEqual(['bytes=0-', 'bytes=100000-', 'bytes=100000-'])
 })
@@ -65,44 +65,44 @@ it('gives up a server whose connection breaks again and again', async () => {
   const what = await from((_request, response) =>
     response.writeHead(206).end(content.subarray(sent, ++sent)),
   )
-  await expect(download(what)).rejects.toThrow(/broke off at byte 6 /)
+  await expect(downloadFile(what)).rejects.toThrow(/broke off at byte 6 /)
 })
 
-it('takes a complete part without asking, and replaces a wrong one', async () => {
+it('accepts a complete partial file without a request, and replaces a wrong one', async () => {
   let requests = 0
   const what = await from((_request, response) => response.end(content, () => requests++))
   await writeFile(`${what.file}.part`, content)
-  await download(what)
+  await downloadFile(what)
   expect(requests).toBe(0)
   await writeFile(`${what.file}.part`, Buffer.alloc(content.length))
-  await download(what)
+  await downloadFile(what)
   expect(await readFile(what.file)).toEqual(content)
 })
 
 it('removes what has the wrong checksum', async () => {
   const what = await from((_request, response) => response.end(Buffer.alloc(content.length)))
-  await expect(download(what)).rejects.toThrow(/sha256 of bytes 0 to 300000 is .*expected/)
+  await expect(downloadFile(what)).rejects.toThrow(/sha256 of bytes 0 to 300000 is .*expected/)
   expect(await readdir(folder)).toEqual([])
 })
 
-it('says when the server is not there or has nothing', async () => {
+it('reports a server that is unreachable or lacks the file', async () => {
   const what = await from((_request, response) =>
     response.writeHead(503, { Connection: 'close' }).end(),
   )
-  await expect(download(what)).rejects.toThrow(/HTTP 503/)
+  await expect(downloadFile(what)).rejects.toThrow(/HTTP 503/)
   server.closeAllConnections()
   await new Promise((resolve) => server.close(resolve))
-  await expect(download(what)).rejects.toThrow(
+  await expect(downloadFile(what)).rejects.toThrow(
     /127\.0\.0\.1:\d+ cannot be reached \(ECONNREFUSED\)/,
   )
 })
 
-it('stops when told, keeping what came', async () => {
+it('stops when aborted, and keeps the received bytes', async () => {
   const what = await from((_request, response) => void response.write(content.subarray(0, 50_000)))
   const controller = new AbortController()
   const onProgress = ({ storedBytes }: DownloadProgress) => storedBytes > 0 && controller.abort()
   await expect(
-    download(what, { onProgress, signal: controller.signal, tickMs: 10 }),
+    downloadFile(what, { onProgress, signal: controller.signal, tickMs: 10 }),
   ).rejects.toThrow(/abort/i)
   expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
 })
@@ -154,36 +154,36 @@ describe('behind a proxy', () => {
   })
 
   it.each(['http_proxy', 'HTTP_PROXY', 'npm_config_proxy'])(
-    'goes through that of %s, and continues what broke off',
+    'uses the proxy in %s, and resumes a broken download',
     async (name) => {
       vi.stubEnv(name, `http://${proxyHost}`)
       const what = await from((asking, response) =>
         response.writeHead(206).end(content.subarray(asking.headers.range ? 100_000 : 0)),
       )
       await writeFile(`${what.file}.part`, content.subarray(0, 100_000))
-      await download(what)
+      await downloadFile(what)
       expect(await readFile(what.file)).toEqual(content)
       expect(asked).toEqual([`${what.url} bytes=100000-`])
     },
   )
 
   it.each(['NO_PROXY', 'no_proxy', 'npm_config_noproxy'])(
-    'goes past it where %s says so',
+    'bypasses the proxy where %s says so',
     async (name) => {
       vi.stubEnv('HTTP_PROXY', proxyHost)
       vi.stubEnv(name, 'example.org, 127.0.0.1')
-      await download(await from((_request, response) => response.end(content)))
+      await downloadFile(await from((_request, response) => response.end(content)))
       expect(asked).toEqual([])
     },
   )
 
   it.each(['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'npm_config_https_proxy'])(
-    'tunnels https through that of %s, and names it when that fails',
+    'tunnels https through the proxy in %s, and names it if that fails',
     async (name) => {
       vi.stubEnv(name, `http://pupil:pass%20word@${proxyHost}`)
       const what = await from(() => {})
       const { host } = new URL(what.url)
-      await expect(download({ ...what, url: `https://${host}/a.tar.gz` })).rejects.toThrow(
+      await expect(downloadFile({ ...what, url: `https://${host}/a.tar.gz` })).rejects.toThrow(
         `${host} cannot be reached through the proxy ${proxyHost} (set by ${name}) (HTTP 407: it wants a name and a password`,
       )
       expect(asked).toEqual([
@@ -192,9 +192,9 @@ describe('behind a proxy', () => {
     },
   )
 
-  it('names a setting that is no address', async () => {
+  it('names a proxy variable that is not a URL', async () => {
     vi.stubEnv('HTTP_PROXY', 'socks5://me:secret@proxy.example:1080')
-    await expect(download(await from(() => {}))).rejects.toThrow(
+    await expect(downloadFile(await from(() => {}))).rejects.toThrow(
       'HTTP_PROXY: got "socks5://proxy.example:1080"; expected an address such as http://proxy.example:3128',
     )
   })

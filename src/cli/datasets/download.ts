@@ -1,6 +1,7 @@
 /*
- * Downloads a file whose size and sha256 are known, from any of its addresses. Because the checksum
- * is pinned, no mirror needs to be trusted, and one can continue what another has begun.
+ * Downloads a file whose size and sha256 are known, from any of its mirrors. Because the checksum
+ * is pinned, no mirror needs to be trusted, and one can continue what another has begun. The speed
+ * is measured once per tick, and a slow mirror is abandoned for a better one.
  */
 
 import { createHash } from 'node:crypto'
@@ -11,12 +12,12 @@ import { renameWithRetries } from '../../../setup/files.mjs'
 import { TransientError } from '../../cluster/index.ts'
 import { LabError, type PublishedFile } from '../../engine/index.ts'
 import type { DownloadProgress } from './download-progress.ts'
-import { type Mirror, nextMirror, shouldLeave } from './mirrors.ts'
-import { type Outcome, transfer } from './transfer.ts'
+import { chooseNextMirror, type Mirror, shouldAbandonMirror } from './mirrors.ts'
+import { type TransferOutcome, transferRange } from './transfer.ts'
 
-export const TICK_MS = 1_000
+export const DOWNLOAD_TICK_MS = 1_000
 /**
- * A connection needs a moment to reach its speed, so a mirror is not left before this many ticks.
+ * A connection needs a moment to reach its speed, so no mirror is abandoned before this many ticks.
  */
 const MIN_TRIAL_TICKS = 5
 /**
@@ -25,26 +26,27 @@ const MIN_TRIAL_TICKS = 5
  */
 const MAX_BREAKS = 5
 
-export interface Download extends Omit<PublishedFile, 'fileName'> {
-  /** where it is stored; unfinished downloads are in `<file>.part` */
+export interface DownloadTarget extends Omit<PublishedFile, 'fileName'> {
+  /** The path of the finished file. An unfinished download is in `<file>.part`. */
   file: string
 }
 
 export interface DownloadOptions {
-  /** called after each tick, and at the end */
+  /** Called after each tick, and at the end. */
   onProgress?: (progress: DownloadProgress) => void
   signal?: AbortSignal
-  /** how often the speed is measured */
+  /** How often the speed is measured. */
   tickMs?: number
   /**
-   * Whether to leave this file for another source. Asked only while no other mirror promises more.
+   * Whether to abandon this file for another source of the same data (download-files.ts). This is
+   * asked only while no other mirror looks faster.
    * @param position the byte that the mirror sends next
    */
-  shouldLeaveSource?(mirror: Mirror, position: number): boolean
+  shouldAbandonSource?(mirror: Mirror, position: number): boolean
 }
 
-/** A download that is left keeps its part, and says how fast its best mirror was. */
-export type DownloadResult = { kind: 'complete' } | { kind: 'left'; bytesPerSecond?: number }
+/** An abandoned download keeps its partial file, and reports the speed of its best mirror. */
+export type DownloadResult = { kind: 'complete' } | { kind: 'abandoned'; bytesPerSecond?: number }
 
 /**
  * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is
@@ -52,55 +54,57 @@ export type DownloadResult = { kind: 'complete' } | { kind: 'left'; bytesPerSeco
  * @throws LabError `dataset` that says what each mirror did, when all have failed; the reason of
  * `signal` when it fires
  */
-export async function download(
-  what: Download,
+export async function downloadFile(
+  target: DownloadTarget,
   options: DownloadOptions = {},
 ): Promise<DownloadResult> {
-  await mkdir(path.dirname(what.file), { recursive: true })
-  const downloader = new Downloader(what, options)
-  return downloader.run().finally(() => downloader.tidyUp())
+  await mkdir(path.dirname(target.file), { recursive: true })
+  const downloader = new Downloader(target, options)
+  return downloader.run().finally(() => downloader.removeTemporaryFiles())
 }
 
 class Downloader {
   private readonly mirrors: Mirror[]
-  private readonly part: string
-  /** a copy of the part, in which bytes are replaced on trial */
-  private readonly trial: string
-  private isLeavingSource = false
+  private readonly partialPath: string
+  /** A copy of the partial file, whose beginning is downloaded again after a wrong checksum. */
+  private readonly retryPath: string
+  private isAbandoningSource = false
 
   constructor(
-    private readonly what: Download,
+    private readonly target: DownloadTarget,
     private readonly options: DownloadOptions,
   ) {
-    this.mirrors = [what.url, ...(what.mirrors ?? [])].map((url) => ({ url, breaks: 0 }))
-    this.part = `${what.file}.part`
-    this.trial = `${what.file}.trial`
+    this.mirrors = [target.url, ...(target.mirrors ?? [])].map((url) => ({ url, breakCount: 0 }))
+    this.partialPath = `${target.file}.part`
+    this.retryPath = `${target.file}.trial`
   }
 
   async run(): Promise<DownloadResult> {
-    const { bytes } = this.what
-    if ((await sizeOf(this.part)) >= bytes) {
-      if ((await this.accept(this.part)).kind === 'complete') return { kind: 'complete' }
-      await rm(this.part)
+    const { bytes } = this.target
+    if ((await getFileSize(this.partialPath)) >= bytes) {
+      if ((await this.acceptIfIntact(this.partialPath)).kind === 'complete')
+        return { kind: 'complete' }
+      await rm(this.partialPath)
     }
-    const bytesAtFirst = await sizeOf(this.part)
+    const initialBytes = await getFileSize(this.partialPath)
     for (;;) {
-      const start = await sizeOf(this.part)
-      const mirror = nextMirror(this.mirrors, { bytes, storedBytes: start })
-      if (!mirror) throw this.describeFailure({ madeProgress: start > bytesAtFirst })
-      let outcome = await this.fetch(mirror, this.part, start, bytes)
-      // A mirror may be left in the moment of its last bytes.
-      if ((await sizeOf(this.part)) === bytes) outcome = await this.verify(mirror, start)
+      const start = await getFileSize(this.partialPath)
+      const mirror = chooseNextMirror(this.mirrors, { bytes, storedBytes: start })
+      if (!mirror) throw this.describeFailure({ madeProgress: start > initialBytes })
+      let outcome = await this.fetchRange(mirror, this.partialPath, start, bytes)
+      // The file may be complete even if the mirror was abandoned just then.
+      if ((await getFileSize(this.partialPath)) === bytes)
+        outcome = await this.verify(mirror, start)
       if (outcome.kind === 'complete') {
-        this.report(mirror, bytes, bytes)
+        this.reportProgress(mirror, bytes, bytes)
         return outcome
       }
-      if (outcome.kind === 'left' && this.isLeavingSource)
-        return { kind: 'left', bytesPerSecond: mirror.bytesPerSecond }
-      if (outcome.kind === 'left') continue
-      if (outcome.kind === 'wrong') await truncate(this.part, start)
-      const hasAdvanced = (await sizeOf(this.part)) > start
-      if (hasAdvanced && ++mirror.breaks <= MAX_BREAKS) continue
+      if (outcome.kind === 'abandoned' && this.isAbandoningSource)
+        return { kind: 'abandoned', bytesPerSecond: mirror.bytesPerSecond }
+      if (outcome.kind === 'abandoned') continue
+      if (outcome.kind === 'wrong') await truncate(this.partialPath, start)
+      const hasAdvanced = (await getFileSize(this.partialPath)) > start
+      if (hasAdvanced && ++mirror.breakCount <= MAX_BREAKS) continue
       mirror.failure = outcome.reason
       mirror.retry = outcome.retry
     }
@@ -116,25 +120,31 @@ class Downloader {
     })
   }
 
-  async tidyUp(): Promise<void> {
-    await rm(this.trial, { force: true })
-    if ((await sizeOf(this.part)) === 0) await rm(this.part, { force: true })
+  async removeTemporaryFiles(): Promise<void> {
+    await rm(this.retryPath, { force: true })
+    if ((await getFileSize(this.partialPath)) === 0) await rm(this.partialPath, { force: true })
   }
 
-  private fetch(mirror: Mirror, file: string, start: number, end: number): Promise<Outcome> {
-    const { bytes } = this.what
-    const { signal, tickMs = TICK_MS, shouldLeaveSource } = this.options
-    this.isLeavingSource = false
+  /** Downloads the bytes from `start` up to `end` into a file. */
+  private fetchRange(
+    mirror: Mirror,
+    file: string,
+    start: number,
+    end: number,
+  ): Promise<TransferOutcome> {
+    const { bytes } = this.target
+    const { signal, tickMs = DOWNLOAD_TICK_MS, shouldAbandonSource } = this.options
+    this.isAbandoningSource = false
     const onTick = (position: number, ticks: number) => {
-      // When only the beginning is fetched, what follows it is there.
+      // If only the beginning is downloaded again, the bytes after `end` are already stored.
       const storedBytes = Math.max(position, start) + bytes - end
-      this.report(mirror, storedBytes, position + bytes - end)
+      this.reportProgress(mirror, storedBytes, position + bytes - end)
       if (end !== bytes || ticks < MIN_TRIAL_TICKS) return false
-      if (shouldLeave(mirror, position, this.mirrors, { bytes, storedBytes })) return true
-      this.isLeavingSource = shouldLeaveSource?.(mirror, position) ?? false
-      return this.isLeavingSource
+      if (shouldAbandonMirror(mirror, position, this.mirrors, { bytes, storedBytes })) return true
+      this.isAbandoningSource = shouldAbandonSource?.(mirror, position) ?? false
+      return this.isAbandoningSource
     }
-    return transfer(mirror, { file, bytes, start, end, tickMs, onTick, signal })
+    return transferRange(mirror, { file, bytes, start, end, tickMs, onTick, signal })
   }
 
   /**
@@ -142,46 +152,52 @@ class Downloader {
    * whose bytes are wrong, so the mirror is asked for the beginning too. That goes into a copy: if
    * the mirror turns out to be wrong, what the others have sent is still there.
    */
-  private async verify(mirror: Mirror, start: number): Promise<Outcome> {
-    const outcome = await this.accept(this.part, mirror.url)
+  private async verify(mirror: Mirror, start: number): Promise<TransferOutcome> {
+    const outcome = await this.acceptIfIntact(this.partialPath, mirror.url)
     if (outcome.kind === 'complete' || start === 0) return outcome
-    await copyFile(this.part, this.trial)
-    await truncate(this.part, start)
-    const again = await this.fetch(mirror, this.trial, 0, start)
-    return again.kind === 'complete' ? this.accept(this.trial, mirror.url) : again
+    await copyFile(this.partialPath, this.retryPath)
+    await truncate(this.partialPath, start)
+    const retryOutcome = await this.fetchRange(mirror, this.retryPath, 0, start)
+    return retryOutcome.kind === 'complete'
+      ? this.acceptIfIntact(this.retryPath, mirror.url)
+      : retryOutcome
   }
 
-  /** Makes a file the result, if its checksum is right. */
-  private async accept(file: string, origin = file): Promise<Outcome> {
-    const { bytes, sha256: expected } = this.what
-    const sha256 = await sha256OfFile(file, this.options.signal)
-    if (sha256 !== expected)
+  /** Renames a file to the target if its checksum is right. */
+  private async acceptIfIntact(file: string, origin = file): Promise<TransferOutcome> {
+    const { bytes, sha256: expectedSha256 } = this.target
+    const sha256 = await computeFileSha256(file, this.options.signal)
+    if (sha256 !== expectedSha256)
       return {
         kind: 'wrong',
-        reason: `${origin}: sha256 of bytes 0 to ${bytes} is ${sha256}, expected ${expected}`,
+        reason: `${origin}: sha256 of bytes 0 to ${bytes} is ${sha256}, expected ${expectedSha256}`,
       }
-    await renameWithRetries(file, this.what.file)
-    await rm(this.part, { force: true })
+    await renameWithRetries(file, this.target.file)
+    await rm(this.partialPath, { force: true })
     return { kind: 'complete' }
   }
 
-  private report({ url, bytesPerSecond = 0 }: Mirror, storedBytes: number, position: number): void {
+  private reportProgress(
+    { url, bytesPerSecond = 0 }: Mirror,
+    storedBytes: number,
+    position: number,
+  ): void {
     this.options.onProgress?.({
       storedBytes,
-      awaitedBytes: this.what.bytes - position,
+      awaitedBytes: this.target.bytes - position,
       bytesPerSecond,
       host: new URL(url).host,
     })
   }
 }
 
-async function sha256OfFile(file: string, signal?: AbortSignal): Promise<string> {
+async function computeFileSha256(file: string, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(file, { signal })) hash.update(chunk)
   return hash.digest('hex')
 }
 
-const sizeOf = (file: string) =>
+const getFileSize = (file: string) =>
   stat(file).then(
     (info) => info.size,
     () => 0,

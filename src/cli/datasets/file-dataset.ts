@@ -1,3 +1,7 @@
+/*
+ * Opens a data set that has been converted to the lab's format, from a folder on this machine.
+ */
+
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -8,39 +12,39 @@ import {
   parseManifest,
   speeches,
 } from '../../engine/index.ts'
-import { ownDatasetsFolder, shownCommand } from '../system/paths.ts'
+import { bundledDatasetsFolder, terminalCommand } from '../system/paths.ts'
 
 /**
- * Opens a prepared data set in a folder. Images are read when they are needed.
- * @param root folder of data sets, usually `public/datasets`; those that are part of the lab are
- * elsewhere in its npm package
+ * Opens a prepared data set. Images are read when they are needed.
+ * @param root the folder of data sets, usually `public/datasets`. `speeches` ships with the lab,
+ * and is read from the bundled folder instead
  * @throws LabError `dataset` if it is missing or damaged
  */
 export async function openFileDataset(root: string, name: string): Promise<Dataset> {
-  const folder = path.join(name === speeches.name ? ownDatasetsFolder : root, name)
-  const place = path.join(folder, 'manifest.json')
-  const json = await readFile(place, 'utf8').catch((error: unknown) => {
+  const folder = path.join(name === speeches.name ? bundledDatasetsFolder : root, name)
+  const manifestPath = path.join(folder, 'manifest.json')
+  const json = await readFile(manifestPath, 'utf8').catch((error: unknown) => {
     throw new LabError(
       'dataset',
-      `the data set "${name}" is not prepared; run: ${shownCommand} datasets ${name}`,
+      `the data set "${name}" is not prepared; run: ${terminalCommand} datasets ${name}`,
       { cause: error },
     )
   })
-  const manifest = parseManifest(json, place, name)
-  const dataset = openPreparedDataset(manifest, async ({ name, bytes }, start, count) =>
-    readStretch(path.join(folder, name), start, count, bytes),
+  const manifest = parseManifest(json, manifestPath, name)
+  const dataset = openPreparedDataset(manifest, async ({ name, bytes }, start, byteCount) =>
+    readByteRange(path.join(folder, name), start, byteCount, bytes),
   )
   return { ...dataset, isOnDisk: !manifest.blocks }
 }
 
 /**
- * Reads synchronously, because a client needs many short stretches, and each asynchronous call
- * would go through Node's thread pool.
+ * Reads synchronously, because a simulated client needs many short ranges, and each asynchronous
+ * call would go through Node's thread pool.
  */
-function readStretch(
+function readByteRange(
   file: string,
   start: number,
-  count: number,
+  byteCount: number,
   expectedBytes: number,
 ): Uint8Array {
   let handle: number
@@ -56,15 +60,21 @@ function readStretch(
         'dataset',
         `${file}: ${size} bytes, expected ${expectedBytes}; prepare the data set again.`,
       )
-    const bytes = new Uint8Array(count)
-    for (let done = 0; done < count; ) {
-      const bytesRead = readSync(handle, bytes, done, count - done, start + done)
+    const bytes = new Uint8Array(byteCount)
+    for (let filledBytes = 0; filledBytes < byteCount; ) {
+      const bytesRead = readSync(
+        handle,
+        bytes,
+        filledBytes,
+        byteCount - filledBytes,
+        start + filledBytes,
+      )
       if (bytesRead === 0)
         throw new LabError(
           'dataset',
-          `${file}: ends at byte ${start + done}, expected ${expectedBytes} bytes; prepare the data set again.`,
+          `${file}: ends at byte ${start + filledBytes}, expected ${expectedBytes} bytes; prepare the data set again.`,
         )
-      done += bytesRead
+      filledBytes += bytesRead
     }
     return bytes
   } finally {

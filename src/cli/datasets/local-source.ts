@@ -1,4 +1,6 @@
-/* Finds the official files of a data set in a place on this machine, and reads them. */
+/*
+ * Finds the official files of a data set in a file or folder on this machine, and reads them.
+ */
 
 import { openAsBlob } from 'node:fs'
 import { access, constants, readdir, stat } from 'node:fs/promises'
@@ -10,44 +12,44 @@ import {
   type PublishedDataset,
 } from '../../engine/index.ts'
 
-/** A place on this machine that holds the official files of a data set. */
+/** A file or folder on this machine that holds the official files of a data set. */
 export interface LocalSource {
   /** `parquet` is a folder with the files of Hugging Face */
   kind: 'archive' | 'folder' | 'parquet'
   path: string
-  /** whether the files may contain fewer records than the official ones */
-  partial: boolean
+  /** Whether the files may contain fewer records than the official ones. */
+  isPartial: boolean
   /**
-   * Another program has left it there, and the user has not named it. If it cannot be read, the
-   * data set is downloaded.
+   * True if another program has left it there, and the user has not named it. If it cannot be read,
+   * the data set is downloaded.
    */
   isOptional?: boolean
 }
 
 /**
- * Looks for the official files at `place`. It can be the archive, one of the files, the official
+ * Looks for the official files at `location`. It can be the archive, one of the files, the official
  * folder, or a folder that contains one of them. The official folder may have `-part` at the end of
  * its name, if it contains only some of the records.
  * @returns null when this data set is not there
- * @throws LabError `dataset` when `place` does not exist
+ * @throws LabError `dataset` when `location` does not exist
  */
 export async function findLocalSource(
   format: PublishedDataset,
-  place: string,
-  partial = false,
+  location: string,
+  isPartial = false,
 ): Promise<LocalSource | null> {
-  const info = await stat(place).catch((error: unknown) => {
-    throw new LabError('dataset', `${place}: no such file or folder.`, { cause: error })
+  const stats = await stat(location).catch((error: unknown) => {
+    throw new LabError('dataset', `${location}: no such file or folder.`, { cause: error })
   })
-  if (info.isFile() && place.endsWith('.parquet'))
-    return findParquet(format, path.dirname(place), partial)
-  if (info.isFile() && format.archive && !getFileFormat(format).findOfficialName(place))
-    return { kind: 'archive', path: place, partial }
-  if (info.isFile()) return findFolder(format, path.dirname(place), [''], partial)
-  return searchFolder(format, place, partial, MAX_DEPTH)
+  if (stats.isFile() && location.endsWith('.parquet'))
+    return findParquet(format, path.dirname(location), isPartial)
+  if (stats.isFile() && format.archive && !getFileFormat(format).findOfficialName(location))
+    return { kind: 'archive', path: location, isPartial }
+  if (stats.isFile()) return findFolder(format, path.dirname(location), [''], isPartial)
+  return searchFolder(format, location, isPartial, MAX_SEARCH_DEPTH)
 }
 
-const MAX_DEPTH = 2
+const MAX_SEARCH_DEPTH = 2
 
 /**
  * Also looks into subfolders that are named after the data set, because many programs unpack an
@@ -56,34 +58,37 @@ const MAX_DEPTH = 2
 async function searchFolder(
   format: PublishedDataset,
   folder: string,
-  partial: boolean,
+  isPartial: boolean,
   depth: number,
 ): Promise<LocalSource | null> {
-  const found =
-    (await findOfficial(format, folder, partial)) ?? (await findParquet(format, folder, partial))
-  if (found || depth === 0) return found
-  // Kaggle calls every download archive.zip.
-  const likelyName = new RegExp(
+  const source =
+    (await findOfficialFiles(format, folder, isPartial)) ??
+    (await findParquet(format, folder, isPartial))
+  if (source || depth === 0) return source
+  // This matches `cifar10`, `CIFAR-10` and `cifar_10`, but not `cifar100`. It also matches
+  // `archive`, because Kaggle calls every download archive.zip.
+  const likelyNamePattern = new RegExp(
     `${format.name.replace(/-|(?<=\D)(?=\d)/g, '.?')}(?!\\d)|^archive`,
     'i',
   )
   for (const name of await listNames(folder)) {
-    const below =
-      likelyName.test(name) &&
-      (await searchFolder(format, path.join(folder, name), partial, depth - 1))
-    if (below && !(await isOther(format, below))) return below
+    const nestedSource =
+      likelyNamePattern.test(name) &&
+      (await searchFolder(format, path.join(folder, name), isPartial, depth - 1))
+    if (nestedSource && !(await isOtherDataset(format, nestedSource))) return nestedSource
   }
   return null
 }
 
 /**
- * @param folder the one with the files, a clone of their repository, or its folder in the cache of
- * Hugging Face
+ * Looks for Hugging Face's Parquet files.
+ * @param folder the folder with the files, a clone of their repository, or its folder in Hugging
+ * Face's cache
  */
 export async function findParquet(
   { huggingFace }: PublishedDataset,
   folder: string,
-  partial = false,
+  isPartial = false,
 ): Promise<LocalSource | null> {
   if (!huggingFace) return null
   const snapshots = (await listNames(path.join(folder, 'snapshots'))).map(
@@ -93,85 +98,90 @@ export async function findParquet(
     const file = path.join(candidate, huggingFace.train.fileName)
     if (!(await isFile(file))) continue
     const { hasOtherColumns } = await import('./cifar-parquet.ts')
-    if (!(await hasOtherColumns(file))) return { kind: 'parquet', path: candidate, partial }
+    if (!(await hasOtherColumns(file))) return { kind: 'parquet', path: candidate, isPartial }
   }
   return null
 }
 
 const listNames = (folder: string): Promise<string[]> => readdir(folder).catch(() => [])
 
-async function findOfficial(
+/**
+ * Looks for the official folder or archive, first of the binary version and then of the Python one.
+ */
+async function findOfficialFiles(
   format: PublishedDataset,
-  place: string,
-  partial: boolean,
+  location: string,
+  isPartial: boolean,
 ): Promise<LocalSource | null> {
   const { archive, ownersFile, python } = format
   const archives = archive
     ? [archive.fileName, ...(ownersFile ? [ownersFile, 'matlab.zip'] : [])]
     : []
-  const withParts = (names: string[]) => names.flatMap((name) => [name, `${name}-part`])
-  const found =
-    (await findFolder(format, place, ['', ...withParts(format.folders)], partial)) ??
-    (await findArchive(place, archives, partial))
-  if (found || !python) return found
+  const addPartSuffixes = (names: string[]) => names.flatMap((name) => [name, `${name}-part`])
+  const source =
+    (await findFolder(format, location, ['', ...addPartSuffixes(format.folders)], isPartial)) ??
+    (await findArchive(location, archives, isPartial))
+  if (source || !python) return source
   // The second is where Keras 3 unpacks it.
-  const folders = [...withParts([python.folder]), `${python.folder}-target/${python.folder}`]
+  const folders = [...addPartSuffixes([python.folder]), `${python.folder}-target/${python.folder}`]
   return (
-    (await findFolder(format, place, folders, partial)) ??
-    findArchive(place, [python.archive.fileName, `${python.folder}.tar.gz`], partial)
+    (await findFolder(format, location, folders, isPartial)) ??
+    findArchive(location, [python.archive.fileName, `${python.folder}.tar.gz`], isPartial)
   )
 }
 
 async function findFolder(
   format: PublishedDataset,
-  place: string,
+  location: string,
   names: string[],
-  partial: boolean,
+  isPartial: boolean,
 ): Promise<LocalSource | null> {
-  for (const folder of names.map((name) => (name ? path.join(place, name) : place)))
-    if (await looksOfficial(format, folder))
-      return { kind: 'folder', path: folder, partial: partial || folder.endsWith('-part') }
+  for (const folder of names.map((name) => (name ? path.join(location, name) : location)))
+    if (await isOfficialFolder(format, folder))
+      return { kind: 'folder', path: folder, isPartial: isPartial || folder.endsWith('-part') }
   return null
 }
 
 async function findArchive(
-  place: string,
+  location: string,
   names: string[],
-  partial: boolean,
+  isPartial: boolean,
 ): Promise<LocalSource | null> {
-  const asBrowsersSave = names.map((name) => name.replace(/\.tar\.gz$/, '.tar'))
-  for (const file of [...names, ...asBrowsersSave].map((name) => path.join(place, name)))
-    if (await isFile(file)) return { kind: 'archive', path: file, partial }
+  const decompressedNames = names.map((name) => name.replace(/\.tar\.gz$/, '.tar'))
+  for (const file of [...names, ...decompressedNames].map((name) => path.join(location, name)))
+    if (await isFile(file)) return { kind: 'archive', path: file, isPartial }
   return null
 }
 
-/** Whether what was found belongs to another data set. */
-export async function isOther(
+export async function isOtherDataset(
   format: PublishedDataset,
-  { kind, path: place }: LocalSource,
+  { kind, path: location }: LocalSource,
 ): Promise<boolean> {
   if (kind === 'parquet') return false
-  const files = kind === 'archive' ? [await fileAt(place)] : await separateFiles(format, place)
+  const files =
+    kind === 'archive' ? [await openLazyFile(location)] : await openOfficialFiles(format, location)
   return getFileFormat(format).isOtherDataset(format, files)
 }
 
 /** Opens a file without reading it. Messages to the user name its whole path. */
-export const fileAt = async (place: string): Promise<File> =>
-  new File([await openAsBlob(place)], place)
+export const openLazyFile = async (location: string): Promise<File> =>
+  new File([await openAsBlob(location)], location)
 
-/** Opens those official files that are in a folder. */
-const separateFiles = async (format: PublishedDataset, folder: string): Promise<File[]> => {
-  const places = await Promise.all(
+/** Opens those of the official files that are in a folder. */
+const openOfficialFiles = async (format: PublishedDataset, folder: string): Promise<File[]> => {
+  const filePaths = await Promise.all(
     [...format.trainFiles, ...format.testFiles].map((name) => findFile(format, folder, name)),
   )
-  return Promise.all(places.flatMap((place) => (place === null ? [] : fileAt(place))))
+  return Promise.all(
+    filePaths.flatMap((location) => (location === null ? [] : openLazyFile(location))),
+  )
 }
 
 /**
  * Recognizes the official folder by its training files, because other versions of the data set have
  * the same `batches.meta.txt`.
  */
-export async function looksOfficial(format: PublishedDataset, folder: string): Promise<boolean> {
+export async function isOfficialFolder(format: PublishedDataset, folder: string): Promise<boolean> {
   if (await isFile(path.join(folder, 'manifest.json'))) return false
   return (await findFile(format, folder, format.trainFiles[0])) !== null
 }
@@ -184,8 +194,8 @@ async function findFile(
   folder: string,
   fileName: string,
 ): Promise<string | null> {
-  const { findOfficialName: officialName } = getFileFormat(format)
-  const names = (await listNames(folder)).filter((name) => officialName(name) === fileName)
+  const { findOfficialName } = getFileFormat(format)
+  const names = (await listNames(folder)).filter((name) => findOfficialName(name) === fileName)
   // The official name itself comes first. And `train`, a file of CIFAR-100, is also a common name
   // for a folder.
   for (const file of [fileName, ...names].map((name) => path.join(folder, name)))
@@ -195,26 +205,26 @@ async function findFile(
 
 const isFile = (file: string) =>
   stat(file).then(
-    (info) => info.isFile(),
+    (stats) => stats.isFile(),
     () => false,
   )
 
 /**
  * Reads the official files in a folder.
- * @param partial whether some training files may be missing, where a data set has many
+ * @param isPartial whether some training files may be missing, where a data set has many
  * @throws LabError `dataset` naming the file that is missing
  */
 export async function readOfficialFolder(
   format: PublishedDataset,
   folder: string,
-  partial: boolean,
+  isPartial: boolean,
 ): Promise<OfficialFiles> {
   const { mayLackTrainFiles, read } = getFileFormat(format)
-  const needed =
-    partial && mayLackTrainFiles
+  const requiredFiles =
+    isPartial && mayLackTrainFiles
       ? [format.trainFiles[0], ...format.testFiles]
       : [...format.trainFiles, ...format.testFiles]
-  for (const fileName of needed) {
+  for (const fileName of requiredFiles) {
     const file = (await findFile(format, folder, fileName)) ?? path.join(folder, fileName)
     await access(file, constants.R_OK).catch((error: unknown) => {
       throw new LabError(
@@ -224,5 +234,5 @@ export async function readOfficialFolder(
       )
     })
   }
-  return read(format, await separateFiles(format, folder))
+  return read(format, await openOfficialFiles(format, folder))
 }

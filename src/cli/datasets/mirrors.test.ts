@@ -7,23 +7,23 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type DownloadOptions, download } from './download.ts'
+import { type DownloadOptions, downloadFile } from './download.ts'
 import { describeDownload } from './download-progress.ts'
-import { type Mirror, nextMirror, shouldLeave } from './mirrors.ts'
+import { chooseNextMirror, type Mirror, shouldAbandonMirror } from './mirrors.ts'
 
 describe('the choice of a mirror', () => {
   const extent = { bytes: 170e6, storedBytes: 1e6 }
   const mirror = (bytesPerSecond?: number, more?: Partial<Mirror>): Mirror => ({
     url: '',
-    breaks: 0,
+    breakCount: 0,
     hasRanges: true,
     bytesPerSecond,
     ...more,
   })
   const leaves = (current: Mirror, other: Mirror, storedBytes = extent.storedBytes) =>
-    shouldLeave(current, storedBytes, [current, other], { ...extent, storedBytes })
+    shouldAbandonMirror(current, storedBytes, [current, other], { ...extent, storedBytes })
 
-  it('tries another only while much time is left', () => {
+  it('tries another mirror only while much time is left', () => {
     expect(leaves(mirror(75e3), mirror())).toBe(true)
     expect(leaves(mirror(0), mirror())).toBe(true)
     expect(leaves(mirror(10e6), mirror())).toBe(false)
@@ -31,17 +31,22 @@ describe('the choice of a mirror', () => {
     expect(leaves(mirror(75e3), mirror(undefined, { failure: 'HTTP 404' }))).toBe(false)
   })
 
-  it('settles on the fastest of slow ones', () => {
+  it('settles on the fastest of several slow mirrors', () => {
     const all = [mirror(75e3), mirror(200e3), mirror(0), mirror(180e3)]
-    expect(nextMirror(all, extent)).toBe(all[1])
-    expect(all.map((one) => shouldLeave(one, 1e6, all, extent))).toEqual([true, false, true, false])
+    expect(chooseNextMirror(all, extent)).toBe(all[1])
+    expect(all.map((one) => shouldAbandonMirror(one, 1e6, all, extent))).toEqual([
+      true,
+      false,
+      true,
+      false,
+    ])
     expect(leaves(mirror(0), mirror(0))).toBe(false)
   })
 
-  it('counts that a mirror without range requests starts over', () => {
+  it('takes into account that a mirror without range requests starts over', () => {
     const all = [mirror(200e3, { hasRanges: false }), mirror(75e3)]
-    expect(nextMirror(all, extent)).toBe(all[0])
-    expect(nextMirror(all, { ...extent, storedBytes: 150e6 })).toBe(all[1])
+    expect(chooseNextMirror(all, extent)).toBe(all[0])
+    expect(chooseNextMirror(all, { ...extent, storedBytes: 150e6 })).toBe(all[1])
     expect(leaves(all[0], mirror())).toBe(true)
     expect(leaves(all[0], mirror(), 100e6)).toBe(false)
   })
@@ -104,7 +109,7 @@ describe('a download with mirrors', () => {
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
       urls.push(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${i}`)
     }
-    await download(
+    await downloadFile(
       { url: urls[0], mirrors: urls.slice(1), bytes: content.length, sha256, file },
       { tickMs: 1e6, ...options },
     )
@@ -117,7 +122,7 @@ describe('a download with mirrors', () => {
     expect(asked).toEqual(['0 from 0'])
   })
 
-  it('leaves one that has slowed down, and keeps its bytes', async () => {
+  it('abandons a mirror that has slowed down, and keeps its bytes', async () => {
     await writeFile(`${file}.part`, content.subarray(0, 1_000))
     const stops: Answer = (response, start) =>
       response.writeHead(206).write(content.subarray(start, 50_000))
@@ -131,7 +136,7 @@ describe('a download with mirrors', () => {
     expect(asked.filter((request) => request.endsWith(' from 0'))).toEqual([])
   })
 
-  it('comes back to a slow one when the others fail', async () => {
+  it('returns to a slow mirror when the others fail', async () => {
     const slowAtFirst: Answer = (response, start) =>
       asked.some((request) => request.startsWith('1')) && ranged(content)(response, start)
     await downloadFrom([slowAtFirst, missing], { tickMs: 100 })
@@ -162,7 +167,7 @@ describe('a download with mirrors', () => {
     expect(asked).toEqual(['0 from 0', '1 from 70000', '1 from 0'])
   })
 
-  it('says what each did when all fail, and keeps what was there', async () => {
+  it('reports each mirror’s failure when all fail, and keeps the partial file', async () => {
     await writeFile(`${file}.part`, content.subarray(0, 1_000))
     const failing = downloadFrom([
       missing,

@@ -1,79 +1,95 @@
-/* Decides which address of a file to download from, by what each has shown so far. */
+/*
+ * Decides from which mirror to download a file, by the speed that each has shown so far.
+ */
 
 import type { RetryHints } from '../../cluster/index.ts'
 
-/** With more than this still to wait, other mirrors are worth a try. */
+/** If the download would take longer than this, other mirrors are worth a try. */
 const MAX_WAIT_SECONDS = 60
 /**
- * A mirror that was left must promise to save a fifth of the time, so that two of about the same
- * speed do not take turns.
+ * An abandoned mirror must be expected to save a fifth of the time before it is used again, so that
+ * two of about the same speed do not alternate.
  */
 const MAX_TIME_RATIO = 0.8
 /**
- * Coming back to a mirror without range requests means starting over, so beyond this share of the
- * file it is not left on a mere hope.
+ * Returning to a mirror without range requests means starting over. So beyond this share of the
+ * file, it is not abandoned for a mirror of unknown speed.
  */
 const MAX_SHARE_AT_RISK = 0.1
 
-/** One address of a file. The official one counts as a mirror too. */
+/** One URL of a file. The official one counts as a mirror too. */
 export interface Mirror {
   url: string
-  /** as last measured; absent until it has been tried */
+  /** The speed as last measured; absent until the mirror has been tried. */
   bytesPerSecond?: number
-  /** whether it answers range requests; absent until it has answered */
+  /** Whether it answers range requests; absent until it has answered. */
   hasRanges?: boolean
-  /** how often its connection broke */
-  breaks: number
-  /** why it was given up */
+  /** How often its connection broke. */
+  breakCount: number
+  /** Why it was given up. */
   failure?: string
-  /** present if that failure may pass */
+  /** Present if that failure may be transient. */
   retry?: RetryHints | null
 }
 
-/** How far a download is. */
-export interface Extent {
-  /** size of the whole file */
+export interface DownloadExtent {
+  /** The size of the whole file. */
   bytes: number
   storedBytes: number
 }
 
-/** How long the rest would take after a new request. */
-const secondsFrom = ({ bytesPerSecond = 0, hasRanges }: Mirror, { bytes, storedBytes }: Extent) =>
-  (hasRanges === false ? bytes : bytes - storedBytes) / bytesPerSecond
+/** Estimates how long the rest of the file would take after a new request to a mirror. */
+const estimateRemainingSeconds = (
+  { bytesPerSecond = 0, hasRanges }: Mirror,
+  { bytes, storedBytes }: DownloadExtent,
+) => (hasRanges === false ? bytes : bytes - storedBytes) / bytesPerSecond
 
 /**
- * The first mirror that has not been tried, or else the one that would finish first. Undefined when
- * all have failed.
+ * Returns the first mirror that has not been tried, or else the one that would finish first.
+ * Returns undefined if all have failed.
  */
-export function nextMirror(mirrors: readonly Mirror[], extent: Extent): Mirror | undefined {
-  const left = mirrors.filter(({ failure }) => !failure)
-  const untried = left.find(({ bytesPerSecond }) => bytesPerSecond === undefined)
-  return untried ?? left.sort((a, b) => secondsFrom(a, extent) - secondsFrom(b, extent) || 0).at(0)
+export function chooseNextMirror(
+  mirrors: readonly Mirror[],
+  extent: DownloadExtent,
+): Mirror | undefined {
+  const workingMirrors = mirrors.filter(({ failure }) => !failure)
+  const untriedMirror = workingMirrors.find(({ bytesPerSecond }) => bytesPerSecond === undefined)
+  // Two mirrors that deliver nothing both take forever, and Infinity - Infinity is NaN.
+  return (
+    untriedMirror ??
+    workingMirrors
+      .sort(
+        (a, b) => estimateRemainingSeconds(a, extent) - estimateRemainingSeconds(b, extent) || 0,
+      )
+      .at(0)
+  )
 }
 
 /**
- * Whether to leave the mirror that is sending.
+ * Whether to abandon the current mirror for another one.
  * @param position the byte that it sends next, which lags behind what is stored if it had to start
  * over
  */
-export function shouldLeave(
+export function shouldAbandonMirror(
   current: Mirror,
   position: number,
   mirrors: readonly Mirror[],
-  extent: Extent,
+  extent: DownloadExtent,
 ): boolean {
-  const others = mirrors
+  const otherSeconds = mirrors
     .filter((other) => other !== current && !other.failure)
-    .map((other) => (other.bytesPerSecond === undefined ? undefined : secondsFrom(other, extent)))
-  return isOtherBetter(current, position, extent.bytes, others)
+    .map((other) =>
+      other.bytesPerSecond === undefined ? undefined : estimateRemainingSeconds(other, extent),
+    )
+  return hasFasterAlternative(current, position, extent.bytes, otherSeconds)
 }
 
 /**
- * Whether to leave the mirror that is sending for any of these other mirrors or sources.
+ * Whether any other mirror or source is worth abandoning the current mirror for.
  * @param bytes the position at which the download would be complete
  * @param otherSeconds how long each would take; undefined if that is not known
  */
-export function isOtherBetter(
+export function hasFasterAlternative(
   current: Mirror,
   position: number,
   bytes: number,

@@ -1,6 +1,6 @@
 /*
- * Makes sure that a data set is there: finds or downloads its official files, and stores them in
- * the form that workers read.
+ * Makes sure that a data set is available: finds or downloads its official files, and converts them
+ * to the format that workers read.
  */
 
 import path from 'node:path'
@@ -21,37 +21,41 @@ import {
   publishedDatasetNames,
   speeches,
 } from '../../engine/index.ts'
-import { datasetsFolder, downloadsFolder, isPackage, shownCommand } from '../system/paths.ts'
-import { type DownloadSource, downloadAndUse, throughHubEndpoint } from './download-files.ts'
+import { datasetsFolder, downloadsFolder, isPackage, terminalCommand } from '../system/paths.ts'
+import {
+  applyHuggingFaceMirror,
+  type DownloadSource,
+  downloadFromBestSource,
+} from './download-files.ts'
 import type { DatasetProgress } from './download-progress.ts'
+import { findExistingCopy } from './existing-copy.ts'
 import { findFileDataset, openFileDataset } from './file-dataset.ts'
-import { fileAt, type LocalSource, readOfficialFolder } from './local-source.ts'
-import { storePrepared } from './store.ts'
-import { findUsualSource } from './usual-source.ts'
+import { type LocalSource, openLazyFile, readOfficialFolder } from './local-source.ts'
+import { storePreparedDataset } from './store.ts'
 
 export type { DatasetProgress }
 
 export interface PrepareDatasetOptions {
-  /** folder of data sets, in which `<name>/` is created */
+  /** The folder of data sets, in which `<name>/` is created. */
   root: string
-  /** null to download the official files */
+  /** A local copy of the official files, or null to download them. */
   source: LocalSource | null
   skipChecksum?: boolean
-  /** folder for downloads until the data set is prepared */
+  /** The folder that holds downloads until the data set is prepared. */
   downloadsRoot?: string
-  /** keeps the data set that another process has prepared in the meantime */
-  unlessThere?: boolean
+  /** Whether to keep a data set that another process has prepared in the meantime. */
+  keepsExisting?: boolean
   onProgress?: (progress: DatasetProgress) => void
   signal?: AbortSignal
 }
 
 /**
- * No address has delivered the official files. The message says what each did, and what to do
+ * No host has delivered the official files. The message says how each failed, and what to do
  * instead.
  */
 export class DownloadError extends LabError {
   constructor({ name, title }: PublishedDataset, cause: unknown) {
-    const advice = `The next try continues with what has come. With a local copy: ${shownCommand} datasets ${name} --from FILE_OR_FOLDER`
+    const advice = `The next try continues with what has come. With a local copy: ${terminalCommand} datasets ${name} --from FILE_OR_FOLDER`
     super(
       'dataset',
       `${title} could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`,
@@ -93,9 +97,9 @@ async function prepareFromDownload(
 ): Promise<DatasetManifest> {
   const { onProgress, signal } = options
   const sources = listDownloadSources(format, options)
-  return downloadAndUse({
+  return downloadFromBestSource({
     sources,
-    findResult: () => findKept(format, options),
+    findResult: () => findExistingManifest(format, options),
     onProgress,
     signal,
   }).catch((cause: unknown) => {
@@ -113,19 +117,19 @@ function listDownloadSources(
   const { downloadsRoot = downloadsFolder } = options
   // Separate files get a folder, because those of another data set may have the same names.
   const folder = path.join(downloadsRoot, name)
-  // Downloads have been checked.
-  const convert = (kind: LocalSource['kind'], place: string, origin: string) => () =>
-    convertAndStore(format, { kind, path: place, partial: false }, origin, {
+  // The download has already verified the checksums.
+  const createConverter = (kind: LocalSource['kind'], location: string, origin: string) => () =>
+    convertAndStore(format, { kind, path: location, isPartial: false }, origin, {
       ...options,
       skipChecksum: true,
     })
   const [{ url }] = downloads
-  const official = archive
+  const officialSource = archive
     ? {
         folder: downloadsRoot,
         files: downloads,
-        isKept: archive.hasOthers,
-        use: convert(
+        keepsFiles: archive.hasOthers,
+        use: createConverter(
           'archive',
           path.join(downloadsRoot, archive.fileName),
           `official archive ${url}`,
@@ -134,22 +138,26 @@ function listDownloadSources(
     : {
         folder,
         files: downloads,
-        use: convert('folder', folder, `official files at ${new URL('.', url)}`),
+        use: createConverter('folder', folder, `official files at ${new URL('.', url)}`),
       }
-  if (!huggingFace) return [official]
-  const files = [huggingFace.train, huggingFace.test].map(throughHubEndpoint)
+  if (!huggingFace) return [officialSource]
+  const files = [huggingFace.train, huggingFace.test].map(applyHuggingFaceMirror)
   return [
-    { folder, files, use: convert('parquet', folder, `Hugging Face's ${huggingFace.repository}`) },
-    official,
+    {
+      folder,
+      files,
+      use: createConverter('parquet', folder, `Hugging Face's ${huggingFace.repository}`),
+    },
+    officialSource,
   ]
 }
 
-/** The manifest of a prepared data set that must not be replaced. */
-async function findKept(
+/** Returns the manifest of an existing data set that must not be replaced, or null. */
+async function findExistingManifest(
   { name }: PublishedDataset,
-  { root, unlessThere }: PrepareDatasetOptions,
+  { root, keepsExisting }: PrepareDatasetOptions,
 ): Promise<DatasetManifest | null> {
-  const dataset = unlessThere ? await findFileDataset(root, name) : null
+  const dataset = keepsExisting ? await findFileDataset(root, name) : null
   return dataset?.manifest ?? null
 }
 
@@ -161,8 +169,8 @@ async function convertAndStore(
   options: PrepareDatasetOptions,
 ) {
   const { root, signal, onProgress = () => {} } = options
-  const prepared = await prepareImages(format, await readFiles(format, source, options), {
-    partial: source.partial,
+  const preparedDataset = await prepareImages(format, await readFiles(format, source, options), {
+    partial: source.isPartial,
     source: origin,
     onProgress: (fraction) => onProgress({ stage: 'convert', fraction, detail: '' }),
     pause: async () => {
@@ -171,10 +179,10 @@ async function convertAndStore(
     },
   })
   onProgress({ stage: 'store', fraction: 0, detail: '' })
-  const kept = await findKept(format, options)
-  if (!kept) await storePrepared(root, prepared, signal)
+  const existingManifest = await findExistingManifest(format, options)
+  if (!existingManifest) await storePreparedDataset(root, preparedDataset, signal)
   onProgress({ stage: 'store', fraction: 1, detail: '' })
-  return kept ?? prepared.manifest
+  return existingManifest ?? preparedDataset.manifest
 }
 
 async function readFiles(
@@ -186,14 +194,14 @@ async function readFiles(
     options.signal?.throwIfAborted()
     options.onProgress?.({ stage, fraction, detail: '' })
   }
-  if (source.kind === 'folder') return readOfficialFolder(format, source.path, source.partial)
+  if (source.kind === 'folder') return readOfficialFolder(format, source.path, source.isPartial)
   if (source.kind === 'parquet' && format.huggingFace) {
     const { readCifarParquet } = await import('./cifar-parquet.ts')
     return readCifarParquet(format, format.huggingFace, source.path, (fraction) =>
       onProgress('unpack', fraction),
     )
   }
-  return getFileFormat(format).read(format, [await fileAt(source.path)], {
+  return getFileFormat(format).read(format, [await openLazyFile(source.path)], {
     skipChecksum: options.skipChecksum,
     onProgress,
   })
@@ -215,7 +223,7 @@ export async function ensureDataset(
   { root = datasetsFolder, onProgress, signal }: EnsureDatasetOptions = {},
 ): Promise<Dataset> {
   if (name === speeches.name) {
-    // The packed lab has them.
+    // The npm package ships with this data set.
     if (!isPackage) await prepareSpeeches(logTo(process.stderr))
     return openFileDataset(root, name)
   }
@@ -224,22 +232,22 @@ export async function ensureDataset(
       'dataset',
       `got data set "${name}"; allowed: ${[speeches.name, ...publishedDatasetNames].join(', ')}`,
     )
-  const prepared = await findFileDataset(root, name)
-  if (prepared) return prepared
+  const preparedDataset = await findFileDataset(root, name)
+  if (preparedDataset) return preparedDataset
   const format = datasetFormats[name]
   try {
     await prepareDataset(format, {
       root,
-      source: await findUsualSource(format),
+      source: await findExistingCopy(format),
       onProgress,
       signal,
-      unlessThere: true,
+      keepsExisting: true,
     })
   } catch (cause) {
     if (!(cause instanceof DownloadError)) throw cause
     throw new LabError(
       'dataset',
-      `${cause.message}\nThe demo needs no download: ${shownCommand} run --recipe demo`,
+      `${cause.message}\nThe demo needs no download: ${terminalCommand} run --recipe demo`,
       { cause },
     )
   }

@@ -1,10 +1,13 @@
-/* The way to a server on the internet, which may lead through a proxy, and why it failed. */
+/*
+ * Connects to a server on the internet, through a proxy if the environment names one, and explains
+ * why a request has failed.
+ */
 
 import { LabError } from '../../engine/index.ts'
 
 /**
- * Why a request has failed. The error itself only says `fetch failed`, so this looks at its
- * innermost cause.
+ * Explains why a request has failed. The error itself only says `fetch failed`, so this looks at
+ * its innermost cause.
  */
 export function diagnoseFailure(error: unknown): { reason: string; isTransient: boolean } {
   let cause = error as Error & { code?: unknown }
@@ -12,7 +15,7 @@ export function diagnoseFailure(error: unknown): { reason: string; isTransient: 
   const { code, message } = cause
   if (typeof code !== 'string') return { reason: message, isTransient: true }
   if (/CERT|SIGNATURE/.test(code))
-    return { reason: `${code}: ${explainCertificate(code, message)}`, isTransient: false }
+    return { reason: `${code}: ${explainCertificateError(code, message)}`, isTransient: false }
   if (/\(407\)/.test(message))
     return {
       reason:
@@ -23,10 +26,10 @@ export function diagnoseFailure(error: unknown): { reason: string; isTransient: 
   return { reason: code.startsWith('UND_') ? message : code, isTransient: true }
 }
 
-function explainCertificate(code: string, message: string): string {
-  const clock = `or this computer's clock is wrong, which says ${new Date().toISOString().slice(0, 10)}`
-  if (code === 'CERT_HAS_EXPIRED') return `the host's certificate has expired, ${clock}`
-  if (code === 'CERT_NOT_YET_VALID') return `the host's certificate is not valid yet, ${clock}`
+function explainCertificateError(code: string, message: string): string {
+  const clockHint = `or this computer's clock is wrong, which says ${new Date().toISOString().slice(0, 10)}`
+  if (code === 'CERT_HAS_EXPIRED') return `the host's certificate has expired, ${clockHint}`
+  if (code === 'CERT_NOT_YET_VALID') return `the host's certificate is not valid yet, ${clockHint}`
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return "the certificate is that of another host, perhaps of your network's login page"
   if (/SELF_SIGNED|ISSUER|UNTRUSTED|LEAF_SIGNATURE/.test(code))
@@ -34,13 +37,13 @@ function explainCertificate(code: string, message: string): string {
   return message
 }
 
-/** The way to a server on the internet: directly, or through a proxy. */
+/** A way to send requests to a server: directly, or through a proxy. */
 interface Route {
   fetch(
     url: string,
     init: { headers: Record<string, string>; signal: AbortSignal },
   ): Promise<Response>
-  /** describes the proxy in messages, without its password; null if there is none */
+  /** Describes the proxy in messages, without its password; null if there is none. */
   proxy: string | null
 }
 
@@ -49,7 +52,7 @@ interface Route {
  * configuration into those that begin with `npm_config_`. An empty variable counts as not set,
  * because npm sets `npm_config_noproxy` to an empty text.
  */
-const variables = {
+const proxyVariables = {
   'http:': ['http_proxy', 'HTTP_PROXY', 'npm_config_proxy'],
   'https:': [
     'https_proxy',
@@ -63,34 +66,37 @@ const variables = {
 }
 
 /**
- * Finds the way to a server. This is needed because `fetch` ignores proxies in Node 20, and uses
- * them in Node 24 only with NODE_USE_ENV_PROXY.
+ * Returns a `fetch` that uses the proxy for this URL, if there is one. Node's own ignores proxies
+ * in Node 20, and uses them in Node 24 only with NODE_USE_ENV_PROXY.
  * @throws LabError `dataset` if a variable contains no valid address
  */
-export async function routeTo(
+export async function findRouteTo(
   url: string,
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<Route> {
   const { protocol, hostname, port } = new URL(url)
-  const firstSet = (names: string[]) => names.find((name) => environment[name]?.trim())
-  const name = firstSet(variables[protocol as 'http:' | 'https:'])
-  const exceptions = environment[firstSet(variables.exceptions) ?? ''] ?? ''
-  if (!name || isException(hostname, port || (protocol === 'https:' ? '443' : '80'), exceptions))
+  const findSetVariable = (names: string[]) =>
+    names.find((variableName) => environment[variableName]?.trim())
+  const variableName = findSetVariable(proxyVariables[protocol as 'http:' | 'https:'])
+  const noProxyList = environment[findSetVariable(proxyVariables.exceptions) ?? ''] ?? ''
+  if (
+    !variableName ||
+    bypassesProxy(hostname, port || (protocol === 'https:' ? '443' : '80'), noProxyList)
+  )
     return { fetch, proxy: null }
 
-  const proxy = addressOf(name, environment[name] as string)
-  const { ProxyAgent, fetch: fetchThrough } = (await import('undici')).default
+  const proxy = parseProxyUrl(variableName, environment[variableName] as string)
+  const { ProxyAgent, fetch: undiciFetch } = (await import('undici')).default
   // Many proxies only allow tunnels to the port of https, so http requests are forwarded without
   // one.
   const dispatcher = new ProxyAgent({ uri: proxy.href, proxyTunnel: false })
   return {
-    fetch: (url, init) =>
-      fetchThrough(url, { ...init, dispatcher }) as unknown as Promise<Response>,
-    proxy: `the proxy ${proxy.host} (set by ${name})`,
+    fetch: (url, init) => undiciFetch(url, { ...init, dispatcher }) as unknown as Promise<Response>,
+    proxy: `the proxy ${proxy.host} (set by ${variableName})`,
   }
 }
 
-function addressOf(name: string, value: string): URL {
+function parseProxyUrl(name: string, value: string): URL {
   const text = value.trim()
   const address = text.includes('://') ? text : `http://${text}`
   if (/^https?:/i.test(address) && URL.canParse(address)) return new URL(address)
@@ -104,8 +110,8 @@ function addressOf(name: string, value: string): URL {
  * Whether a host needs no proxy. `.example`, `*.example` and `example` all stand for a host and its
  * subdomains, and a port can follow.
  */
-function isException(hostname: string, port: string, exceptions: string): boolean {
-  return exceptions.split(/[\s,]+/).some((exception) => {
+function bypassesProxy(hostname: string, port: string, noProxyList: string): boolean {
+  return noProxyList.split(/[\s,]+/).some((exception) => {
     const [, name, onlyPort = port] =
       /^(?:\*?\.)?(.+?)(?::(\d+))?$/.exec(exception.toLowerCase()) ?? []
     return (

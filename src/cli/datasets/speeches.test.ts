@@ -30,7 +30,7 @@ describe.skipIf(!areThere)('the speeches', () => {
     dataset = await openFileDataset(datasetsFolder, 'speeches')
   })
 
-  it('are described as the lab knows them before they are opened', () => {
+  it('match the description that the lab has before opening them', () => {
     const { imageShape, mean, std, classNames, kind, title, source } = dataset.manifest
     expect({ imageShape, mean, std, classNames, kind, title }).toEqual({
       imageShape: speeches.imageShape,
@@ -61,7 +61,9 @@ describe.skipIf(!areThere)('the speeches', () => {
     expect(/[^\n -~]/.exec(detokenize(Uint8Array.from(tokens)))).toBeNull()
   })
 
-  it('have test passages of everybody, which are not learned from', { tags: 'long' }, async () => {
+  it('have test passages of every speaker, which are not trained on', {
+    tags: 'long',
+  }, async () => {
     const labels = await dataset.testLabels()
     expect(new Set(labels.subarray(0, 43)).size).toBe(43)
     const total = dataset.manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
@@ -92,7 +94,7 @@ describe.skipIf(!areThere)('the speeches', () => {
     expect(images.subarray(-PASSAGE_BYTES)).toEqual(last)
   })
 
-  it('have some of everybody in any first part', async () => {
+  it('include every speaker in any prefix of the training set', async () => {
     const { counts } = await getRunPartition(dataset, {
       ...splits,
       trainImages: 1_000,

@@ -1,27 +1,30 @@
-/* One request to one mirror: writes what comes into a file, and measures how fast it comes. */
+/*
+ * Makes one request to one mirror of a file, writes the response to disk, and measures its speed
+ * once per tick.
+ */
 
 import { constants, open } from 'node:fs/promises'
 import { type RetryHints, readRetryHints } from '../../cluster/index.ts'
 import type { Mirror } from './mirrors.ts'
-import { diagnoseFailure, routeTo } from './route.ts'
+import { diagnoseFailure, findRouteTo } from './route.ts'
 
 const STALL_TIMEOUT_MS = 30_000
 /** The speed is the mean over this many ticks. */
 const WINDOW_TICKS = 10
 
-export interface Transfer {
+export interface TransferOptions {
   file: string
-  /** size of the whole file on the mirror */
+  /** The size of the whole file on the mirror. */
   bytes: number
   /**
-   * The bytes from `start` up to `end` are written, at their places. The rest of the file stays as
-   * it is.
+   * The bytes from `start` up to `end` are written at their offsets. The rest of the file is
+   * unchanged.
    */
   start: number
   end: number
   tickMs: number
   /**
-   * Called after each tick, when the mirror's speed has been updated. Returns true to leave the
+   * Called after each tick, when the mirror's speed has been updated. Returns true to abandon the
    * mirror.
    * @param position the byte that comes next; below `start` while a mirror without range requests
    * catches up
@@ -31,34 +34,36 @@ export interface Transfer {
 }
 
 /**
- * `broken`: what came may be right. `wrong`: the mirror does not have this file. `retry`: a later
- * request may succeed.
+ * `abandoned`: `onTick` has ended the transfer. `broken`: the connection failed, but the bytes so
+ * far may be right. `wrong`: the mirror does not have this file. `retry` is set if a later request
+ * may succeed.
  */
-export type Outcome =
+export type TransferOutcome =
   | { kind: 'complete' }
-  | { kind: 'left' }
+  | { kind: 'abandoned' }
   | { kind: 'broken' | 'wrong'; reason: string; retry?: RetryHints | null }
 
 /**
- * Also notes in `mirror` how fast it is, and whether it answers range requests.
+ * Downloads a range of bytes, and records in `mirror` its speed and whether it answers range
+ * requests.
  * @throws the reason of `signal`; errors of the disk
  */
-export async function transfer(
+export async function transferRange(
   mirror: Mirror,
-  { file, bytes, start, end, tickMs, onTick, signal }: Transfer,
-): Promise<Outcome> {
-  const route = await routeTo(mirror.url)
-  const through = route.proxy ? ` through ${route.proxy}` : ''
+  { file, bytes, start, end, tickMs, onTick, signal }: TransferOptions,
+): Promise<TransferOutcome> {
+  const route = await findRouteTo(mirror.url)
+  const proxyText = route.proxy ? ` through ${route.proxy}` : ''
   const { host } = new URL(mirror.url)
   const handle = await open(file, constants.O_WRONLY | constants.O_CREAT)
-  const ending = new AbortController()
+  const abortController = new AbortController()
   let position = start
   let receivedBytes = 0
-  let isLeft = false
+  let isAbandoned = false
   let ticks = 0
 
   const samples = [{ atMs: performance.now(), receivedBytes }]
-  const measure = () => {
+  const measureSpeed = () => {
     const [oldest] = samples
     const atMs = performance.now()
     mirror.bytesPerSecond =
@@ -66,75 +71,81 @@ export async function transfer(
     if (samples.push({ atMs, receivedBytes }) > WINDOW_TICKS) samples.shift()
   }
   const ticker = setInterval(() => {
-    measure()
-    isLeft ||= onTick(position, ++ticks)
-    if (isLeft) ending.abort()
+    measureSpeed()
+    isAbandoned ||= onTick(position, ++ticks)
+    if (isAbandoned) abortController.abort()
   }, tickMs)
-  const stall = setTimeout(
-    () => ending.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)),
+  const stallTimer = setTimeout(
+    () => abortController.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)),
     STALL_TIMEOUT_MS,
   )
-  const broken = (why: string, retry: RetryHints | null = {}): Outcome => ({
+  const createBrokenOutcome = (cause: string, retry: RetryHints | null = {}): TransferOutcome => ({
     kind: 'broken',
     retry,
     reason: receivedBytes
-      ? `the download from ${host}${through} broke off at byte ${position} (${why})`
-      : `${host} cannot be reached${through} (${why})`,
+      ? `the download from ${host}${proxyText} broke off at byte ${position} (${cause})`
+      : `${host} cannot be reached${proxyText} (${cause})`,
   })
 
   try {
-    // A range even from byte 0 on, because the answer shows whether this mirror could continue
-    // later.
+    // A range is requested even from byte 0, because the response shows whether this mirror could
+    // resume later.
     const response = await route.fetch(mirror.url, {
       headers: { Range: `bytes=${start}-` },
-      signal: signal ? AbortSignal.any([signal, ending.signal]) : ending.signal,
+      signal: signal ? AbortSignal.any([signal, abortController.signal]) : abortController.signal,
     })
-    const fault = faultOf(response, start, bytes)
-    if (fault)
+    const problem = findResponseProblem(response, start, bytes)
+    if (problem)
       return {
         kind: 'wrong',
-        reason: `${mirror.url}: ${fault}${through}`,
+        reason: `${mirror.url}: ${problem}${proxyText}`,
         retry: readRetryHints(response),
       }
     mirror.hasRanges = response.status === 206
     if (!mirror.hasRanges) position = 0
     for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
-      stall.refresh()
+      stallTimer.refresh()
       receivedBytes += chunk.length
       if (position + chunk.length > bytes)
         return {
           kind: 'wrong',
           reason: `${mirror.url}: sent more than the expected ${bytes} bytes`,
         }
-      const wanted = chunk.subarray(Math.max(start - position, 0), end - position)
-      for (let done = 0; done < wanted.length; )
-        done += (
-          await handle.write(wanted, done, wanted.length - done, Math.max(position, start) + done)
-        ).bytesWritten
+      const neededBytes = chunk.subarray(Math.max(start - position, 0), end - position)
+      const fileOffset = Math.max(position, start)
+      for (let writtenBytes = 0; writtenBytes < neededBytes.length; ) {
+        const result = await handle.write(
+          neededBytes,
+          writtenBytes,
+          neededBytes.length - writtenBytes,
+          fileOffset + writtenBytes,
+        )
+        writtenBytes += result.bytesWritten
+      }
       position += chunk.length
       if (position >= end) return { kind: 'complete' }
     }
-    return broken(`the file has ${bytes} bytes`)
+    return createBrokenOutcome(`the file has ${bytes} bytes`)
   } catch (error) {
     signal?.throwIfAborted()
     // No other mirror helps against a full disk.
     if ((error as NodeJS.ErrnoException).syscall === 'write') throw error
-    if (isLeft) return { kind: 'left' }
+    if (isAbandoned) return { kind: 'abandoned' }
     const { reason, isTransient } = diagnoseFailure(
-      ending.signal.aborted ? ending.signal.reason : error,
+      abortController.signal.aborted ? abortController.signal.reason : error,
     )
-    return broken(reason, isTransient ? {} : null)
+    return createBrokenOutcome(reason, isTransient ? {} : null)
   } finally {
     clearInterval(ticker)
-    clearTimeout(stall)
-    ending.abort()
-    if (!isLeft) measure()
+    clearTimeout(stallTimer)
+    abortController.abort()
+    if (!isAbandoned) measureSpeed()
     await handle.close()
   }
 }
 
-/** Says why an answer cannot be the file, before any of it is stored. */
-function faultOf(
+/** Returns why a response cannot be the file, judging by its headers, or null. */
+function findResponseProblem(
   { status, statusText, headers }: Response,
   start: number,
   bytes: number,
@@ -144,8 +155,9 @@ function faultOf(
     return 'sent a web page instead of the file'
   if (status === 206) {
     const range = headers.get('Content-Range')
-    const [, first = start, total = bytes] = /^bytes (\d+)-\d+\/(\d+)?/.exec(range ?? '') ?? []
-    return Number(first) === start && Number(total) === bytes
+    const [, firstByte = start, totalBytes = bytes] =
+      /^bytes (\d+)-\d+\/(\d+)?/.exec(range ?? '') ?? []
+    return Number(firstByte) === start && Number(totalBytes) === bytes
       ? null
       : `sent "${range}", expected bytes ${start}-${bytes - 1}/${bytes}`
   }

@@ -23,7 +23,7 @@ import {
   toFlag,
 } from '../../library/index.ts'
 import type { StrictSettings } from '../../library/tabswarm.d.ts'
-import { labProgram } from '../program.ts'
+import { createLabProgram } from '../program.ts'
 import { addConfigFlags, resolveFlags } from './config-flags.ts'
 
 type Written = Record<string, unknown>
@@ -88,7 +88,7 @@ describe.each(Object.entries(readers))('in %s', (_, read) => {
     },
   )
 
-  it('hyperparameters stand beside their algorithm, or change the default one', async () => {
+  it('hyperparameters apply to the named algorithm, or to the default one', async () => {
     const gmc = await read({ algorithm: 'gmc', beta: 0.5, compressorRatio: 0.2 })
     expect(gmc).toMatchObject({
       algorithm: { id: 'gmc', beta: 0.5 },
@@ -178,7 +178,7 @@ it.each([
   ['datasets backbone', 'datasets photo-network', { 0: 'photo-network' }],
 ])('lab %s is lab %s', { tags: 'long' }, (standard, older, meant) => {
   for (const line of [standard, older]) {
-    const [program, action] = [labProgram(commandExtras), vi.fn()]
+    const [program, action] = [createLabProgram(commandExtras), vi.fn()]
     for (const command of program.commands)
       command.exitOverride().action(() => action({ ...command.processedArgs, ...command.opts() }))
     program.parse(line.split(' '), { from: 'user' })
@@ -186,7 +186,7 @@ it.each([
   }
 })
 
-it('the backends of TensorFlow.js with tempting names point to the fast ones', async () => {
+it('the backends webgpu and cpu print a hint to the faster ones', async () => {
   const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   onTestFinished(() => said.mockRestore())
   expect((await ofFlags('--backend', 'webgpu')).backend).toBe('webgpu')

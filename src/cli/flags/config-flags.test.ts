@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { CONFIG_VERSION, parseRunConfig, type RunConfig } from '../../engine/index.ts'
 import { readRecordFile } from '../../extras/experiments/commands/records.ts'
 import { checkDraft } from '../../library/index.ts'
-import { styled } from '../help/help-style.ts'
-import { addConfigFlags, refuseChanges, resolveFlags } from './config-flags.ts'
+import { applyHelpStyle } from '../help/help-style.ts'
+import { addConfigFlags, refuseChangesToResumedRun, resolveFlags } from './config-flags.ts'
 
 async function parse(...args: string[]): Promise<RunConfig> {
   const command = addConfigFlags(
@@ -165,7 +165,7 @@ describe('flags', () => {
     expect((await parse('--optimizer', 'sgd')).optimizer).toEqual({ id: 'sgd' })
   })
 
-  it('choose a model for text, which has no other looks', async () => {
+  it('choose a model for text, which has no image settings', async () => {
     expect((await parse('--dataset', 'speeches', '--partition', 'owners')).model).toBe('gpt-tiny')
     await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(
       /^--model: got "cnn"; allowed with text/,
@@ -192,7 +192,7 @@ describe('flags', () => {
     )
   })
 
-  it('may ask for a start from scratch where there is no other', async () => {
+  it('accept --start-from scratch even if no pretrained start is available', async () => {
     expect((await parse('--start-from', 'scratch')).startFrom).toBe('scratch')
     await expect(parse('--start-from', 'cifar10')).rejects.toThrow(
       '--start-from: got cifar10, but a trained model is there for own images',
@@ -257,8 +257,8 @@ describe('flags', () => {
     await expect(parse(...args.split(' '))).rejects.toThrow(message)
   })
 
-  it('say in their help what may be chosen, what is taken otherwise, and which algorithms take a hyperparameter', () => {
-    const help = styled(addConfigFlags(new Command('run')))
+  it('list in their help the choices, the defaults, and the algorithms that have a hyperparameter', () => {
+    const help = applyHelpStyle(addConfigFlags(new Command('run')))
       .configureOutput({ getOutHelpWidth: () => 500 })
       .helpInformation()
     expect(help).toContain(
@@ -282,20 +282,20 @@ describe('flags', () => {
     )
   })
 
-  it('may name an exchange that the algorithm has no use for, as in a table of many algorithms', async () => {
+  it('may set communication options that the algorithm ignores, as a comparison of many algorithms does', async () => {
     const config = await parse('--algorithm', 'gmc', '--topology', 'chain', '--float16')
     expect(config.algorithm.id).toBe('gmc')
   })
 
-  it('refuse what they do not know', async () => {
+  it('are refused if they are unknown', async () => {
     await expect(parse('--learning-rat', '0.1')).rejects.toThrow(/unknown option/)
   })
 })
 
 it('of a run that is resumed may repeat its settings, and not change them', async () => {
   const config = parseRunConfig({ steps: 200, seed: 42 })
-  await refuseChanges({ steps: '200', seed: '42' }, config)
-  await expect(refuseChanges({ steps: '201', seed: '42' }, config)).rejects.toThrow(
+  await refuseChangesToResumedRun({ steps: '200', seed: '42' }, config)
+  await expect(refuseChangesToResumedRun({ steps: '201', seed: '42' }, config)).rejects.toThrow(
     '--steps: got 201, but a run that is resumed keeps its settings; this one has 200',
   )
 })
@@ -308,7 +308,7 @@ it('--rule takes a file or its lines, and a resumed run may name the file again'
   const config = await parse('--rule', file)
   expect(config.algorithm).toEqual({ id: 'own-rule', rule })
   expect(await parse(`--rule=${rule}`)).toEqual(config)
-  await refuseChanges({ rule: file }, config)
+  await refuseChangesToResumedRun({ rule: file }, config)
   await expect(parse('--rule', `${file}.gone`)).rejects.toThrow(
     'allowed: a file with the lines of a rule, or these lines',
   )
@@ -327,7 +327,7 @@ describe('--config', () => {
     return file
   }
 
-  it('gives a run back as it was, and flags change it', async () => {
+  it('restores a run’s settings, which flags override', async () => {
     const config = await parse(
       '--algorithm',
       'd-sum',
@@ -361,7 +361,7 @@ describe('--config', () => {
     )
   })
 
-  it('may have been edited by people, in any editor', async () => {
+  it('accepts a file that was edited by hand, in any editor', async () => {
     const text =
       '{\r\n  "learningRate": "0,005", // was 0.01\r\n  "algorithm": {"id": "gmc", "beta": "0,5"},\r\n}'
     const read = await parse('--config', await fileOf(Buffer.from(`\ufeff${text}`, 'utf16le')))

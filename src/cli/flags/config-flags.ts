@@ -1,6 +1,7 @@
 /*
- * The settings of a run on the command line: a flag for each, a file with `--config`, and what
- * follows from a folder of own data.
+ * Defines a command-line flag for each setting of a run, and resolves the flags, together with a
+ * `--config` file, to a configuration. On the way, the flags become a draft: the settings that the
+ * user has given, as text, keyed by paths such as `algorithm.localSteps`.
  */
 
 import { type Command, Option } from 'commander'
@@ -50,10 +51,10 @@ import {
   toFlag,
 } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
-import { AliasedOption, withValueAliases } from './aliased-option.ts'
-import { defaultOf, groupOf, helpOf } from './flag-help.ts'
-import { offering, oneOf, parseNumber } from './flag-values.ts'
-import { withNamedFiles } from './named-files.ts'
+import { AliasedOption, addValueAliases } from './aliased-option.ts'
+import { formatFlagDefault, formatFlagHelp, getHelpGroup } from './flag-help.ts'
+import { acceptOneOf, createNumberParser, suggestNames } from './flag-values.ts'
+import { readNamedFiles } from './named-files.ts'
 
 /**
  * Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha,
@@ -69,25 +70,24 @@ export function addConfigFlags(command: Command): Command {
     'print the settings that affect the run, with their origins (--json: all settings); train nothing',
   )
   addDefaultsFlag(command)
-  const seen = new Set<string>()
+  const addedFlags = new Set<string>()
   for (const field of [recipeField, ...flattenVariantFields(runFields)]) {
-    if (seen.has(getFieldFlag(field))) continue
-    seen.add(getFieldFlag(field))
-    const option = new AliasedOption(field.path, formatFlagUsage(field), helpOf(field))
-      .default(undefined, defaultOf(field))
-      .helpGroup(groupOf(field))
-    if (field.kind === 'switch') command.addOption(offering(option, ['true', 'false']))
-    else
-      command.addOption(
-        'options' in field ? withValueAliases(field.path, offering(option, field.options)) : option,
-      )
+    // Several algorithms may share a hyperparameter.
+    if (addedFlags.has(getFieldFlag(field))) continue
+    addedFlags.add(getFieldFlag(field))
+    const option = new AliasedOption(field.path, formatFlagUsage(field), formatFlagHelp(field))
+      .default(undefined, formatFlagDefault(field))
+      .helpGroup(getHelpGroup(field))
+    if (field.kind === 'switch') suggestNames(option, ['true', 'false'])
+    else if ('options' in field) addValueAliases(field.path, suggestNames(option, field.options))
+    command.addOption(option)
     if (field.path === 'privacy.id')
       for (const [name, help] of Object.entries(privacySwitches))
         command.addOption(
-          oneOf(new Option(`${toFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), [
-            'true',
-            'false',
-          ]),
+          acceptOneOf(
+            new Option(`${toFlag(name)} [boolean]`, help).helpGroup(getHelpGroup(field)),
+            ['true', 'false'],
+          ),
         )
   }
   return command
@@ -102,42 +102,50 @@ export function addDefaultsFlag(command: Command): Command {
     String(CONFIG_VERSION),
   )
   return command.addOption(
-    option.argParser(parseNumber('--defaults', { integer: true, min: 1, max: CONFIG_VERSION })),
+    option.argParser(
+      createNumberParser('--defaults', { integer: true, min: 1, max: CONFIG_VERSION }),
+    ),
   )
 }
 
-const nameOfFlag = (path: string) => getFieldFlag({ path })
+const getFlagForPath = (path: string) => getFieldFlag({ path })
 
 /**
- * Says what the model's recipe has set, and which other defaults have been corrected since the
- * first version.
+ * Prints the settings that the model's recipe, its default hyperparameters, has set, and the other
+ * defaults that have changed since version 1.
  */
-export function tellDefaults(
-  today: ResolvedSettings,
+export function printChangedDefaults(
+  resolved: ResolvedSettings,
   options: ResolveOptions = { frontEnd: 'flags' },
 ): void {
-  if (today.choices.recipe !== undefined || options.file || options.data?.modality === 'tabular')
+  if (resolved.choices.recipe !== undefined || options.file || options.data?.modality === 'tabular')
     return
-  const corrected = listChangedDefaults(
-    tryResolveConfig(today.choices, { ...options, version: 1 }),
-    today,
+  const changes = listChangedDefaults(
+    tryResolveConfig(resolved.choices, { ...options, version: 1 }),
+    resolved,
   )
-  const ofRecipe = corrected.filter(({ path }) =>
-    ['dataset', 'model', 'algorithm', 'workers'].includes(today.origins[path]),
+  const recipeChanges = changes.filter(({ path }) =>
+    ['dataset', 'model', 'algorithm', 'workers'].includes(resolved.origins[path]),
   )
-  for (const { path, before, now } of corrected.filter(
-    ({ path, before }) => today.origins[path] === 'schema' && before !== 'none',
-  ))
+  const schemaChanges = changes.filter(
+    ({ path, before }) => resolved.origins[path] === 'schema' && before !== 'none',
+  )
+  for (const { path, before, now } of schemaChanges)
     process.stderr.write(
-      `${nameOfFlag(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`,
+      `${getFlagForPath(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`,
     )
-  const flags = ofRecipe.map(({ path, now }) => `${nameOfFlag(path)} ${now}`).join(' ')
-  if (flags)
-    process.stderr.write(`the model's recipe sets ${flags}; --dry-run shows every setting\n`)
+  const recipeFlags = recipeChanges
+    .map(({ path, now }) => `${getFlagForPath(path)} ${now}`)
+    .join(' ')
+  if (recipeFlags)
+    process.stderr.write(`the model's recipe sets ${recipeFlags}; --dry-run shows every setting\n`)
 }
 
-/** These two names suggest the lab's own engine, and mean TensorFlow.js. */
-function tellFasterBackend(backend: unknown): void {
+/**
+ * Points out that `webgpu` and `cpu` mean TensorFlow.js, although they sound like the lab's faster
+ * engine.
+ */
+function printFasterBackendHint(backend: unknown): void {
   if (backend === 'webgpu')
     process.stderr.write(
       '--backend webgpu is TensorFlow.js; the fast engine on WebGPU is --backend wgsl\n',
@@ -149,24 +157,24 @@ function tellFasterBackend(backend: unknown): void {
 }
 
 /**
- * Lets `plan` resolve what the flags choose. They change the settings that --config names, or else
- * the defaults.
+ * Parses the flags into choices, and passes them to `planRun`, which resolves them. They override
+ * the settings that --config names, or else the defaults.
  * @param flags the options that commander parsed, by camel-case name
  * @throws ConfigError naming flag, value and what is allowed
  */
-export async function withFlags<Plan extends { resolved: ResolvedSettings }>(
+export async function planWithFlags<Plan extends { resolved: ResolvedSettings }>(
   flags: Record<string, unknown>,
-  more: ResolveOptions,
-  plan: (chosen: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
+  extraOptions: ResolveOptions,
+  planRun: (choices: SettingValues, options: ResolveOptions) => Plan | Promise<Plan>,
 ): Promise<Plan> {
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
-  const draft = await withLines(flagsDraft(flags))
+  const draft = await readFileFlags(parseFlagsToDraft(flags))
   const options: ResolveOptions = {
-    ...more,
+    ...extraOptions,
     file,
     version: flags.defaults as number | undefined,
     frontEnd: 'flags',
-    formatName: nameOfFlag,
+    formatName: getFlagForPath,
   }
   try {
     if ('steps' in draft && 'epochs' in draft)
@@ -176,32 +184,33 @@ export async function withFlags<Plan extends { resolved: ResolvedSettings }>(
           message: `got ${draft.epochs}, but --steps says already how long the run is`,
         },
       ])
-    const planned = await plan(parseDraftChoices(draft), options)
-    if (flags.defaults === undefined && !flags.dryRun) tellDefaults(planned.resolved, options)
-    tellFasterBackend(draft.backend)
-    tellNumbers(draft, nameOfFlag)
-    return planned
+    const runPlan = await planRun(parseDraftChoices(draft), options)
+    if (flags.defaults === undefined && !flags.dryRun)
+      printChangedDefaults(runPlan.resolved, options)
+    printFasterBackendHint(draft.backend)
+    printAmbiguousNumbers(draft, getFlagForPath)
+    return runPlan
   } catch (error) {
-    throw error instanceof ConfigError ? new ConfigError(error.issues.map(inFlags)) : error
+    throw error instanceof ConfigError ? new ConfigError(error.issues.map(toFlagIssue)) : error
   }
 }
 
-/** The run that the flags describe, if it needs none of the user's files. */
-export const resolveFlags = async (
+/** Resolves the flags of a run that does not use the user's own data. */
+export async function resolveFlags(
   flags: Record<string, unknown>,
-  more: ResolveOptions = {},
-): Promise<ResolvedSettings> =>
-  (
-    await withFlags(flags, more, (chosen, options) => ({
-      resolved: resolveConfig(chosen, options),
-    }))
-  ).resolved
+  extraOptions: ResolveOptions = {},
+): Promise<ResolvedSettings> {
+  const { resolved } = await planWithFlags(flags, extraOptions, (choices, options) => ({
+    resolved: resolveConfig(choices, options),
+  }))
+  return resolved
+}
 
-/** Says how numbers with two possible meanings were read. */
-function tellNumbers(draft: SettingValues, placeOf: (path: string) => string): void {
-  for (const [path, typed] of Object.entries(draft)) {
-    const note = typeof typed === 'string' && explainAmbiguousNumber(path, typed)
-    if (note) process.stderr.write(`${placeOf(path)}: ${note}\n`)
+/** Prints how ambiguous numbers, such as 1.000, were read. */
+function printAmbiguousNumbers(draft: SettingValues, formatName: (path: string) => string): void {
+  for (const [path, input] of Object.entries(draft)) {
+    const note = typeof input === 'string' && explainAmbiguousNumber(path, input)
+    if (note) process.stderr.write(`${formatName(path)}: ${note}\n`)
   }
 }
 
@@ -209,59 +218,67 @@ function tellNumbers(draft: SettingValues, placeOf: (path: string) => string): v
  * Refuses flags that would change a resumed run; those that repeat its settings are fine.
  * @throws ConfigError naming the flags
  */
-export async function refuseChanges(
-  options: Record<string, unknown>,
+export async function refuseChangesToResumedRun(
+  flags: Record<string, unknown>,
   config: RunConfig,
 ): Promise<void> {
-  const saved = toDraft({
+  const savedDraft = toDraft({
     ...config,
     secureAggregation: hasSecureAggregation(config),
     differentialPrivacy: differentialPrivacyOf(config) !== null,
   })
-  const { config: file, defaults } = options
-  const flags = Object.entries({
-    ...(await withLines(flagsDraft(options))),
+  const { config: file, defaults } = flags
+  const givenValues = Object.entries({
+    ...(await readFileFlags(parseFlagsToDraft(flags))),
     ...(typeof file === 'string' && { config: file }),
     ...(defaults !== undefined && { defaults: String(defaults) }),
   })
-  const issues = flags
+  const issues = givenValues
     .filter(
       ([path, value]) =>
-        value !== saved[path] &&
-        (parseFieldNumber(path, value) ?? Number.NaN) !== Number(saved[path]),
+        value !== savedDraft[path] &&
+        (parseFieldNumber(path, value) ?? Number.NaN) !== Number(savedDraft[path]),
     )
     .map(([path, value]) => ({
       field: getFieldFlag({ path }),
-      message: `got ${shortly(path, value)}, but a run that is resumed keeps its settings; this one has ${shortly(path, saved[path] ?? 'none')}`,
+      message: `got ${formatValue(path, value)}, but a run that is resumed keeps its settings; this one has ${formatValue(path, savedDraft[path] ?? 'none')}`,
     }))
   if (issues.length > 0) throw new ConfigError(issues)
 }
 
-const shortly = (path: string, value: string | boolean) =>
+const formatValue = (path: string, value: string | boolean) =>
   isFileContentSetting(path) ? shortened(String(value || 'none')) : toStandardValue(path, value)
 
-function flagsDraft(options: Record<string, unknown>): Draft {
+function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
   for (const path of [...fieldByPath.keys(), ...Object.keys(privacySwitches)]) {
+    const value = flags[toCamelCaseName(path)]
     // A switch without a value is on.
-    const text = options[toCamelCaseName(path)] === true ? 'true' : options[toCamelCaseName(path)]
+    const text = value === true ? 'true' : value
+    if (typeof text !== 'string') continue
+    // The privacy switches have no field.
     const isSwitch = (fieldByPath.get(path)?.kind ?? 'switch') === 'switch'
-    if (typeof text === 'string')
-      draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
+    const isBoolean = isSwitch && (text === 'true' || text === 'false')
+    draft[path] = isBoolean ? text === 'true' : text
   }
   return draft
 }
 
-/** Reads what flags take from files. @throws ConfigError naming the file */
-async function withLines(flags: Draft): Promise<Draft> {
-  const read: Record<string, string | boolean> = { ...(await withNamedFiles(flags, nameOfFlag)) }
+/**
+ * Replaces the names of files in a draft by their content: a graph, a partition, or an update rule.
+ * @throws ConfigError naming the file
+ */
+async function readFileFlags(draft: Draft): Promise<Draft> {
+  const draftWithContent: Record<string, string | boolean> = {
+    ...(await readNamedFiles(draft, getFlagForPath)),
+  }
   for (const { path } of flattenVariantFields(runFields).filter(({ kind }) => kind === 'lines')) {
-    const value = flags[path]
-    // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which
-    // names of files rarely have.
+    const value = draft[path]
+    // A command that repeats a run has the rule's text instead of a file. Every line of a rule has
+    // an equals sign, which file names rarely have.
     if (typeof value !== 'string' || /[=←＝]/.test(value)) continue
     try {
-      read[path] = await readTextFile(value, MAX_LINES_BYTES)
+      draftWithContent[path] = await readTextFile(value, MAX_RULE_BYTES)
     } catch (error) {
       if (!(error instanceof TextError)) throw error
       throw new ConfigError([
@@ -272,17 +289,17 @@ async function withLines(flags: Draft): Promise<Draft> {
       ])
     }
   }
-  // A rule says which algorithm it is for.
-  return OWN_RULE in read && !('algorithm.id' in read)
-    ? { 'algorithm.id': 'own-rule', ...read }
-    : read
+  // An update rule implies the algorithm `own-rule`.
+  return RULE_PATH in draftWithContent && !('algorithm.id' in draftWithContent)
+    ? { 'algorithm.id': 'own-rule', ...draftWithContent }
+    : draftWithContent
 }
 
-const OWN_RULE = 'algorithm.rule'
-const MAX_LINES_BYTES = 100_000
+const RULE_PATH = 'algorithm.rule'
+const MAX_RULE_BYTES = 100_000
 
-/** An issue of the schema, with the name of the flag instead of the field's. */
-function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
+/** Rewords an issue so that it names the flag instead of the setting's path. */
+function toFlagIssue({ field: path, message }: ConfigIssue): ConfigIssue {
   return {
     field: isChoosablePath(path) ? getFieldFlag({ path }) : path,
     message: formatFieldIssue(path, message),
@@ -290,7 +307,7 @@ function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
 }
 
 /** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
-const MAX_BYTES = 1_000_000
+const MAX_CONFIG_BYTES = 1_000_000
 
 /**
  * Reads a configuration, such as the `config.json` of an earlier run.
@@ -298,9 +315,9 @@ const MAX_BYTES = 1_000_000
  */
 async function readConfigFile(file: string): Promise<ResolvedSettings> {
   try {
-    const written = parseChoices(parseJsonText(await readTextFile(file, MAX_BYTES)))
-    const resolved = resolveStored(parseNumbersInSettings(written), { frontEnd: 'file' })
-    tellNumbers(written, (path) => `${file}: ${path}`)
+    const fileChoices = parseChoices(parseJsonText(await readTextFile(file, MAX_CONFIG_BYTES)))
+    const resolved = resolveStored(parseNumbersInSettings(fileChoices), { frontEnd: 'file' })
+    printAmbiguousNumbers(fileChoices, (path) => `${file}: ${path}`)
     return resolved
   } catch (error) {
     if (error instanceof ConfigError)
@@ -320,22 +337,23 @@ async function readConfigFile(file: string): Promise<ResolvedSettings> {
   }
 }
 
-// With `--dataset folder:PATH` and `--dataset texts:PATH`, some of the settings follow from what is
-// in the folder.
-
-const defaults = parseRunConfig({})
+const defaultConfig = parseRunConfig({})
 
 /**
- * Returns the settings that the user has chosen, and a function that reads a number in them.
- * @param resumed the settings of a run that continues
+ * Returns the settings that the user has given, unresolved, and a function that reads a number in
+ * them. With `--dataset folder:PATH` or `texts:PATH`, these are needed to read the folder, from
+ * which further settings then follow.
+ * @param resumedConfig the settings of a run that is resumed
  */
-export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
-  const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
-  const ofFiles = filterValues(draft, (path) =>
+export async function readGivenSettings(flags: Record<string, unknown>, resumedConfig?: RunConfig) {
+  const draft = await readNamedFiles(parseFlagsToDraft(flags), getFlagForPath)
+  const graphAndPartition = filterValues(draft, (path) =>
     fileSettings.some((file) => path === file.path || path === file.contentPath),
   )
-  const { values, origins } = tryResolveConfig(ofFiles)
+  const { values, origins } = tryResolveConfig(graphAndPartition)
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
+  // Unless the file has chosen it, `pipelineVersion` depends on whether the data has its own test
+  // set.
   const isLeftToData = (path: string) =>
     path === 'pipelineVersion' &&
     file &&
@@ -345,10 +363,10 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
     ...(file && toDraft(filterValues(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
-    ...ofFiles,
-    ...resumed,
+    ...graphAndPartition,
+    ...resumedConfig,
   }
-  const numberOf = (path: 'workers' | 'batchSize') =>
-    parseFieldNumber(path, String(given[path] ?? defaults[path])) ?? defaults[path]
-  return { given, numberOf }
+  const readNumber = (path: 'workers' | 'batchSize') =>
+    parseFieldNumber(path, String(given[path] ?? defaultConfig[path])) ?? defaultConfig[path]
+  return { given, readNumber }
 }

@@ -1,3 +1,9 @@
+/*
+ * Writes the help texts of the flags that set a run's settings. A field describes one setting;
+ * `initial` is its default. Algorithms and optimizers may share a hyperparameter, each with its own
+ * default.
+ */
+
 import { describeRange, settingDefinitions } from '../../engine/index.ts'
 import {
   type FieldSpec,
@@ -10,10 +16,10 @@ import {
 } from '../../library/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
-const MAX_NAMED = 8
+const MAX_LISTED_ALGORITHMS = 8
 
-/** The heading under which the help lists a field's flag. */
-export function groupOf(field: FieldSpec): string {
+/** Returns the heading under which the help lists a field's flag. */
+export function getHelpGroup(field: FieldSpec): string {
   if (field === recipeField) return 'Options:'
   const name = field.path.split('.')[0] as keyof typeof settingDefinitions
   return isAlgorithmHyperparameter(field)
@@ -22,48 +28,52 @@ export function groupOf(field: FieldSpec): string {
 }
 
 /**
- * A flag's description: the schema's sentence, the range, and which algorithms use it.
- * `help-style.ts` adds choices and default.
+ * Returns a flag's description: the schema's sentence, the range, and which algorithms use it.
+ * `help-style.ts` adds the choices and the default.
  */
-export function helpOf(field: FieldSpec): string {
-  const users = usersOf(field).map(([id, own]) =>
-    isOff(own, field) ? `${id} (0 unless given)` : id,
+export function formatFlagHelp(field: FieldSpec): string {
+  const algorithmNames = listAlgorithmsWithField(field).map(([id, variantField]) =>
+    isOffByDefault(variantField, field) ? `${id} (0 unless given)` : id,
   )
-  const whose =
-    users.length > MAX_NAMED
-      ? 'in most algorithms (lab algorithms ID says which)'
-      : users.length > 0
-        ? `in ${users.join(', ')}`
-        : ''
-  return [field.help, rangeOf(field), whose, ...ownDefaults(field)].filter(Boolean).join('; ')
+  let algorithmsText = ''
+  if (algorithmNames.length > MAX_LISTED_ALGORITHMS)
+    algorithmsText = 'in most algorithms (lab algorithms ID says which)'
+  else if (algorithmNames.length > 0) algorithmsText = `in ${algorithmNames.join(', ')}`
+  return [field.help, formatRange(field), algorithmsText, ...describeOptimizerDefaults(field)]
+    .filter(Boolean)
+    .join('; ')
 }
 
-/** What optimizers with a default of their own take for a field. */
-function ownDefaults({ path, initial }: FieldSpec): string[] {
+/** Returns a remark for each optimizer that has another default for this field. */
+function describeOptimizerDefaults({ path, initial }: FieldSpec): string[] {
   const optimizer = runFields.find((field) => field.path === 'optimizer.id')
-  const users = optimizer?.kind === 'variant' ? having(path, optimizer.variants) : []
-  return users
-    .filter(([, own]) => own.initial !== initial)
-    .map(([id, own]) => `${id} takes ${own.initial} unless given`)
+  const optimizersWithField =
+    optimizer?.kind === 'variant' ? listVariantsWithField(path, optimizer.variants) : []
+  return optimizersWithField
+    .filter(([, variantField]) => variantField.initial !== initial)
+    .map(([id, variantField]) => `${id} takes ${variantField.initial} unless given`)
 }
 
-/** A flag's default, and those of algorithms that have another one: `0.5; in def-a 0.3` */
-export function defaultOf(field: FieldSpec): string {
-  const others = usersOf(field).filter(
-    ([, own]) => own.initial !== field.initial && !isOff(own, field),
+/** Returns a flag's default, and those of algorithms that have another one: `0.5; in def-a 0.3`. */
+export function formatFlagDefault(field: FieldSpec): string {
+  const deviatingAlgorithms = listAlgorithmsWithField(field).filter(
+    ([, variantField]) =>
+      variantField.initial !== field.initial && !isOffByDefault(variantField, field),
   )
-  return [getScriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join(
-    '; ',
-  )
+  return [
+    getScriptDefault(field),
+    ...deviatingAlgorithms.map(([id, variantField]) => `in ${id} ${variantField.initial}`),
+  ].join('; ')
 }
 
-/** Whether an algorithm goes without what others have, unless somebody asks for it. */
-const isOff = (own: FieldSpec, field: FieldSpec) => own.initial === 0 && field.initial !== 0
+/** Whether an algorithm has a hyperparameter at 0 by default, although others use it. */
+const isOffByDefault = (variantField: FieldSpec, field: FieldSpec) =>
+  variantField.initial === 0 && field.initial !== 0
 
-/** The flags of an algorithm's hyperparameters, each with its help. */
-export function hyperparameterHelp(id: string): [usage: string, help: string][] {
+/** Returns the flags of an algorithm's hyperparameters, each with its help. */
+export function listHyperparameterHelp(id: string): [usage: string, help: string][] {
   return (getFieldsByAlgorithm()[id] ?? []).map((field) => {
-    const choices = field.kind === 'choice' ? field.options.join(', ') : rangeOf(field)
+    const choices = field.kind === 'choice' ? field.options.join(', ') : formatRange(field)
     return [
       formatFlagUsage(field),
       `${[field.help, choices].filter(Boolean).join('; ')} (default ${getScriptDefault(field)})`,
@@ -71,21 +81,21 @@ export function hyperparameterHelp(id: string): [usage: string, help: string][] 
   })
 }
 
-const rangeOf = (field: FieldSpec) => (field.kind === 'number' ? describeRange(field) : '')
+const formatRange = (field: FieldSpec) => (field.kind === 'number' ? describeRange(field) : '')
 
 /**
- * The algorithms that have this hyperparameter, each with its own range and default. Empty for
- * other fields.
+ * Returns the algorithms that have this hyperparameter, each with its own version of the field. The
+ * result is empty for other settings.
  */
-const usersOf = (field: FieldSpec) =>
-  isAlgorithmHyperparameter(field) ? having(field.path, getFieldsByAlgorithm()) : []
+const listAlgorithmsWithField = (field: FieldSpec) =>
+  isAlgorithmHyperparameter(field) ? listVariantsWithField(field.path, getFieldsByAlgorithm()) : []
 
-function having(
+function listVariantsWithField(
   path: string,
   variants: Record<string, readonly FieldSpec[]>,
 ): [id: string, own: FieldSpec][] {
   return Object.entries(variants).flatMap(([id, fields]) => {
-    const own = fields.find((field) => field.path === path)
-    return own ? [[id, own] as [string, FieldSpec]] : []
+    const variantField = fields.find((field) => field.path === path)
+    return variantField ? [[id, variantField] as [string, FieldSpec]] : []
   })
 }

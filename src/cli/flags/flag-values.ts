@@ -1,4 +1,6 @@
-/* Options that check their values, names or numbers, and say what is allowed. */
+/*
+ * Parsers for options whose values are names or numbers. Their errors say what is allowed.
+ */
 
 import { InvalidArgumentError, type Option } from 'commander'
 import {
@@ -10,32 +12,32 @@ import {
 } from '../../engine/index.ts'
 
 /**
- * An option that lists these names in help and completion, but takes any text. Whoever reads the
- * option must check it.
+ * Makes an option list these names in help and completion, but accept any text. The code that reads
+ * the option must check it.
  */
-export function offering(option: Option, names: readonly string[]): Option {
+export function suggestNames(option: Option, names: readonly string[]): Option {
   return option.choices(names).argParser((text: string) => text)
 }
 
-/** An option that takes one of the names, and suggests a similar one after a typing error. */
-export function oneOf(option: Option, names: readonly string[]): Option {
-  return option.choices(names).argParser(parseOneOf(names))
+/** Makes an option accept one of the names, and suggest a similar one after a typing error. */
+export function acceptOneOf(option: Option, names: readonly string[]): Option {
+  return option.choices(names).argParser(createNameParser(names))
 }
 
-/** An option that takes several of the names, separated by commas. Repeated names are dropped. */
-export function listOf(option: Option, names: readonly string[]): Option {
+/** Makes an option accept several of the names, separated by commas. Repeated names are dropped. */
+export function acceptListOf(option: Option, names: readonly string[]): Option {
   return option.choices(names).argParser((text: string) => {
-    const chosen = [...new Set(text.split(','))]
-    const unknown = chosen.find((name) => !names.includes(name))
-    if (unknown === undefined) return chosen
+    const chosenNames = [...new Set(text.split(','))]
+    const unknownName = chosenNames.find((name) => !names.includes(name))
+    if (unknownName === undefined) return chosenNames
     throw new InvalidArgumentError(
-      `got "${unknown}"; allowed, with commas: ${names.join(', ')}${didYouMean(unknown, names)}`,
+      `got "${unknownName}"; allowed, with commas: ${names.join(', ')}${didYouMean(unknownName, names)}`,
     )
   })
 }
 
 /** Makes the parser of an option or argument that must be one of the names. */
-export function parseOneOf(names: readonly string[]): (text: string) => string {
+export function createNameParser(names: readonly string[]): (text: string) => string {
   return (text) => {
     if (!names.includes(text)) throw new InvalidArgumentError(allowedNames(text, names))
     return text
@@ -46,13 +48,14 @@ export function parseOneOf(names: readonly string[]): (text: string) => string {
  * Makes the parser of a numeric option. If a text such as `1.000` can mean two numbers, it says on
  * stderr which one it has taken.
  */
-export function parseNumber(flag: string, allowed: NumberRange): (text: string) => number {
+export function createNumberParser(flag: string, range: NumberRange): (text: string) => number {
   return (text) => {
-    const { value, said } = readAllowed(text, allowed)
-    if (value === null) throw new ConfigError([{ field: flag, message: said ?? '' }])
-    if (said) process.stderr.write(`${flag}: ${said}\n`)
+    const { value, said: message } = readAllowed(text, range)
+    if (value === null) throw new ConfigError([{ field: flag, message: message ?? '' }])
+    if (message) process.stderr.write(`${flag}: ${message}\n`)
     return value
   }
 }
 
-export const parseWholeFrom1 = (flag: string) => parseNumber(flag, { integer: true, min: 1 })
+export const createPositiveIntegerParser = (flag: string) =>
+  createNumberParser(flag, { integer: true, min: 1 })

@@ -9,7 +9,7 @@ import { readSweepFile } from '../../extras/experiments/commands/sweep/read.ts'
 import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
 import { preparedBy } from '../../extras/own-data/commands/user-data.fixture.ts'
 import { buildRepeatCommand } from '../../library/index.ts'
-import { refuseChanges, resolveFlags } from './config-flags.ts'
+import { refuseChangesToResumedRun, resolveFlags } from './config-flags.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-named-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -42,8 +42,8 @@ describe('--topology FILE', () => {
 
   it('may be repeated beside --resume, but not changed', async () => {
     const config = await configOf({ topology })
-    await refuseChanges({ topology }, config)
-    await expect(refuseChanges({ topology: other }, config)).rejects.toThrow(
+    await refuseChangesToResumedRun({ topology }, config)
+    await expect(refuseChangesToResumedRun({ topology: other }, config)).rejects.toThrow(
       'got 0 2;1 2, but a run that is resumed keeps its settings',
     )
   })
@@ -83,7 +83,7 @@ describe('--topology FILE', () => {
     )
   })
 
-  it('is what the command of a run asks for, if its graph is long', () => {
+  it('appears as a placeholder in the command that repeats a run with a long graph', () => {
     const commandFor = (graph: string) =>
       buildRepeatCommand({ config: resolveConfig({ topology: 'own-graph', graph }).config })
     expect(commandFor('0 1;1 2')).toEqual({
@@ -113,9 +113,9 @@ describe('--partition FILE', () => {
       1: [7, 8],
       2: [9_999],
     })
-    await refuseChanges({ partition }, config)
+    await refuseChangesToResumedRun({ partition }, config)
     await expect(
-      refuseChanges({ partition: fileWith('other.json', '[[1]]') }, config),
+      refuseChangesToResumedRun({ partition: fileWith('other.json', '[[1]]') }, config),
     ).rejects.toThrow('keeps its settings')
     await expect(configOf({ partition: fileWith('twice.json', '[[1], [2, 2]]') })).rejects.toThrow(
       /^--partition: got ".*twice.json"; shard 1/,

@@ -1,48 +1,49 @@
 /*
- * Reads the files that flags and sweeps name in place of a choice, as in
- * `--topology barbell.edgelist`.
+ * Reads the files that flags and sweeps name in place of a choice, as in `--topology
+ * barbell.edgelist`. A draft holds the settings that the user has given, as text.
  */
 
 import { existsSync } from 'node:fs'
 import { ConfigError, quoteValue, TextError } from '../../engine/index.ts'
 import { type Draft, fieldByPath, fileSettings } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
-import { meantInput } from '../system/user-paths.ts'
+import { resolveInputPath } from '../system/user-paths.ts'
 
 /**
- * Returns the draft with the content of each such file. A word that is no file stays, so that it is
- * refused as a mistyped name.
- * @param placeOf how errors name a setting
+ * Returns the draft with the content of each such file. A value that does not look like a file is
+ * kept, so that it is refused later as a mistyped name.
+ * @param formatName how errors name a setting
  * @throws ConfigError naming the file, and what is wrong in it
  */
-export async function withNamedFiles(
+export async function readNamedFiles(
   draft: Draft,
-  placeOf: (path: string) => string,
+  formatName: (path: string) => string,
 ): Promise<Draft> {
-  let all = draft
-  for (const {
-    path,
-    valueForFile: option,
-    contentPath: content,
-    maxBytes,
-    read,
-    expected,
-  } of fileSettings) {
-    const [name, field] = [draft[path], fieldByPath.get(path)]
+  let draftWithContent = draft
+  for (const { path, valueForFile, contentPath, maxBytes, read, expected } of fileSettings) {
+    const name = draft[path]
+    const field = fieldByPath.get(path)
     if (typeof name !== 'string' || (field?.kind === 'choice' && field.options.includes(name)))
       continue
     if (!/[./\\]/.test(name) && !existsSync(name)) continue
-    const refusal = (why: string) =>
-      new ConfigError([{ field: placeOf(path), message: `got ${quoteValue(name)}${why}` }])
-    if (content in draft) throw refusal(`, and ${placeOf(content)} too; allowed: one of them`)
-    const text = await readTextFile(meantInput(name), maxBytes).catch((error: unknown) => {
+    const createError = (messageEnd: string) =>
+      new ConfigError([
+        { field: formatName(path), message: `got ${quoteValue(name)}${messageEnd}` },
+      ])
+    if (contentPath in draft)
+      throw createError(`, and ${formatName(contentPath)} too; allowed: one of them`)
+    const text = await readTextFile(resolveInputPath(name), maxBytes).catch((error: unknown) => {
       throw error instanceof TextError
-        ? refusal(`, which ${error.message}; allowed: a name, or ${expected}`)
+        ? createError(`, which ${error.message}; allowed: a name, or ${expected}`)
         : error
     })
-    const found = read(text)
-    if (typeof found === 'string') throw refusal(`; ${found}`)
-    all = { ...all, [path]: option, [content]: found.text }
+    const parsedContent = read(text)
+    if (typeof parsedContent === 'string') throw createError(`; ${parsedContent}`)
+    draftWithContent = {
+      ...draftWithContent,
+      [path]: valueForFile,
+      [contentPath]: parsedContent.text,
+    }
   }
-  return all
+  return draftWithContent
 }

@@ -1,18 +1,16 @@
 /*
- * Examples of every command. Its help ends with them, and the manual's reference of commands shows
+ * The examples of every command. Its help ends with them, and the manual's command reference shows
  * them.
  */
 
 import type { Command, HelpContext } from 'commander'
-import type { Extras } from '../extras.ts'
+import type { CommandExample, Extras } from '../extras.ts'
 import { commandName } from '../system/paths.ts'
 
-export type Example = readonly [line: string, effect: string]
-
 /** Each line begins with the names of its command. */
-const examples: readonly Example[] = [
+const examples: readonly CommandExample[] = [
   ['serve --lan', 'serves the lab to other devices on the local network too'],
-  ...['run', 'simulate'].flatMap((name): Example[] => [
+  ...['run', 'simulate'].flatMap((name): CommandExample[] => [
     [
       `${name} --recipe demo`,
       'trains ResNet20 on built-in images in about a minute, without a download',
@@ -46,22 +44,22 @@ const examples: readonly Example[] = [
   ['completion bash', 'prints the completion script for bash'],
 ]
 
-/** All commands below one, each before its own subcommands. */
-export const commandsBelow = (command: Command): Command[] =>
-  command.commands.flatMap((one) => [one, ...commandsBelow(one)])
+/** Returns all subcommands, depth first. */
+export const listSubcommands = (command: Command): Command[] =>
+  command.commands.flatMap((subcommand) => [subcommand, ...listSubcommands(subcommand)])
 
-/** What people type after the program's name: `sweep show` */
-export const namesOf = (command: Command): string =>
-  command.parent ? `${namesOf(command.parent)} ${command.name()}`.trim() : ''
+/** Returns what users type after the program's name: `sweep show`. */
+export const getCommandPath = (command: Command): string =>
+  command.parent ? `${getCommandPath(command.parent)} ${command.name()}`.trim() : ''
 
-/** The examples of a command, with those of its subcommands. */
-export const examplesOf = (command: Command, { commands }: Extras): Example[] =>
+/** Returns the examples of a command and of its subcommands. */
+export const listCommandExamples = (command: Command, { commands }: Extras): CommandExample[] =>
   [...examples, ...commands.flatMap((extra) => extra.examples ?? [])].filter(([line]) =>
-    `${line} `.startsWith(`${namesOf(command)} `),
+    `${line} `.startsWith(`${getCommandPath(command)} `),
   )
 
 /** Of the hundred flags of a run, those that most people need. */
-const firstFlags = `
+const commonFlagsHelp = `
     --recipe NAME       demo, cifar10-resnet20, cifar10-vit, cifar10-lora, ...
     --dataset NAME      shapes10, cifar10, folder:PATH, table:FILE, ...
     --model NAME        cnn-tiny, resnet20-bn, vit, ...; each brings its recipe
@@ -75,20 +73,28 @@ const firstFlags = `
     --seed N            determines every random choice
     --dry-run           the settings and their origins, without training`
 
-/** Indented further than flags, so that programs that read the help do not take them for flags. */
-const linesOf = (some: Example[]) =>
-  some.map(([line, effect]) => `\n    # ${effect}\n    ${commandName} ${line}`).join('')
+/**
+ * Indents examples further than flags, so that programs that read the help do not take them for
+ * flags.
+ */
+const formatExamples = (commandExamples: CommandExample[]) =>
+  commandExamples.map(([line, effect]) => `\n    # ${effect}\n    ${commandName} ${line}`).join('')
 
-export function withExamples(program: Command, extras: Extras): Command {
-  for (const command of commandsBelow(program)) {
-    const own = examplesOf(command, extras)
-    const first = command.options.some(({ long }) => long === '--recipe') && own.splice(0, 3)
-    if (first)
+export function addExamplesToHelp(program: Command, extras: Extras): Command {
+  for (const command of listSubcommands(program)) {
+    const commandExamples = listCommandExamples(command, extras)
+    // Commands that take the settings of a run begin their help with the first three examples.
+    const takesRunSettings = command.options.some(({ long }) => long === '--recipe')
+    const leadingExamples = takesRunSettings && commandExamples.splice(0, 3)
+    if (leadingExamples)
       addShortHelp(
         command,
-        `Examples:${linesOf(first)}\n\nThe flags that most runs need:${firstFlags}\n`,
+        `Examples:${formatExamples(leadingExamples)}\n\nThe flags that most runs need:${commonFlagsHelp}\n`,
       )
-    command.addHelpText('after', `\n${first ? 'More examples' : 'Examples'}:${linesOf(own)}`)
+    command.addHelpText(
+      'after',
+      `\n${leadingExamples ? 'More examples' : 'Examples'}:${formatExamples(commandExamples)}`,
+    )
   }
   return program
 }
@@ -107,7 +113,7 @@ function addShortHelp(command: Command, overview: string): void {
     command
       .configureOutput()
       .writeOut?.(
-        `Usage: ${commandName} ${namesOf(command)} [options]    (--help lists all of them)\n\n${overview}`,
+        `Usage: ${commandName} ${getCommandPath(command)} [options]    (--help lists all of them)\n\n${overview}`,
       )
   }
 }

@@ -1,20 +1,20 @@
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
-import { shortLines, styled } from './help-style.ts'
+import { applyHelpStyle, truncateLongLines } from './help-style.ts'
 
-it('leaves only the beginning of a very long name, and all that is said about it', () => {
+it('truncates a very long word, and keeps the rest of the message', () => {
   const folder = `/home/ann/${'pictures/'.repeat(15)}`
-  expect(shortLines(`${folder} cannot be read\n${'x'.repeat(20_000_000)} neither`)).toBe(
+  expect(truncateLongLines(`${folder} cannot be read\n${'x'.repeat(20_000_000)} neither`)).toBe(
     `${folder} cannot be read\n${'x'.repeat(79)}… neither`,
   )
-  const words = shortLines(`got ${'a b '.repeat(100_000)}; allowed: c`)
+  const words = truncateLongLines(`got ${'a b '.repeat(100_000)}; allowed: c`)
   expect(words.length).toBeLessThan(1_010)
   expect(words).toMatch(/^got a b .*; allowed: c$/)
 })
 
-it('holds for what the command line itself complains about', () => {
+it('also truncates the errors of the argument parser', () => {
   const output: string[] = []
-  const command = styled(new Command('lab')).exitOverride()
+  const command = applyHelpStyle(new Command('lab')).exitOverride()
   command.configureOutput({ ...command.configureOutput(), writeErr: (text) => output.push(text) })
   expect(() => command.parse([`--${'x'.repeat(100_000)}`], { from: 'user' })).toThrow()
   expect(output[0]).toMatch(/^error: unknown option '--x+…/)

@@ -3,9 +3,9 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { referencePages } from '../../../scripts/tools/reference/pages.ts'
 import { commandExtras } from '../../extras/commands.ts'
-import { labProgram } from '../program.ts'
+import { createLabProgram } from '../program.ts'
 import { projectFolder } from '../system/paths.ts'
-import { commandsBelow, examplesOf, namesOf } from './examples.ts'
+import { getCommandPath, listCommandExamples, listSubcommands } from './examples.ts'
 
 it.each(Object.entries(referencePages(commandExtras)))(
   '%s is what scripts/tools/reference.mts writes',
@@ -14,18 +14,20 @@ it.each(Object.entries(referencePages(commandExtras)))(
   },
 )
 
-it.each(commandsBelow(labProgram(commandExtras)).map(namesOf))(
+it.each(listSubcommands(createLabProgram(commandExtras)).map(getCommandPath))(
   'lab %s has examples, which the command line accepts',
   { tags: 'long' },
   (names) => {
-    const command = commandsBelow(labProgram(commandExtras)).find((one) => namesOf(one) === names)
-    const examples = command ? examplesOf(command, commandExtras) : []
+    const command = listSubcommands(createLabProgram(commandExtras)).find(
+      (one) => getCommandPath(one) === names,
+    )
+    const examples = command ? listCommandExamples(command, commandExtras) : []
     expect(examples).not.toEqual([])
     for (const [line] of examples) {
-      const program = labProgram(commandExtras)
+      const program = createLabProgram(commandExtras)
       const called: string[] = []
-      for (const one of commandsBelow(program))
-        one.exitOverride().action(() => void called.push(namesOf(one)))
+      for (const one of listSubcommands(program))
+        one.exitOverride().action(() => void called.push(getCommandPath(one)))
       program.parse(line.split(' '), { from: 'user' })
       expect(called, line).toEqual([expect.stringMatching(`^${names}`)])
     }

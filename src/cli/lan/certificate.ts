@@ -1,3 +1,8 @@
+/*
+ * Creates and keeps the self-signed TLS certificate with which the lab serves https on the local
+ * network.
+ */
+
 import { X509Certificate } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
@@ -21,10 +26,10 @@ export interface Certificate {
   key: string
   /** PEM */
   cert: string
-  /** SHA-256 in hexadecimal, as browsers show it */
+  /** The SHA-256 in hexadecimal, as browsers show it. */
   fingerprint: string
   validUntil: Date
-  /** whether it was made just now, so that no device has accepted it yet */
+  /** Whether it was made just now, so that no device has accepted it yet. */
   isNew: boolean
 }
 
@@ -34,22 +39,22 @@ export interface Certificate {
  * private key.
  * @param names host names and IP addresses
  */
-export async function lanCertificate(
+export async function loadOrCreateCertificate(
   file: string,
   names: readonly string[],
   now = new Date(),
 ): Promise<Certificate> {
-  const kept = read(await readFile(file, 'utf8').catch(() => ''))
-  if (kept && standsFor(kept.x509, names) && isValid(kept.x509, now))
-    return certificateOf(kept, false)
-  const made = await make(names, now)
+  const storedPems = parsePems(await readFile(file, 'utf8').catch(() => ''))
+  if (storedPems && coversNames(storedPems.x509, names) && isValid(storedPems.x509, now))
+    return toCertificate(storedPems, false)
+  const newPems = await generatePems(names, now)
   await mkdir(path.dirname(file), { recursive: true })
-  // Written to a temporary file and renamed, so that an interrupted start does not leave half a
+  // The file is renamed once it is complete, so that an interrupted start does not leave half a
   // certificate.
-  const aside = `${file}.${process.pid}`
-  await writeFile(aside, made.key + made.cert, { mode: 0o600 })
-  await renameWithRetries(aside, file)
-  return certificateOf({ ...made, x509: new X509Certificate(made.cert) }, true)
+  const temporaryFile = `${file}.${process.pid}`
+  await writeFile(temporaryFile, newPems.key + newPems.cert, { mode: 0o600 })
+  await renameWithRetries(temporaryFile, file)
+  return toCertificate({ ...newPems, x509: new X509Certificate(newPems.cert) }, true)
 }
 
 interface Pems {
@@ -57,18 +62,19 @@ interface Pems {
   cert: string
 }
 
-function certificateOf(
+function toCertificate(
   { key, cert, x509 }: Pems & { x509: X509Certificate },
   isNew: boolean,
 ): Certificate {
   return { key, cert, fingerprint: x509.fingerprint256, validUntil: new Date(x509.validTo), isNew }
 }
 
-/** Reads a certificate and its key; null if the text does not contain both. */
-function read(text: string): (Pems & { x509: X509Certificate }) | null {
-  const block = (label: string) =>
+/** Parses a certificate and its key; returns null if the text does not contain both. */
+function parsePems(text: string): (Pems & { x509: X509Certificate }) | null {
+  const findPemBlock = (label: string) =>
     new RegExp(`-----BEGIN ${label}-----[^-]+-----END ${label}-----\\s*`).exec(text)?.[0]
-  const [key, cert] = [block('PRIVATE KEY'), block('CERTIFICATE')]
+  const key = findPemBlock('PRIVATE KEY')
+  const cert = findPemBlock('CERTIFICATE')
   if (!key || !cert) return null
   try {
     return { key, cert, x509: new X509Certificate(cert) }
@@ -77,21 +83,22 @@ function read(text: string): (Pems & { x509: X509Certificate }) | null {
   }
 }
 
-const standsFor = (x509: X509Certificate, names: readonly string[]) =>
+const coversNames = (x509: X509Certificate, names: readonly string[]) =>
   names.every((name) => (isIP(name) ? x509.checkIP(name) : x509.checkHost(name)) !== undefined)
 
 function isValid(x509: X509Certificate, now: Date): boolean {
-  const from = Date.parse(x509.validFrom)
-  const to = Date.parse(x509.validTo) - RENEW_DAYS * DAY_MS
-  return from <= now.getTime() && now.getTime() <= to
+  const validFromMs = Date.parse(x509.validFrom)
+  const renewAtMs = Date.parse(x509.validTo) - RENEW_DAYS * DAY_MS
+  return validFromMs <= now.getTime() && now.getTime() <= renewAtMs
 }
 
-async function make(names: readonly string[], now: Date): Promise<Pems> {
+async function generatePems(names: readonly string[], now: Date): Promise<Pems> {
   const notBeforeDate = new Date(now.getTime() - CLOCK_SKEW_DAYS * DAY_MS)
+  // In X.509, the name type 7 is an IP address, and 2 is a DNS name.
   const altNames = names.map((name) =>
     isIP(name) ? { type: 7 as const, ip: name } : { type: 2 as const, value: name },
   )
-  const made = await generate([{ name: 'commonName', value: 'Tabswarm on this network' }], {
+  const newPems = await generate([{ name: 'commonName', value: 'Tabswarm on this network' }], {
     keyType: 'ec',
     algorithm: 'sha256',
     notBeforeDate,
@@ -103,6 +110,6 @@ async function make(names: readonly string[], now: Date): Promise<Pems> {
       { name: 'subjectAltName', altNames },
     ],
   })
-  const line = (pem: string) => `${pem.trim()}\n`
-  return { key: line(made.private), cert: line(made.cert) }
+  const endWithNewline = (pem: string) => `${pem.trim()}\n`
+  return { key: endWithNewline(newPems.private), cert: endWithNewline(newPems.cert) }
 }

@@ -1,3 +1,3 @@
-export { announcement } from './announcement.ts'
-export { lanCertificate } from './certificate.ts'
-export { LanError, lanAddresses, openLan, ownNames } from './lan.ts'
+export { formatLanAnnouncement } from './announcement.ts'
+export { loadOrCreateCertificate } from './certificate.ts'
+export { LanError, listLanAddresses, listOwnHostNames, prepareLan } from './lan.ts'

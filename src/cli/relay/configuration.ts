@@ -1,3 +1,8 @@
+/*
+ * Configures coturn, the TURN server that relays WebRTC traffic between tabs that cannot reach each
+ * other directly, and makes the credentials that pages use for it.
+ */
+
 import { createHmac } from 'node:crypto'
 import path from 'node:path'
 
@@ -5,25 +10,28 @@ import path from 'node:path'
  * Pages ask for a new password every hour. A connection that is open stays open when its password
  * expires.
  */
-const PASSWORD_VALID_S = 24 * 60 * 60
+const PASSWORD_LIFETIME_SECONDS = 24 * 60 * 60
 
 /**
  * Host names at which the relay cannot be reached: those that mean this computer itself, and IPv6
  * addresses.
  */
-const NOT_LISTENING = /^(localhost|.*\.localhost|127(\.\d+){3}|\[.*\])$/
+const UNREACHABLE_HOST = /^(localhost|.*\.localhost|127(\.\d+){3}|\[.*\])$/
 
-export interface RelayPlace {
+export interface RelayOptions {
   port: number
-  /** addresses of this computer on which the relay listens, and from which it sends */
+  /** The addresses of this computer on which the relay listens, and from which it sends. */
   addresses: readonly string[]
-  /** the key with which passwords are made */
+  /** The key with which passwords are signed. */
   secret: string
 }
 
-/** The text of coturn's configuration file. @param folder where coturn writes its files */
-export function relayConfiguration(
-  { port, addresses, secret }: RelayPlace,
+/**
+ * Returns the text of coturn's configuration file.
+ * @param folder where coturn writes its files
+ */
+export function formatCoturnConfig(
+  { port, addresses, secret }: RelayOptions,
   folder: string,
 ): string {
   return `${[
@@ -53,14 +61,14 @@ export function relayConfiguration(
  * in seconds since 1970, and the password is a signature of that name with the secret
  * (draft-uberti-behave-turn-rest-00, section 2.2).
  */
-export function relayPassword(secret: string, nowMs: number): string {
-  const user = String(Math.floor(nowMs / 1000) + PASSWORD_VALID_S)
+export function createRelayCredentials(secret: string, nowMs: number): string {
+  const user = String(Math.floor(nowMs / 1000) + PASSWORD_LIFETIME_SECONDS)
   return `${user}:${createHmac('sha1', secret).update(user).digest('base64')}`
 }
 
 export interface PageAddress {
   hostname: string
-  /** empty for the default port of the scheme */
+  /** Empty for the default port of the scheme. */
   port: string
 }
 
@@ -71,15 +79,15 @@ export interface PageAddress {
  * @param page the address at which the visitor has reached the lab
  * @param labPort the port on which the lab listens
  */
-export function relayServers(
-  { port, addresses, secret }: RelayPlace,
+export function listRelayServers(
+  { port, addresses, secret }: RelayOptions,
   page: PageAddress,
   labPort: number,
   nowMs = Date.now(),
 ): string[] {
-  const relay = `turn:${relayPassword(secret, nowMs)}@${NOT_LISTENING.test(page.hostname) ? addresses[0] : page.hostname}`
+  const urlWithoutPort = `turn:${createRelayCredentials(secret, nowMs)}@${UNREACHABLE_HOST.test(page.hostname) ? addresses[0] : page.hostname}`
   // If the address has no port, and the lab does not listen on a default port, there is a reverse
   // proxy in between. It does not forward TURN.
   const tcpPort = page.port || (labPort === 80 || labPort === 443 ? labPort : port)
-  return [`${relay}:${port}`, `${relay}:${tcpPort}?transport=tcp`]
+  return [`${urlWithoutPort}:${port}`, `${urlWithoutPort}:${tcpPort}?transport=tcp`]
 }

@@ -1,22 +1,22 @@
 import { createHmac } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { parseIceServer } from '../../p2p/index.ts'
-import { relayConfiguration, relayPassword, relayServers } from './configuration.ts'
+import { createRelayCredentials, formatCoturnConfig, listRelayServers } from './configuration.ts'
 
 const place = { port: 3478, addresses: ['192.0.2.4', '198.51.100.4'], secret: 'secret' }
 const nowMs = Date.UTC(2026, 11, 24)
 const day = 86_400
 
 it('makes passwords that end after a day, as coturn checks them', () => {
-  const [user, password] = relayPassword('secret', nowMs).split(':')
+  const [user, password] = createRelayCredentials('secret', nowMs).split(':')
   expect(Number(user)).toBe(nowMs / 1000 + day)
   expect(password).toBe(createHmac('sha1', 'secret').update(user).digest('base64'))
-  expect(relayPassword('secret', nowMs + 1_000)).not.toBe(`${user}:${password}`)
+  expect(createRelayCredentials('secret', nowMs + 1_000)).not.toBe(`${user}:${password}`)
 })
 
-it('tells a page the way by which it has come itself', () => {
+it('gives a page the relay under the host name by which it has reached the lab', () => {
   const placesFor = (address: string, labPort = 5173) =>
-    relayServers(place, new URL(address), labPort, nowMs).map((text) => {
+    listRelayServers(place, new URL(address), labPort, nowMs).map((text) => {
       const server = parseIceServer(text)
       expect(server, text).toMatchObject({
         username: String(nowMs / 1000 + day),
@@ -42,8 +42,8 @@ it('tells a page the way by which it has come itself', () => {
   expect(placesFor('http://lab.example', 443)[1]).toBe('turn:lab.example:443?transport=tcp')
 })
 
-it('passes data on to itself only, so that it is no way into the network', () => {
-  const lines = relayConfiguration(place, '/tmp/relay').split('\n')
+it('relays only to its own addresses, so that it gives no access to the network', () => {
+  const lines = formatCoturnConfig(place, '/tmp/relay').split('\n')
   expect(lines).toContain('denied-peer-ip=0.0.0.0-255.255.255.255')
   expect(lines.filter((line) => line.startsWith('allowed-peer-ip'))).toEqual([
     'allowed-peer-ip=192.0.2.4',

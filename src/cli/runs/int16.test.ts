@@ -42,7 +42,7 @@ it.each(['vit', 'resnet20-bn'])(
   },
 )
 
-it('makes a record that holds', patient, () => {
+it('makes a leaderboard entry that can be verified', patient, () => {
   summaryOf('--model fast-narrow-bn --out recorded')
   lab(
     `record recorded/${readdirSync(path.join(folder, 'recorded'))[0]} --by Test --out record.json`,

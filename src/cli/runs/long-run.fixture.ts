@@ -51,7 +51,11 @@ function startThread() {
 }
 
 await recordRun(
-  { root, progress: { event: () => {}, done: () => {} }, signal: new AbortController().signal },
+  {
+    root,
+    progress: { handleEvent: () => {}, finish: () => {} },
+    signal: new AbortController().signal,
+  },
   (recorder) =>
     simulateInThreads({ run: 'long', config, choice, threads: 1, startThread, ...recorder }),
 )

@@ -1,4 +1,6 @@
-/* `--resume` with more steps, epochs or rounds. */
+/*
+ * Extends a run that is resumed with more steps, epochs or rounds.
+ */
 
 import {
   ConfigError,
@@ -13,57 +15,62 @@ import { parseFieldNumber } from '../../library/index.ts'
 export const lengthFlags = ['steps', 'epochs', 'rounds'] as const
 
 /**
- * The run with the total length that the flags ask for; null if that is its own.
- * @throws ConfigError for a shorter one
+ * Returns the run's configuration with the total length that the flags ask for, or null if that is
+ * its present length.
+ * @throws ConfigError for a shorter length
  */
-export function withAskedLength(
+export function applyRequestedLength(
   flags: Record<string, unknown>,
   config: RunConfig,
 ): RunConfig | null {
-  const [name, other] = lengthFlags.filter(
+  const [name, secondName] = lengthFlags.filter(
     (name) =>
       flags[name] !== undefined && parseFieldNumber(name, String(flags[name])) !== config[name],
   )
   if (!name) return null
-  const refuse = (flag: string, why: string) =>
-    new ConfigError([{ field: `--${flag}`, message: `got ${flags[flag]}${why}` }])
-  if (other) throw refuse(other, `, but --${name} says already how long the run is`)
-  const longer = parseRunConfig({
+  const createError = (flag: string, messageEnd: string) =>
+    new ConfigError([{ field: `--${flag}`, message: `got ${flags[flag]}${messageEnd}` }])
+  if (secondName) throw createError(secondName, `, but --${name} says already how long the run is`)
+  const longerConfig = parseRunConfig({
     ...config,
     epochs: 0,
     rounds: 0,
     [name]: parseFieldNumber(name, String(flags[name])) ?? flags[name],
   })
-  if (longer.steps >= config.steps) return longer.steps > config.steps ? longer : null
-  throw refuse(
+  if (longerConfig.steps >= config.steps)
+    return longerConfig.steps > config.steps ? longerConfig : null
+  throw createError(
     name,
     `; allowed beside --resume: a total of at least the run’s ${config.steps} ${getProgressUnit(config)}s`,
   )
 }
 
 /**
- * Fits what depends on a run's length to the new one, and says how.
- * @param done the steps of its checkpoint
+ * Adapts the settings that depend on a run's length to the new length, and returns notes that say
+ * how.
+ * @param completedSteps the steps up to its checkpoint
  */
-export function continued(
-  before: RunConfig,
-  longer: RunConfig,
-  done: number,
+export function adaptToLongerRun(
+  originalConfig: RunConfig,
+  longerConfig: RunConfig,
+  completedSteps: number,
 ): { config: RunConfig; notes: string[] } {
-  const unit = getProgressUnit(before)
-  const frozenAt = countUnfrozenSteps(before)
+  const unit = getProgressUnit(originalConfig)
+  const freezeStep = countUnfrozenSteps(originalConfig)
   const config =
-    frozenAt < done ? { ...longer, freezeBatchNorm: 1 - frozenAt / longer.steps } : longer
-  const perEpoch = parseRunConfig({ ...before, epochs: 1, rounds: 0 }).steps
-  const rateAt = (run: RunConfig, step: number) =>
-    Number(computeLearningRate(run, step, perEpoch).toPrecision(2))
+    freezeStep < completedSteps
+      ? { ...longerConfig, freezeBatchNorm: 1 - freezeStep / longerConfig.steps }
+      : longerConfig
+  const stepsPerEpoch = parseRunConfig({ ...originalConfig, epochs: 1, rounds: 0 }).steps
+  const getLearningRate = (run: RunConfig, step: number) =>
+    Number(computeLearningRate(run, step, stepsPerEpoch).toPrecision(2))
   const notes = [
-    `The run continues after ${unit} ${done}, and is now ${config.steps} ${unit}s long instead of ${before.steps}.`,
+    `The run continues after ${unit} ${completedSteps}, and is now ${config.steps} ${unit}s long instead of ${originalConfig.steps}.`,
     config.schedule !== 'constant' &&
-      `The ${config.schedule} schedule is stretched to the new length: the learning rate jumps from ${rateAt(before, Math.max(0, done - 1))} to ${rateAt(config, done)}, and ends at ${rateAt(config, config.steps - 1)}. A run that is this long from its start ends differently.`,
+      `The ${config.schedule} schedule is stretched to the new length: the learning rate jumps from ${getLearningRate(originalConfig, Math.max(0, completedSteps - 1))} to ${getLearningRate(config, completedSteps)}, and ends at ${getLearningRate(config, config.steps - 1)}. A run that is this long from its start ends differently.`,
     'averagingEnd' in config.algorithm &&
       'The algorithm’s own schedules are stretched to the new length, so a run that is this long from its start ends differently.',
-    frozenAt < done && `BatchNorm stays frozen, as it is since step ${frozenAt}.`,
+    freezeStep < completedSteps && `BatchNorm stays frozen, as it is since step ${freezeStep}.`,
   ]
   return { config, notes: notes.filter((note) => note !== false) }
 }

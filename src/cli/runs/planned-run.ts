@@ -1,6 +1,7 @@
 /*
- * What `lab run` and `lab simulate` share: from where a run begins, and what it leaves. They differ
- * only in where its workers train.
+ * The steps that `lab run` and `lab simulate` share: planning a run from the flags, recording it,
+ * and printing its result. The two commands differ only in where the workers train. Extras are
+ * plug-ins (../extras.ts).
  */
 
 import path from 'node:path'
@@ -26,16 +27,17 @@ import {
   userDataOf,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { type Extras, firstOf } from '../extras.ts'
-import { interruptSignal } from '../system/interrupt.ts'
-import { readModel } from '../system/read-files.ts'
-import { usualPlace } from '../system/user-paths.ts'
-import { demoReport } from './demo-report.ts'
-import { flagsOfOwnData, type InterruptedRun, readInterrupted } from './interrupted-run.ts'
-import { resultTable } from './result-table.ts'
+import { type Extras, findInExtras } from '../extras.ts'
+import { createInterruptSignal } from '../system/interrupt.ts'
+import { readTrainedModelFile } from '../system/read-files.ts'
+import { resolveDefaultPath } from '../system/user-paths.ts'
+import { formatDemoReport } from './demo-report.ts'
+import { listUserDataFlags, readInterruptedRun } from './interrupted-run.ts'
+import { formatRunResult } from './result-table.ts'
 import { makeResultsFolder, type RecordedRun, type RunRecorder, recordRun } from './results.ts'
 import { RunProgress } from './run-progress.ts'
-import { type RunSettings, settingsOfRun } from './run-settings.ts'
+import { resolveRunSettings } from './run-settings.ts'
+import type { InterruptedRun, RunSettings } from './types.ts'
 
 export interface RunFlags extends Record<string, unknown> {
   from?: string
@@ -47,7 +49,7 @@ export interface RunFlags extends Record<string, unknown> {
 export function addRunFlags(command: Command, extras: Extras): Command {
   command
     .option('--json', 'print the summary as JSON on the last line')
-    .option('--out <folder>', 'folder for the results', usualPlace('results'))
+    .option('--out <folder>', 'folder for the results', resolveDefaultPath('results'))
     .option(
       '--from <file>',
       'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ',
@@ -62,20 +64,23 @@ export function addRunFlags(command: Command, extras: Extras): Command {
 
 export interface PlannedRun extends Partial<RunSettings> {
   config: RunConfig
-  /** the folder for results */
+  /** The folder for results. */
   out: string
-  /** the network to simulate; without one, sending takes no time */
+  /** The network to simulate. Without one, sending takes no time. */
   links?: LinkModel
-  /** the run that --resume names */
+  /** The run that --resume names. */
   resumed?: InterruptedRun
-  /** the model that --from names, or that --model imports */
-  trained?: TrainedModel
-  /** as in `recordRun` */
+  /** The model that --from names, or that --model imports. */
+  initialModel?: TrainedModel
+  /** The flags that a command to resume this run needs in order to find the user's data. */
   dataFlags?: string[]
 }
 
-/** @throws ConfigError, LabError, ResultsError */
-export async function plannedRun(
+/**
+ * Resolves the flags, and reads the checkpoint or model from which the run begins.
+ * @throws ConfigError, LabError, ResultsError
+ */
+export async function planRun(
   extras: Extras,
   flags: RunFlags,
   command: Command,
@@ -89,75 +94,81 @@ export async function plannedRun(
       },
     ])
   const resumed =
-    flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
-  const earlier = flags.from === undefined ? undefined : await readModel(flags.from)
-  const imported = await firstOf(extras, (extra) => extra.findModel?.(flags))
-  const found = earlier
-    ? { parent: formatParentSetting(earlier, path.basename(String(flags.from))) }
-    : imported?.found
-  const all = earlier ? flagsForModel(earlier, flags) : { ...flags, ...imported?.settings }
-  const run = await settingsOfRun(
+    flags.resume === undefined ? undefined : await readInterruptedRun(flags.resume, flags)
+  const parentModel = flags.from === undefined ? undefined : await readTrainedModelFile(flags.from)
+  const importedModel = await findInExtras(extras, (extra) => extra.findModel?.(flags))
+  const parentSettings = parentModel
+    ? { parent: formatParentSetting(parentModel, path.basename(String(flags.from))) }
+    : importedModel?.found
+  const completedFlags = parentModel
+    ? addModelFlags(parentModel, flags)
+    : { ...flags, ...importedModel?.settings }
+  const run = await resolveRunSettings(
     extras,
-    all,
-    { isSimulated, found },
-    { run: resumed, trained: earlier },
-    resumed ? undefined : imported?.notesFor,
+    completedFlags,
+    { isSimulated, found: parentSettings },
+    { run: resumed, trained: parentModel },
+    resumed ? undefined : importedModel?.notesFor,
   )
-  const trained = earlier ?? (resumed ? undefined : imported?.startOf(run.config))
+  const initialModel = parentModel ?? (resumed ? undefined : importedModel?.startOf(run.config))
   const isLonger = run.config.steps !== resumed?.saved.config.steps
-  const namesOut = command.getOptionValueSource('out') === 'cli'
-  if (resumed?.folder && namesOut && !isLonger)
+  const hasOutFlag = command.getOptionValueSource('out') === 'cli'
+  if (resumed?.folder && hasOutFlag && !isLonger)
     throw new ConfigError([
       {
         field: '--out',
         message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}`,
       },
     ])
-  const out = resumed?.folder && !namesOut ? path.dirname(path.resolve(resumed.folder)) : flags.out
+  const out =
+    resumed?.folder && !hasOutFlag ? path.dirname(path.resolve(resumed.folder)) : flags.out
   return {
     ...run,
     out,
     resumed: resumed && { ...resumed, isLonger },
-    trained,
-    dataFlags: flagsOfOwnData(run.config, flags),
+    initialModel,
+    dataFlags: listUserDataFlags(run.config, flags),
   }
 }
 
 /**
- * Adds the flags that follow from a trained model. Its data set is among them, unless something
- * else may name one, or stored settings are meant.
+ * Adds the flags that follow from a trained model. These include its data set, unless a recipe or a
+ * configuration file may name one, or --defaults asks for a version that did not do this.
  */
-function flagsForModel(
-  trained: TrainedModel,
+function addModelFlags(
+  initialModel: TrainedModel,
   flags: Record<string, unknown>,
 ): Record<string, unknown> {
-  const { dataset } = trained.provenance ?? {}
-  const isOpen =
+  const { dataset } = initialModel.provenance ?? {}
+  const takesDataset =
     flags.config === undefined &&
     getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
     flags.recipe === undefined
   return {
-    model: trained.model,
-    layers: trained.layers,
-    whitening: `${trained.whitening ?? false}`,
-    ...(dataset && isOpen && !userDataOf({ dataset }) && { dataset }),
-    ...(modalityOfModel(trained).needsBackbone && { startFrom: 'photos' }),
-    ...(isPretrained(trained.model) && loraFlags(trained)),
+    model: initialModel.model,
+    layers: initialModel.layers,
+    whitening: `${initialModel.whitening ?? false}`,
+    ...(dataset && takesDataset && !userDataOf({ dataset }) && { dataset }),
+    ...(modalityOfModel(initialModel).needsBackbone && { startFrom: 'photos' }),
+    ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),
     ...flags,
   }
 }
 
-/** A linear probe has no adapters, and refuses their flags. */
-function loraFlags(trained: TrainedModel): Record<string, string> {
-  const { loraRank, inputSize, ...ofAdapters } = loraOf(trained)
+/**
+ * Returns the LoRA flags of a trained model. A linear probe has no adapters, and refuses their
+ * flags.
+ */
+function getLoraFlags(initialModel: TrainedModel): Record<string, string> {
+  const { loraRank, inputSize, ...adapterSettings } = loraOf(initialModel)
   return Object.fromEntries(
-    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && ofAdapters) }).map(
+    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && adapterSettings) }).map(
       ([name, value]) => [name, `${value}`],
     ),
   )
 }
 
-/** What a place in which workers train gets. */
+/** What the function that trains the workers gets, whether they are simulated or in tabs. */
 export interface RunToTrain {
   extras: Extras
   config: RunConfig
@@ -167,77 +178,80 @@ export interface RunToTrain {
   recorder: RunRecorder
 }
 
-/** Trains, and writes the results. `findings` are lines about the model. */
-export async function carryOut<Ended extends RecordedRun>(
+/** Trains, and writes the results. `findings` are the extras' lines about the trained model. */
+export async function executeRun<Result extends RecordedRun>(
   extras: Extras,
   run: PlannedRun,
-  train: (run: RunToTrain) => Promise<Ended>,
+  train: (run: RunToTrain) => Promise<Result>,
 ) {
-  const { config, out, links, resumed, trained, user, notes, dataFlags } = run
+  const { config, out, links, resumed, initialModel, user: userData, notes, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
-  const saved = resumed?.saved.readWorker ?? (trained && createWorkersFromModel(trained, config))
-  const filesBeside = (name: string, model: TrainedModel) =>
-    Object.assign({}, ...extras.commands.map((extra) => extra.filesBeside?.(name, model)))
+  const savedWorkers =
+    resumed?.saved.readWorker ?? (initialModel && createWorkersFromModel(initialModel, config))
+  const createModelSideFiles = (name: string, model: TrainedModel) =>
+    Object.assign({}, ...extras.commands.map((extra) => extra.createModelSideFiles?.(name, model)))
   let folder = out
-  const onWritten = (written: string) => {
-    folder = written
+  const onWritten = (writtenFolder: string) => {
+    folder = writtenFolder
   }
-  const place = {
+  const destination = {
     root: out,
-    files: user?.files,
-    provenance: user?.provenance,
+    files: userData?.files,
+    provenance: userData?.provenance,
     notes,
-    filesBeside,
+    createModelSideFiles,
     onWritten,
   }
-  let averaged: Float32Array | null = null
+  let averagedWeights: Float32Array | null = null
   const summary = await recordRun(
-    { ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() },
+    { ...destination, from: resumed, dataFlags, links, progress, signal: createInterruptSignal() },
     async (recorder) => {
       const onInsight = (insight: Insight) => {
-        if (insight.type === 'models' && insight.rank === 0) averaged = insight.averaged
-        if (insight.type === 'clients') progress.learning(insight)
+        if (insight.type === 'models' && insight.rank === 0) averagedWeights = insight.averaged
+        if (insight.type === 'clients') progress.showClientProgress(insight)
         recorder.onInsight(insight)
       }
-      const ended = await train({
+      const result = await train({
         extras,
         config,
-        shards: user?.shards,
-        saved,
+        shards: userData?.shards,
+        saved: savedWorkers,
         progress,
         recorder: { ...recorder, onInsight },
       })
       for (const extra of extras.commands)
-        for (const line of (averaged && extra.notesOn?.(config, averaged)) ?? [])
-          progress.tell(line)
-      return ended
+        for (const line of (averagedWeights &&
+          extra.describeAveragedModel?.(config, averagedWeights)) ??
+          [])
+          progress.print(line)
+      return result
     },
   )
   const lines =
-    averaged && summary.status === 'finished'
-      ? await user?.findings?.(toTrainedModel(config, averaged))
+    averagedWeights && summary.status === 'finished'
+      ? await userData?.describeTrainedModel?.(toTrainedModel(config, averagedWeights))
       : []
   return { summary, folder, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 
 /**
  * Prints how a run has ended, and sets the exit code.
- * @param lastLines what the command adds for people
+ * @param formatLastLines returns what the command adds to the table; unused with --json
  */
-export async function printResult(
+export async function printRunResult(
   { summary, folder, findings }: { summary: RunSummary; folder: string; findings: string },
   { json, recipe }: RunFlags,
-  lastLines: () => Promise<string>,
+  formatLastLines: () => Promise<string>,
 ) {
   if (summary.status !== 'finished') process.exitCode = 130
   const isDemo =
     recipe === 'demo' && summary.config.dataset === 'shapes10' && summary.status === 'finished'
-  if (isDemo && !json) return void process.stdout.write(`${demoReport(summary, folder)}\n`)
+  if (isDemo && !json) return void process.stdout.write(`${formatDemoReport(summary, folder)}\n`)
   if (json) process.stderr.write(findings)
   process.stdout.write(
     json
       ? `${JSON.stringify(summary)}\n`
-      : `${resultTable(summary)}\n${findings}${await lastLines()}`,
+      : `${formatRunResult(summary)}\n${findings}${await formatLastLines()}`,
   )
 }

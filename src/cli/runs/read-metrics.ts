@@ -3,18 +3,26 @@ import path from 'node:path'
 import { readMetricHeader, readMetricLine } from '../../cluster/index.ts'
 import { ConfigError, type MetricEvent, messageOf } from '../../engine/index.ts'
 
-/** @param run the folder of a run, or its metrics */
-export const metricsFileOf = async (run: string): Promise<string> =>
-  (await stat(run).catch(() => null))?.isDirectory() ? path.join(run, 'metrics.jsonl') : run
+/** Returns the path of a run's metrics, given either the run's folder or that file. */
+export const findMetricsFile = async (runPath: string): Promise<string> =>
+  (await stat(runPath).catch(() => null))?.isDirectory()
+    ? path.join(runPath, 'metrics.jsonl')
+    : runPath
 
-/** @throws ConfigError in the name of this command */
-export async function* eventsIn(file: string, command: string): AsyncGenerator<MetricEvent> {
-  let number = 0
+/**
+ * Yields the events in a metrics file.
+ * @throws ConfigError that names `command` as its field
+ */
+export async function* readMetricEvents(
+  file: string,
+  command: string,
+): AsyncGenerator<MetricEvent> {
+  let lineNumber = 0
   try {
     for await (const line of (await open(file)).readLines())
-      if (++number === 1) readMetricHeader(line.trim())
-      else if (line.trim()) yield readMetricLine(line, number)
-    if (number === 0) throw new Error('it is empty')
+      if (++lineNumber === 1) readMetricHeader(line.trim())
+      else if (line.trim()) yield readMetricLine(line, lineNumber)
+    if (lineNumber === 0) throw new Error('it is empty')
   } catch (error) {
     const message = `got ${JSON.stringify(file)} (${messageOf(error)}); allowed: the folder of a run, or its metrics.jsonl`
     throw new ConfigError([{ field: command, message }])

@@ -1,4 +1,7 @@
-/* What the terminal shows of a run that has ended. */
+/*
+ * Formats the summary of a run that has ended for the terminal: a table of its workers, and lines
+ * about accuracy, traffic and privacy. The averaged model is the mean of the workers' local models.
+ */
 
 import {
   describeTestSets,
@@ -23,75 +26,77 @@ import {
   taskOf,
 } from '../../engine/index.ts'
 
-/** The table at the end of a run. */
-export function resultTable(summary: RunSummary): string {
+export function formatRunResult(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
   const accuracy = summary.regression?.r2 ?? summary.accuracy
   const score = scores[taskOf(config)]
-  const text =
+  const languageModel =
     score.field === 'loss' ? buildTrainedModel({ ...config, ...resolveInputFormat(config) }) : null
-  const percent = (fraction: number | null) =>
+  const formatPercent = (fraction: number | null) =>
     fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`
-  const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
-  const tested = describeTestSets(summary.tested, config)
-  const hasOwn = personalizedAccuracy && isPersonalized(config)
-  const workers = summary.workers.map((worker) => [
+  const formatMegabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
+  const testSetTexts = describeTestSets(summary.tested, config)
+  const showsPersonalized = personalizedAccuracy && isPersonalized(config)
+  const workerRows = summary.workers.map((worker) => [
     String(worker.rank),
     worker.backend,
     String(worker.steps),
-    percent(worker.r2 ?? worker.accuracy),
-    ...(hasOwn ? [percent(worker.personalizedAccuracy ?? null)] : []),
-    ...(text ? [bits(worker.loss)] : []),
-    megabytes(worker.sentBytes.payload + worker.sentBytes.framing),
+    formatPercent(worker.r2 ?? worker.accuracy),
+    ...(showsPersonalized ? [formatPercent(worker.personalizedAccuracy ?? null)] : []),
+    ...(languageModel ? [formatBitsPerCharacter(worker.loss)] : []),
+    formatMegabytes(worker.sentBytes.payload + worker.sentBytes.framing),
     worker.imagesPerSecond === null
       ? '-'
-      : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
+      : (worker.imagesPerSecond * (languageModel?.positions ?? 1)).toFixed(languageModel ? 0 : 1),
   ])
-  const counted = getProgressUnit({ clients: Number(config.clients) })
-  // Workers that play clients all have the same model.
-  const ofWorkers = (words: string) => (counted === 'round' ? '' : words)
+  const progressUnit = getProgressUnit({ clients: Number(config.clients) })
+  // With client sampling, all workers have the same model, so the parts that compare them are left
+  // out.
+  const omitWithClients = (text: string) => (progressUnit === 'round' ? '' : text)
   const rows = [
     [
       'worker',
       'backend',
-      `${counted}s`,
-      ...(text ? ['accuracy', 'bits'] : [score.name]),
-      ...(hasOwn ? ['personalized'] : []),
+      `${progressUnit}s`,
+      ...(languageModel ? ['accuracy', 'bits'] : [score.name]),
+      ...(showsPersonalized ? ['personalized'] : []),
       'sent',
-      `${text ? 'tokens' : nounsOf(config.dataset).examples}/s`,
+      `${languageModel ? 'tokens' : nounsOf(config.dataset).examples}/s`,
     ],
-    ...workers,
+    ...workerRows,
   ]
   return [
-    ...aligned(rows),
+    ...alignColumns(rows),
     '',
-    `${text ? 'characters predicted' : score.name}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
-    ...(tested.averaged
+    `${languageModel ? 'characters predicted' : score.name}: averaged model ${formatPercent(accuracy?.averaged ?? null)}${omitWithClients(`, workers' mean ${formatPercent(accuracy?.mean ?? null)}, worst ${formatPercent(accuracy?.worst ?? null)}`)}`,
+    ...(testSetTexts.averaged
       ? [
-          `tested: the averaged model on ${tested.averaged}${ofWorkers(`; local models on ${tested.own}`)}`,
+          `tested: the averaged model on ${testSetTexts.averaged}${omitWithClients(`; local models on ${testSetTexts.own}`)}`,
         ]
       : []),
-    ...(text
+    ...(languageModel
       ? [
-          `bits per character: averaged model ${bits(loss?.averaged)}${ofWorkers(`, workers' mean ${bits(loss?.mean)}, worst ${bits(loss?.worst)}`)}`,
+          `bits per character: averaged model ${formatBitsPerCharacter(loss?.averaged)}${omitWithClients(`, workers' mean ${formatBitsPerCharacter(loss?.mean)}, worst ${formatBitsPerCharacter(loss?.worst)}`)}`,
         ]
       : []),
     ...(personalizedAccuracy && config.workers > 1
       ? [
-          `personalized, each on its own distribution: workers' mean ${percent(personalizedAccuracy.mean)}, worst ${percent(personalizedAccuracy.worst)}`,
+          `personalized, each on its own distribution: workers' mean ${formatPercent(personalizedAccuracy.mean)}, worst ${formatPercent(personalizedAccuracy.worst)}`,
         ]
       : []),
-    ...metricLines(summary),
-    `${ofWorkers(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${megabytes(sentBytes.payload)} payload${kindText(sentBytes)}, ${megabytes(sentBytes.framing)} framing, ${megabytes(sentBytes.control)} control`,
-    ...skewLines(summary),
-    ...angleLines(summary),
-    ...clientLines(summary),
-    ...longestWait(summary),
+    ...formatTaskMetrics(summary),
+    `${omitWithClients(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${formatMegabytes(sentBytes.payload)} payload${formatPayloadShares(sentBytes)}, ${formatMegabytes(sentBytes.framing)} framing, ${formatMegabytes(sentBytes.control)} control`,
+    ...formatSkewLines(summary),
+    ...formatAngleLines(summary),
+    ...formatClientLines(summary),
+    ...formatLongestWait(summary),
     ...(summary.relativeCommunicationCost === null
       ? []
-      : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
+      : [`relative communication cost ${formatPercent(summary.relativeCommunicationCost)}`]),
     ...(summary.relativeUnicastCost
-      ? [`  counting a broadcast once for each worker: ${percent(summary.relativeUnicastCost)}`]
+      ? [
+          `  counting a broadcast once for each worker: ${formatPercent(summary.relativeUnicastCost)}`,
+        ]
       : []),
     ...(summary.epsilon === null
       ? []
@@ -99,57 +104,60 @@ export function resultTable(summary: RunSummary): string {
           `of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${describePrivacyCaveats(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
         ]),
     ...(summary.warnings ?? []).map((warning) => `warning: ${warning}`),
-    `${summary.status} after ${summary.steps} ${counted}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
+    `${summary.status} after ${summary.steps} ${progressUnit}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
     ...(summary.parametersSha256
       ? [`sha256 of the averaged parameters: ${summary.parametersSha256}`]
       : []),
   ].join('\n')
 }
 
-/** The lines of a table, with cells aligned to the right. */
-export function aligned(rows: readonly string[][]): string[] {
+/** Returns the lines of a table, with cells aligned to the right. */
+export function alignColumns(rows: readonly string[][]): string[] {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
   return rows.map((row) => row.map((cell, column) => cell.padStart(widths[column])).join('  '))
 }
 
-const bits = (loss: number | null | undefined) =>
+const formatBitsPerCharacter = (loss: number | null | undefined) =>
   typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-'
 
-/** Of more classes, only the worst are named. */
+/** With more classes than this, only those with the lowest recall are listed. */
 const MAX_RECALLS = 12
 
-function metricLines({ config, regression, classification }: RunSummary): string[] {
-  const amount = ({ averaged, mean }: Scores) =>
+function formatTaskMetrics({ config, regression, classification }: RunSummary): string[] {
+  const formatError = ({ averaged, mean }: Scores) =>
     (averaged ?? mean).toLocaleString('en-US', { maximumSignificantDigits: 4 })
-  if (regression) return [`RMSE ${amount(regression.rmse)}, MAE ${amount(regression.mae)}`]
+  if (regression)
+    return [`RMSE ${formatError(regression.rmse)}, MAE ${formatError(regression.mae)}`]
   if (!classification) return []
   const { classNames } = resolveInputFormat(config)
-  const all = classification.recall.flatMap((recall, label) =>
+  const classRecalls = classification.recall.flatMap((recall, label) =>
     recall === null ? [] : [{ name: classNames[label], recall }],
   )
-  const some =
-    all.length > MAX_RECALLS ? all.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS) : all
-  const recalls = some
+  const shownRecalls =
+    classRecalls.length > MAX_RECALLS
+      ? classRecalls.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS)
+      : classRecalls
+  const recallText = shownRecalls
     .map(({ name, recall }) => `${shortened(name)} ${Math.round(100 * recall)} %`)
     .join(', ')
   return [
-    `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${some === all ? '' : 'lowest '}recall: ${recalls}`,
+    `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${shownRecalls === classRecalls ? '' : 'lowest '}recall: ${recallText}`,
     ...listClassNotes(classification, config),
   ]
 }
 
-function clientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary): string[] {
-  const percent = (fraction: number) => `${(100 * fraction).toFixed(1)} %`
-  const turns = steps * Number(config.clientsPerRound)
+function formatClientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary): string[] {
+  const formatPercent = (fraction: number) => `${(100 * fraction).toFixed(1)} %`
+  const participationCount = steps * Number(config.clientsPerRound)
   return [
     ...(clientAccuracy
       ? [
-          `clients' accuracy on their own images: a tenth up to ${percent(clientAccuracy.low)}, half up to ${percent(clientAccuracy.median)}, nine tenths up to ${percent(clientAccuracy.high)}`,
+          `clients' accuracy on their own images: a tenth up to ${formatPercent(clientAccuracy.low)}, half up to ${formatPercent(clientAccuracy.median)}, nine tenths up to ${formatPercent(clientAccuracy.high)}`,
         ]
       : []),
     ...(clientBytes
       ? [
-          `a client would send ${(clientBytes / turns / 1e6).toFixed(2)} MB in a round, and get ${config.compressUpdates ? 'the whole model' : 'as much'}`,
+          `a client would send ${(clientBytes / participationCount / 1e6).toFixed(2)} MB in a round, and get ${config.compressUpdates ? 'the whole model' : 'as much'}`,
         ]
       : []),
   ]
@@ -159,7 +167,7 @@ function clientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary)
  * Names the worker that the others waited for longest. Simulated workers take turns in one process,
  * so none of them waits.
  */
-function longestWait({ simulated, workers }: RunSummary): string[] {
+function formatLongestWait({ simulated, workers }: RunSummary): string[] {
   if (simulated) return []
   const waits = workers.map(({ rank }) => ({
     rank,
@@ -173,31 +181,30 @@ function longestWait({ simulated, workers }: RunSummary): string[] {
     : []
 }
 
-/** The share of each kind of vector in the payload: ` (model 60 %, momentum 40 %)` */
-function kindText({ payload, byKind }: RunSummary['sentBytes']): string {
-  const sent = payloadKinds.filter((kind) => byKind[kind] > 0)
-  return sent.length > 0
-    ? ` (${sent.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})`
+/** Returns the share of each kind of vector in the payload: ` (model 60 %, momentum 40 %)`. */
+function formatPayloadShares({ payload, byKind }: RunSummary['sentBytes']): string {
+  const sentKinds = payloadKinds.filter((kind) => byKind[kind] > 0)
+  return sentKinds.length > 0
+    ? ` (${sentKinds.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})`
     : ''
 }
 
-function angleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[] {
+function formatAngleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[] {
   if (!disagreement) return []
-  const [before, after] = [disagreement.gradientAngle, disagreement.directionAngle].map(
-    (angle) => angle?.toFixed(0) ?? '-',
-  )
+  const [gradientDegrees, directionDegrees] = [
+    disagreement.gradientAngle,
+    disagreement.directionAngle,
+  ].map((angle) => angle?.toFixed(0) ?? '-')
   return [
-    `angle between workers: ${before} degrees for their gradients, ${after} for their directions`,
+    `angle between workers: ${gradientDegrees} degrees for their gradients, ${directionDegrees} for their directions`,
   ]
 }
 
-function skewLines({ workers }: RunSummary): string[] {
-  const classes = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
-  if (classes.length < 2) return []
-  const [mean, fewest, most] = [
-    sum(classes) / classes.length,
-    Math.min(...classes),
-    Math.max(...classes),
-  ].map((one) => one.toFixed(1))
-  return [`effective classes of a shard: ${mean} on average, from ${fewest} to ${most}`]
+function formatSkewLines({ workers }: RunSummary): string[] {
+  const classCounts = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
+  if (classCounts.length < 2) return []
+  const mean = (sum(classCounts) / classCounts.length).toFixed(1)
+  const min = Math.min(...classCounts).toFixed(1)
+  const max = Math.max(...classCounts).toFixed(1)
+  return [`effective classes of a shard: ${mean} on average, from ${min} to ${max}`]
 }

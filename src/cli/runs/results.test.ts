@@ -16,9 +16,9 @@ import {
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import { shellWord } from '../system/paths.ts'
-import { readInterrupted } from './interrupted-run.ts'
-import { resultTable } from './result-table.ts'
+import { quoteShellWord } from '../system/paths.ts'
+import { readInterruptedRun } from './interrupted-run.ts'
+import { formatRunResult } from './result-table.ts'
 import {
   CheckpointSkipped,
   makeResultsFolder,
@@ -102,7 +102,7 @@ describe('the summary', () => {
     expect(joined.sentBytes.payload).toBe(3000)
   })
 
-  it('says null for what there is none of yet', () => {
+  it('has null for results that do not exist yet', () => {
     expect(summarizeRun({ ...facts, backends: [null] }, 'stopped', [])).toMatchObject({
       steps: 0,
       accuracy: null,
@@ -112,7 +112,7 @@ describe('the summary', () => {
     })
   })
 
-  it('of a stopped run counts what was sent up to the last step, kinds and all', () => {
+  it('of a stopped run counts the bytes up to the last step, by kind', () => {
     const { sentBytes } = summarizeRun(
       { ...facts, backends: [backend] },
       'stopped',
@@ -126,11 +126,11 @@ describe('the summary', () => {
     })
   })
 
-  it('shows in a table', () => {
-    expect(resultTable(summary)).toMatch(
+  it('is formatted as a table', () => {
+    expect(formatRunResult(summary)).toMatch(
       /averaged model 75.00 %, workers' mean 55.00 %, worst 50.00 %/,
     )
-    expect(resultTable(summary)).toContain(
+    expect(formatRunResult(summary)).toContain(
       'sent 0.00 MB payload (model 60 %, momentum 40 %), 0.00 MB framing, 0.00 MB control',
     )
   })
@@ -139,7 +139,7 @@ describe('the summary', () => {
     const waits = [[{ rank: 1, ms: 2_500 }], [{ rank: 0, ms: 700 }]]
     const finished = waits.map((waitedFor, rank) => finishedEvent(rank, 2, { waitedFor }))
     const lines = (simulated: boolean) =>
-      resultTable(summarizeRun({ ...facts, simulated }, 'finished', finished))
+      formatRunResult(summarizeRun({ ...facts, simulated }, 'finished', finished))
     expect(lines(false)).toContain('the others waited longest for worker 1: 2.5 s in all')
     expect(lines(true)).not.toContain('waited')
   })
@@ -161,7 +161,10 @@ describe('results on disk', () => {
     signal = new AbortController().signal,
   ) {
     const messages: string[] = []
-    const progress = { event: () => {}, done: (message: string) => void messages.push(message) }
+    const progress = {
+      handleEvent: () => {},
+      finish: (message: string) => void messages.push(message),
+    }
     const error = await recordRun({ root, progress, signal }, run).then(
       () => null,
       (error: unknown) => error,
@@ -181,7 +184,7 @@ describe('results on disk', () => {
     }
   }
 
-  it('are config.json, metrics.jsonl with a header, summary.json and what else there is', async () => {
+  it('consist of config.json, metrics.jsonl with a header, summary.json and the attachments', async () => {
     const running = new RunningSummary(facts)
     const results = await record(async ({ onBegin, onEvent }) => {
       onBegin(running)
@@ -273,7 +276,7 @@ describe('results on disk', () => {
     expect(folders).toEqual([name, `${name}-2`, `${name}-3`])
   })
 
-  it('of a run that has nothing to go on from say why', async () => {
+  it('of a run that cannot be resumed give the reason', async () => {
     const folderOf = async (status: RunSummary['status']) => {
       const { folder } = await record(async ({ onBegin }) => {
         const running = new RunningSummary(facts)
@@ -284,27 +287,27 @@ describe('results on disk', () => {
       return folder
     }
     const [finished, stopped] = [await folderOf('finished'), await folderOf('stopped')]
-    await expect(readInterrupted(finished)).rejects.toThrow(
+    await expect(readInterruptedRun(finished)).rejects.toThrow(
       / is finished: there is nothing left to do. To repeat it: /,
     )
     await writeFile(path.join(finished, 'model.safetensors'), '')
-    await expect(readInterrupted(finished, { steps: `${config.steps + 3}` })).rejects.toThrow(
-      `To train its model further: node scripts/lab.mjs simulate --config ${shellWord(path.join(finished, 'config.json'))} --from ${shellWord(path.join(finished, 'model.safetensors'))} --steps ${config.steps + 3 - summary.steps}`,
+    await expect(readInterruptedRun(finished, { steps: `${config.steps + 3}` })).rejects.toThrow(
+      `To train its model further: node scripts/lab.mjs simulate --config ${quoteShellWord(path.join(finished, 'config.json'))} --from ${quoteShellWord(path.join(finished, 'model.safetensors'))} --steps ${config.steps + 3 - summary.steps}`,
     )
-    await expect(readInterrupted(stopped)).rejects.toThrow(
+    await expect(readInterruptedRun(stopped)).rejects.toThrow(
       / ended before it was first saved. To begin anew: .* --config .*config.json$/,
     )
-    await expect(readInterrupted(root)).rejects.toThrow(
+    await expect(readInterruptedRun(root)).rejects.toThrow(
       /which is no folder of a run: it has no summary.json$/,
     )
-    await expect(readInterrupted(path.join(root, 'none'))).rejects.toThrow(
+    await expect(readInterruptedRun(path.join(root, 'none'))).rejects.toThrow(
       /which does not exist; expected the folder of a run$/,
     )
-    await expect(readInterrupted(path.join(finished, 'config.json'))).rejects.toThrow(
+    await expect(readInterruptedRun(path.join(finished, 'config.json'))).rejects.toThrow(
       /config.json is no checkpoint/,
     )
     await writeFile(path.join(stopped, 'saved-run.npz'), 'PK')
-    await expect(readInterrupted(stopped)).rejects.toThrow(
+    await expect(readInterruptedRun(stopped)).rejects.toThrow(
       /saved-run.npz is damaged, or was cut off/,
     )
   })
@@ -323,12 +326,12 @@ describe('results on disk', () => {
     expect((await readdir(folder)).filter((name) => name.startsWith('saved-run'))).toEqual([])
   })
 
-  it('warn of a checkpoint that a worker is missing for, and go on', async () => {
+  it('skip a checkpoint with a warning if a worker is missing', async () => {
     const told: string[] = []
     const progress = {
-      event: () => {},
-      done: () => {},
-      tell: (line: string) => void told.push(line),
+      handleEvent: () => {},
+      finish: () => {},
+      print: (line: string) => void told.push(line),
     }
     const summary = await recordRun(
       { root, progress, signal: new AbortController().signal },
@@ -354,7 +357,7 @@ describe('results on disk', () => {
     const recorded = recordRun(
       {
         root: place,
-        progress: { event: () => {}, done: () => {} },
+        progress: { handleEvent: () => {}, finish: () => {} },
         signal: new AbortController().signal,
       },
       async (run) => {
@@ -383,7 +386,7 @@ describe('results on disk', () => {
     const warned = new Promise<string>((resolve) => {
       tell = resolve
     })
-    const progress = { event: () => {}, done: () => {}, tell }
+    const progress = { handleEvent: () => {}, finish: () => {}, print: tell }
     const signal = new AbortController().signal
     await recordRun({ folder, progress, signal }, async (run) => {
       const running = new RunningSummary(facts)
@@ -436,7 +439,7 @@ describe('results on disk', () => {
     })
   })
 
-  it('have a place before the run begins, or an error says why not', async () => {
+  it('get their folder before the run begins, or an error says why not', async () => {
     await makeResultsFolder(path.join(root, 'a', 'b'))
     expect((await stat(path.join(root, 'a', 'b'))).isDirectory()).toBe(true)
     const file = path.join(root, 'file')

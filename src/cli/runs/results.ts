@@ -1,3 +1,8 @@
+/*
+ * Writes the folder of a run while it trains: its configuration, metrics, summary, checkpoint and
+ * models. `recordRun` is the entry point, and docs/reference/files.md describes the formats.
+ */
+
 import {
   appendFileSync,
   closeSync,
@@ -45,13 +50,16 @@ import {
 } from '../../engine/index.ts'
 import { buildWorkerTable, formatCsv } from '../../library/index.ts'
 import type { CommandExtra } from '../extras.ts'
-import { shellWord, shownCommand } from '../system/paths.ts'
-import { openPieces } from '../system/read-files.ts'
-import type { InterruptedRun } from './interrupted-run.ts'
+import { quoteShellWord, terminalCommand } from '../system/paths.ts'
+import { openRangeReader } from '../system/read-files.ts'
 import type { RunProgress } from './run-progress.ts'
+import type { InterruptedRun } from './types.ts'
 
-/** The name of a run's folder, such as `2026-11-20T12-00-00-d-sum-ring-4`. Names sort by time. */
-function runName(config: RunConfig, now = new Date()): string {
+/**
+ * Returns the name of a run's folder, such as `2026-11-20T12-00-00-d-sum-ring-4`. Names sort by
+ * time.
+ */
+function createRunFolderName(config: RunConfig, now = new Date()): string {
   return `${now.toISOString().slice(0, 19).replaceAll(':', '-')}-${config.algorithm.id}-${config.topology}-${config.workers}`
 }
 
@@ -60,7 +68,7 @@ export class ResultsError extends Error {
   readonly kind = 'results'
 }
 
-/** Why a run goes on without the checkpoint that was due. */
+/** Says why a checkpoint could not be taken. The run continues without it. */
 export class CheckpointSkipped extends Error {}
 
 /**
@@ -84,94 +92,111 @@ export async function makeResultsFolder(root: string): Promise<void> {
  * How often the summary is written and the metrics are flushed to disk: a power failure loses no
  * more than this.
  */
-export const SAVE_MS = 5_000
+export const SUMMARY_INTERVAL_MS = 5_000
 /** The file from which an interrupted run continues. */
 export const CHECKPOINT_FILE = 'saved-run.npz'
 /** The averaged model of the last evaluation. */
 export const MODEL_FILE = 'model.safetensors'
 /** The dashboard at the end of a run in tabs. */
 export const SCREENSHOT_FILE = 'dashboard.png'
-const METRICS = 'metrics.jsonl'
-/** What each worker has reached at each evaluation, for pandas and spreadsheets. */
+const METRICS_FILE = 'metrics.jsonl'
+/** Each worker's results at each evaluation, for pandas and spreadsheets. */
 const WORKERS_FILE = 'workers.csv'
 
 /**
- * The folder of a run, written while the run goes on: each event at once, the summary every
- * `SAVE_MS` and at the end. Events are written synchronously, so that they cannot pile up in memory
- * when the disk is slow. Formats: docs/reference/files.md.
+ * The folder of a run. Each event is appended at once, and the summary is written every
+ * `SUMMARY_INTERVAL_MS` and at the end. Events are written synchronously, so that they cannot pile
+ * up in memory when the disk is slow.
  */
 class ResultsFolder {
   readonly path: string
-  private readonly metrics: number
-  private readonly timer: NodeJS.Timeout
-  /** Whether the run was saved, so that it can continue after an interruption. */
-  canGoOn: boolean
-  private saved: Promise<void> = Promise.resolve()
-  private broken = false
+  private readonly metricsDescriptor: number
+  private readonly summaryTimer: NodeJS.Timeout
+  /** Whether the folder has a checkpoint, so that the run can continue after an interruption. */
+  hasCheckpoint: boolean
+  private summaryWrites: Promise<void> = Promise.resolve()
+  private hasFailed = false
   private hasWarnedOfSummary = false
   /**
-   * They are written last, so that a checkpoint of the end has none, and a longer run can follow.
+   * The `finishedEvents` events are written last, so that the metrics of a final checkpoint have none,
+   * and the run can be extended.
    */
-  private readonly finished: MetricEvent[] = []
+  private readonly finishedEvents: MetricEvent[] = []
 
   /**
-   * @param from the run to continue. If it has a folder, that one is used, and metrics written
-   * after the run was saved are removed
-   * @param onBroken called once, when nothing more can be written, for example because the disk is
+   * @param resumedRun the run to continue. If it has a folder, that one is used, and metrics
+   * written after its checkpoint are removed
+   * @param onFailure called once, when nothing more can be written, for example because the disk is
    * full
    */
   constructor(
-    private readonly place: ResultsPlace,
-    from: InterruptedRun | null,
+    private readonly destination: ResultsDestination,
+    resumedRun: InterruptedRun | null,
     readonly summary: RunningSummary,
-    private readonly onBroken: (error: ResultsError) => void,
+    private readonly onFailure: (error: ResultsError) => void,
     private readonly warn: (text: string) => void,
   ) {
     const { facts } = summary
-    const own = from?.isLonger ? null : from?.folder
+    const existingFolder = resumedRun?.isLonger ? null : resumedRun?.folder
     this.path =
-      own ??
-      ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
-    const metricsFile = path.join(this.path, METRICS)
-    for (const event of from?.saved.events ?? []) summary.add(event)
-    const before = from?.saved.metrics
-    this.canGoOn = Boolean(own)
-    if (own) truncateSync(metricsFile, Number(before))
-    else {
-      writeFileSync(path.join(this.path, 'config.json'), jsonText(toStoredConfig(facts.config)), {
+      existingFolder ??
+      ('folder' in destination
+        ? destination.folder
+        : createUniqueFolder(path.join(destination.root, createRunFolderName(facts.config))))
+    const metricsFile = path.join(this.path, METRICS_FILE)
+    for (const event of resumedRun?.saved.events ?? []) summary.add(event)
+    const checkpointMetricsBytes = resumedRun?.saved.metrics
+    this.hasCheckpoint = Boolean(existingFolder)
+    if (existingFolder) truncateSync(metricsFile, Number(checkpointMetricsBytes))
+    else this.createFiles(resumedRun)
+    this.metricsDescriptor = openSync(metricsFile, 'a')
+    this.queueSummaryWrite()
+    this.summaryTimer = setInterval(() => this.queueSummaryWrite(), SUMMARY_INTERVAL_MS)
+  }
+
+  /** Writes the first files of a new folder, including the metrics of the run that it continues. */
+  private createFiles(resumedRun: InterruptedRun | null): void {
+    const { destination } = this
+    const { facts } = this.summary
+    const metricsFile = path.join(this.path, METRICS_FILE)
+    writeFileSync(
+      path.join(this.path, 'config.json'),
+      formatJsonFile(toStoredConfig(facts.config)),
+      {
         flush: true,
-      })
-      for (const [name, content] of Object.entries(place.files ?? {}))
-        writeFileSync(path.join(this.path, name), content)
-      const parent = parseProvenance(facts.config.parent)?.from?.file
-      const header = jsonLine({ ...createMetricHeader(facts), ...(parent && { from: parent }) })
-      // The header of the dashboard's file has more facts, and holds unless the length has changed.
-      let isInHeader = !from || Boolean(from.isLonger)
-      writeFileSync(metricsFile, isInHeader ? header : '')
-      for (const piece of from ? metricsOf(from) : []) {
-        const start = isInHeader ? piece.indexOf('\n') + 1 : 0
-        isInHeader &&= start === 0
-        if (!isInHeader) appendFileSync(metricsFile, piece.subarray(start))
-      }
+      },
+    )
+    for (const [name, content] of Object.entries(destination.files ?? {}))
+      writeFileSync(path.join(this.path, name), content)
+    const parent = parseProvenance(facts.config.parent)?.from?.file
+    const header = formatJsonLine({ ...createMetricHeader(facts), ...(parent && { from: parent }) })
+    // A file from the dashboard keeps its header, which has more facts, unless the length has
+    // changed. Otherwise, a new header is written, and the copy skips the first line.
+    let isSkippingHeader = !resumedRun || Boolean(resumedRun.isLonger)
+    writeFileSync(metricsFile, isSkippingHeader ? header : '')
+    for (const chunk of resumedRun ? readCheckpointedMetrics(resumedRun) : []) {
+      const start = isSkippingHeader ? chunk.indexOf('\n') + 1 : 0
+      isSkippingHeader &&= start === 0
+      if (!isSkippingHeader) appendFileSync(metricsFile, chunk.subarray(start))
     }
-    this.metrics = openSync(metricsFile, 'a')
-    this.save()
-    this.timer = setInterval(() => this.save(), SAVE_MS)
   }
 
   add(event: MetricEvent): void {
-    if (event.type === 'finished') this.finished.push(event)
-    else if (!this.broken) this.append(event)
+    if (event.type === 'finished') this.finishedEvents.push(event)
+    else if (!this.hasFailed) this.append(event)
   }
 
   /**
-   * Saves the run, so that it can continue from here. Workers are written one at a time, because
-   * all of them may not fit into memory.
+   * Writes a checkpoint. Workers are written one at a time, because all of them may not fit into
+   * memory.
    */
-  async keep(workers: Parameters<CheckpointSink>[0], links: Checkpoint['links']): Promise<void> {
-    if (this.broken) return
+  async writeCheckpoint(
+    workers: Parameters<CheckpointSink>[0],
+    links: Checkpoint['links'],
+  ): Promise<void> {
+    if (this.hasFailed) return
     const { run, config, simulated } = this.summary.facts
-    const saved = {
+    const checkpoint = {
       workers,
       links,
       run,
@@ -180,84 +205,99 @@ class ResultsFolder {
       events: [] as MetricEvent[],
       metrics: 0,
     }
-    const onLast = async () => {
-      saved.metrics = fstatSync(this.metrics).size
-      saved.events = this.summary.events().filter(({ type }) => type !== 'finished')
-      await promisify(fdatasync)(this.metrics)
+    // Once the last worker's state is read, this records how far the metrics go at the checkpoint.
+    const recordMetricsPosition = async () => {
+      checkpoint.metrics = fstatSync(this.metricsDescriptor).size
+      checkpoint.events = this.summary.events().filter(({ type }) => type !== 'finished')
+      await promisify(fdatasync)(this.metricsDescriptor)
     }
     /**
-     * why the workers could not be read to their end, as when the run is over meanwhile; the
-     * simulation itself reports what matters of that
+     * Why the workers' states could not be read, as when the run has ended meanwhile. Unlike an
+     * error of the disk, this does not stop the run, and the simulation reports it if it matters.
      */
-    let unread: unknown
-    const read = async function* () {
+    let readError: unknown
+    const readWorkers = async function* () {
       try {
         yield* workers
       } catch (error) {
-        unread = error
+        readError = error
         throw error
       }
     }
-    saved.workers = yieldWithHookBeforeLast(read(), config.workers, onLast)
+    checkpoint.workers = yieldWithHookBeforeLast(
+      readWorkers(),
+      config.workers,
+      recordMetricsPosition,
+    )
     try {
-      await writeWhole(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(saved))
-      this.canGoOn = true
+      await writeFileAtomically(path.join(this.path, CHECKPOINT_FILE), streamCheckpoint(checkpoint))
+      this.hasCheckpoint = true
     } catch (error) {
-      if (error !== unread) return this.break(error)
+      if (error !== readError) return this.fail(error)
       if (error instanceof CheckpointSkipped) this.warn(`warning: ${error.message}`)
     }
   }
 
-  /** The workers of the last checkpoint in this folder; null without one. @throws CheckpointError */
+  /**
+   * Returns the workers of the last checkpoint in this folder, or null.
+   * @throws CheckpointError
+   */
   async loadCheckpoint(): Promise<SavedWorkers | null> {
-    if (!this.canGoOn) return null
-    return (await openCheckpoint(await openPieces(path.join(this.path, CHECKPOINT_FILE))))
+    if (!this.hasCheckpoint) return null
+    return (await openCheckpoint(await openRangeReader(path.join(this.path, CHECKPOINT_FILE))))
       .readWorker
   }
 
-  /** Writes the attachments and the last summary. @throws ResultsError */
+  /**
+   * Writes the attachments and the last summary.
+   * @throws ResultsError
+   */
   async end(summary: RunSummary, attachments?: RecordedRun['attachments']): Promise<void> {
-    clearInterval(this.timer)
-    await this.saved
+    clearInterval(this.summaryTimer)
+    await this.summaryWrites
     try {
-      appendFileSync(this.metrics, this.finished.splice(0).map(jsonLine).join(''))
+      appendFileSync(
+        this.metricsDescriptor,
+        this.finishedEvents.splice(0).map(formatJsonLine).join(''),
+      )
       for (const [name, content] of Object.entries(attachments ?? {}))
-        await writeWhole(path.join(this.path, name), content)
-      await this.write(summary)
-      // A sweep has tables of its own, and too many runs to keep their last checkpoints.
-      if ('root' in this.place) await this.writeWorkers()
+        await writeFileAtomically(path.join(this.path, name), content)
+      await this.writeSummary(summary)
+      // Only a sweep names a `folder`. It has tables of its own, and too many runs to keep their
+      // last checkpoints.
+      if ('root' in this.destination) await this.writeWorkerTable()
       else if (summary.status === 'finished')
         await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
     } catch (error) {
-      throw this.errorOf(error)
+      throw this.toResultsError(error)
     }
   }
 
   close(): void {
-    clearInterval(this.timer)
-    closeSync(this.metrics)
+    clearInterval(this.summaryTimer)
+    closeSync(this.metricsDescriptor)
   }
 
   private append(event: MetricEvent): void {
     try {
-      appendFileSync(this.metrics, jsonLine(event))
+      appendFileSync(this.metricsDescriptor, formatJsonLine(event))
     } catch (error) {
-      this.break(error)
+      this.fail(error)
     }
   }
 
-  private save(): void {
-    this.saved = this.saved
-      .then(() => this.write(this.summary.build('unfinished')))
+  private queueSummaryWrite(): void {
+    this.summaryWrites = this.summaryWrites
+      .then(() => this.writeSummary(this.summary.build('unfinished')))
       .catch((error) => this.onSummaryFailure(error))
   }
 
   /**
-   * The next summary replaces this one, so the run goes on, unless its folder is gone. A full disk
-   * stops it at the next metric.
+   * Warns once, and lets the run continue unless its folder is gone, because the next summary may
+   * succeed. A full disk stops the run at the next metric.
    */
   private onSummaryFailure(error: unknown): void {
-    if (errorCode(error) === 'ENOENT') return this.break(error)
+    if (errorCode(error) === 'ENOENT') return this.fail(error)
     if (!this.hasWarnedOfSummary)
       this.warn(
         `warning: summary.json in ${this.path} could not be updated (${messageOf(error)}); the run goes on`,
@@ -265,40 +305,49 @@ class ResultsFolder {
     this.hasWarnedOfSummary = true
   }
 
-  private async write(summary: RunSummary): Promise<void> {
-    await promisify(fdatasync)(this.metrics)
-    await writeWhole(path.join(this.path, 'summary.json'), jsonText(summary))
+  private async writeSummary(summary: RunSummary): Promise<void> {
+    await promisify(fdatasync)(this.metricsDescriptor)
+    await writeFileAtomically(path.join(this.path, 'summary.json'), formatJsonFile(summary))
   }
 
-  private async writeWorkers(): Promise<void> {
-    const results = await evaluationsIn(path.join(this.path, METRICS))
+  private async writeWorkerTable(): Promise<void> {
+    const results = await readRunEvaluations(path.join(this.path, METRICS_FILE))
     if (results.length > 0)
-      await writeWhole(
+      await writeFileAtomically(
         path.join(this.path, WORKERS_FILE),
         formatCsv(buildWorkerTable(this.summary.facts.config, results)),
       )
   }
 
-  private break(error: unknown): void {
-    if (!this.broken) this.onBroken(this.errorOf(error))
-    this.broken = true
+  private fail(error: unknown): void {
+    if (!this.hasFailed) this.onFailure(this.toResultsError(error))
+    this.hasFailed = true
   }
 
-  private errorOf(error: unknown): ResultsError {
+  private toResultsError(error: unknown): ResultsError {
     return new ResultsError(
       `results can no longer be written to ${this.path} (${messageOf(error)}); make room there, or name another --out`,
     )
   }
 }
 
-/** The metrics of a run up to its checkpoint, in pieces. */
-function* metricsOf({ folder, saved: { metrics } }: InterruptedRun): Generator<Buffer> {
+/**
+ * Yields the metrics of a run up to its checkpoint, in chunks. A checkpoint holds either the
+ * gzipped metrics, or their length in the folder's file.
+ */
+function* readCheckpointedMetrics({
+  folder,
+  saved: { metrics },
+}: InterruptedRun): Generator<Buffer> {
   if (typeof metrics !== 'number') return yield gunzipSync(metrics)
-  const file = openSync(path.join(String(folder), METRICS), 'r')
-  const piece = Buffer.alloc(2 ** 22)
+  const file = openSync(path.join(String(folder), METRICS_FILE), 'r')
+  const chunk = Buffer.alloc(2 ** 22)
   try {
-    for (let at = 0; at < metrics; at += piece.length)
-      yield piece.subarray(0, readSync(file, piece, 0, Math.min(piece.length, metrics - at), at))
+    for (let offset = 0; offset < metrics; offset += chunk.length)
+      yield chunk.subarray(
+        0,
+        readSync(file, chunk, 0, Math.min(chunk.length, metrics - offset), offset),
+      )
   } finally {
     closeSync(file)
   }
@@ -308,9 +357,9 @@ function* metricsOf({ folder, saved: { metrics } }: InterruptedRun): Generator<B
  * Creates the folder, with a number at the end if the name is taken, as when two runs begin within
  * the same second.
  */
-function newFolder(wanted: string): string {
+function createUniqueFolder(basePath: string): string {
   for (let number = 1; ; number++) {
-    const folder = number === 1 ? wanted : `${wanted}-${number}`
+    const folder = number === 1 ? basePath : `${basePath}-${number}`
     try {
       mkdirSync(folder)
       return folder
@@ -322,7 +371,7 @@ function newFolder(wanted: string): string {
 }
 
 /** Reads the summary in a run's folder; null if there is none. */
-export async function summaryIn(folder: string): Promise<RunSummary | null> {
+export async function readRunSummary(folder: string): Promise<RunSummary | null> {
   const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
   return text === null ? null : JSON.parse(text)
 }
@@ -331,9 +380,9 @@ export async function summaryIn(folder: string): Promise<RunSummary | null> {
  * Reads the evaluations in a run's metrics, without the results of single classes, which would take
  * most of the memory.
  */
-export async function evaluationsIn(metrics: string): Promise<WorkerEvaluation[]> {
+export async function readRunEvaluations(metricsFile: string): Promise<WorkerEvaluation[]> {
   const evaluations: WorkerEvaluation[] = []
-  for await (const line of createInterface({ input: createReadStream(metrics) })) {
+  for await (const line of createInterface({ input: createReadStream(metricsFile) })) {
     // Nearly all lines are steps, so they are skipped without parsing them.
     if (!line.startsWith('{"type":"evaluation"')) continue
     const {
@@ -349,7 +398,7 @@ export async function evaluationsIn(metrics: string): Promise<WorkerEvaluation[]
 /**
  * Writes a file under a temporary name and then renames it, so that nobody ever reads half of it.
  */
-export async function writeWhole(
+export async function writeFileAtomically(
   file: string,
   content: string | Uint8Array | AsyncIterable<string | Uint8Array>,
 ): Promise<void> {
@@ -360,20 +409,20 @@ export async function writeWhole(
   await renameWithRetries(`${file}.new`, file)
 }
 
-const jsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)}\n`
-export const jsonText = (value: unknown) => `${JSON.stringify(value, null, 2)}\n`
+const formatJsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)}\n`
+export const formatJsonFile = (value: unknown) => `${JSON.stringify(value, null, 2)}\n`
 
 /**
  * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists.
- * `files` are written there, by name, when it begins. `notes` are for its summary, and `provenance`
- * for its models.
+ * `files` are written there, by name, when the run begins. `notes` go into its summary, and
+ * `provenance` into its model files.
  */
-export type ResultsPlace = ({ root: string } | { folder: string }) & {
+export type ResultsDestination = ({ root: string } | { folder: string }) & {
   files?: Record<string, string>
   provenance?: Provenance
   notes?: string[]
-  filesBeside?: CommandExtra['filesBeside']
-  /** called when the results are complete */
+  createModelSideFiles?: CommandExtra['createModelSideFiles']
+  /** Called when the results are complete. */
   onWritten?(folder: string): void
 }
 
@@ -383,10 +432,11 @@ export interface RunRecorder {
   onEvent(event: MetricEvent): void
   /** Called with the state of all workers, from which the run can continue. */
   onSave: CheckpointSink
-  /** The workers that `onSave` has written last; null before that. */
+  /** Returns the workers that `onSave` has written last; null before that. */
   loadCheckpoint(): Promise<SavedWorkers | null>
+  /** Whether the run should also take a checkpoint at its end. */
   savesEnd: boolean
-  /** Takes the models of an evaluation. */
+  /** Receives a worker's live data, of which this keeps the models of the last evaluation. */
   onInsight(insight: Insight): void
   /** Writes the summary and the models at once, for a run whose attachments take a while. */
   onEnd(summary: RunSummary): Promise<void>
@@ -401,87 +451,93 @@ export interface RecordedRun {
 }
 
 /**
- * Carries out a run and writes its results while it goes on. If the run fails, the results so far
- * are kept, and the user is told where.
+ * Runs `train` and writes its results while it goes on. If the run fails, the results so far are
+ * kept, and the user is told where.
  * @param options.from the interrupted run that this one continues
  * @param options.dataFlags what a command that continues this run needs to find its data
  * @throws ResultsError when nothing more can be written; otherwise whatever the run throws
  */
-export async function recordRun<Ended extends RecordedRun>(
+export async function recordRun<Result extends RecordedRun>(
   {
-    from = null,
+    from: resumedRun = null,
     dataFlags = [],
     links,
     progress,
     signal,
-    ...place
-  }: ResultsPlace & {
+    ...destination
+  }: ResultsDestination & {
     from?: InterruptedRun | null
     dataFlags?: readonly string[]
     links?: Checkpoint['links']
-    progress: Pick<RunProgress, 'event' | 'done'> & Partial<Pick<RunProgress, 'tell'>>
+    progress: Pick<RunProgress, 'handleEvent' | 'finish'> & Partial<Pick<RunProgress, 'print'>>
     signal: AbortSignal
   },
-  run: (recorder: RunRecorder) => Promise<Ended>,
-): Promise<Ended['summary']> {
-  const earlier = from?.folder ? await summaryIn(from.folder).catch(() => null) : null
-  const models = new Map<string, Float32Array>()
-  const broken = new AbortController()
+  train: (recorder: RunRecorder) => Promise<Result>,
+): Promise<Result['summary']> {
+  const earlierSummary = resumedRun?.folder
+    ? await readRunSummary(resumedRun.folder).catch(() => null)
+    : null
+  const weightsByFileName = new Map<string, Float32Array>()
+  const writeFailure = new AbortController()
   let results = null as ResultsFolder | null
   async function writeResults({ summary, attachments }: RecordedRun): Promise<void> {
-    broken.signal.throwIfAborted()
-    const files = [...models].flatMap(([name, weights]) => {
-      const trained = toModelWithProvenance(
+    writeFailure.signal.throwIfAborted()
+    const files = [...weightsByFileName].flatMap(([name, weights]) => {
+      const trainedModel = toModelWithProvenance(
         summary.config,
         weights,
         summary.privacy,
-        place.provenance,
+        destination.provenance,
       )
       return [
-        [name, writeSafetensors(trained)],
-        ...Object.entries(place.filesBeside?.(name, trained) ?? {}),
+        [name, writeSafetensors(trainedModel)],
+        ...Object.entries(destination.createModelSideFiles?.(name, trainedModel) ?? {}),
       ]
     })
     await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
-    models.clear()
+    weightsByFileName.clear()
   }
   try {
-    const { summary, attachments } = await run({
+    const { summary, attachments } = await train({
       onEnd: (summary) => writeResults({ summary }),
       onBegin(summary) {
-        summary.facts.notes = [...new Set([...(earlier?.notes ?? []), ...(place.notes ?? [])])]
-        summary.facts.wasSimulated = from?.saved.simulated || earlier?.privacy?.isPublic
-        summary.facts.run = (!from?.isLonger && from?.saved.run) || summary.facts.run
+        summary.facts.notes = [
+          ...new Set([...(earlierSummary?.notes ?? []), ...(destination.notes ?? [])]),
+        ]
+        summary.facts.wasSimulated =
+          resumedRun?.saved.simulated || earlierSummary?.privacy?.isPublic
+        summary.facts.run = (!resumedRun?.isLonger && resumedRun?.saved.run) || summary.facts.run
         results = new ResultsFolder(
-          place,
-          from,
+          destination,
+          resumedRun,
           summary,
-          (error) => broken.abort(error),
-          (text) => progress.tell?.(text),
+          (error) => writeFailure.abort(error),
+          (text) => progress.print?.(text),
         )
       },
       onEvent(event) {
         results?.add(event)
-        progress.event(event)
+        progress.handleEvent(event)
       },
-      onSave: async (workers) => results?.keep(workers, links),
+      onSave: async (workers) => results?.writeCheckpoint(workers, links),
       loadCheckpoint: async () => results?.loadCheckpoint() ?? null,
-      savesEnd: 'root' in place,
+      savesEnd: 'root' in destination,
       onInsight(insight) {
         if (insight.type !== 'models' || !results) return
-        if (insight.rank === 0 || !models.has(MODEL_FILE)) models.set(MODEL_FILE, insight.averaged)
+        if (insight.rank === 0 || !weightsByFileName.has(MODEL_FILE))
+          weightsByFileName.set(MODEL_FILE, insight.averaged)
         if (isPersonalized(results.summary.facts.config))
-          models.set(`model-worker-${insight.rank}.safetensors`, insight.own)
+          weightsByFileName.set(`model-worker-${insight.rank}.safetensors`, insight.own)
       },
-      signal: AbortSignal.any([signal, broken.signal]),
+      signal: AbortSignal.any([signal, writeFailure.signal]),
     })
     await writeResults({ summary, attachments })
-    if (results) place.onWritten?.(results.path)
-    progress.done(`results in ${results?.path}`)
-    if (results?.canGoOn && summary.status === 'stopped')
-      progress.done(
+    if (results) destination.onWritten?.(results.path)
+    progress.finish(`results in ${results?.path}`)
+    if (results?.hasCheckpoint && summary.status === 'stopped')
+      progress.finish(
         [
-          `to go on: ${shownCommand} ${commandFor(summary)} --resume ${shellWord(results.path)}`,
+          `to go on: ${terminalCommand} ${getRunCommandName(summary)} --resume ${quoteShellWord(results.path)}`,
           ...dataFlags,
         ].join(' '),
       )
@@ -492,7 +548,7 @@ export async function recordRun<Ended extends RecordedRun>(
       await results
         .end(results.summary.build('failed'))
         .catch(logIgnored('storage', 'writing the summary of a failed run'))
-      progress.done(`failed; what there was until then is in ${results.path}`)
+      progress.finish(`failed; what there was until then is in ${results.path}`)
     }
     throw error
   } finally {
@@ -500,5 +556,6 @@ export async function recordRun<Ended extends RecordedRun>(
   }
 }
 
-export const commandFor = ({ simulated }: Pick<RunSummary, 'simulated'>) =>
+/** Returns the command that starts a run of this kind. */
+export const getRunCommandName = ({ simulated }: Pick<RunSummary, 'simulated'>) =>
   simulated ? 'simulate' : 'run'

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { steer } from './room-run.ts'
+import { advanceCheckpointState } from './room-run.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -10,9 +10,12 @@ async function steered(
   { interruptedFrom = Number.POSITIVE_INFINITY, saves = true } = {},
 ): Promise<string[]> {
   const done: string[] = []
-  let now: Parameters<typeof steer>[0] = { is: 'training', saveAtMs: performance.now() + 15_000 }
+  let now: Parameters<typeof advanceCheckpointState>[0] = {
+    name: 'training',
+    saveAtMs: performance.now() + 15_000,
+  }
   for (const [i, phase] of phases.entries()) {
-    const [next, order] = await steer(
+    const [next, order] = await advanceCheckpointState(
       now,
       phase,
       i >= interruptedFrom,

@@ -1,6 +1,6 @@
 /*
- * Follows a run in a room that this process has opened, of tabs or of workers without a browser,
- * and takes its checkpoints.
+ * Follows a run in a room that this process has opened, and takes its checkpoints. A room is a
+ * group of browser tabs, or of workers without a browser, that train together.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,28 +22,29 @@ import { CheckpointSkipped, type RunRecorder } from './results.ts'
 
 const POLL_MS = 250
 /**
- * A checkpoint stops all workers. The next one comes after 100 times as long as the last one took,
+ * A checkpoint pauses all workers. The next one comes after 100 times as long as the last one took,
  * within these limits.
  */
-const SAVE_AFTER = { leastMs: 30_000, mostMs: 900_000, timesCost: 100 }
+const CHECKPOINT_INTERVAL = { minMs: 30_000, maxMs: 900_000, costFactor: 100 }
 /**
- * After a signal, workers get this long to finish their round. Each gets as long to report its
+ * After an interrupt, workers get this long to finish their round. Each gets as long to report its
  * state.
  */
-const PAUSING_MS = 60_000
+const PAUSE_TIMEOUT_MS = 60_000
 
 /**
- * One tab or headless worker. Its state goes straight to this process, and never through the room.
+ * One tab or headless worker. Its worker's state goes straight to this process, and never through
+ * the room.
  */
-export interface OwnMember {
+export interface RoomMember {
   hasWorker(worker: number): boolean | Promise<boolean>
   saveOwn(): Promise<SimulatedWorkerState | null>
   restoreOwn(worker: SimulatedWorkerState): unknown
 }
 
-type Order = 'pause' | 'resume' | 'stop'
+type RunCommand = 'pause' | 'resume' | 'stop'
 
-interface SeenRun {
+interface RunSnapshot {
   id: string
   phase: string
   backends: (BackendChoice | null)[]
@@ -51,48 +52,55 @@ interface SeenRun {
 }
 
 /** How a run goes on after a crash, and from which step. */
-export type Recovery =
+export type RecoveryOutcome =
   /** The room has continued it from a checkpoint of its own. */
   | { type: 'continued'; step: number }
   /** It must be started again, from these workers or else from its seed. */
   | { type: 'restart'; step: number; saved?: SavedWorkers }
 
-export interface OwnRoom {
+/** The controls of a room that this process has opened. */
+export interface RoomController {
   /** @param isRestored whether each worker waits for its state */
   start(isRestored: boolean): unknown
-  /** The run once it exists, and the metrics since the last look. Throws if it has failed. */
-  look(): Promise<SeenRun | null>
-  steer(order: Order): Promise<unknown>
-  members(): OwnMember[]
+  /**
+   * Returns the run once it exists, with the metrics since the last call. Throws if it has failed.
+   */
+  poll(): Promise<RunSnapshot | null>
+  sendCommand(command: RunCommand): Promise<unknown>
+  listMembers(): RoomMember[]
   /** After a crash, opens the room again. Null if nothing has crashed. */
-  recoverIfCrashed?(): Promise<Recovery | null>
+  recoverIfCrashed?(): Promise<RecoveryOutcome | null>
 }
 
 export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> &
   Partial<RunRecorder> & { onRecovery?(note: string): void }
 
-/** What this process is doing about the run. */
-type Steering =
-  | { is: 'training'; saveAtMs: number }
-  /** It has asked for a pause, in which it takes a checkpoint. */
-  | { is: 'pausing'; sinceMs: number }
-  | { is: 'stopping' }
+/** The state of this process's checkpointing. */
+type CheckpointState =
+  | { name: 'training'; saveAtMs: number }
+  /** The process has asked the room for a pause, in which it takes a checkpoint. */
+  | { name: 'pausing'; sinceMs: number }
+  | { name: 'stopping' }
 
 /**
  * Resolves when the run has ended. The signal stops it, after a last checkpoint if the listener
  * takes any.
  */
 export async function runInRoom(
-  room: OwnRoom,
+  room: RoomController,
   config: RunConfig,
   listener: RoomListener,
   saved?: SavedWorkers,
 ): Promise<RunSummary> {
-  const save = listener.onSave && (async () => listener.onSave?.(workersOf(room, config)))
+  const saveCheckpoint =
+    listener.onSave && (async () => listener.onSave?.(collectWorkerStates(room, config)))
   const recoveryNotes: string[] = []
-  let restoreMore = restorerOf(room, config, saved)
-  const follow = followerOf(config, listener)
-  let steering: Steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
+  let restoreReadyWorkers = createWorkerRestorer(room, config, saved)
+  const forwardEvents = createEventForwarder(config, listener)
+  let checkpointState: CheckpointState = {
+    name: 'training',
+    saveAtMs: performance.now() + CHECKPOINT_INTERVAL.minMs,
+  }
   await room.start(saved !== undefined)
   for (; ; await sleep(POLL_MS)) {
     const recovery = await room.recoverIfCrashed?.()
@@ -101,83 +109,94 @@ export async function runInRoom(
       const note = `A tab crashed. All tabs were opened again, and the run went on from ${origin}.`
       recoveryNotes.push(note)
       listener.onRecovery?.(note)
-      steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
+      checkpointState = {
+        name: 'training',
+        saveAtMs: performance.now() + CHECKPOINT_INTERVAL.minMs,
+      }
     }
     if (recovery?.type === 'restart') {
-      restoreMore = restorerOf(room, config, recovery.saved)
+      restoreReadyWorkers = createWorkerRestorer(room, config, recovery.saved)
       await room.start(recovery.saved !== undefined)
     }
-    const run = await room.look()
+    const run = await room.poll()
     if (!run) continue
-    await restoreMore()
-    const summary = follow(run)
-    if (run.phase === 'finished' && listener.savesEnd) await save?.()
+    await restoreReadyWorkers()
+    const summary = forwardEvents(run)
+    if (run.phase === 'finished' && listener.savesEnd) await saveCheckpoint?.()
     if (summary && (run.phase === 'finished' || run.phase === 'stopped')) {
       const result = summary.build(run.phase)
       return { ...result, warnings: [...(result.warnings ?? []), ...recoveryNotes] }
     }
-    const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)
-    steering = next
-    // The run may have ended since the last look.
-    if (order) await room.steer(order).catch(logIgnored('run', 'steering the run'))
+    const [nextState, command] = await advanceCheckpointState(
+      checkpointState,
+      run.phase,
+      listener.signal.aborted,
+      saveCheckpoint,
+    )
+    checkpointState = nextState
+    // The run may have ended since the last poll.
+    if (command) await room.sendCommand(command).catch(logIgnored('run', 'steering the run'))
   }
 }
 
-/** Takes a checkpoint if one is due. Returns what follows, and the order for the room. */
-export async function steer(
-  now: Steering,
+/** Takes a checkpoint if one is due. Returns the next state, and a command for the room, if any. */
+export async function advanceCheckpointState(
+  state: CheckpointState,
   phase: string,
   isInterrupted: boolean,
-  save?: () => Promise<unknown>,
-): Promise<[Steering, Order?]> {
-  const stop: [Steering, Order] = [{ is: 'stopping' }, 'stop']
+  saveCheckpoint?: () => Promise<unknown>,
+): Promise<[CheckpointState, RunCommand?]> {
+  const stop: [CheckpointState, RunCommand] = [{ name: 'stopping' }, 'stop']
   const nowMs = performance.now()
-  if (now.is === 'stopping') return [now]
-  if (!save || phase === 'preparing') return isInterrupted ? stop : [now]
-  // Somebody else may have paused the run, which is saved then only if it is interrupted.
-  if (phase === 'paused' && (now.is === 'pausing' || isInterrupted)) {
-    await save()
-    const { leastMs, mostMs, timesCost } = SAVE_AFTER
-    const afterMs = Math.min(
-      mostMs,
-      Math.max(leastMs, timesCost * (performance.now() - nowMs + POLL_MS)),
-    )
+  if (state.name === 'stopping') return [state]
+  if (!saveCheckpoint || phase === 'preparing') return isInterrupted ? stop : [state]
+  // A pause that somebody else has asked for leads to a checkpoint only if this process is
+  // interrupted.
+  if (phase === 'paused' && (state.name === 'pausing' || isInterrupted)) {
+    await saveCheckpoint()
+    const { minMs, maxMs, costFactor } = CHECKPOINT_INTERVAL
+    const costMs = performance.now() - nowMs + POLL_MS
+    const intervalMs = Math.min(maxMs, Math.max(minMs, costFactor * costMs))
     return isInterrupted
       ? stop
-      : [{ is: 'training', saveAtMs: performance.now() + afterMs }, 'resume']
+      : [{ name: 'training', saveAtMs: performance.now() + intervalMs }, 'resume']
   }
-  if (now.is === 'pausing') return isInterrupted && nowMs - now.sinceMs > PAUSING_MS ? stop : [now]
-  return phase === 'running' && (isInterrupted || nowMs > now.saveAtMs)
-    ? [{ is: 'pausing', sinceMs: nowMs }, 'pause']
-    : [now]
+  if (state.name === 'pausing')
+    return isInterrupted && nowMs - state.sinceMs > PAUSE_TIMEOUT_MS ? stop : [state]
+  return phase === 'running' && (isInterrupted || nowMs > state.saveAtMs)
+    ? [{ name: 'pausing', sinceMs: nowMs }, 'pause']
+    : [state]
 }
 
-/** Returns a function that gives their saved states to the workers that wait for them by now. */
-function restorerOf(
-  room: OwnRoom,
+/**
+ * Returns a function that sends the saved states, in order, to the workers that are ready for them
+ * so far.
+ */
+function createWorkerRestorer(
+  room: RoomController,
   { workers }: RunConfig,
   saved?: SavedWorkers,
 ): () => Promise<void> {
-  let next = saved ? 0 : workers
+  let nextRank = saved ? 0 : workers
   return async () => {
-    for (; next < workers; next++) {
-      const member = await memberWith(room, next)
+    for (; nextRank < workers; nextRank++) {
+      const member = await findMemberWithWorker(room, nextRank)
       if (!member) return
-      await member.restoreOwn((await readSavedWorker(saved, next)) as SimulatedWorkerState)
+      await member.restoreOwn((await readSavedWorker(saved, nextRank)) as SimulatedWorkerState)
     }
   }
 }
 
 /**
- * Returns a function that passes on the events of each look. They wait until the run has begun, and
- * has a summary.
+ * Returns a function that passes on the events of each poll. It buffers them until the run has
+ * begun and has a summary.
  */
-function followerOf(
+function createEventForwarder(
   config: RunConfig,
   listener: RoomListener,
-): (run: SeenRun) => RunningSummary | null {
+): (run: RunSnapshot) => RunningSummary | null {
   let summary: RunningSummary | null = null
-  const unread: MetricEvent[][] = []
+  const bufferedEvents: MetricEvent[][] = []
   return ({ id, phase, backends, events }) => {
     if (phase !== 'preparing' && !summary) {
       summary = new RunningSummary({ run: id, config, backends, simulated: false })
@@ -185,8 +204,8 @@ function followerOf(
     }
     // Workers may join during the run.
     if (summary) summary.facts.backends = backends
-    unread.push(events)
-    for (const event of summary ? unread.splice(0).flat() : []) {
+    bufferedEvents.push(events)
+    for (const event of summary ? bufferedEvents.splice(0).flat() : []) {
       summary?.add(event)
       listener.onEvent(event)
     }
@@ -194,22 +213,28 @@ function followerOf(
   }
 }
 
-async function memberWith(room: OwnRoom, worker: number): Promise<OwnMember | null> {
-  for (const member of room.members()) if (await member.hasWorker(worker)) return member
+async function findMemberWithWorker(
+  room: RoomController,
+  worker: number,
+): Promise<RoomMember | null> {
+  for (const member of room.listMembers()) if (await member.hasWorker(worker)) return member
   return null
 }
 
-/** Throws while a worker is away, so that the checkpoint before stays. */
-async function* workersOf(
-  room: OwnRoom,
+/**
+ * Yields the state of each worker. Throws if a worker is missing, so that the previous checkpoint
+ * is kept.
+ */
+async function* collectWorkerStates(
+  room: RoomController,
   { workers }: RunConfig,
 ): AsyncGenerator<SimulatedWorkerState> {
   let steps: number | undefined
   for (let rank = 0; rank < workers; rank++) {
-    const member = await memberWith(room, rank)
+    const member = await findMemberWithWorker(room, rank)
     const worker = await Promise.race([
       member?.saveOwn(),
-      sleep(PAUSING_MS, null, { ref: false }),
+      sleep(PAUSE_TIMEOUT_MS, null, { ref: false }),
     ]).catch((error) => {
       throw new CheckpointSkipped(
         `no checkpoint was written, because worker ${rank} could not be read (${messageOf(error).split('\n')[0]}); an earlier one stays`,

@@ -1,3 +1,7 @@
+/*
+ * Shows the progress of a run on the terminal, from its metric events.
+ */
+
 import {
   describeBottleneck,
   estimateLastEvaluation,
@@ -18,121 +22,138 @@ import {
   taskOf,
 } from '../../engine/index.ts'
 import { getFieldFlag, toDraft } from '../../library/index.ts'
-import { formatDuration, type ProgressLine, progressLine } from '../system/progress.ts'
+import { createProgressLine, formatDuration, type ProgressLine } from '../system/progress.ts'
 
 const LOG_EVERY_MS = 30_000
 /** A long step or evaluation sends no events, so the line is also drawn by the clock. */
 const REDRAW_MS = 1_000
 
-/** Shows the progress of a run on the terminal, from its metric events. */
 export class RunProgress {
-  readonly paces = new PaceMeter()
-  private readonly line: ProgressLine = progressLine('run', process.stderr, {
+  readonly paceMeter = new PaceMeter()
+  private readonly line: ProgressLine = createProgressLine('run', process.stderr, {
     maxSilenceMs: LOG_EVERY_MS,
   })
-  private redrawing: NodeJS.Timeout | undefined
-  /** training time at the latest step, including that before a resumption */
-  private seconds = 0
+  private redrawTimer: NodeJS.Timeout | undefined
+  /** The training time at the latest step, including that before the run was resumed. */
+  private trainingSeconds = 0
   private lastStepAtMs = performance.now()
-  private readonly steps = new Map<number, number>()
-  /** the clients that each worker plays in a long round */
-  private readonly clients = new Map<number, LearningClients>()
-  private loss = ''
-  private accuracy = ''
-  /** Every worker reports the same change. */
+  private readonly stepByRank = new Map<number, number>()
+  /** With client sampling, each worker's progress within a long round. */
+  private readonly clientProgressByRank = new Map<number, LearningClients>()
+  private lossSuffix = ''
+  private accuracySuffix = ''
+  /** The last change of the set of workers that was shown. Every worker reports the same change. */
   private rosterMessage = ''
 
-  private readonly warningsAt: ReturnType<typeof watchForWarnings>
+  private readonly detectWarnings: ReturnType<typeof watchForWarnings>
 
   constructor(private readonly config: RunConfig) {
-    this.warningsAt = watchForWarnings(config)
+    this.detectWarnings = watchForWarnings(config)
   }
 
-  prepare(stage: string, fraction: number, detail?: string): void {
+  showPreparation(stage: string, fraction: number, detail?: string): void {
     this.line.update(`preparing ${stage}`, fraction, detail)
   }
 
-  tell(message: string): void {
-    this.line.tell(message)
+  print(message: string): void {
+    this.line.print(message)
   }
 
-  event(event: MetricEvent): void {
-    this.paces.add(event)
-    for (const warning of this.warningsAt(event)) this.line.tell(`warning: ${warning}`)
+  handleEvent(event: MetricEvent): void {
+    this.paceMeter.add(event)
+    for (const warning of this.detectWarnings(event)) this.line.print(`warning: ${warning}`)
     if (event.type === 'step') {
-      this.steps.set(event.rank, event.step)
-      this.seconds = event.seconds
+      this.stepByRank.set(event.rank, event.step)
+      this.trainingSeconds = event.seconds
       this.lastStepAtMs = performance.now()
       // Workers that add noise to their gradients do not report their loss, which would reveal
       // something about their images.
-      this.loss = Number.isFinite(event.loss) ? `, ${this.lossText(event.loss)}` : ''
+      this.lossSuffix = Number.isFinite(event.loss) ? `, ${this.formatLoss(event.loss)}` : ''
     } else if (event.type === 'evaluation') {
       const { averagedAccuracy, averagedLoss } = event
-      if (averagedAccuracy !== null && averagedLoss !== null)
-        this.accuracy = `, averaged model ${this.isScoredByLoss ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${getProgressUnit(this.config)} ${event.step}`
+      if (averagedAccuracy !== null && averagedLoss !== null) {
+        const score = this.isScoredByLoss
+          ? this.formatLoss(averagedLoss)
+          : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`
+        this.accuracySuffix = `, averaged model ${score} at ${getProgressUnit(this.config)} ${event.step}`
+      }
     } else if (event.type === 'view' && event.message !== this.rosterMessage) {
       this.rosterMessage = event.message
-      this.line.tell(event.message)
+      this.line.print(event.message)
     }
     this.draw()
   }
 
-  /** Shows how far a long round has come. */
-  learning(clients: LearningClients): void {
-    this.clients.set(clients.rank, clients)
+  /** Shows how many of a worker's clients have trained in a long round. */
+  showClientProgress(clients: LearningClients): void {
+    this.clientProgressByRank.set(clients.rank, clients)
     this.draw()
   }
 
   private draw(): void {
-    this.redrawing ??= setInterval(() => this.draw(), REDRAW_MS).unref()
-    const reported = this.steps.size === 0 ? 1 : Math.min(...this.steps.values())
-    // A resumed run does not begin at 0.
-    const slowest = this.steps.size < this.config.workers ? reported - 1 : reported
+    this.redrawTimer ??= setInterval(() => this.draw(), REDRAW_MS).unref()
+    const lowestReportedStep =
+      this.stepByRank.size === 0 ? 1 : Math.min(...this.stepByRank.values())
+    // Workers that have not reported yet count as one step behind, since a resumed run does not
+    // begin at 0.
+    const slowestStep =
+      this.stepByRank.size < this.config.workers ? lowestReportedStep - 1 : lowestReportedStep
     const { steps, clientsPerRound } = this.config
     const waitedSeconds = (performance.now() - this.lastStepAtMs) / 1_000
-    if (slowest === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
-    const round = countTrainedClients(slowest, this.clients.values())
-    const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
-    const place = `${getProgressUnit(this.config)} ${slowest} of ${steps}${clients}`
-    const left = estimateSecondsLeft(this.config, slowest, this.seconds)
-    const time = left ? `, ${formatDuration(left)} left` : ''
+    if (slowestStep === steps && waitedSeconds >= 1) return this.drawLastEvaluation(waitedSeconds)
+    const roundProgress = countTrainedClients(slowestStep, this.clientProgressByRank.values())
+    const clientsText = roundProgress
+      ? `, ${roundProgress.learned} of ${clientsPerRound} clients`
+      : ''
+    const positionText = `${getProgressUnit(this.config)} ${slowestStep} of ${steps}${clientsText}`
+    const remainingSeconds = estimateSecondsLeft(this.config, slowestStep, this.trainingSeconds)
+    const timeText = remainingSeconds ? `, ${formatDuration(remainingSeconds)} left` : ''
     this.line.update(
       'training',
-      (slowest + (round?.withParts ?? 0) / clientsPerRound) / steps,
-      `${place}${time}${this.loss}${this.accuracy}`,
+      (slowestStep + (roundProgress?.withParts ?? 0) / clientsPerRound) / steps,
+      `${positionText}${timeText}${this.lossSuffix}${this.accuracySuffix}`,
     )
   }
 
   private drawLastEvaluation(waitedSeconds: number): void {
-    const progress = estimateLastEvaluation(this.config, this.seconds, waitedSeconds)
-    const time = progress.secondsLeft ? `${formatDuration(progress.secondsLeft)} left` : undefined
-    this.line.update('testing the trained models', progress.fraction, time)
+    const progress = estimateLastEvaluation(this.config, this.trainingSeconds, waitedSeconds)
+    const timeText = progress.secondsLeft
+      ? `${formatDuration(progress.secondsLeft)} left`
+      : undefined
+    this.line.update('testing the trained models', progress.fraction, timeText)
   }
 
   private get isScoredByLoss(): boolean {
     return scores[taskOf(this.config)].field === 'loss'
   }
 
-  private lossText(loss: number): string {
+  private formatLoss(loss: number): string {
     return this.isScoredByLoss
       ? `${bitsPerCharacter(loss).toFixed(3)} bits per character`
       : `loss ${loss.toFixed(3)}`
   }
 
-  done(message: string): void {
-    clearInterval(this.redrawing)
-    this.line.done(message)
+  finish(message: string): void {
+    clearInterval(this.redrawTimer)
+    this.line.finish(message)
   }
 }
 
-/** Says what limits a run, and which flags would help most. Empty before the first step. */
-export async function limitLine(run: RunPace): Promise<string> {
+/**
+ * Returns a line that names the run's bottleneck, and the flags that would help most. It is empty
+ * before the first step.
+ */
+export async function formatBottleneckLine(run: RunPace): Promise<string> {
   const limit = await findBottleneck(run)
   if (!limit) return ''
-  const before = toDraft(run.config)
-  const changed = limit.advice
-    ? Object.entries(toDraft(limit.advice.config)).filter(([path, value]) => value !== before[path])
+  const currentDraft = toDraft(run.config)
+  const advisedChanges = limit.advice
+    ? Object.entries(toDraft(limit.advice.config)).filter(
+        ([path, value]) => value !== currentDraft[path],
+      )
     : []
-  const flags = changed.map(([path, value]) => `${getFieldFlag({ path })} ${value}`).join(' ')
+  const flags = advisedChanges
+    .map(([path, value]) => `${getFieldFlag({ path })} ${value}`)
+    .join(' ')
   return `${describeBottleneck(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
 }

@@ -1,6 +1,7 @@
 /*
- * The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and
- * `--dry-run`.
+ * Resolves the settings of `lab run` and `lab simulate`, together with the user's data if the flags
+ * name any, and prints them for `--dry-run`. Extras are plug-ins (../extras.ts), which read that
+ * data.
  */
 
 import type { OpenedCheckpoint } from '../../cluster/index.ts'
@@ -14,7 +15,6 @@ import {
   type ResolveOptions,
   type RunConfig,
   resolveInputFormat,
-  type SettingOrigin,
   settingDefinitions,
   shortened,
   type TrainedModel,
@@ -23,61 +23,59 @@ import {
   userDataOf,
 } from '../../engine/index.ts'
 import { getFieldFlag, resolveDraft, toDraft } from '../../library/index.ts'
-import { type DealtData, type Earlier, type Extras, type FoundData, firstOf } from '../extras.ts'
-import { refuseChanges, resolveFlags } from '../flags/config-flags.ts'
-import { progressLine } from '../system/progress.ts'
-import { continued, lengthFlags, withAskedLength } from './longer-run.ts'
+import { type Extras, findInExtras, type RunStart, type UserDataFiles } from '../extras.ts'
+import { refuseChangesToResumedRun, resolveFlags } from '../flags/config-flags.ts'
+import { createProgressLine } from '../system/progress.ts'
+import { adaptToLongerRun, applyRequestedLength, lengthFlags } from './longer-run.ts'
+import type { RunSettings } from './types.ts'
 
 type Flags = Record<string, unknown>
 
-export interface RunSettings {
-  config: RunConfig
-  origins: Record<string, SettingOrigin>
-  notes: string[]
-  /** the user's data, if --dataset names a place */
-  user?: DealtData
-}
-
 /**
- * Resolves the flags, and shows the notes. A run that continues keeps its settings.
+ * Resolves the flags, and prints the notes. A resumed run keeps its settings.
  * @throws ConfigError, LabError
  */
-export async function settingsOfRun(
+export async function resolveRunSettings(
   extras: Extras,
-  typed: Flags,
+  givenFlags: Flags,
   options: ResolveOptions = {},
-  earlier: Earlier = {},
-  moreNotes?: (config: RunConfig) => string[],
+  start: RunStart = {},
+  findMoreNotes?: (config: RunConfig) => string[],
 ): Promise<RunSettings> {
-  const findData = (flags: Flags, earlier: Earlier) =>
-    firstOf(extras, (extra) => extra.findData?.(flags, earlier))
-  const files = await findData(typed, earlier)
-  const flags = files ? { ...typed, dataset: files.dataset } : typed
-  const saved = earlier.run?.saved
-  const { tell } = progressLine('run')
-  const run = await (saved
-    ? resumed(flags, saved, files)
-    : (files?.begin ?? begun)(flags, options)
-  ).catch((error) => {
-    // What was left out may be why too little remains.
-    if (!(error instanceof ConfigError)) for (const note of files?.notes ?? []) tell(note)
+  const findData = (flags: Flags, start: RunStart) =>
+    findInExtras(extras, (extra) => extra.findData?.(flags, start))
+  const userFiles = await findData(givenFlags, start)
+  const flags = userFiles ? { ...givenFlags, dataset: userFiles.dataset } : givenFlags
+  const checkpoint = start.run?.saved
+  const { print } = createProgressLine('run')
+  const prepareNewRun = userFiles?.prepareNewRun ?? resolveNewRun
+  const resolution = checkpoint
+    ? resolveResumedRun(flags, checkpoint, userFiles)
+    : prepareNewRun(flags, options)
+  const run = await resolution.catch((error) => {
+    // The notes say which data was left out, which may be why too little remains.
+    if (!(error instanceof ConfigError)) for (const note of userFiles?.notes ?? []) print(note)
     throw error
   })
-  // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it
-  // expects.
-  if (!files && userDataOf(run.config)) await findData({ dataset: run.config.dataset }, {})
-  if (earlier.trained) run.notes.push(...aboutParent(earlier.trained, run.config))
-  run.notes.push(...(moreNotes?.(run.config) ?? []))
-  if (!flags.dryRun || flags.json) for (const note of run.notes) tell(note)
+  // The settings ask for user data, but --dataset has not said where it is. Passing the bare name
+  // makes the responsible extra throw an error that says what it expects.
+  if (!userFiles && userDataOf(run.config)) await findData({ dataset: run.config.dataset }, {})
+  if (start.trained) run.notes.push(...listParentModelNotes(start.trained, run.config))
+  run.notes.push(...(findMoreNotes?.(run.config) ?? []))
+  if (!flags.dryRun || flags.json) for (const note of run.notes) print(note)
   return run
 }
 
-function aboutParent({ model, classNames, provenance }: TrainedModel, config: RunConfig): string[] {
-  const now = resolveInputFormat(config).classNames
+/** Returns notes on how a run differs from the one that trained the model it begins from. */
+function listParentModelNotes(
+  { model, classNames, provenance }: TrainedModel,
+  config: RunConfig,
+): string[] {
+  const runClassNames = resolveInputFormat(config).classNames
   const notes = [
     !isTextModel(model) &&
-      String(now) !== String(classNames) &&
-      `The model knows the classes ${named(classNames)}, and this run has ${named(now)}, so its last layer starts fresh. --dataset chooses the data.`,
+      String(runClassNames) !== String(classNames) &&
+      `The model knows the classes ${named(classNames)}, and this run has ${named(runClassNames)}, so its last layer starts fresh. --dataset chooses the data.`,
     config.heldOutImages > (provenance?.heldOutImages ?? 0) &&
       (provenance?.dataset ?? config.dataset) === config.dataset &&
       'The model may have learned from the examples that this run holds out, so results on them may be too good.',
@@ -88,37 +86,42 @@ function aboutParent({ model, classNames, provenance }: TrainedModel, config: Ru
   return notes.filter((note) => note !== false)
 }
 
-async function begun(flags: Flags, options: ResolveOptions): Promise<RunSettings> {
+async function resolveNewRun(flags: Flags, options: ResolveOptions): Promise<RunSettings> {
   const { config, origins, notes } = await resolveFlags(flags, options)
   return { config, origins, notes: listNoteTexts(notes) }
 }
 
-async function resumed(
+async function resolveResumedRun(
   flags: Flags,
-  saved: OpenedCheckpoint,
-  files?: FoundData,
+  checkpoint: OpenedCheckpoint,
+  userFiles?: UserDataFiles,
 ): Promise<RunSettings> {
-  await refuseChanges(
+  await refuseChangesToResumedRun(
     { ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) },
-    saved.config,
+    checkpoint.config,
   )
-  const longer = withAskedLength(flags, saved.config)
-  const { config, notes } = longer
-    ? continued(saved.config, longer, saved.steps)
-    : { config: saved.config, notes: [] }
+  const longerConfig = applyRequestedLength(flags, checkpoint.config)
+  const { config, notes } = longerConfig
+    ? adaptToLongerRun(checkpoint.config, longerConfig, checkpoint.steps)
+    : { config: checkpoint.config, notes: [] }
   const origins = Object.fromEntries(
     Object.keys(parseChoices(config)).map((path) => [path, 'file' as const]),
   )
-  const dealt = await files?.resume(config)
-  return { config, origins, notes: [...(dealt?.notes ?? []), ...notes], user: dealt?.user }
+  const partitionedData = await userFiles?.prepareResumedRun(config)
+  return {
+    config,
+    origins,
+    notes: [...(partitionedData?.notes ?? []), ...notes],
+    user: partitionedData?.user,
+  }
 }
 
 /** The values with which a setting does nothing. */
 const OFF_VALUES = ['', '0', 'false', 'none']
 
 /**
- * Leaves out settings that this run has no use for, and those that are off by default. Whatever the
- * user has chosen stays.
+ * Returns the settings without those that have no effect in this run, or are off by default.
+ * Whatever the user has chosen stays.
  */
 function listEffectiveSettings({
   config,
@@ -135,16 +138,16 @@ function listEffectiveSettings({
 }
 
 export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {
-  const row = (name: string, value: unknown, origin: string) =>
+  const formatRow = (name: string, value: unknown, origin: string) =>
     `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
-    row(getFieldFlag({ path }), toStandardValue(path, value), origins[path]),
+    formatRow(getFieldFlag({ path }), toStandardValue(path, value), origins[path]),
   )
-  const leftOut = 'Settings that are off or have no effect here are left out; --json has all.'
+  const omissionNote = 'Settings that are off or have no effect here are left out; --json has all.'
   const table = [
-    row('setting', 'value', 'origin'),
+    formatRow('setting', 'value', 'origin'),
     ...rows,
-    ...[...notes, leftOut].map((note) => `\n${note}`),
+    ...[...notes, omissionNote].map((note) => `\n${note}`),
   ].join('\n')
   process.stdout.write(
     `${asJson ? JSON.stringify({ config: toStoredConfig(config), origins, notes }) : table}\n`,

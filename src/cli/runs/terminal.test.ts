@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { type MetricEvent, parseRunConfig } from '../../engine/index.ts'
-import { labProgram } from '../program.ts'
+import { createLabProgram } from '../program.ts'
 import { RunProgress } from './run-progress.ts'
 
 afterEach(() => {
@@ -10,7 +10,7 @@ afterEach(() => {
 
 async function printedBy(line: string): Promise<string> {
   const write = vi.spyOn(process.stdout, 'write').mockClear().mockReturnValue(true)
-  const program = labProgram({ commands: [], data: [], room: [] })
+  const program = createLabProgram({ commands: [], data: [], room: [] })
   for (const command of program.commands) command.exitOverride()
   await program
     .parseAsync(line.split(' '), { from: 'user' })
@@ -46,9 +46,9 @@ it('a run writes its time left into a log twice a minute, even during a long ste
     write: (line: string) => lines.push(line),
   } as never)
   const progress = new RunProgress(parseRunConfig({ workers: 1, steps: 1_000 }))
-  progress.event({ type: 'step', rank: 0, step: 10, seconds: 10, loss: 2 } as MetricEvent)
+  progress.handleEvent({ type: 'step', rank: 0, step: 10, seconds: 10, loss: 2 } as MetricEvent)
   vi.advanceTimersByTime(61_000)
-  progress.done('over')
+  progress.finish('over')
   vi.advanceTimersByTime(61_000)
   expect(lines).toEqual([
     ...new Array(3).fill(expect.stringContaining('step 10 of 1000, 17 min left')),

@@ -21,19 +21,19 @@ const contentPolicy = [
 ].join('; ')
 
 /**
- * Pages on a static host may also get the backbone from Hugging Face, which sends downloads on to
- * other hosts of its own.
+ * Pages on a static host may also download the pretrained backbone from Hugging Face, which
+ * redirects to other hosts of its own.
  */
-export const staticPolicy = contentPolicy.replace(
+export const staticHostPolicy = contentPolicy.replace(
   "connect-src 'self'",
   '$& https://huggingface.co https://*.huggingface.co https://*.hf.co',
 )
 
 /**
- * Headers of a response that only these pages may show in a frame. `frame-ancestors` is only here,
- * because browsers ignore it in a page's `<meta>` element.
+ * Returns the security headers of a response that only these ancestors may show in a frame.
+ * `frame-ancestors` is only here, because browsers ignore it in a page's `<meta>` element.
  */
-export const framedBy = (ancestors: readonly string[], policy = contentPolicy) => ({
+export const buildSecurityHeaders = (ancestors: readonly string[], policy = contentPolicy) => ({
   'Content-Security-Policy': `${policy}; frame-ancestors ${ancestors.join(' ') || "'none'"}`,
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Referrer-Policy': 'no-referrer',
@@ -43,4 +43,4 @@ export const framedBy = (ancestors: readonly string[], policy = contentPolicy) =
 /**
  * Static hosts cannot tell embedded pages from others, so all may be in frames of the same site.
  */
-export const staticHeaders = framedBy(["'self'"], staticPolicy)
+export const staticHostHeaders = buildSecurityHeaders(["'self'"], staticHostPolicy)

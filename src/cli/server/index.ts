@@ -1,3 +1,3 @@
 export { datasetsFolder } from '../system/paths.ts'
 export { createLabApp } from './lab-app.ts'
-export { keptRoomSecret, type LabServer, startServer } from './server.ts'
+export { type LabServer, loadOrCreateRoomSecret, startServer } from './server.ts'

@@ -36,7 +36,7 @@ export interface LabAppOptions {
   formerAssets?: string
   /** Returns the settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
-  /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
+  /** The host names besides localhost: of this lab, and of pages elsewhere that use its signaling. */
   allow?: readonly string[]
   /**
    * Whether pages are offered the pretrained backbone, which is downloaded on first use. Off by

@@ -1,3 +1,8 @@
+/*
+ * Mounts PeerServer, the signaling server of PeerJS, through which tabs find each other for WebRTC.
+ * Anybody can connect to it, so this adds limits on connections, traffic and messages.
+ */
+
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Express } from 'express'
@@ -20,38 +25,39 @@ const HEARTBEAT_TIMEOUT_MS = 5 * 60_000
  */
 const PING_INTERVAL_MS = 8_000
 /** The most connections at a time, which is enough for fifteen full rooms. */
-export const MAX_CLIENTS = 1_000
+export const MAX_SIGNALING_CLIENTS = 1_000
 /**
  * PeerServer keeps messages to absent clients for six seconds. These limits are for the messages to
  * all of them together.
  */
-const WAITING_BYTES = 32_000_000
-const WAITING_BYTES_PER_SECOND = 4_000_000
+const MAX_QUEUED_BYTES = 32_000_000
+const MAX_QUEUED_BYTES_PER_SECOND = 4_000_000
 
 /**
  * Adds a PeerServer to an app. It only takes WebSocket upgrades under PEER_PATH, so that Vite's
  * WebSocket server can share the HTTP server. PeerServer starts as soon as it is mounted, so the
  * app must be the root app, or already be mounted at `/`.
- * @param refusalOf says why a request is refused; null if it is allowed
+ * @param findRefusalReason says why a request is refused; null if it is allowed
  * @returns a function that ends all signaling connections
  */
 export function mountPeerServer(
   app: Express,
   server: Server,
-  refusalOf: (request: IncomingMessage) => string | null,
+  findRefusalReason: (request: IncomingMessage) => string | null,
 ): () => void {
   const webSockets = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_SIGNAL_BYTES,
     WebSocket: SignalingSocket,
   })
-  const ids = new Set<string>()
-  const waiting = new Allowance(WAITING_BYTES, WAITING_BYTES_PER_SECOND)
-  const canDeliver = (to: string, bytes: number) => ids.has(to) || waiting.take(bytes) === 0
+  const connectedIds = new Set<string>()
+  const queueLimit = new TokenBucket(MAX_QUEUED_BYTES, MAX_QUEUED_BYTES_PER_SECOND)
+  const canDeliver = (to: string, bytes: number) =>
+    connectedIds.has(to) || queueLimit.take(bytes) === 0
   const peerServer = ExpressPeerServer(server, {
     path: '/',
     alive_timeout: HEARTBEAT_TIMEOUT_MS,
-    // PeerServer would refuse newcomers at this limit; `makeRoomFor` closes an old connection
+    // PeerServer would refuse new clients at this limit; `evictIfFull` closes an old connection
     // instead.
     concurrent_limit: Number.POSITIVE_INFINITY,
     createWebSocketServer: ({ path }) => {
@@ -59,14 +65,15 @@ export function mountPeerServer(
         // Node no longer handles errors of an upgraded socket, and an error without a listener
         // would end this process.
         socket.on('error', () => socket.destroy())
-        const asked = request.url?.split('?')[0] ?? ''
-        if (asked !== PEER_PATH && !asked.startsWith(`${PEER_PATH}/`)) return
-        const refusal = refusalOf(request)
-        if (refusal !== null) return refuse(socket, '403 Forbidden', refusal)
-        if (asked !== path) return refuse(socket, '404 Not Found', `Signaling is at ${path}\n`)
+        const requestedPath = request.url?.split('?')[0] ?? ''
+        if (requestedPath !== PEER_PATH && !requestedPath.startsWith(`${PEER_PATH}/`)) return
+        const refusal = findRefusalReason(request)
+        if (refusal !== null) return refuseUpgrade(socket, '403 Forbidden', refusal)
+        if (requestedPath !== path)
+          return refuseUpgrade(socket, '404 Not Found', `Signaling is at ${path}\n`)
         webSockets.handleUpgrade(request, socket, head, (webSocket) => {
           Object.assign(webSocket, { canDeliver, address: request.socket.remoteAddress })
-          makeRoomFor(webSocket, webSockets.clients)
+          evictIfFull(webSocket, webSockets.clients)
           webSockets.emit('connection', webSocket, request)
         })
       })
@@ -75,13 +82,13 @@ export function mountPeerServer(
   })
   // The tab reconnects by itself. Without a listener, the error would end this process.
   peerServer.on('error', logIgnored('room', 'a signaling connection'))
-  peerServer.on('connection', (client) => ids.add(client.getId()))
-  peerServer.on('disconnect', (client) => ids.delete(client.getId()))
-  const endTimers = withEndableTimers(() => app.use(PEER_PATH, peerServer))
-  const pinging = setInterval(() => pingClients(webSockets.clients), PING_INTERVAL_MS)
+  peerServer.on('connection', (client) => connectedIds.add(client.getId()))
+  peerServer.on('disconnect', (client) => connectedIds.delete(client.getId()))
+  const endTimers = captureTimers(() => app.use(PEER_PATH, peerServer))
+  const pingTimer = setInterval(() => pingClients(webSockets.clients), PING_INTERVAL_MS)
   return () => {
     endTimers()
-    clearInterval(pinging)
+    clearInterval(pingTimer)
     for (const client of webSockets.clients) client.terminate()
     webSockets.close()
   }
@@ -93,26 +100,26 @@ export function mountPeerServer(
  * that they set in turn.
  * @returns a function after which they do nothing, and so are not renewed
  */
-function withEndableTimers(start: () => void): () => void {
+function captureTimers(start: () => void): () => void {
   let hasEnded = false
-  const catchingTimers = (work: () => void) => {
-    const original = globalThis.setTimeout
-    const endable = (callback: () => void, delayMs: number) =>
-      original(() => hasEnded || catchingTimers(callback), delayMs).unref()
-    globalThis.setTimeout = endable as typeof setTimeout
+  const runWithCapturedTimers = (work: () => void) => {
+    const originalSetTimeout = globalThis.setTimeout
+    const setCapturedTimeout = (callback: () => void, delayMs: number) =>
+      originalSetTimeout(() => hasEnded || runWithCapturedTimers(callback), delayMs).unref()
+    globalThis.setTimeout = setCapturedTimeout as typeof setTimeout
     try {
       work()
     } finally {
-      globalThis.setTimeout = original
+      globalThis.setTimeout = originalSetTimeout
     }
   }
-  catchingTimers(start)
+  runWithCapturedTimers(start)
   return () => {
     hasEnded = true
   }
 }
 
-function refuse(socket: Duplex, status: string, text: string): void {
+function refuseUpgrade(socket: Duplex, status: string, text: string): void {
   const headers = [
     'Connection: close',
     'Content-Type: text/plain; charset=utf-8',
@@ -127,31 +134,32 @@ function refuse(socket: Duplex, status: string, text: string): void {
  * A tab that loses its connection this way reconnects by itself, and keeps its channels to other
  * tabs.
  */
-function makeRoomFor(newcomer: SignalingSocket, clients: Set<SignalingSocket>): void {
-  if (clients.size <= MAX_CLIENTS) return
-  const open = [...clients].filter(
+function evictIfFull(newcomer: SignalingSocket, clients: Set<SignalingSocket>): void {
+  if (clients.size <= MAX_SIGNALING_CLIENTS) return
+  const otherClients = [...clients].filter(
     (client) => client !== newcomer && client.readyState === client.OPEN,
   )
-  if (open.length < MAX_CLIENTS) return
-  const count = new Map<string, number>()
-  for (const { address } of open) count.set(address, (count.get(address) ?? 0) + 1)
-  const most = Math.max(...count.values())
-  open
-    .filter(({ address }) => count.get(address) === most)
-    .reduce((a, b) => (b.heardAtMs < a.heardAtMs ? b : a))
+  if (otherClients.length < MAX_SIGNALING_CLIENTS) return
+  const countByAddress = new Map<string, number>()
+  for (const { address } of otherClients)
+    countByAddress.set(address, (countByAddress.get(address) ?? 0) + 1)
+  const maxCount = Math.max(...countByAddress.values())
+  otherClients
+    .filter(({ address }) => countByAddress.get(address) === maxCount)
+    .reduce((a, b) => (b.lastMessageAtMs < a.lastMessageAtMs ? b : a))
     .terminate()
 }
 
-const unanswered = new WeakSet<WebSocket>()
+const awaitingPong = new WeakSet<WebSocket>()
 
 function pingClients(clients: Set<SignalingSocket>): void {
   for (const client of clients) {
-    if (unanswered.has(client)) {
+    if (awaitingPong.has(client)) {
       client.terminate()
       continue
     }
-    unanswered.add(client)
-    client.once('pong', () => unanswered.delete(client))
+    awaitingPong.add(client)
+    client.once('pong', () => awaitingPong.delete(client))
     client.ping()
   }
 }
@@ -166,17 +174,17 @@ const BYTES_PER_SECOND = 500_000
 /** A client with more bytes than this in its send buffer is not reading, and is disconnected. */
 const MAX_UNREAD_BYTES = 8_000_000
 /** Added to the length of each message, because handling a small one takes time too. */
-const MESSAGE_BYTES = 500
+const MESSAGE_OVERHEAD_BYTES = 500
 
-const id = z.string().min(1).max(200)
+const peerIdSchema = z.string().min(1).max(200)
 /**
  * All messages that PeerJS sends. PeerServer would also accept types that only a server may send.
  */
-const signal = z.union([
+const signalingMessageSchema = z.union([
   z.object({ type: z.literal('HEARTBEAT') }),
   z.object({
     type: z.enum(['OFFER', 'ANSWER', 'CANDIDATE']),
-    dst: id,
+    dst: peerIdSchema,
     payload: z.unknown().refine((value) => isShallow(value, MAX_DEPTH)),
   }),
 ])
@@ -186,19 +194,21 @@ const signal = z.union([
  * PeerServer are dropped here.
  */
 class SignalingSocket extends WebSocket {
-  /** the network address it came from */
+  /** The network address from which the client has connected. */
   address = ''
-  /** Time of the last valid message; 0 before the first. */
-  heardAtMs = 0
+  /** The time of the last valid message; 0 before the first. */
+  lastMessageAtMs = 0
   /** Whether the client `to` is connected, or there is room to keep the message until it is. */
   canDeliver: (to: string, bytes: number) => boolean = () => true
-  private readonly allowance = new Allowance(BURST_BYTES, BYTES_PER_SECOND)
+  private readonly rateLimit = new TokenBucket(BURST_BYTES, BYTES_PER_SECOND)
 
   /**
    * PeerServer listens to the events of this socket, so a message is dropped by not emitting it.
    */
   override emit(event: string | symbol, ...values: unknown[]): boolean {
-    return (event !== 'message' || this.accepts(String(values[0]))) && super.emit(event, ...values)
+    return (
+      (event !== 'message' || this.acceptMessage(String(values[0]))) && super.emit(event, ...values)
+    )
   }
 
   override send(data: string): void {
@@ -206,39 +216,44 @@ class SignalingSocket extends WebSocket {
     else super.send(data)
   }
 
-  private accepts(text: string): boolean {
-    const waitMs = this.allowance.take(text.length)
+  private acceptMessage(text: string): boolean {
+    const waitMs = this.rateLimit.take(text.length)
     if (waitMs > 0 && !this.isPaused) {
       // A client that sends too much is slowed down, but loses no messages.
       this.pause()
       setTimeout(() => this.resume(), waitMs).unref()
     }
-    const { data } = signal.safeParse(parseJson(text))
+    const { data } = signalingMessageSchema.safeParse(parseJson(text))
     if (!data) return false
-    this.heardAtMs = Date.now()
+    this.lastMessageAtMs = Date.now()
     return data.type === 'HEARTBEAT' || this.canDeliver(data.dst, text.length)
   }
 }
 
-/** A rate limit: `most` bytes at once, and `perSecond` more each second. */
-class Allowance {
-  private left: number
-  private atMs = Date.now()
+/** A token bucket that allows `burstBytes` at once, and `bytesPerSecond` more each second. */
+class TokenBucket {
+  private availableBytes: number
+  private updatedAtMs = Date.now()
 
   constructor(
-    readonly most: number,
-    readonly perSecond: number,
+    readonly burstBytes: number,
+    readonly bytesPerSecond: number,
   ) {
-    this.left = most
+    this.availableBytes = burstBytes
   }
 
-  /** @returns how many milliseconds to wait before taking more */
+  /**
+   * Takes the bytes of a message, and returns how many milliseconds to wait before the next one.
+   */
   take(bytes: number): number {
     const nowMs = Date.now()
-    const left = Math.min(this.most, this.left + ((nowMs - this.atMs) / 1000) * this.perSecond)
-    this.left = Math.max(-this.most, left - bytes - MESSAGE_BYTES)
-    this.atMs = nowMs
-    return Math.max(0, (-this.left / this.perSecond) * 1000)
+    const refilledBytes = Math.min(
+      this.burstBytes,
+      this.availableBytes + ((nowMs - this.updatedAtMs) / 1000) * this.bytesPerSecond,
+    )
+    this.availableBytes = Math.max(-this.burstBytes, refilledBytes - bytes - MESSAGE_OVERHEAD_BYTES)
+    this.updatedAtMs = nowMs
+    return Math.max(0, (-this.availableBytes / this.bytesPerSecond) * 1000)
   }
 }
 

@@ -1,4 +1,7 @@
-/* Starts the server of the lab: its pages, the signaling for its rooms, and their secret. */
+/*
+ * Starts the lab's server, which serves its pages and the WebRTC signaling for its rooms. A room is
+ * a group of tabs that train together, and its secret keeps strangers out.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -14,34 +17,34 @@ import {
   isPackage,
   roomSecretFile,
 } from '../system/paths.ts'
-import { acceptBoth } from './both-protocols.ts'
-import type { DatasetBoard } from './dataset-board.ts'
+import type { DatasetManager } from './dataset-manager.ts'
 import { createLabApp, type LabAppOptions } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
+import { multiplexProtocols } from './protocol-multiplexer.ts'
 
 export interface ServerOptions
-  extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes' | 'formerAssets'> {
-  /** 0 takes any free port */
+  extends Pick<LabAppOptions, 'allow' | 'offersBackbone' | 'routes' | 'formerAssets'> {
+  /** The port to listen on; 0 takes any free one. */
   port?: number
   /**
-   * how many following ports to try when the first is taken; those that the system reserves do not
-   * count
+   * How many following ports to try if the first is taken. Those that the system reserves do not
+   * count.
    */
   extraPorts?: number
   host?: string
-  /** folder of prepared data sets */
+  /** The folder of prepared data sets. */
   datasets?: string
-  /** folder of the built lab */
+  /** The folder of the built pages. */
   built?: string
-  /** serves https as well, with this key and certificate (PEM); else plain http only */
+  /** With this key and certificate (PEM), the port serves https as well as http. */
   certificate?: { key: string; cert: string }
-  /** STUN and TURN servers for the pages, as `parseIceServer` reads them */
+  /** STUN and TURN servers for the pages, in the format of `parseIceServer`. */
   ice?: string[]
-  /** the host name or address by which other devices reach this lab */
+  /** The host name or address by which other devices reach this lab. */
   publicHost?: string
   /** The relay for tabs that cannot reach each other directly. It needs `certificate`. */
-  relay?: Pick<Relay, 'port' | 'serversFor'>
-  /** secret of rooms whose address contains none; default: a new one */
+  relay?: Pick<Relay, 'port' | 'listServers'>
+  /** The secret of rooms whose link contains none. The default is a new one. */
   roomSecret?: string
 }
 
@@ -49,17 +52,17 @@ export interface LabServer {
   /** The lab's address, with a slash at the end. */
   url: string
   port: number
-  /** The lab's address with another host name or IP address of this machine. */
-  urlAt(host: string): string
-  board: DatasetBoard
+  /** Returns the lab's URL with another host name or IP address of this machine. */
+  getUrlForHost(host: string): string
+  datasetManager: DatasetManager
   /** Ends all connections and the preparation of data sets. */
   close(): Promise<void>
 }
 
 /** Windows reserves ports in ranges of a hundred, sometimes many of them in a row. */
-const MAX_RESERVED = 5_000
+const MAX_RESERVED_PORTS = 5_000
 /** Below this port, Linux and macOS only let the administrator listen. */
-const FIRST_FREE_FOR_ALL = 1_024
+const FIRST_UNPRIVILEGED_PORT = 1_024
 
 /** The server could not listen on any of the requested ports. */
 class ServerError extends Error {
@@ -79,17 +82,25 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     built = builtLabFolder,
     certificate,
   } = options
-  const { ice, publicHost, relay, allow, photos, routes, roomSecret = newRoomSecret() } = options
+  const {
+    ice,
+    publicHost,
+    relay,
+    allow,
+    offersBackbone,
+    routes,
+    roomSecret = createRoomSecret(),
+  } = options
   const server = createServer()
-  const both = certificate ? acceptBoth(server, certificate, relay?.port) : null
-  const door = both?.door ?? server
-  const urlAt = (name: string) =>
-    `${certificate ? 'https' : 'http'}://${urlHost(name)}:${(door.address() as AddressInfo).port}/`
-  const iceFor = (page: URL) =>
-    relay && [...(ice ?? []), ...relay.serversFor(page, (door.address() as AddressInfo).port)]
+  const multiplexer = certificate ? multiplexProtocols(server, certificate, relay?.port) : null
+  const listener = multiplexer?.listener ?? server
+  const getUrlForHost = (name: string) =>
+    `${certificate ? 'https' : 'http'}://${formatUrlHost(name)}:${(listener.address() as AddressInfo).port}/`
+  const listIceServersWithRelay = (page: URL) =>
+    relay && [...(ice ?? []), ...relay.listServers(page, (listener.address() as AddressInfo).port)]
   const settings = ({ headers }: IncomingMessage): LabSettings => ({
-    ice: iceFor(new URL(`http://${headers.host}`)) ?? ice,
-    address: publicHost && urlAt(publicHost),
+    ice: listIceServersWithRelay(new URL(`http://${headers.host}`)) ?? ice,
+    address: publicHost && getUrlForHost(publicHost),
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
@@ -99,51 +110,51 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     formerAssets: options.formerAssets,
     settings,
     allow,
-    photos,
+    offersBackbone,
     routes,
   })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()
   })
-  await listen(door, host, port, extraPorts)
+  await listenOnFirstFreePort(listener, host, port, extraPorts)
   return {
-    url: urlAt(host),
-    urlAt,
-    port: (door.address() as AddressInfo).port,
-    board: lab.board,
+    url: getUrlForHost(host),
+    getUrlForHost,
+    port: (listener.address() as AddressInfo).port,
+    datasetManager: lab.datasetManager,
     async close() {
-      const closed = new Promise((resolve) => door.close(resolve))
+      const closed = new Promise((resolve) => listener.close(resolve))
       server.closeAllConnections()
-      both?.closeAllConnections()
+      multiplexer?.closeAllConnections()
       await Promise.all([closed, lab.close()])
     },
   }
 }
 
-async function listen(
+async function listenOnFirstFreePort(
   server: Server,
   host: string,
   port: number,
   extraPorts: number,
 ): Promise<void> {
-  const last = port + extraPorts
-  for (let candidate = port, reserved = 0; ; candidate++)
+  const lastPort = port + extraPorts
+  for (let candidate = port, reservedCount = 0; ; candidate++)
     try {
       if (extraPorts > 0) await requireFreeOnIpv6Loopback(candidate)
       return await listenOnPort(server, host, candidate)
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
-      if (extraPorts > 0 && code === 'EACCES' && reserved < MAX_RESERVED) {
-        reserved++
+      if (extraPorts > 0 && code === 'EACCES' && reservedCount < MAX_RESERVED_PORTS) {
+        reservedCount++
         continue
       }
-      if (code === 'EADDRINUSE' && candidate < last + reserved) continue
+      if (code === 'EADDRINUSE' && candidate < lastPort + reservedCount) continue
       const range = extraPorts > 0 ? `ports ${port} to ${candidate} are` : `port ${port} is`
       if (code === 'EADDRINUSE')
         throw new ServerError(`${range} taken; choose another with --port.`, { cause: error })
       if (code === 'EACCES')
-        throw new ServerError(`${range} ${whyRefused(candidate)}`, { cause: error })
+        throw new ServerError(`${range} ${explainRefusedPort(candidate)}`, { cause: error })
       throw new ServerError(`cannot listen on ${host}:${candidate}: ${message}`, { cause: error })
     }
 }
@@ -173,36 +184,36 @@ async function requireFreeOnIpv6Loopback(port: number): Promise<void> {
   }
 }
 
-/** Why the system refuses a port that no program uses, and what to do. */
-export function whyRefused(port: number, platform = process.platform): string {
+/** Explains why the system refuses a port that no program uses, and what to do. */
+export function explainRefusedPort(port: number, platform = process.platform): string {
   if (platform === 'win32')
     return `reserved by Windows, often for Hyper-V, WSL or Docker; choose another with --port. This lists what is reserved: netsh interface ipv4 show excludedportrange protocol=tcp`
-  if (port < FIRST_FREE_FOR_ALL)
-    return `only for the administrator, like all below ${FIRST_FREE_FOR_ALL}; choose a higher one with --port.`
+  if (port < FIRST_UNPRIVILEGED_PORT)
+    return `only for the administrator, like all below ${FIRST_UNPRIVILEGED_PORT}; choose a higher one with --port.`
   return 'refused by this system, perhaps by a security policy; choose another with --port.'
 }
 
 /**
- * WebGPU needs https or a local address, so a server that listens on all interfaces is shown with
- * its local one.
+ * Formats a host for a URL. WebGPU needs https or a local address, so a server that listens on all
+ * interfaces is shown with its local one.
  */
-function urlHost(host: string): string {
+function formatUrlHost(host: string): string {
   if (host === '0.0.0.0' || host === '::') return '127.0.0.1'
   return host.includes(':') ? `[${host}]` : host
 }
 
-/** The secret of rooms whose address contains none. Only pages of this lab receive it. */
-const newRoomSecret = (): string => randomBytes(16).toString('hex')
+/** Creates the secret of rooms whose link contains none. Only pages of this lab receive it. */
+const createRoomSecret = (): string => randomBytes(16).toString('hex')
 
 /**
- * Keeps the secret in a file, so that after a restart of the lab old and new tabs still find each
- * other.
+ * Reads the secret from a file, or creates both, so that old and new tabs still find each other
+ * after a restart of the lab.
  */
-export async function keptRoomSecret(file = roomSecretFile): Promise<string> {
-  const kept = await readFile(file, 'utf8').catch(() => '')
-  if (/^[0-9a-f]{32}$/.test(kept)) return kept
-  const made = newRoomSecret()
+export async function loadOrCreateRoomSecret(file = roomSecretFile): Promise<string> {
+  const storedSecret = await readFile(file, 'utf8').catch(() => '')
+  if (/^[0-9a-f]{32}$/.test(storedSecret)) return storedSecret
+  const newSecret = createRoomSecret()
   await mkdir(path.dirname(file), { recursive: true })
-  await writeFile(file, made, { mode: 0o600 })
-  return made
+  await writeFile(file, newSecret, { mode: 0o600 })
+  return newSecret
 }

@@ -7,8 +7,8 @@ import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
-import { staticHeaders } from './headers.ts'
-import { MAX_CLIENTS } from './peer-server.ts'
+import { staticHostHeaders } from './headers.ts'
+import { MAX_SIGNALING_CLIENTS } from './peer-server.ts'
 import { type LabServer, startServer } from './server.ts'
 
 let lab: LabServer
@@ -60,7 +60,7 @@ describe('a web page that a visitor has open elsewhere', () => {
       )
   })
 
-  it('cannot pass itself off as the lab by a name that suddenly means this computer', async () => {
+  it('cannot reach the lab by DNS rebinding', async () => {
     const headers = {
       host: `rebound.example:${lab.port}`,
       origin: `http://rebound.example:${lab.port}`,
@@ -89,13 +89,13 @@ describe('a web page that a visitor has open elsewhere', () => {
     ).toBeNull()
   })
 
-  it('is told by every answer what it may not do with the lab, as static hosts are advised to', async () => {
+  it('gets the security headers with every response, as recommended for static hosts', async () => {
     const { headers } = await fetch(`${lab.url}tabswarm.json`)
     const advice = await readFile(
       new URL('../../../docs/guides/hosting.md', import.meta.url),
       'utf8',
     )
-    for (const [name, value] of Object.entries(staticHeaders)) {
+    for (const [name, value] of Object.entries(staticHostHeaders)) {
       expect(advice).toContain(`\n${name}: ${value}\n`)
       expect(headers.get(name)).toBe(
         value
@@ -124,7 +124,7 @@ describe('the signaling server', () => {
     await once(socket, 'close')
   }
 
-  it('survives visitors that break off while they upgrade, wherever they ask', async () => {
+  it('survives clients that disconnect during the WebSocket upgrade, on any path', async () => {
     for (const path of ['/peer', '/peer/', signaling('a'), '/elsewhere'])
       for (const key of [
         '',
@@ -136,7 +136,7 @@ describe('the signaling server', () => {
     expect((await join('b')).answer).toBe('OPEN')
   })
 
-  it('leaves an id to who has it, whatever others send', async () => {
+  it('keeps an id for its owner, whatever others send', async () => {
     const { socket: owner } = await join('desk', { token: 'first' })
     const { socket: stranger } = await join('stranger')
     const closed = once(owner, 'close').then(() => 'closed')
@@ -166,7 +166,7 @@ describe('the signaling server', () => {
     expect((await once(socket, 'close'))[0]).toBe(1009)
   })
 
-  it('passes on all that a client says at once, however much that is', async () => {
+  it('forwards a burst of messages of any size', async () => {
     const [{ socket: from }, { socket: to }] = [await join('from'), await join('to')]
     const count = 200
     const payload = 'x'.repeat(30_000)
@@ -179,12 +179,12 @@ describe('the signaling server', () => {
     expect(arrived).toBe(count)
   })
 
-  it('has a place for newcomers when somebody has taken all, and leaves those alone that say something', async () => {
+  it('evicts silent connections when it is full, and keeps active ones', async () => {
     const { socket: tab } = await join('tab')
     tab.send('{"type":"HEARTBEAT"}')
     const lost: string[] = []
     tab.on('close', () => lost.push('tab'))
-    for (let taken = 0; taken < MAX_CLIENTS + 200; taken += 100)
+    for (let taken = 0; taken < MAX_SIGNALING_CLIENTS + 200; taken += 100)
       await Promise.all(
         Array.from({ length: 100 }, async (_, i) => {
           const { socket } = await join(`taken-${taken + i}`)

@@ -19,12 +19,15 @@ const XOR_MAPPED_ADDRESS = 0x0020
 const FAMILY_IPV4 = 0x01
 
 export interface StunResponder {
-  /** in the form that `parseIceServer` reads */
+  /** The URL, in the format of `parseIceServer`. */
   url: string
   close(): void
 }
 
-/** Listens on a free UDP port. @throws Error if the system refuses that */
+/**
+ * Listens on a free UDP port.
+ * @throws Error if the system refuses that
+ */
 export async function startStunResponder(): Promise<StunResponder> {
   const socket = createSocket('udp4')
   socket.on('message', (request, sender) => {

@@ -17,7 +17,7 @@ const tabOf = (
 })
 const newcomer = tabOf('new', 'nenenene', 'wants no company')
 
-it('tells a newcomer of the room where most is going on, and counts people, not tabs', () => {
+it('suggests the most active room to a newcomer, and counts people, not tabs', () => {
   const visitors = new Visitors()
   expect(
     visitors.recordPresence(tabOf('ada', 'badabada', 'waiting')),
@@ -40,7 +40,7 @@ it('tells a newcomer of the room where most is going on, and counts people, not 
   expect(visitors.recordPresence(newcomer)).toEqual({ room: 'lobby', people: 0, isTraining: true })
 })
 
-it('keeps a room to itself while one of its tabs wants no company, and forgets those who leave or fall silent', () => {
+it('does not suggest a room while one of its tabs opts out, and forgets tabs that leave or stop reporting', () => {
   const visitors = new Visitors()
   visitors.recordPresence(tabOf('ada', 'badabada', 'training'), 0)
   visitors.recordPresence(tabOf('ben', 'badabada', 'wants no company'), 0)
@@ -50,7 +50,7 @@ it('keeps a room to itself while one of its tabs wants no company, and forgets t
   expect(visitors.recordPresence(newcomer, 100_000)).toBeNull()
 })
 
-it('remembers no more tabs than the server has places', { tags: 'long' }, () => {
+it('remembers no more tabs than the signaling server accepts', { tags: 'long' }, () => {
   const visitors = new Visitors()
   for (let i = 0; i < 3 * MAX_SIGNALING_CLIENTS; i++)
     visitors.recordPresence(tabOf(String(i), 'lobby', 'waiting'), 0)

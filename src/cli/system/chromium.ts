@@ -12,7 +12,7 @@ import type { BrowserChoice, LaunchOptions } from '../../library/playwright.d.ts
 export const SOFTWARE_GPU_HELP = "give WebGPU Chromium's software adapter, even if there is a GPU"
 
 /** A blank page takes less than a second. */
-const FIRST_FRAME_MS = 10_000
+const FIRST_FRAME_TIMEOUT_MS = 10_000
 
 /** No Chromium could be started. */
 class ChromiumError extends Error {
@@ -30,8 +30,11 @@ export function checkDisplay(field: string): void {
   throw new ConfigError([{ field, message }])
 }
 
-/** What `chromium.launch` needs for a browser that trains. @throws ChromiumError, ConfigError */
-export function launchOptionsFor({
+/**
+ * Returns the options of `chromium.launch` for a browser that trains.
+ * @throws ChromiumError, ConfigError
+ */
+export function getChromiumLaunchOptions({
   headed = false,
   softwareGpu = false,
 }: BrowserChoice): LaunchOptions {
@@ -56,10 +59,10 @@ export function launchOptionsFor({
  */
 export async function launchChromium(
   choice: BrowserChoice = {},
-  { outlivesSignals = false, options = launchOptionsFor(choice) } = {},
+  { outlivesSignals = false, options = getChromiumLaunchOptions(choice) } = {},
 ): Promise<Browser> {
   const browser = await launch(options, outlivesSignals)
-  if (!options.args.includes('--use-angle=vulkan') || (await draws(browser))) return browser
+  if (!options.args.includes('--use-angle=vulkan') || (await canDrawPage(browser))) return browser
   console.error(
     'Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.',
   )
@@ -68,16 +71,19 @@ export async function launchChromium(
 }
 
 /**
- * With some drivers, such as Debian 12's lavapipe, Chromium tries to reach its GPU process without
- * end, and never falls back.
+ * Whether the browser can draw a page. With some drivers, such as Debian 12's lavapipe, Chromium
+ * tries to reach its GPU process without end, and never falls back.
  */
-async function draws(browser: Browser): Promise<boolean> {
-  const drawn = browser.newPage().then(async (page) => {
+async function canDrawPage(browser: Browser): Promise<boolean> {
+  const drawing = browser.newPage().then(async (page) => {
     await page.screenshot()
     await page.close()
     return true
   })
-  return Promise.race([drawn.catch(() => false), sleep(FIRST_FRAME_MS, false, { ref: false })])
+  return Promise.race([
+    drawing.catch(() => false),
+    sleep(FIRST_FRAME_TIMEOUT_MS, false, { ref: false }),
+  ])
 }
 
 async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise<Browser> {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { browserCommand } from './open-browser.ts'
+import { findBrowserCommand } from './open-browser.ts'
 
-it('opens a browser only where somebody looks', () => {
-  expect(browserCommand('linux', { DISPLAY: ':0' })).toEqual(['xdg-open'])
-  expect(browserCommand('linux', {})).toBeNull()
-  expect(browserCommand('darwin', {})).toEqual(['open'])
-  expect(browserCommand('win32', {})?.[0]).toBe('cmd')
-  expect(browserCommand('darwin', { CI: '1' })).toBeNull()
+it('opens a browser only with a display, and not on CI', () => {
+  expect(findBrowserCommand('linux', { DISPLAY: ':0' })).toEqual(['xdg-open'])
+  expect(findBrowserCommand('linux', {})).toBeNull()
+  expect(findBrowserCommand('darwin', {})).toEqual(['open'])
+  expect(findBrowserCommand('win32', {})?.[0]).toBe('cmd')
+  expect(findBrowserCommand('darwin', { CI: '1' })).toBeNull()
 })

@@ -9,15 +9,18 @@ export function openBrowser(
   url: string,
   { platform, env } = { platform: process.platform, env: process.env },
 ): void {
-  const command = browserCommand(platform, env)
+  const command = findBrowserCommand(platform, env)
   if (!command) return
   const child = spawn(command[0], [...command.slice(1), url], { stdio: 'ignore', detached: true })
   child.on('error', logIgnored('system', 'opening the browser'))
   child.unref()
 }
 
-/** The command that opens a URL; null on CI and without a display. */
-export function browserCommand(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): string[] | null {
+/** Returns the command that opens a URL, or null on CI and without a display. */
+export function findBrowserCommand(
+  platform: NodeJS.Platform,
+  env: NodeJS.ProcessEnv,
+): string[] | null {
   if (env.CI || env.TABSWARM_NO_OPEN) return null
   switch (platform) {
     case 'darwin':

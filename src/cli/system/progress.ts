@@ -1,3 +1,7 @@
+/*
+ * Shows the progress of a task on a terminal or in a log.
+ */
+
 import { clearLine, cursorTo } from 'node:readline'
 
 /** One piece of work whose progress the user sees. */
@@ -5,35 +9,37 @@ export interface ProgressLine {
   /** @param detail short, such as `12 of 170 MB` */
   update(stage: string, fraction: number, detail?: string): void
   /** Writes something above the line. */
-  tell(message: string): void
+  print(message: string): void
   /** Ends the line, leaving `message` in its place. */
-  done(message: string): void
+  finish(message: string): void
 }
 
-const SPARSE_STEP = 0.25
+const LOG_FRACTION_STEP = 0.25
 const BAR_WIDTH = 24
 const DRAW_EVERY_MS = 125
 const MAX_SILENCE_MS = 8_000
 
 /**
- * On a terminal, one line that is redrawn. Elsewhere, such as in a log, a new line for each stage
- * and each quarter of it, and after `maxSilenceMs`.
+ * On a terminal, this is one line that is redrawn. Elsewhere, such as in a log, a new line is
+ * written for each stage and each quarter of it, and after `maxSilenceMs`.
  */
-export function progressLine(
+export function createProgressLine(
   title: string,
   stream: NodeJS.WriteStream = process.stderr,
   { maxSilenceMs = MAX_SILENCE_MS } = {},
 ): ProgressLine {
-  return stream.isTTY ? terminalLine(title, stream) : sparseLines(title, stream, maxSilenceMs)
+  return stream.isTTY
+    ? createTerminalLine(title, stream)
+    : createLogLines(title, stream, maxSilenceMs)
 }
 
-function terminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
+function createTerminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
   let drawnAtMs = Number.NEGATIVE_INFINITY
   const clear = () => {
     cursorTo(stream, 0)
     clearLine(stream, 0)
   }
-  const end = (message: string) => {
+  const replaceLine = (message: string) => {
     clear()
     stream.write(`${message}\n`)
     drawnAtMs = Number.NEGATIVE_INFINITY
@@ -42,19 +48,19 @@ function terminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
     update(stage, fraction, detail = '') {
       if (performance.now() - drawnAtMs < DRAW_EVERY_MS) return
       drawnAtMs = performance.now()
-      const full = Math.round(BAR_WIDTH * Math.min(1, fraction))
-      const bar = '█'.repeat(full) + '░'.repeat(BAR_WIDTH - full)
+      const filledWidth = Math.round(BAR_WIDTH * Math.min(1, fraction))
+      const bar = '█'.repeat(filledWidth) + '░'.repeat(BAR_WIDTH - filledWidth)
       const text = `${title}: ${stage} ${bar} ${Math.floor(fraction * 100)} % ${detail}`
       clear()
       // Only one row can be cleared, so the text must not wrap.
       stream.write(text.slice(0, (stream.columns || 80) - 1))
     },
-    tell: end,
-    done: (message) => end(`${title}: ${message}`),
+    print: replaceLine,
+    finish: (message) => replaceLine(`${title}: ${message}`),
   }
 }
 
-function sparseLines(
+function createLogLines(
   title: string,
   stream: NodeJS.WriteStream,
   maxSilenceMs: number,
@@ -63,7 +69,7 @@ function sparseLines(
   let writtenAtMs = 0
   return {
     update(stage, fraction, detail = '') {
-      const quarter = `${stage} ${Math.floor(fraction / SPARSE_STEP)}`
+      const quarter = `${stage} ${Math.floor(fraction / LOG_FRACTION_STEP)}`
       if (quarter === writtenQuarter && performance.now() - writtenAtMs < maxSilenceMs) return
       writtenQuarter = quarter
       writtenAtMs = performance.now()
@@ -71,12 +77,12 @@ function sparseLines(
         `${title}: ${stage}${fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''}${detail ? ` (${detail})` : ''}\n`,
       )
     },
-    tell: (message) => void stream.write(`${message}\n`),
-    done: (message) => void stream.write(`${title}: ${message}\n`),
+    print: (message) => void stream.write(`${message}\n`),
+    finish: (message) => void stream.write(`${title}: ${message}\n`),
   }
 }
 
-/** A rough duration, such as `35 min`. */
+/** Returns a rough duration, such as `35 min`. */
 export function formatDuration(seconds: number): string {
   if (seconds < 90) return `${Math.ceil(seconds)} s`
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`

@@ -1,4 +1,6 @@
-/* Reads the files that people name: texts, pieces of large files, and trained models. */
+/*
+ * Reads the files that users name: texts, ranges of large files, and trained models.
+ */
 
 import { open, readFile, stat } from 'node:fs/promises'
 import { readSafetensors } from '../../cluster/index.ts'
@@ -12,16 +14,19 @@ import {
 
 /**
  * Reads the text of a file that may have been saved by any editor or spreadsheet.
- * @param most bytes; a larger file is refused before it is read
+ * @param maxBytes a larger file is refused before it is read
  * @throws TextError whose message continues a sentence that begins with the file's name, such as
  * `is empty`
  */
-export async function readTextFile(file: string, most = Number.POSITIVE_INFINITY): Promise<string> {
+export async function readTextFile(
+  file: string,
+  maxBytes = Number.POSITIVE_INFINITY,
+): Promise<string> {
   try {
     const { size } = await stat(file)
-    if (size > most)
+    if (size > maxBytes)
       throw new TextError(
-        `has ${size.toLocaleString('en-US')} bytes; at most ${most.toLocaleString('en-US')} are read`,
+        `has ${size.toLocaleString('en-US')} bytes; at most ${maxBytes.toLocaleString('en-US')} are read`,
       )
     return decodeText(await readFile(file))
   } catch (error) {
@@ -32,37 +37,40 @@ export async function readTextFile(file: string, most = Number.POSITIVE_INFINITY
 }
 
 /** Node cannot read 2 GiB or more at once. */
-const MAX_AT_ONCE = 2 ** 30
+const MAX_READ_BYTES = 2 ** 30
 
 /**
- * Opens a file of any length to read pieces of it. Node's own `openAsBlob` reads the wrong ones
- * beyond 2 GiB (nodejs/node#52585). The file is opened anew for each piece, because Windows could
- * not replace an open file when a run is saved again.
+ * Opens a file of any length to read ranges of it. Node's own `openAsBlob` reads the wrong ones
+ * beyond 2 GiB (nodejs/node#52585). The file is opened anew for each range, because Windows could
+ * not replace an open file when the next checkpoint is written.
  */
-export async function openPieces(name: string): Promise<RangeReadable> {
+export async function openRangeReader(name: string): Promise<RangeReadable> {
   const { size } = await stat(name)
-  const read = async (start: number, end: number) => {
+  const readRange = async (start: number, end: number) => {
     const file = await open(name)
     try {
       const buffer = new ArrayBuffer(Math.max(0, Math.min(end, size) - start))
-      for (let done = 0; done < buffer.byteLength; ) {
-        const { bytesRead } = await file.read(new Uint8Array(buffer, done), {
-          position: start + done,
-          length: Math.min(buffer.byteLength - done, MAX_AT_ONCE),
+      for (let filledBytes = 0; filledBytes < buffer.byteLength; ) {
+        const { bytesRead } = await file.read(new Uint8Array(buffer, filledBytes), {
+          position: start + filledBytes,
+          length: Math.min(buffer.byteLength - filledBytes, MAX_READ_BYTES),
         })
         if (bytesRead === 0) throw new Error(`${name} was cut off while it was read`)
-        done += bytesRead
+        filledBytes += bytesRead
       }
       return buffer
     } finally {
       await file.close()
     }
   }
-  return { size, slice: (start, end) => ({ arrayBuffer: () => read(start, end) }) }
+  return { size, slice: (start, end) => ({ arrayBuffer: () => readRange(start, end) }) }
 }
 
-/** Reads the `model.safetensors` of a run. @throws LabError `model` naming the file */
-export async function readModel(file: string): Promise<TrainedModel> {
+/**
+ * Reads the `model.safetensors` of a run.
+ * @throws LabError `model` naming the file
+ */
+export async function readTrainedModelFile(file: string): Promise<TrainedModel> {
   const bytes = await readFile(file).catch((error: Error) => {
     throw new LabError(
       'model',

@@ -7,21 +7,24 @@ import { isPackage } from './paths.ts'
  * Prepares Chromium or the built lab for a command. It can take minutes, so check the flags first.
  * Throws an Error of the kind `set-up`.
  */
-export async function makeReady(wanted: { chromium?: boolean; build?: boolean }): Promise<void> {
+export async function ensurePrerequisites(needs: {
+  chromium?: boolean
+  build?: boolean
+}): Promise<void> {
   // If the package that starts browsers is missing, this fails before a browser is looked for.
-  if (wanted.chromium) await import('playwright')
+  if (needs.chromium) await import('playwright')
   const { chromium } = await setUp({
-    ...wanted,
+    ...needs,
     packages: false,
-    build: wanted.build && !isPackage,
+    build: needs.build && !isPackage,
     stream: process.stderr,
   })
   if (chromium) process.env.TABSWARM_CHROMIUM = chromium
 }
 
 /**
- * Installs Dawn in a checkout. If that fails, it says so, and the lab goes on as on a machine
- * without WebGPU.
+ * Installs Dawn, the WebGPU implementation for Node, in a checkout. If that fails, it says so, and
+ * the lab goes on as on a machine without WebGPU.
  */
 export async function installWebGpu(): Promise<void> {
   const log = logTo(process.stderr)

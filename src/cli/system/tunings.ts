@@ -1,3 +1,8 @@
+/*
+ * Caches in files the results of autotuning, which measures the fastest GPU kernels for this
+ * machine.
+ */
+
 import { createHash } from 'node:crypto'
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -6,53 +11,65 @@ import { isDeepStrictEqual } from 'node:util'
 import { logIgnored, TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
-const fileOf = (key: string) =>
+const getTuningFile = (key: string) =>
   path.join(tuningsFolder, `${createHash('sha256').update(key).digest('hex').slice(0, 16)}.json`)
 
-const get = async (key: string) => JSON.parse(await readFile(fileOf(key), 'utf8'))
+const readTuning = async (key: string) => JSON.parse(await readFile(getTuningFile(key), 'utf8'))
 
-async function put(key: string, stored: object): Promise<void> {
+async function writeTuning(key: string, tuning: object): Promise<void> {
   await mkdir(tuningsFolder, { recursive: true })
-  await writeFile(fileOf(key), JSON.stringify({ key, ...stored }))
+  await writeFile(getTuningFile(key), JSON.stringify({ key, ...tuning }))
 }
 
-async function takeTurn(): Promise<() => void> {
-  const turn = path.join(tuningsFolder, 'turn')
+/**
+ * Waits for the lock file that lets only one process autotune at a time, and returns the function
+ * that releases it. A stale lock is removed.
+ */
+async function acquireTuningLock(): Promise<() => void> {
+  const lockFile = path.join(tuningsFolder, 'turn')
   await mkdir(tuningsFolder, { recursive: true })
   for (; ; await sleep(100))
     try {
-      await writeFile(turn, '', { flag: 'wx' })
+      await writeFile(lockFile, '', { flag: 'wx' })
       return () =>
-        void rm(turn, { force: true }).catch(logIgnored('backend', 'ending a turn of autotuning'))
+        void rm(lockFile, { force: true }).catch(
+          logIgnored('backend', 'ending a turn of autotuning'),
+        )
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-      const taken = await stat(turn).catch(() => null)
-      if (taken && Math.abs(Date.now() - taken.mtimeMs) > TUNING_TURN_TIMEOUT_MS)
-        await rm(turn, { force: true })
+      const lockStats = await stat(lockFile).catch(() => null)
+      if (lockStats && Math.abs(Date.now() - lockStats.mtimeMs) > TUNING_TURN_TIMEOUT_MS)
+        await rm(lockFile, { force: true })
     }
 }
 
 /** The options of a `BackendSelector` in Node, which keeps each result of autotuning in a file. */
-export const inNode: { name: string; tunings: TuningStore } = {
+export const nodeBackendOptions: { name: string; tunings: TuningStore } = {
   name: `Node ${process.versions.node.split('.')[0]}`,
-  tunings: { get, put, takeTurn },
+  tunings: { get: readTuning, put: writeTuning, takeTurn: acquireTuningLock },
 }
 
 /**
- * The results of tabs by their keys, which Playwright's profiles would forget. It is a cache, so
- * failures do not count.
+ * The autotuning results of browser tabs, which Playwright's temporary profiles would forget. This
+ * is a cache, so failures are ignored.
  */
-export const tuningsOfTabs = {
+export const tabTuningCache = {
   read: async (): Promise<Record<string, unknown>> =>
-    (await get('tabs').catch(() => null))?.tunings ?? {},
-  /** Other clusters may have stored theirs since `known` was read. */
-  async addNew(all: Record<string, unknown>, known: Record<string, unknown>): Promise<void> {
-    const found = Object.entries(all).filter(
-      ([key, tuning]) => !isDeepStrictEqual(tuning, known[key]),
+    (await readTuning('tabs').catch(() => null))?.tunings ?? {},
+  /**
+   * Stores the results that differ from `knownTunings`. Other processes may have stored theirs
+   * since those were read.
+   */
+  async addNew(
+    currentTunings: Record<string, unknown>,
+    knownTunings: Record<string, unknown>,
+  ): Promise<void> {
+    const newEntries = Object.entries(currentTunings).filter(
+      ([key, tuning]) => !isDeepStrictEqual(tuning, knownTunings[key]),
     )
-    if (found.length > 0)
-      await put('tabs', {
-        tunings: { ...(await this.read()), ...Object.fromEntries(found) },
+    if (newEntries.length > 0)
+      await writeTuning('tabs', {
+        tunings: { ...(await this.read()), ...Object.fromEntries(newEntries) },
       }).catch(logIgnored('backend', 'storing tunings'))
   },
 }

@@ -6,8 +6,8 @@ import { promisify } from 'node:util'
 import { Command } from 'commander'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { placeFor } from '../../../setup/places.mjs'
-import { labScript, projectFolder, shellWord } from './paths.ts'
-import { takingPaths } from './user-paths.ts'
+import { labScript, projectFolder, quoteShellWord } from './paths.ts'
+import { addPathResolution } from './user-paths.ts'
 
 const run = promisify(execFile)
 let folder: string
@@ -29,7 +29,9 @@ function parsed(...line: string[]): unknown[] {
     .action((...all) => {
       result = all.slice(0, 2)
     })
-  takingPaths(new Command().addCommand(command.name('do'))).parse(['do', ...line], { from: 'user' })
+  addPathResolution(new Command().addCommand(command.name('do'))).parse(['do', ...line], {
+    from: 'user',
+  })
   return result
 }
 
@@ -106,6 +108,8 @@ itOnUnix('quotes a path so that the shell reads it as one word', async () => {
   const file = path.join(folder, 'it’s $HOME "x" `y`', "a'b.txt")
   await mkdir(path.dirname(file), { recursive: true })
   await writeFile(file, 'found')
-  expect((await run('sh', ['-c', `cat ${shellWord(file)}`])).stdout).toBe('found')
-  expect(shellWord('results/2026-11-20T12-00-00-d-sum')).toBe('results/2026-11-20T12-00-00-d-sum')
+  expect((await run('sh', ['-c', `cat ${quoteShellWord(file)}`])).stdout).toBe('found')
+  expect(quoteShellWord('results/2026-11-20T12-00-00-d-sum')).toBe(
+    'results/2026-11-20T12-00-00-d-sum',
+  )
 })

@@ -1,3 +1,8 @@
+/*
+ * Interprets the paths that users give to commands: it expands `~` and wildcards, and looks for
+ * inputs in the project's folder too.
+ */
+
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import path from 'node:path'
@@ -8,7 +13,7 @@ import { byName } from '../../engine/index.ts'
 import { projectFolder, startFolder } from './paths.ts'
 
 /** Options that name a place to write to. All others name a file or folder that must exist. */
-const WRITTEN = [
+const OUTPUT_FLAGS = [
   '--out',
   '--onnx',
   '--html',
@@ -18,48 +23,53 @@ const WRITTEN = [
   '--state',
   '--scratch',
 ]
-/** How `--dataset` names a place. */
-const OWN_DATA = /^(?:folder|texts|table):/
+/** The prefixes with which `--dataset` names a file or folder. */
+const USER_DATA_PREFIX = /^(?:folder|texts|table):/
 
 /**
- * The path of a default place, such as `results`. With `npm run lab` it lies in the project's
- * folder, otherwise in the user's. Results that cannot be written to the project's folder go to one
- * of this user's own.
+ * Returns the path of a default location, such as `results`. With `npm run lab` it lies in the
+ * project's folder, otherwise in the user's. If the project's folder is not writable, results go to
+ * a folder of this user.
  */
-export function usualPlace(place: string): string {
-  const isResult = /^results(?=$|[\\/])/.test(place) && startFolder === path.resolve(projectFolder)
-  return path.relative('', isResult ? placeFor(place) : path.join(startFolder, place)) || '.'
+export function resolveDefaultPath(filePath: string): string {
+  const isResult =
+    /^results(?=$|[\\/])/.test(filePath) && startFolder === path.resolve(projectFolder)
+  return path.relative('', isResult ? placeFor(filePath) : path.join(startFolder, filePath)) || '.'
 }
 
 /** Replaces `~` by the home folder, in case the shell has not done so. */
-function meantPath(text: string): string {
+function expandHome(text: string): string {
   return text.replace(/^~(?=$|[\\/])/, () => homedir())
 }
 
 /**
- * Like `meantPath`, for something that must exist: if it is not in the user's folder, it may be in
- * the project's.
+ * Resolves a path that must exist. If it is not in the user's folder, it may be in the project's.
  */
-export function meantInput(text: string): string {
-  const place = meantPath(text)
-  const usual = usualPlace(place)
-  if (place === '' || path.isAbsolute(place) || existsSync(place) || !existsSync(usual))
-    return place
-  process.stderr.write(`${place} is not in ${process.cwd()}; taking ${usual}\n`)
-  return usual
+export function resolveInputPath(text: string): string {
+  const filePath = expandHome(text)
+  const fallbackPath = resolveDefaultPath(filePath)
+  if (
+    filePath === '' ||
+    path.isAbsolute(filePath) ||
+    existsSync(filePath) ||
+    !existsSync(fallbackPath)
+  )
+    return filePath
+  process.stderr.write(`${filePath} is not in ${process.cwd()}; taking ${fallbackPath}\n`)
+  return fallbackPath
 }
 
 /**
- * Returns the files and folders that `*.png` or `photo ?.jpg` means, sorted as people do. The
- * shells of Windows leave this to programs.
+ * Returns the files and folders that `*.png` or `photo ?.jpg` matches, in natural order. The shells
+ * of Windows leave this to programs.
  * @throws InvalidArgumentError if there are none
  */
-function meantInputs(text: string): string[] {
-  const place = meantPath(text)
-  if (!/[*?]/.test(place) || existsSync(place)) return [meantInput(text)]
+function expandInputGlob(text: string): string[] {
+  const filePath = expandHome(text)
+  if (!/[*?]/.test(filePath) || existsSync(filePath)) return [resolveInputPath(text)]
   // Brackets and the like are ordinary characters in the names of photos.
-  const patternOf = (place: string) =>
-    place
+  const toGlobPattern = (filePath: string) =>
+    filePath
       .split(path.sep)
       .join('/')
       .replace(/[\\[\](){}!+@|]/g, '\\$&')
@@ -68,39 +78,46 @@ function meantInputs(text: string): string[] {
     onlyFiles: false,
     caseSensitiveMatch: process.platform !== 'win32',
   }
-  for (const one of [place, usualPlace(place)]) {
-    const found = globSync(patternOf(one), options).map((file) => file.replace(/\/$/, ''))
-    if (found.length > 0) return found.sort(byName)
+  for (const candidate of [filePath, resolveDefaultPath(filePath)]) {
+    const matches = globSync(toGlobPattern(candidate), options).map((file) =>
+      file.replace(/\/$/, ''),
+    )
+    if (matches.length > 0) return matches.sort(byName)
   }
   throw new InvalidArgumentError(`No file in ${process.cwd()} has such a name.`)
 }
 
-/** Makes a command and all its subcommands read paths with `meantPath` or `meantInput`. */
-export function takingPaths(command: Command): Command {
-  for (const one of command.commands) takingPaths(one)
-  for (const taken of [...command.options, ...command.registeredArguments]) {
-    const meant = meaningOf(taken)
-    if (!meant) continue
-    const { parseArg } = taken
-    taken.argParser<unknown>((text, before) => {
-      if (taken.variadic && !parseArg)
-        return [...((before as string[] | undefined) ?? []), ...meantInputs(text)]
-      const value = meant(text)
-      return parseArg ? parseArg(value, before) : value
+/**
+ * Makes a command and all its subcommands resolve the values of their path options and arguments.
+ */
+export function addPathResolution(command: Command): Command {
+  for (const subcommand of command.commands) addPathResolution(subcommand)
+  for (const parameter of [...command.options, ...command.registeredArguments]) {
+    const resolvePath = findPathResolver(parameter)
+    if (!resolvePath) continue
+    const { parseArg } = parameter
+    parameter.argParser<unknown>((text, previousValue) => {
+      if (parameter.variadic && !parseArg)
+        return [...((previousValue as string[] | undefined) ?? []), ...expandInputGlob(text)]
+      const value = resolvePath(text)
+      return parseArg ? parseArg(value, previousValue) : value
     })
   }
   return command
 }
 
-/** How to read the value of an option or argument; null if it is no path. */
-function meaningOf(taken: Option | Argument): ((text: string) => string) | null {
-  const [flag, usage] =
-    taken instanceof Option ? [taken.long, taken.flags] : [null, `<${taken.name()}>`]
+/**
+ * Returns the function that resolves the value of an option or argument, or null if it is not a
+ * path.
+ */
+function findPathResolver(parameter: Option | Argument): ((text: string) => string) | null {
+  const flag = parameter instanceof Option ? parameter.long : null
+  const usage = parameter instanceof Option ? parameter.flags : `<${parameter.name()}>`
   if (flag === '--dataset')
     return (text) => {
-      const [prefix] = OWN_DATA.exec(text) ?? []
-      return prefix === undefined ? text : `${prefix}${meantInput(text.slice(prefix.length))}`
+      const [prefix] = USER_DATA_PREFIX.exec(text) ?? []
+      return prefix === undefined ? text : `${prefix}${resolveInputPath(text.slice(prefix.length))}`
     }
   if (!/<[^>]*(file|folder|image)/.test(usage)) return null
-  return flag && WRITTEN.includes(flag) ? meantPath : meantInput
+  return flag && OUTPUT_FLAGS.includes(flag) ? expandHome : resolveInputPath
 }

@@ -7,7 +7,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { labScript } from './paths.ts'
-import { hasWideVectors } from './wide-vectors.ts'
+import { canUseWideSimd } from './wide-vectors.ts'
 
 const machine = {
   arch: 'x64',
@@ -17,7 +17,7 @@ const machine = {
 } as const
 
 it('is used on x86 with a tested Node, unless it is turned off', () => {
-  expect(hasWideVectors(machine)).toBe(true)
+  expect(canUseWideSimd(machine)).toBe(true)
   for (const other of [
     { arch: 'arm64' as const },
     { config: { variables: {} } },
@@ -25,15 +25,15 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
     { version: 'v240.0.0' },
     { env: { TABSWARM_WIDE_VECTORS: '0' } },
   ])
-    expect(hasWideVectors({ ...machine, ...other })).toBe(false)
-  expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow(
+    expect(canUseWideSimd({ ...machine, ...other })).toBe(false)
+  expect(() => canUseWideSimd({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow(
     'got "off"; allowed: 0, 1',
   )
 })
 
 // A Node without wide vectors still runs the kernels that are unrolled for them.
 it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit --backend int16'])(
-  'changes no bit of %s',
+  'gives bitwise the same results for %s',
   async (model) => {
     const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
     onTestFinished(() => rm(out, { recursive: true }))

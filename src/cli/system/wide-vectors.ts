@@ -1,6 +1,6 @@
 /*
- * WebAssembly has 128-bit SIMD. On x86, V8 can join two such instructions into one of 256 bits, if
- * the CPU has AVX2. Every value is rounded in the same way, so results keep their bits.
+ * WebAssembly has 128-bit SIMD. On x86, V8 can fuse two such instructions into one of 256 bits, if
+ * the CPU has AVX2. Every value is rounded in the same way, so results stay bitwise equal.
  */
 
 import { setFlagsFromString } from 'node:v8'
@@ -11,31 +11,34 @@ import { hasWideKernels } from '../../../setup/kernels.mjs'
  * V8 calls this experimental, so it is used only in the versions of Node in which the kernels were
  * tested with it (docs/benchmarks.md).
  */
-const TESTED_NODES = [22, 24, 26]
+const TESTED_NODE_VERSIONS = [22, 24, 26]
 
 type Machine = Pick<NodeJS.Process, 'arch' | 'version' | 'env'> & { config: { variables: object } }
 
-/** @throws SetupError for a wrong value of TABSWARM_WIDE_VECTORS */
-export function hasWideVectors({ arch, version, env, config }: Machine): boolean {
-  const wanted = env.TABSWARM_WIDE_VECTORS || '1'
-  if (wanted !== '0' && wanted !== '1')
-    throw new SetupError(`TABSWARM_WIDE_VECTORS: got "${wanted}"; allowed: 0, 1`)
+/**
+ * Whether V8's 256-bit SIMD is available and not turned off.
+ * @throws SetupError for a wrong value of TABSWARM_WIDE_VECTORS
+ */
+export function canUseWideSimd({ arch, version, env, config }: Machine): boolean {
+  const switchValue = env.TABSWARM_WIDE_VECTORS || '1'
+  if (switchValue !== '0' && switchValue !== '1')
+    throw new SetupError(`TABSWARM_WIDE_VECTORS: got "${switchValue}"; allowed: 0, 1`)
   // Node is built without the flag for macOS, and so were the first releases of Node 22.
   const hasFlag = Boolean(Reflect.get(config.variables, 'v8_enable_wasm_simd256_revec'))
   return (
-    wanted === '1' &&
+    switchValue === '1' &&
     hasFlag &&
     arch === 'x64' &&
-    TESTED_NODES.includes(Number.parseInt(version.slice(1), 10))
+    TESTED_NODE_VERSIONS.includes(Number.parseInt(version.slice(1), 10))
   )
 }
 
 /**
- * This holds for all threads, and all WebAssembly that the process compiles afterwards. So only the
- * command line calls it, never the library.
+ * Turns on 256-bit SIMD where it is available. This affects all threads, and all WebAssembly that
+ * the process compiles afterwards. So only the command line calls it, never the library.
  */
-export function widenVectors(): void {
-  if (!hasWideVectors(process) || !hasWideKernels()) return
+export function enableWideSimd(): void {
+  if (!canUseWideSimd(process) || !hasWideKernels()) return
   setFlagsFromString('--experimental-wasm-revectorize')
   process.env.TABSWARM_WIDE_KERNELS = '1'
 }

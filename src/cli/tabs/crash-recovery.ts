@@ -7,18 +7,18 @@
 import type { Page } from 'playwright'
 import { readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
 import { type RunConfig, userDataOf } from '../../engine/index.ts'
-import type { Recovery, RoomListener } from '../runs/room-run.ts'
+import type { RecoveryOutcome, RoomListener } from '../runs/room-run.ts'
 import { TabsError } from './pages.ts'
 import type { RunFollower } from './run-follower.ts'
 
 const MAX_RECOVERIES = 2
-/** Without a checkpoint, a run only begins again if that repeats no more than this. */
+/** Without a checkpoint, a run restarts only if that repeats no more than this much training. */
 const MAX_REPEATED_MS = 5 * 60_000
-const ADVICE = 'Memory may have run out: take fewer workers or a smaller model.'
+const OUT_OF_MEMORY_ADVICE = 'Memory may have run out: take fewer workers or a smaller model.'
 
 interface ReopenableTabs {
   readonly hasCrashedTab: boolean
-  /** Returns the new tabs, of which the first is the host. */
+  /** Returns the new tabs. The first is the host, which coordinates the others. */
   reopen(signal?: AbortSignal): Promise<Page[]>
 }
 
@@ -34,31 +34,38 @@ export class CrashRecovery {
     private readonly initialWorkers?: SavedWorkers,
   ) {}
 
-  /** A protected run must send no round twice, and new tabs would lack the user's own data. */
-  get isDue(): boolean {
+  /**
+   * Whether a tab has crashed in a run that can recover. With differential privacy or secure
+   * aggregation, no round may be sent twice, and new tabs would lack the user's own data.
+   */
+  get shouldRecover(): boolean {
     return this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !userDataOf(this.config)
   }
 
   /** @throws TabsError */
-  async recover({ signal, loadCheckpoint }: RoomListener): Promise<Recovery> {
+  async recover({ signal, loadCheckpoint }: RoomListener): Promise<RecoveryOutcome> {
     this.recoveryCount++
     if (this.recoveryCount > MAX_RECOVERIES)
-      throw new TabsError(`a tab crashed ${this.recoveryCount} times. ${ADVICE}`)
+      throw new TabsError(`a tab crashed ${this.recoveryCount} times. ${OUT_OF_MEMORY_ADVICE}`)
     const elapsedMs = performance.now() - this.startedAtMs
     const [host] = await this.tabs.reopen(signal)
     this.follower.followContinuation(host)
-    const continued = await host.evaluate(
+    const continuation = await host.evaluate(
       (runId) => (runId ? window.lab.checkpoints.continueRun?.(runId) : null),
       this.follower.runId,
     )
-    if (continued) {
-      this.follower.runId = continued.runId
-      return { type: 'continued', step: continued.step }
+    if (continuation) {
+      this.follower.runId = continuation.runId
+      return { type: 'continued', step: continuation.step }
     }
     const workersOnDisk = await loadCheckpoint?.()
     if (!workersOnDisk && elapsedMs > MAX_REPEATED_MS)
-      throw new TabsError(`a tab crashed, and the run has no checkpoint. ${ADVICE}`)
-    const saved = workersOnDisk ?? this.initialWorkers
-    return { type: 'restart', step: (await readSavedWorker(saved, 0))?.steps ?? 0, saved }
+      throw new TabsError(`a tab crashed, and the run has no checkpoint. ${OUT_OF_MEMORY_ADVICE}`)
+    const savedWorkers = workersOnDisk ?? this.initialWorkers
+    return {
+      type: 'restart',
+      step: (await readSavedWorker(savedWorkers, 0))?.steps ?? 0,
+      saved: savedWorkers,
+    }
   }
 }

@@ -1,6 +1,6 @@
 /*
- * `import … from 'tabswarm/playwright'`: checks what a program passes, and gives it a TabCluster in
- * the manner of the library.
+ * Implements `import … from 'tabswarm/playwright'`. It checks a program's arguments, and wraps a
+ * TabCluster, a group of browser tabs that train together, in the same style of API as the library.
  */
 
 import type { Browser } from 'playwright'
@@ -19,12 +19,12 @@ import {
   parseLabUrl,
   raceWithAbort,
 } from '../../library/index.ts'
-import type * as promised from '../../library/playwright.d.ts'
+import type * as publicApi from '../../library/playwright.d.ts'
 import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { type DatasetProgress, ensureDataset } from '../datasets/prepare-dataset.ts'
 import { loadModel } from '../library.ts'
-import { launchChromium, launchOptionsFor } from '../system/chromium.ts'
+import { getChromiumLaunchOptions, launchChromium } from '../system/chromium.ts'
 import { isPackage } from '../system/paths.ts'
 import { TabsError } from './pages.ts'
 import { TabCluster } from './tab-cluster.ts'
@@ -33,18 +33,18 @@ const DEFAULT_TABS = 4
 
 export { ConfigError } from '../../engine/index.ts'
 
-export const launchOptions: typeof promised.launchOptions = (choice = {}) => {
+export const launchOptions: typeof publicApi.launchOptions = (choice = {}) => {
   checkOptions(choice, ['headed', 'softwareGpu'])
   for (const [name, value] of Object.entries(choice))
     if (value !== undefined && typeof value !== 'boolean')
       throw createArgumentError(name, value, 'true, false')
-  return launchOptionsFor(choice)
+  return getChromiumLaunchOptions(choice)
 }
 
-export const launch: typeof promised.launch = async (choice) =>
+export const launch: typeof publicApi.launch = async (choice) =>
   launchChromium(choice, { options: launchOptions(choice) })
 
-export const openCluster: typeof promised.openCluster = async (browser, options = {}) => {
+export const openCluster: typeof publicApi.openCluster = async (browser, options = {}) => {
   checkBrowser(browser)
   checkOptions(options, ['tabs', 'lab', 'drawnTabs', 'signal'])
   const { tabs = DEFAULT_TABS, drawnTabs = 1, signal } = options
@@ -57,32 +57,32 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     count: tabs,
     drawn: drawnTabs,
     lab,
-    photos: true,
+    offersBackbone: true,
     signal,
   })
-  const closed = new AbortController()
+  const closeController = new AbortController()
   const close = () => {
-    closed.abort(new TabsError('the cluster has been closed'))
+    closeController.abort(new TabsError('the cluster has been closed'))
     return cluster.close()
   }
   /**
    * Settles when the tabs are free again. A run whose loop was left still takes a moment to stop.
    */
-  let free: Promise<unknown> = Promise.resolve()
+  let earlierRuns: Promise<unknown> = Promise.resolve()
 
   async function train(
     settings: Settings | undefined,
-    tell: (event: RunEvent) => void,
+    emit: (event: RunEvent) => void,
     signal: AbortSignal,
-  ): Promise<promised.ClusterResult> {
+  ): Promise<publicApi.ClusterResult> {
     cluster.checkOpen()
-    const { config, notes, saved } = await planWithSettings(settings, (given, options) =>
-      resolveWithNotes(forTabs(given, cluster.pages.length), options),
+    const { config, notes, saved } = await planWithSettings(settings, (choices, options) =>
+      resolveWithNotes(setWorkersToTabs(choices, cluster.pages.length), options),
     )
     printWarnings(notes)
-    // A lab that is running already has its own data sets.
-    if (!lab) await prepareData(config, tell, AbortSignal.any([signal, closed.signal]))
-    const { summary, model } = await cluster.train(config, { onEvent: tell, signal }, saved)
+    // A lab that is already running prepares its own data sets.
+    if (!lab) await prepareData(config, emit, AbortSignal.any([signal, closeController.signal]))
+    const { summary, model } = await cluster.train(config, { onEvent: emit, signal }, saved)
     signal.throwIfAborted()
     return { summary: { ...summary, notes }, model: model && loadModel(model) }
   }
@@ -94,10 +94,10 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     },
     train(settings, options = {}) {
       checkOptions(options, ['signal'])
-      return createRunHandle((tell, signal) => {
-        const before = free
-        const result = raceWithAbort(before, signal).then(() => train(settings, tell, signal))
-        free = Promise.allSettled([before, result])
+      return createRunHandle((emit, signal) => {
+        const previousRuns = earlierRuns
+        const result = raceWithAbort(previousRuns, signal).then(() => train(settings, emit, signal))
+        earlierRuns = Promise.allSettled([previousRuns, result])
         return result
       }, options.signal)
     },
@@ -108,25 +108,25 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 }
 
 /** @throws ConfigError */
-function forTabs(given: SettingValues, tabs: number): SettingValues {
-  if (given.workers !== undefined && given.workers !== tabs)
-    throw createArgumentError('workers', given.workers, `${tabs}, one for each tab`)
-  if (userDataOf(given))
+function setWorkersToTabs(choices: SettingValues, tabCount: number): SettingValues {
+  if (choices.workers !== undefined && choices.workers !== tabCount)
+    throw createArgumentError('workers', choices.workers, `${tabCount}, one for each tab`)
+  if (userDataOf(choices))
     throw createArgumentError(
       'dataset',
-      given.dataset,
+      choices.dataset,
       'a built-in or published data set, such as shapes10 or cifar10',
     )
-  return { ...given, workers: tabs }
+  return { ...choices, workers: tabCount }
 }
 
 async function prepareData(
   { dataset, startFrom, model }: RunConfig,
-  tell: (event: RunEvent) => void,
+  emit: (event: RunEvent) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const onProgress = ({ stage, fraction }: DatasetProgress) =>
-    tell({ type: 'preparing', stage, fraction })
+    emit({ type: 'preparing', stage, fraction })
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
   if (usesBackbone({ startFrom, model })) await ensureBackbone({ onProgress, signal })
 }
@@ -142,12 +142,13 @@ function checkBrowser(browser: Browser): void {
   if (!browser.isConnected()) throw createArgumentError('browser', 'a closed browser', allowed)
 }
 
-function checkOptions(options: object, names: string[]): void {
-  const allowed = `an object with ${names.join(', ')}`
+function checkOptions(options: object, allowedNames: string[]): void {
+  const allowed = `an object with ${allowedNames.join(', ')}`
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw createArgumentError('options', options, allowed)
   for (const [name, value] of Object.entries(options)) {
-    if (!names.includes(name)) throw createArgumentError('options', name, names.join(', '))
+    if (!allowedNames.includes(name))
+      throw createArgumentError('options', name, allowedNames.join(', '))
     if (name === 'signal' && value !== undefined && !(value instanceof AbortSignal))
       throw createArgumentError(name, value, 'an AbortSignal')
   }

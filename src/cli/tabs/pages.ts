@@ -1,6 +1,6 @@
 /*
- * Opens pages of the lab with Playwright and waits until they are linked, for clusters, end-to-end
- * tests and benchmarks alike.
+ * Opens tabs of the lab with Playwright, and waits until they are connected to each other in their
+ * room. Commands, end-to-end tests and benchmarks all use this.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,10 +10,10 @@ import { messageOf } from '../../engine/index.ts'
 import { raceWithAbort } from '../../library/index.ts'
 
 const POLL_MS = 50
-const MAX_LINKING_MS = 120_000
+const LINKING_TIMEOUT_MS = 120_000
 
 /** The window of a laptop, in which all parts of the dashboard are in sight. */
-export const DASHBOARD = { width: 1440, height: 900 }
+export const DASHBOARD_VIEWPORT = { width: 1440, height: 900 }
 
 /** Tabs could not be opened, or their run failed. */
 export class TabsError extends Error {
@@ -21,54 +21,54 @@ export class TabsError extends Error {
 }
 
 /**
- * Headless Chromium treats every tab as visible. A tab that is hidden before it loads saves the
- * time for drawing its dashboard.
+ * Makes a page believe that it is hidden, so that it does not draw its dashboard. Call this before
+ * the page loads. Headless Chromium would treat every tab as visible.
  */
-export const hide = (page: Page) =>
+export const hidePage = (page: Page) =>
   page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
 
-/** What a page of the lab says about itself; undefined while it loads. */
-export const stateOf = (page: Page): Promise<AutomationState | undefined> =>
+/** Returns the state that a page of the lab reports, or undefined while it loads. */
+export const readPageState = (page: Page): Promise<AutomationState | undefined> =>
   page.evaluate(() => window.lab?.state())
 
 /**
- * How many tabs a tab has links to, including itself. 0 before its room is open, when it cannot
- * start a run.
+ * Counts the tabs to which a tab is connected, including itself. The result is 0 before its room is
+ * open, when it cannot start a run.
  */
-export const linkedTabs = (state?: AutomationState): number =>
+export const countLinkedTabs = (state?: AutomationState): number =>
   state?.room.phase === 'open' ? state.room.members.filter(({ link }) => link === 'open').length : 0
 
-export interface Opening {
+export interface OpenTabsOptions {
   count: number
-  /** Only so many of the new tabs draw their dashboard. */
+  /** How many of the new tabs draw their dashboard. */
   drawn: number
-  /** tabs that are in the room already */
+  /** The tabs that are already in the room. */
   beside?: readonly Page[]
   /** Called before a page loads, with the number of those opened before it. */
-  onPage?(page: Page, opened: number): void
+  onPage?(page: Page, openedCount: number): void
   signal?: AbortSignal
 }
 
 /**
- * Opens tabs one after the other, so that their ranks are in this order, and waits until each is
- * linked to all others.
+ * Opens tabs one after the other, so that their workers' ranks are in this order, and waits until
+ * each is connected to all others.
  * @returns all tabs of the room
  * @throws TabsError; the signal's reason
  */
 export async function openTabs(
   context: BrowserContext,
   address: string,
-  opening: Opening,
+  options: OpenTabsOptions,
 ): Promise<Page[]> {
-  const { count, drawn, beside = [], onPage, signal } = opening
+  const { count, drawn, beside = [], onPage, signal } = options
   const pages = [...beside]
-  for (let opened = 0; opened < count; opened++) {
+  for (let openedCount = 0; openedCount < count; openedCount++) {
     const page = await context.newPage()
     pages.push(page)
-    onPage?.(page, opened)
-    if (opened >= drawn) await hide(page)
+    onPage?.(page, openedCount)
+    if (openedCount >= drawn) await hidePage(page)
     await forwardDebugLog(page, pages.length)
-    await load(page, address)
+    await loadPage(page, address)
     await waitForLinks([page], pages.length, signal)
   }
   await waitForLinks(pages, pages.length, signal)
@@ -91,11 +91,13 @@ async function forwardDebugLog(page: Page, tabNumber: number): Promise<void> {
   })
 }
 
-async function load(page: Page, address: string): Promise<void> {
+async function loadPage(page: Page, address: string): Promise<void> {
   const response = await page.goto(address).catch((error) => {
     if (page.isClosed() || !page.context().browser()?.isConnected()) throw error
     const advice = 'is the lab running, and is there no proxy or firewall between it and Chromium?'
-    throw new TabsError(`a tab could not load ${address} (${reasonOf(error)}); ${advice}`)
+    throw new TabsError(
+      `a tab could not load ${address} (${extractPlaywrightReason(error)}); ${advice}`,
+    )
   })
   if (response && !response.ok())
     throw new TabsError(
@@ -113,24 +115,24 @@ export async function waitForLinks(
   signal?: AbortSignal,
 ): Promise<void> {
   for (const page of pages) {
-    const late = AbortSignal.timeout(MAX_LINKING_MS)
-    const ending = signal ? AbortSignal.any([signal, late]) : late
+    const timeoutSignal = AbortSignal.timeout(LINKING_TIMEOUT_MS)
+    const stopSignal = signal ? AbortSignal.any([signal, timeoutSignal]) : timeoutSignal
     let state: AutomationState | undefined
     try {
       for (; ; await sleep(POLL_MS)) {
         // A page that hangs would never answer.
-        state = await raceWithAbort(stateOf(page), ending)
-        if (linkedTabs(state) === count) break
+        state = await raceWithAbort(readPageState(page), stopSignal)
+        if (countLinkedTabs(state) === count) break
       }
     } catch (error) {
-      if (error !== late.reason) throw error
+      if (error !== timeoutSignal.reason) throw error
       const problem = state
-        ? `${linkedTabs(state)} instead of ${count} tabs found each other`
+        ? `${countLinkedTabs(state)} instead of ${count} tabs found each other`
         : 'a tab did not answer'
       const reason = state?.room.message
         ? `: ${state.room.message}`
         : '; take fewer workers, or try again when this machine is less busy'
-      throw new TabsError(`${problem} within ${MAX_LINKING_MS / 1000} s${reason}`)
+      throw new TabsError(`${problem} within ${LINKING_TIMEOUT_MS / 1000} s${reason}`)
     }
   }
 }
@@ -139,7 +141,7 @@ export async function waitForLinks(
  * Extracts `net::ERR_CONNECTION_REFUSED` from `page.goto: net::ERR_CONNECTION_REFUSED at
  * http://...`, which a log follows.
  */
-export function reasonOf(error: unknown): string {
+export function extractPlaywrightReason(error: unknown): string {
   const [line] = messageOf(error).split('\n')
   return line.replace(/^\w+\.\w+: (Error: )?/, '').replace(/ at http.*$/, '')
 }

@@ -1,8 +1,11 @@
-/* Reads a run and its metrics from one tab, and from another one if that is reloaded or gone. */
+/*
+ * Reads a run and its metrics from one browser tab, and switches to another tab of the run if that
+ * one is reloaded or gone. No event is passed on twice.
+ */
 
 import type { Page } from 'playwright'
 import type { MetricEvent } from '../../engine/index.ts'
-import { stateOf, TabsError } from './pages.ts'
+import { readPageState, TabsError } from './pages.ts'
 
 export class RunFollower {
   runId: string | null = null
@@ -22,7 +25,7 @@ export class RunFollower {
   ) {}
 
   /** Returns the run once it exists, and the events that are new since the last call. */
-  async look() {
+  async poll() {
     try {
       return await this.readPage()
     } catch (error) {
@@ -66,7 +69,8 @@ export class RunFollower {
     this.readEventCount += events.length
     const newEvents = events.filter((event) => this.recordIfNew(event))
     if (newEvents.some(({ type }) => type === 'step')) this.isRepeating = false
-    // A checkpoint of repeated steps would not match the metrics that are written by then.
+    // While steps are repeated, the run is reported as preparing, so that no checkpoint is taken.
+    // It would not match the metrics that have been written.
     const phase = this.isRepeating && run.phase === 'running' ? 'preparing' : run.phase
     return { ...run, phase, events: newEvents }
   }
@@ -74,7 +78,7 @@ export class RunFollower {
   private async findOtherPage(): Promise<Page | null> {
     for (const page of this.listPages()) {
       if (page === this.page) continue
-      const state = await stateOf(page).catch(() => null)
+      const state = await readPageState(page).catch(() => null)
       if (
         state?.run?.id === this.runId &&
         state.run.phase !== 'replay' &&
@@ -86,8 +90,8 @@ export class RunFollower {
   }
 
   /**
-   * Another tab has the same events, but in another order. Those of one type and worker are in
-   * order.
+   * Records an event's position, and returns whether it is new. Another tab has the same events in
+   * another order, but those of one type and worker are in order.
    */
   private recordIfNew(event: MetricEvent): boolean {
     const { key, position } = locateEvent(event)

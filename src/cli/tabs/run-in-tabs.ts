@@ -1,6 +1,6 @@
 /*
- * `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files
- * for the results.
+ * Implements `lab run` in a browser of its own: it opens one tab for each worker, trains, and
+ * passes progress, models and a screenshot to the recorder of the results.
  */
 
 import { readSafetensors } from '../../cluster/index.ts'
@@ -23,32 +23,32 @@ import { TabCluster } from './tab-cluster.ts'
  */
 export async function runInTabs(
   { config, shards, saved, progress, recorder }: RunToTrain,
-  choice: BrowserChoice,
+  browserChoice: BrowserChoice,
 ): Promise<RecordedRun> {
   const { workers } = config
   const softwareGpu =
-    choice.softwareGpu || ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
+    browserChoice.softwareGpu || ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
   // After Ctrl-C the browser stays open, so that the results so far can be read.
-  const browser = await launchChromium({ ...choice, softwareGpu }, { outlivesSignals: true })
+  const browser = await launchChromium({ ...browserChoice, softwareGpu }, { outlivesSignals: true })
   let cluster: TabCluster | undefined
   try {
     cluster = await TabCluster.open(browser, {
       count: workers,
-      drawn: choice.headed ? workers : 1,
-      photos: usesBackbone(config),
-      onPage: (_, opened) =>
-        progress.prepare(`tabs, ${opened} of ${workers} open`, opened / workers),
+      drawn: browserChoice.headed ? workers : 1,
+      offersBackbone: usesBackbone(config),
+      onPage: (_, openedCount) =>
+        progress.showPreparation(`tabs, ${openedCount} of ${workers} open`, openedCount / workers),
       signal: recorder.signal,
     })
-    if (shards) await cluster.handOut(shards, recorder.signal)
+    if (shards) await cluster.distributeShards(shards, recorder.signal)
     const { summary, model } = await cluster.train(
       config,
       {
         ...recorder,
-        onRecovery: (note) => progress.tell(`run: warning: ${note}`),
+        onRecovery: (note) => progress.print(`run: warning: ${note}`),
         onBegin(summary) {
           for (const [rank, backend] of summary.facts.backends.entries())
-            if (backend) progress.tell(`run: worker ${rank}: ${backendText(backend, config)}`)
+            if (backend) progress.print(`run: worker ${rank}: ${describeBackend(backend, config)}`)
           recorder.onBegin(summary)
         },
       },
@@ -56,9 +56,10 @@ export async function runInTabs(
     )
     if (model) {
       const averaged = readSafetensors(model).weights
-      for (const { rank, file } of isPersonalized(config)
-        ? await cluster.ownModels()
-        : [{ rank: 0, file: model }])
+      const localModels = isPersonalized(config)
+        ? await cluster.readLocalModels()
+        : [{ rank: 0, file: model }]
+      for (const { rank, file } of localModels)
         recorder.onInsight({
           type: 'models',
           rank,
@@ -69,7 +70,7 @@ export async function runInTabs(
     }
     await recorder.onEnd(summary)
     const screenshot = await cluster.screenshot().catch((error) => {
-      progress.tell(`run: warning: the results have no screenshot: ${messageOf(error)}`)
+      progress.print(`run: warning: the results have no screenshot: ${messageOf(error)}`)
       return null
     })
     return { summary, attachments: screenshot && { [SCREENSHOT_FILE]: screenshot } }
@@ -79,11 +80,12 @@ export async function runInTabs(
   }
 }
 
-/** Says what a tab computes with, and why if `auto` has passed over a GPU. */
-function backendText(
+/** Describes a tab's backend, with the reason if `auto` has passed over a GPU. */
+function describeBackend(
   { name, adapter, hardware, reason }: BackendChoice,
-  { backend: wish }: RunConfig,
+  { backend: requestedBackend }: RunConfig,
 ): string {
-  const isExpected = wish !== 'auto' || name === 'wgsl' || (adapter !== null && !hardware)
+  const isExpected =
+    requestedBackend !== 'auto' || name === 'wgsl' || (adapter !== null && !hardware)
   return `backend ${name}, WebGPU adapter ${adapter ?? 'none'}${isExpected ? '' : `; ${reason}`}`
 }

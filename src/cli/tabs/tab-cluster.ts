@@ -1,6 +1,7 @@
 /*
- * Tabs of one browser in a room of their own, driven through `window.lab`. `lab run`
- * (run-in-tabs.ts) and `tabswarm/playwright` (open-cluster.ts) are both built on it.
+ * A cluster is a group of tabs of one browser that train together, driven through their
+ * `window.lab`. Each tab has one worker, whose index is its rank. `lab run` (run-in-tabs.ts) and
+ * `tabswarm/playwright` (open-cluster.ts) are both built on it.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -14,88 +15,91 @@ import {
   type RunConfig,
   toStoredConfig,
 } from '../../engine/index.ts'
-import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
+import { type RoomController, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/server.ts'
-import { tuningsOfTabs } from '../system/tunings.ts'
+import { tabTuningCache } from '../system/tunings.ts'
 import { CrashRecovery } from './crash-recovery.ts'
 import {
-  DASHBOARD,
-  type Opening,
+  DASHBOARD_VIEWPORT,
+  extractPlaywrightReason,
+  type OpenTabsOptions,
   openTabs,
-  reasonOf,
-  stateOf,
+  readPageState,
   TabsError,
   waitForLinks,
 } from './pages.ts'
 import { RunFollower } from './run-follower.ts'
-import { TabStates } from './tab-states.ts'
+import { WorkerStateTransfer } from './worker-state-transfer.ts'
 
 /** After the last metrics, the charts need up to this long to be drawn. */
-const DRAWING_MS = 2_500
+const CHART_DRAWING_MS = 2_500
 /** A message to the browser has a limited size. */
 const PIECE_BYTES = 2 ** 23
-const BROWSER_ENDED =
+const BROWSER_ENDED_MESSAGE =
   'Chromium ended before the run did. If nobody closed it, memory may have run out: take fewer workers.'
 
-interface ClusterOpening extends Omit<Opening, 'beside'> {
-  /** the address of a running lab; without it, the cluster serves its own */
+interface ClusterOptions extends Omit<OpenTabsOptions, 'beside'> {
+  /** The URL of a running lab. Without it, the cluster starts its own server. */
   lab?: URL
-  /** whether its own lab offers the pretrained backbone */
-  photos: boolean
+  /** Whether the cluster's own server offers the pretrained backbone. */
+  offersBackbone: boolean
 }
 
 export class TabCluster {
   hasCrashedTab = false
-  private opened: Page[] = []
+  private openedPages: Page[] = []
   private closing: Promise<void> | null = null
 
   private constructor(
     private readonly browser: Browser,
     private readonly context: BrowserContext,
     private readonly server: LabServer | null,
-    private readonly states: TabStates,
+    private readonly stateTransfer: WorkerStateTransfer,
     readonly url: string,
     private readonly drawnTabs: number,
   ) {
     context.on('page', (page) =>
       page.on('crash', () => {
-        this.hasCrashedTab ||= this.opened.includes(page)
+        this.hasCrashedTab ||= this.openedPages.includes(page)
       }),
     )
   }
 
-  /** Leaves nothing open if it fails. @throws TabsError; the signal's reason */
+  /**
+   * Opens the tabs, and leaves nothing open if that fails.
+   * @throws TabsError; the signal's reason
+   */
   static async open(
     browser: Browser,
-    { lab, photos, ...opening }: ClusterOpening,
+    { lab, offersBackbone, ...tabOptions }: ClusterOptions,
   ): Promise<TabCluster> {
-    const states = new TabStates(!lab)
-    const server = lab ? null : await startServer({ photos, routes: states.routes })
+    const stateTransfer = new WorkerStateTransfer(!lab)
+    const server = lab ? null : await startServer({ offersBackbone, routes: stateTransfer.routes })
     const address = new URL(server?.url ?? String(lab))
-    // This prevents the example that first visitors see.
+    // This keeps the page from starting the simulated example that first-time visitors see.
     address.searchParams.set('simulated', 'false')
     address.hash = `room=run-${randomUUID().slice(0, 8)}`
     let cluster: TabCluster | undefined
     try {
       cluster = new TabCluster(
         browser,
-        await browser.newContext({ viewport: DASHBOARD }),
+        await browser.newContext({ viewport: DASHBOARD_VIEWPORT }),
         server,
-        states,
+        stateTransfer,
         address.href,
-        opening.drawn,
+        tabOptions.drawn,
       )
-      cluster.opened = await openTabs(cluster.context, address.href, opening)
+      cluster.openedPages = await openTabs(cluster.context, address.href, tabOptions)
       return cluster
     } catch (error) {
       await (cluster ?? server)?.close()
-      throw opening.signal?.aborted ? opening.signal.reason : explained(error, browser)
+      throw tabOptions.signal?.aborted ? tabOptions.signal.reason : toTabsError(error, browser)
     }
   }
 
   /** The tabs that are still open, by rank. */
   get pages(): Page[] {
-    return this.opened.filter((page) => !page.isClosed())
+    return this.openedPages.filter((page) => !page.isClosed())
   }
 
   /** Replaces all tabs by new ones. The browser's storage stays. */
@@ -103,15 +107,21 @@ export class TabCluster {
     const count = this.pages.length
     await Promise.all(this.pages.map((page) => page.close()))
     this.hasCrashedTab = false
-    this.opened = await openTabs(this.context, this.url, { count, drawn: this.drawnTabs, signal })
-    return this.opened
+    this.openedPages = await openTabs(this.context, this.url, {
+      count,
+      drawn: this.drawnTabs,
+      signal,
+    })
+    return this.openedPages
   }
 
   /** @throws TabsError if there are no tabs any more */
   checkOpen(): void {
     if (this.closing) throw new TabsError('the cluster has been closed')
     if (this.pages.length === 0)
-      throw new TabsError(this.browser.isConnected() ? 'all tabs have been closed' : BROWSER_ENDED)
+      throw new TabsError(
+        this.browser.isConnected() ? 'all tabs have been closed' : BROWSER_ENDED_MESSAGE,
+      )
   }
 
   /**
@@ -125,60 +135,68 @@ export class TabCluster {
     listener: RoomListener,
     saved?: SavedWorkers,
   ): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
-    return this.inFirstTab(async () => {
+    return this.runInFirstTab(async () => {
       const [page] = this.hasCrashedTab ? await this.reopen(listener.signal) : this.pages
       await waitForLinks(this.pages, this.pages.length, listener.signal)
-      // Another lab may be of an earlier release.
-      const known = this.server && (await tuningsOfTabs.read())
-      if (known) await page.evaluate((known) => window.lab.tunings(known), known)
-      const follower = new RunFollower(page, () => this.pages, (await stateOf(page))?.run?.id)
+      // Cached autotuning results are used only with the cluster's own server, because another lab
+      // may be of an earlier release.
+      const cachedTunings = this.server && (await tabTuningCache.read())
+      if (cachedTunings)
+        await page.evaluate((cachedTunings) => window.lab.tunings(cachedTunings), cachedTunings)
+      const follower = new RunFollower(page, () => this.pages, (await readPageState(page))?.run?.id)
       const summary = await runInRoom(
-        this.roomFor(follower, config, listener, saved),
+        this.createRoomController(follower, config, listener, saved),
         config,
         listener,
         saved,
       )
-      if (known)
-        await tuningsOfTabs.addNew(await follower.page.evaluate(() => window.lab.tunings()), known)
-      return { summary, model: await modelIn(follower.page) }
+      if (cachedTunings)
+        await tabTuningCache.addNew(
+          await follower.page.evaluate(() => window.lab.tunings()),
+          cachedTunings,
+        )
+      return { summary, model: await readModelFromPage(follower.page) }
     }, listener.signal)
   }
 
-  /** The file of each tab's local model after a run, with its rank. */
-  async ownModels(): Promise<{ rank: number; file: Uint8Array }[]> {
-    const ofTab = async (page: Page) => {
-      // A tab that was reloaded has another place in the room, but the same worker.
+  /** Returns the file of each tab's local model after a run, with its rank. */
+  async readLocalModels(): Promise<{ rank: number; file: Uint8Array }[]> {
+    const readLocalModel = async (page: Page) => {
+      // A tab that was reloaded has another position in the room, but the same worker.
       const rank = await page.evaluate(
         () =>
           window.lab
             .state()
             .run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
       )
-      const model = await modelIn(page, 'own')
-      return model ? [{ rank: rank < 0 ? this.opened.indexOf(page) : rank, file: model }] : []
+      const model = await readModelFromPage(page, 'own')
+      return model ? [{ rank: rank < 0 ? this.openedPages.indexOf(page) : rank, file: model }] : []
     }
-    return (await Promise.all(this.pages.map(ofTab))).flat()
+    return (await Promise.all(this.pages.map(readLocalModel))).flat()
   }
 
   /** Gives each tab the shard of its rank, and nothing of the others. */
-  handOut(shards: readonly Examples[], signal?: AbortSignal): Promise<void> {
-    const give = async (page: Page) => {
-      const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
-      const arrays = await handOver(page, { ...shards[rank] })
-      await arrays.evaluate((all) => window.lab.takeShard(all))
+  distributeShards(shards: readonly Examples[], signal?: AbortSignal): Promise<void> {
+    const sendShard = async (page: Page) => {
+      const rank = (await readPageState(page))?.room.members.findIndex(({ self }) => self) ?? 0
+      const arrays = await copyArraysToPage(page, { ...shards[rank] })
+      await arrays.evaluate((piecesByName) => window.lab.takeShard(piecesByName))
       await arrays.dispose()
     }
-    return this.inFirstTab(async () => {
+    return this.runInFirstTab(async () => {
       await waitForLinks(this.pages, this.pages.length, signal)
-      await Promise.all(this.pages.map(give))
+      await Promise.all(this.pages.map(sendShard))
     }, signal)
   }
 
-  /** A PNG of the first tab's dashboard. @throws TabsError */
+  /**
+   * Returns a PNG of the first tab's dashboard.
+   * @throws TabsError
+   */
   screenshot(options?: { path?: string; fullPage?: boolean }): Promise<Buffer> {
-    return this.inFirstTab(async (page) => {
+    return this.runInFirstTab(async (page) => {
       await page.bringToFront()
-      await sleep(DRAWING_MS)
+      await sleep(CHART_DRAWING_MS)
       return page.screenshot(options)
     })
   }
@@ -193,7 +211,8 @@ export class TabCluster {
     return this.closing
   }
 
-  private async inFirstTab<Result>(
+  /** Runs a task with the first open tab, and rewords Playwright's errors for the user. */
+  private async runInFirstTab<Result>(
     work: (page: Page) => Promise<Result>,
     signal?: AbortSignal,
   ): Promise<Result> {
@@ -203,20 +222,20 @@ export class TabCluster {
     } catch (error) {
       if (signal?.aborted && error === signal.reason) throw error
       this.checkOpen()
-      throw explained(error, this.browser)
+      throw toTabsError(error, this.browser)
     }
   }
 
-  private roomFor(
+  private createRoomController(
     follower: RunFollower,
     config: RunConfig,
     listener: RoomListener,
     saved?: SavedWorkers,
-  ): OwnRoom {
+  ): RoomController {
     const { onInsight } = listener
     const recovery = new CrashRecovery(this, follower, config, saved)
     return {
-      recoverIfCrashed: async () => (recovery.isDue ? recovery.recover(listener) : null),
+      recoverIfCrashed: async () => (recovery.shouldRecover ? recovery.recover(listener) : null),
       start: (isRestored) =>
         isRestored
           ? follower.page.evaluate((config) => window.lab.checkpoints.restore(config), config)
@@ -225,81 +244,79 @@ export class TabCluster {
               (config) => window.lab.start(config, { simulated: false }),
               toStoredConfig(config),
             ),
-      look: async () => {
-        const run = await follower.look().catch((error) => {
-          if (!recovery.isDue) throw error
+      poll: async () => {
+        const run = await follower.poll().catch((error) => {
+          if (!recovery.shouldRecover) throw error
         })
         if (!run) return null
         if (run.phase === 'failed' && run.events.length === 0)
           throw new TabsError(run.message || 'the run failed')
         // Each page only knows the clients that its own worker simulates.
-        if (onInsight && hasClients(config))
-          for (const state of await Promise.all(
-            this.pages.map((tab) => stateOf(tab).catch(() => null)),
-          ))
-            for (const clients of state?.run?.clients ?? [])
-              onInsight({ ...clients, type: 'clients' })
+        if (onInsight && hasClients(config)) {
+          const states = await Promise.all(
+            this.pages.map((tab) => readPageState(tab).catch(() => null)),
+          )
+          for (const clients of states.flatMap((state) => state?.run?.clients ?? []))
+            onInsight({ ...clients, type: 'clients' })
+        }
         return run
       },
-      steer: (order) => follower.page.evaluate((order) => window.lab[order](), order),
-      members: () => this.pages.map(this.states.memberOf),
+      sendCommand: (command) => follower.page.evaluate((command) => window.lab[command](), command),
+      listMembers: () => this.pages.map(this.stateTransfer.createRoomMember),
     }
   }
 }
 
 /**
- * Takes the file of a model out of a page, in pieces: the browser copies a message several times.
+ * Reads the file of the averaged model, or with `own` of the tab's local model. It goes in pieces,
+ * because the browser copies a message several times.
  */
-async function modelIn(page: Page, which?: 'own'): Promise<Buffer | null> {
-  const there = await page.evaluateHandle(
-    (which) => ({ text: window.lab.model(which) ?? '' }),
-    which,
-  )
+async function readModelFromPage(page: Page, kind?: 'own'): Promise<Buffer | null> {
+  const handle = await page.evaluateHandle((kind) => ({ text: window.lab.model(kind) ?? '' }), kind)
   const pieces: Buffer[] = []
-  for (
-    let at = 0, length = await there.evaluate(({ text }) => text.length);
-    at < length;
-    at += PIECE_BYTES
-  )
-    pieces.push(
-      Buffer.from(
-        await there.evaluate(({ text }, range) => text.slice(...range), [at, at + PIECE_BYTES]),
-        'base64',
-      ),
+  const length = await handle.evaluate(({ text }) => text.length)
+  for (let offset = 0; offset < length; offset += PIECE_BYTES) {
+    const base64 = await handle.evaluate(
+      ({ text }, range) => text.slice(...range),
+      [offset, offset + PIECE_BYTES],
     )
-  await there.dispose()
+    pieces.push(Buffer.from(base64, 'base64'))
+  }
+  await handle.dispose()
   return pieces.length > 0 ? Buffer.concat(pieces) : null
 }
 
-/** Brings arrays into a page, each in pieces of base64. */
-async function handOver(page: Page, arrays: Record<string, ArrayBufferView>) {
-  const there = await page.evaluateHandle((): Record<string, string[]> => ({}))
+/** Copies arrays into a page, each in pieces of base64, and returns a handle to them. */
+async function copyArraysToPage(page: Page, arrays: Record<string, ArrayBufferView>) {
+  const handle = await page.evaluateHandle((): Record<string, string[]> => ({}))
   for (const [name, { buffer, byteOffset, byteLength }] of Object.entries(arrays))
-    for (let at = 0; at < byteLength; at += PIECE_BYTES) {
+    for (let offset = 0; offset < byteLength; offset += PIECE_BYTES) {
       const piece = Buffer.from(
         buffer,
-        byteOffset + at,
-        Math.min(PIECE_BYTES, byteLength - at),
+        byteOffset + offset,
+        Math.min(PIECE_BYTES, byteLength - offset),
       ).toString('base64')
-      await there.evaluate(
-        (all, [name, piece]) => {
-          all[name] = [...(all[name] ?? []), piece]
+      await handle.evaluate(
+        (piecesByName, [name, piece]) => {
+          piecesByName[name] = [...(piecesByName[name] ?? []), piece]
         },
         [name, piece],
       )
     }
-  return there
+  return handle
 }
 
 /**
  * Replaces errors of Playwright by a sentence for the user. The lab's own errors stay as they are.
  */
-function explained(cause: unknown, browser: Browser): unknown {
+function toTabsError(cause: unknown, browser: Browser): unknown {
   if (!(cause instanceof Error) || 'kind' in cause) return cause
-  const because = (message: string) => new TabsError(message, { cause })
-  if (!browser.isConnected()) return because(BROWSER_ENDED)
-  const reason = reasonOf(cause)
+  const createError = (message: string) => new TabsError(message, { cause })
+  if (!browser.isConnected()) return createError(BROWSER_ENDED_MESSAGE)
+  const reason = extractPlaywrightReason(cause)
   if (/crashed/i.test(reason))
-    return because('a tab crashed. Memory may have run out: take fewer workers or a smaller model.')
-  return because(`the tabs could not carry out the run: ${reason}`)
+    return createError(
+      'a tab crashed. Memory may have run out: take fewer workers or a smaller model.',
+    )
+  return createError(`the tabs could not carry out the run: ${reason}`)
 }

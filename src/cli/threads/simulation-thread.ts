@@ -4,7 +4,7 @@ import { dataSources } from '../../extras/data.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { openFileDataset } from '../datasets/file-dataset.ts'
 import { datasetsFolder } from '../system/paths.ts'
-import { inNode } from '../system/tunings.ts'
+import { nodeBackendOptions } from '../system/tunings.ts'
 
 /**
  * This program runs in a thread, and computes some of a simulation's workers. Data sets must be
@@ -17,5 +17,5 @@ serveThread(
     loadBackbone: ensureBackbone,
     sources: dataSources,
   },
-  inNode,
+  nodeBackendOptions,
 )

@@ -1,19 +1,19 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { SimulationThread } from '../../cluster/index.ts'
 
-const entry = new URL('../../../scripts/threads/simulation-thread.mjs', import.meta.url)
+const entryPoint = new URL('../../../scripts/threads/simulation-thread.mjs', import.meta.url)
 
 /** Starts a thread of Node that runs simulation-thread.ts. */
-export function startThread(onBroken: (error: Error) => void): SimulationThread {
+export function startSimulationThread(onError: (error: Error) => void): SimulationThread {
   const { port1, port2 } = new MessageChannel()
   // Node's MessagePort is the same as the web's, but its type differs.
-  const worker = new Worker(entry, {
+  const worker = new Worker(entryPoint, {
     workerData: port2,
     transferList: [port2 as unknown as NodePort],
   })
-  worker.on('error', onBroken)
+  worker.on('error', onError)
   worker.on('exit', (code) =>
-    onBroken(new Error(`a thread of the simulation ended by itself, with code ${code}`)),
+    onError(new Error(`a thread of the simulation ended by itself, with code ${code}`)),
   )
   return {
     port: port1,

@@ -15,7 +15,7 @@ import {
   parseRunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
-import { startThread } from './start-thread.ts'
+import { startSimulationThread } from './start-thread.ts'
 
 const small: RunConfigInput = {
   workers: 4,
@@ -42,7 +42,7 @@ const inThreads = (
     config: parseRunConfig({ ...small, ...change }),
     choice,
     threads,
-    startThread,
+    startThread: startSimulationThread,
     onEvent,
     signal,
   })
@@ -67,7 +67,7 @@ const figures = ({ summary, events }: SimulationResult & { events: MetricEvent[]
 it.each<[number, RunConfigInput]>([
   [2, { algorithm: { id: 'gt-dsum', localSteps: 2 } }],
   [3, { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } }],
-])('%i threads of Node give the numbers of one: %j', async (threads, change) => {
+])('%i threads of Node give the same results as one: %j', async (threads, change) => {
   const config = parseRunConfig({ ...small, ...change })
   const alone = await simulateWithEvents(simulate, {
     run: 'test',
@@ -78,14 +78,14 @@ it.each<[number, RunConfigInput]>([
   expect(figures(await inThreads(threads, change))).toEqual(figures(alone))
 })
 
-it('threads that compute parts of the batches change no number, nor does their end', async () => {
+it('threads that compute parts of the batches do not change the results, even if they end early', async () => {
   const config = parseRunConfig({ ...small, workers: 2, batchSize: 20, steps: 6 })
   const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) =>
     simulateWithEvents(simulate, { run: 'test', config, backend, onEvent })
   const alone = await run(await openBackend(choice))
   const helped = await openBackend(choice)
   const shareBatches = vi.spyOn(helped, 'shareBatches')
-  const helpers = startBatchHelpers(helped, 2, startThread)
+  const helpers = startBatchHelpers(helped, 2, startSimulationThread)
   await expect.poll(() => shareBatches.mock.lastCall?.[0].length).toBe(2)
   const ports = shareBatches.mock.lastCall?.[0].map((port) => vi.spyOn(port, 'postMessage')) ?? []
   const shared = await run(
@@ -96,7 +96,7 @@ it('threads that compute parts of the batches change no number, nor does their e
   for (const port of ports) expect(port).toHaveBeenCalled()
 })
 
-it('an error in a thread ends the run as it would here', async () => {
+it('an error in a thread ends the run as it would in the main thread', async () => {
   const error = await inThreads(2, { learningRate: 100, weightDecay: 1, steps: 40 }).catch(
     (error: unknown) => error,
   )
@@ -107,7 +107,7 @@ it('an error in a thread ends the run as it would here', async () => {
   )
 })
 
-it('stops when asked, with what there is', async () => {
+it('stops when aborted, and returns the results so far', async () => {
   const controller = new AbortController()
   const onEvent = (event: MetricEvent) =>
     event.type === 'step' && event.step === 4 && controller.abort()
@@ -116,9 +116,9 @@ it('stops when asked, with what there is', async () => {
   expect(summary.steps).toBeGreaterThanOrEqual(4)
 })
 
-it('a fault in a thread is told, and the thread can still be ended', async () => {
+it('reports a fault in a thread, which can still be ended', async () => {
   const thread = await new Promise<{ error: Error; end(): void | Promise<void> }>((resolve) => {
-    const { port, end } = startThread((error) => resolve({ error, end }))
+    const { port, end } = startSimulationThread((error) => resolve({ error, end }))
     // Comlink takes every message with data for a call.
     port.postMessage({ argumentList: [null] })
   })

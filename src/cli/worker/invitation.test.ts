@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { lanCertificate } from '../lan/certificate.ts'
+import { loadOrCreateCertificate } from '../lan/certificate.ts'
 import { type LabServer, startServer } from '../server/server.ts'
 import { readInvitation } from './invitation.ts'
 
@@ -14,7 +14,7 @@ const read = (link: string) =>
 
 beforeAll(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'invitation-'))
-  const certificate = await lanCertificate(path.join(folder, 'lan.pem'), ['127.0.0.1'])
+  const certificate = await loadOrCreateCertificate(path.join(folder, 'lan.pem'), ['127.0.0.1'])
   lab = await startServer({
     certificate,
     ice: ['stun:stun.example:3478'],
@@ -26,14 +26,14 @@ afterAll(async () => {
   await rm(folder, { recursive: true })
 })
 
-it('takes what the address leaves out from the lab, over http where a certificate is not trusted', async () => {
+it('gets from the lab what the link leaves out, over http if the certificate is not trusted', async () => {
   const server = { host: '127.0.0.1', port: lab.port, path: '/peer', secure: false, key: 'peerjs' }
   expect(await read(`${lab.url}?steps=20#room=class-7`)).toEqual({
     room: 'class-7',
     secret: 'of-the-lab',
     server,
     iceServers: [{ urls: 'stun:stun.example:3478' }],
-    lostRelays: [],
+    unusableRelays: [],
     datasetsUrl: `http://127.0.0.1:${lab.port}/datasets/`,
   })
   expect(sentences).toEqual([expect.stringContaining('Continuing over http')])
@@ -46,7 +46,7 @@ it('uses the lab’s own STUN server only if there is no other', async () => {
   expect((await read(lab.url)).iceServers).toEqual([{ urls: 'stun:stun.example:3478' }])
 })
 
-it('prefers what the address says', async () => {
+it('prefers the link’s parameters to the lab’s settings', async () => {
   const link = `http://127.0.0.1:${lab.port}/?peer=peers.example:9000&ice=stun:other.example:1#room=a&secret=b`
   expect(await read(link)).toMatchObject({
     room: 'a',
@@ -56,7 +56,7 @@ it('prefers what the address says', async () => {
   })
 })
 
-it('takes a link as a mail program has left it', async () => {
+it('accepts a link that a mail program has put into brackets', async () => {
   expect(
     await read(` <http://127.0.0.1:${lab.port}/#room=class-7&amp;secret=abc123>. `),
   ).toMatchObject({
@@ -68,30 +68,30 @@ it('takes a link as a mail program has left it', async () => {
 it('leaves out servers that WebRTC cannot use in Node, and says so', async () => {
   const readWith = async (...ice: string[]) => {
     sentences.length = 0
-    const { iceServers, lostRelays } = await read(
+    const { iceServers, unusableRelays } = await read(
       `http://127.0.0.1:${lab.port}/?${ice.map((one) => `ice=${encodeURIComponent(one)}`).join('&')}#room=a`,
     )
     return {
       used: iceServers.map(({ urls }) => urls),
-      lostRelays,
+      unusableRelays,
       told: sentences.map((sentence) => sentence.split(' is left out: ')[0]),
     }
   }
   const tcp = 'turn:u:p@relay.example:443?transport=tcp'
   expect(await readWith('stuns:secure.example:5349', 'stun:plain.example:1')).toEqual({
     used: ['stun:plain.example:1'],
-    lostRelays: [],
+    unusableRelays: [],
     told: ['stuns:secure.example:5349'],
   })
   expect(await readWith(tcp, 'turns:u:p@other.example')).toEqual({
     used: [],
-    lostRelays: ['turn:relay.example:443?transport=tcp', 'turns:other.example'],
+    unusableRelays: ['turn:relay.example:443?transport=tcp', 'turns:other.example'],
     told: ['turn:relay.example:443?transport=tcp', 'turns:other.example'],
   })
   // The same relay over UDP, as that of the lab.
   expect(await readWith('turn:u:p@relay.example:3478', tcp)).toEqual({
     used: ['turn:relay.example:3478'],
-    lostRelays: [],
+    unusableRelays: [],
     told: [],
   })
 })

@@ -32,7 +32,7 @@ it('lets a program end whose channel has never opened', { tags: 'long' }, async 
   expect(printed).toBe('closed')
 })
 
-it('tells its addresses only when it has the answer, and then connects', async () => {
+it('emits its ICE candidates only after it has the remote description, and then connects', async () => {
   onTestFinished(providePageGlobals())
   // Without any network, the only address is the one that a STUN server on this computer sees.
   const stun = await startStunResponder()
@@ -72,7 +72,7 @@ it('uses the servers that it is given, but none for the test with which PeerJS l
   expect(JSON.parse(printed)).toEqual([[], [{ urls: ['stun:127.0.0.1:3478'] }]])
 })
 
-it('leaves the WebSocket and the navigator that a program has', () => {
+it('keeps an existing WebSocket and navigator', () => {
   const own = { WebSocket: class {}, navigator: { userAgent: 'Node.js/24' } }
   for (const [name, value] of Object.entries(own)) vi.stubGlobal(name, value)
   onTestFinished(() => void vi.unstubAllGlobals())

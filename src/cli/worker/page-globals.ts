@@ -1,15 +1,18 @@
-/* The globals of a page that Node needs to join a room. WebRTC comes from libdatachannel. */
+/*
+ * Gives Node the browser globals that PeerJS needs to join a room of tabs. WebRTC comes from
+ * libdatachannel.
+ */
 
 import * as webrtc from 'node-datachannel/polyfill'
 import { WebSocket } from 'ws'
 import { logIgnored } from '../../engine/index.ts'
 
-const { default: _, ...classes } = webrtc
+const { default: _, ...webRtcClasses } = webrtc
 
 /** Works around three ways in which node-datachannel 0.33 differs from a browser. */
 class PagePeerConnection extends webrtc.RTCPeerConnection {
   private readonly channels: RTCDataChannel[] = []
-  /** Own addresses that wait for the other side's description; null once it is there. */
+  /** The local ICE candidates that wait for the remote description; null once that is set. */
   private heldCandidates: Event[] | null = []
 
   /**
@@ -39,9 +42,9 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
 
   override async setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
     await super.setRemoteDescription(description)
-    const held = this.heldCandidates ?? []
+    const heldEvents = this.heldCandidates ?? []
     this.heldCandidates = null
-    for (const event of held) this.dispatchEvent(event)
+    for (const event of heldEvents) this.dispatchEvent(event)
   }
 
   /**
@@ -66,26 +69,26 @@ class PageWebSocket extends WebSocket {
 }
 
 /**
- * Defines the globals that PeerJS expects. Returns a function that takes them back, because other
- * libraries take a process with a `window` for a page.
+ * Defines the globals that PeerJS expects. Returns a function that restores the previous ones,
+ * because other libraries take a process with a `window` for a browser.
  */
 export function providePageGlobals(): () => void {
-  const page = {
-    ...classes,
+  const pageGlobals = {
+    ...webRtcClasses,
     RTCPeerConnection: PagePeerConnection,
     window: globalThis,
     // Node has these two itself from version 22 on, and the program may be using them.
     ...(typeof globalThis.WebSocket === 'undefined' && { WebSocket: PageWebSocket }),
     ...(typeof navigator === 'undefined' && { navigator: { userAgent: 'Node' } }),
   }
-  const before = Object.keys(page).map(
+  const previousDescriptors = Object.keys(pageGlobals).map(
     (name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const,
   )
-  for (const [name, value] of Object.entries(page))
+  for (const [name, value] of Object.entries(pageGlobals))
     Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })
   return () => {
-    for (const [name, own] of before) {
-      if (own) Object.defineProperty(globalThis, name, own)
+    for (const [name, descriptor] of previousDescriptors) {
+      if (descriptor) Object.defineProperty(globalThis, name, descriptor)
       else Reflect.deleteProperty(globalThis, name)
     }
   }

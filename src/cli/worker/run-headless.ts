@@ -1,17 +1,22 @@
+/*
+ * Implements `lab run --headless-workers`. It starts a server and a room, in which workers of this
+ * process train over WebRTC as tabs would. The host is the worker that coordinates the room.
+ */
+
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type MetricEvent, usesBackbone } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 import type { RunToTrain } from '../runs/planned-run.ts'
 import type { RecordedRun } from '../runs/results.ts'
-import { type OwnRoom, runInRoom } from '../runs/room-run.ts'
+import { type RoomController, runInRoom } from '../runs/room-run.ts'
 import type { RunProgress } from '../runs/run-progress.ts'
 import { startServer } from '../server/server.ts'
 import { readInvitation } from './invitation.ts'
-import { leave, startWorkers } from './start-workers.ts'
+import { leaveRoom, startHeadlessWorkers } from './start-workers.ts'
 
 const POLL_MS = 100
-const MEETING_LIMIT_MS = 120_000
+const JOIN_TIMEOUT_MS = 120_000
 
 /** The run of the workers failed. */
 class HeadlessRunError extends Error {
@@ -30,55 +35,59 @@ export async function runHeadless({
   progress,
   recorder,
 }: RunToTrain): Promise<RecordedRun> {
-  const server = await startServer({ photos: usesBackbone(config) })
-  const broken = new AbortController()
+  const server = await startServer({ offersBackbone: usesBackbone(config) })
+  const threadFailure = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
-  const workers = startWorkers({
+  const workers = startHeadlessWorkers({
     invitation,
     extras: extras.room,
     count: config.workers,
-    nameOf: () => 'Worker',
+    getWorkerName: () => 'Worker',
     cores: availableParallelism(),
     backend: 'auto',
     keepsModel: true,
-    onBroken: (error) => broken.abort(error),
+    onThreadError: (error) => threadFailure.abort(error),
   })
   try {
-    const host = await meet(workers, progress, AbortSignal.any([recorder.signal, broken.signal]))
+    const host = await waitForAllWorkers(
+      workers,
+      progress,
+      AbortSignal.any([recorder.signal, threadFailure.signal]),
+    )
     if (shards) {
       const ids = host.tab.room.getState().tabs.map(({ id }) => id)
       for (const { tab } of workers) tab.takeShard(shards[ids.indexOf(tab.room.selfId)])
       while (!host.tab.haveShards) await sleep(POLL_MS, undefined, { signal: recorder.signal })
     }
     const { coordinator } = host.tab
-    const unread: MetricEvent[] = []
-    coordinator.onMetrics((events) => unread.push(...events))
-    const room: OwnRoom = {
+    const unreadEvents: MetricEvent[] = []
+    coordinator.onMetrics((events) => unreadEvents.push(...events))
+    const room: RoomController = {
       start: (isRestored) =>
         isRestored
           ? coordinator.startFromCheckpoint(config, config.workers)
           : coordinator.start(config),
-      async look() {
-        broken.signal.throwIfAborted()
+      async poll() {
+        threadFailure.signal.throwIfAborted()
         const { run, tabs } = coordinator.getState()
         if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
-        for (const { clients } of workers) if (clients) progress.learning(clients)
+        for (const { clients } of workers) if (clients) progress.showClientProgress(clients)
         return (
           run && {
             ...run,
             backends: run.workers.map(({ id }) => tabs.get(id)?.backend ?? null),
-            events: unread.splice(0),
+            events: unreadEvents.splice(0),
           }
         )
       },
-      steer: (order) => coordinator[order](),
-      members: () => workers.map(({ tab }) => tab.coordinator),
+      sendCommand: (command) => coordinator[command](),
+      listMembers: () => workers.map(({ tab }) => tab.coordinator),
     }
     const summary = await runInRoom(room, config, recorder, saved)
     for (const { models } of workers) if (models) recorder.onInsight(models)
     return { summary }
   } finally {
-    await leave(workers)
+    await leaveRoom(workers)
     await server.close()
   }
 }
@@ -86,25 +95,26 @@ export async function runHeadless({
 /**
  * Waits until all workers are in the room and each is named after its rank. Resolves with the host.
  */
-async function meet(
+async function waitForAllWorkers(
   workers: HeadlessWorker[],
   progress: RunProgress,
   signal: AbortSignal,
 ): Promise<HeadlessWorker> {
-  const deadlineMs = performance.now() + MEETING_LIMIT_MS
+  const deadlineMs = performance.now() + JOIN_TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
     const host = workers.find(({ tab }) => tab.room.isHost)
-    const here = host?.tab.room.getState().tabs.filter(({ link }) => link === 'open') ?? []
-    progress.prepare('workers', here.length / workers.length)
-    if (host && here.length === workers.length) {
-      const nameOf = (id: string) => `Worker ${here.findIndex((member) => member.id === id)}`
-      if (here.every(({ id, name }) => name === nameOf(id))) return host
-      for (const { tab } of workers) tab.room.updateOwnTab({ name: nameOf(tab.room.selfId) })
+    const connectedTabs = host?.tab.room.getState().tabs.filter(({ link }) => link === 'open') ?? []
+    progress.showPreparation('workers', connectedTabs.length / workers.length)
+    if (host && connectedTabs.length === workers.length) {
+      const getRankName = (id: string) =>
+        `Worker ${connectedTabs.findIndex((member) => member.id === id)}`
+      if (connectedTabs.every(({ id, name }) => name === getRankName(id))) return host
+      for (const { tab } of workers) tab.room.updateOwnTab({ name: getRankName(tab.room.selfId) })
     }
     if (performance.now() > deadlineMs)
       throw new HeadlessRunError(
-        `only ${here.length} of ${workers.length} workers found each other within ${MEETING_LIMIT_MS / 1000} s; take fewer`,
+        `only ${connectedTabs.length} of ${workers.length} workers found each other within ${JOIN_TIMEOUT_MS / 1000} s; take fewer`,
       )
     await sleep(POLL_MS)
   }

@@ -88,7 +88,7 @@ it.each<[string, () => void]>([
   },
 )
 
-it('gives up what it dialed when its offers got lost with the connection to the server, so that it can dial again at once', async () => {
+it('abandons pending connections whose offers were lost with the signaling connection, so that it can dial again at once', async () => {
   const [moved, other] = [tab('tab-moved'), tab('tab-other', lab.port)]
   await vi.waitFor(
     () => expect([moved.states, other.states]).toEqual([['connected'], ['connected']]),

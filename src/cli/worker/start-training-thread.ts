@@ -1,41 +1,41 @@
 import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import type { RunConfig } from '../../engine/index.ts'
 
-const entry = new URL('../../../scripts/threads/training-thread.mjs', import.meta.url)
+const entryPoint = new URL('../../../scripts/threads/training-thread.mjs', import.meta.url)
 
 /** The data with which a thread starts. */
-export interface TrainingThreadStart {
-  /** the backend for runs that do not name one */
+export interface TrainingThreadData {
+  /** The backend for runs that do not name one. */
   backend: RunConfig['backend']
-  /** whether `simd` holds even in runs that prefer int16 */
+  /** Whether to use `simd` even in runs that prefer int16. */
   keepsSimd?: boolean
   workers: {
-    /** leads to the worker's tab */
+    /** The channel to the worker's `HeadlessWorker` in the main thread. */
     port: MessagePort
-    /** stores its states, unless it is null */
+    /** The folder for the worker's states; null to store none. */
     folder: string | null
-    /** whether the tab receives averaged models */
+    /** Whether the main thread receives the averaged models. */
     keepsModel: boolean
-    /** whether data sets are files of this computer, and not those of a lab's server */
+    /** Whether data sets are files on this computer, instead of coming from a lab's server. */
     hasOwnFiles?: boolean
   }[]
 }
 
 /** Starts a thread that runs training-thread.ts. */
 export function startTrainingThread(
-  workerData: TrainingThreadStart,
-  onBroken: (error: Error) => void,
+  workerData: TrainingThreadData,
+  onError: (error: Error) => void,
 ): { end(): void } {
-  // Node's MessagePort is the same as the web's, but its type differs. Flags such as --input-type
-  // are for the program that was started.
-  const thread = new Worker(entry, {
+  // Node's MessagePort is the same as the web's, but its type differs. `execArgv` is emptied
+  // because flags such as --input-type are only for the program that was started.
+  const thread = new Worker(entryPoint, {
     workerData,
     transferList: workerData.workers.map(({ port }) => port as unknown as NodePort),
     execArgv: [],
   })
-  thread.on('error', onBroken)
+  thread.on('error', onError)
   thread.on('exit', (code) =>
-    onBroken(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
+    onError(new Error(`a training thread stopped unexpectedly (exit code ${code})`)),
   )
   return { end: () => void thread.removeAllListeners('exit').terminate() }
 }

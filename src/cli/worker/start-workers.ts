@@ -1,4 +1,7 @@
-/* Starts workers without a browser in this process. */
+/*
+ * Starts workers without a browser in this process. They join a room, which is a group of tabs that
+ * train together.
+ */
 
 import { createHash } from 'node:crypto'
 import { hostname } from 'node:os'
@@ -6,64 +9,68 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
 import { HeadlessWorker, type RoomAddress } from '../../library/index.ts'
+import { openFolderTabStorage } from './folder-storage.ts'
 import { hasGpu } from './gpu.ts'
-import { folderStorage } from './kept.ts'
 import { providePageGlobals } from './page-globals.ts'
-import { startTrainingThread, type TrainingThreadStart } from './start-training-thread.ts'
+import { startTrainingThread, type TrainingThreadData } from './start-training-thread.ts'
 
 /**
  * If a process has more workers than this, each connects to one partner at a time, because too many
  * connections at once would time out.
  */
-const MANY = 16
-/** Time for the last messages to be sent. */
-const GOODBYE_MS = 300
+const MAX_WORKERS_FOR_PARALLEL_DIALING = 16
+/** After leaving, the process waits this long, so that the last messages are sent. */
+const LEAVE_DELAY_MS = 300
 
 export interface WorkersOptions {
   invitation: RoomAddress
   count: number
-  /** The name of each worker. If it is empty, the room chooses one. */
-  nameOf(worker: number): string
-  /** CPU cores for all of them together */
+  /** Returns the name of a worker. If it is empty, the room chooses one. */
+  getWorkerName(worker: number): string
+  /** The number of CPU cores for all workers together. */
   cores: number
-  backend: TrainingThreadStart['backend']
-  /** folder for the workers' states, from which they continue after a crash */
-  state?: string
+  backend: TrainingThreadData['backend']
+  /** The folder for the workers' states, from which they continue after a crash. */
+  stateFolder?: string
   extras: readonly RoomExtra[]
   /** The first worker keeps the averaged model of the last evaluation. */
   keepsModel?: boolean
   /** Called if a thread stops unexpectedly, and its workers with it. */
-  onBroken(error: Error): void
+  onThreadError(error: Error): void
 }
 
 /** Lets `count` workers join a room, and spreads their training over threads. */
-export function startWorkers({
+export function startHeadlessWorkers({
   invitation,
   count,
-  nameOf,
+  getWorkerName,
   cores,
   backend,
-  state,
+  stateFolder,
   extras,
   keepsModel = false,
-  onBroken,
+  onThreadError,
 }: WorkersOptions): HeadlessWorker[] {
   providePageGlobals()
   // WebGPU works only in one thread of a process, which is enough to keep the GPU busy.
-  const onGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
-  const threads: TrainingThreadStart['workers'][] = Array.from(
-    { length: onGpu ? 1 : Math.min(count, cores) },
+  const usesGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
+  const workersByThread: TrainingThreadData['workers'][] = Array.from(
+    { length: usesGpu ? 1 : Math.min(count, cores) },
     () => [],
   )
   const workers = Array.from({ length: count }, (_, i) => {
     const { port1, port2 } = new MessageChannel()
-    const folder = state === undefined ? null : path.join(state, String(i + 1))
-    threads[i % threads.length].push({ port: port2, folder, keepsModel: keepsModel && i === 0 })
+    const folder = stateFolder === undefined ? null : path.join(stateFolder, String(i + 1))
+    workersByThread[i % workersByThread.length].push({
+      port: port2,
+      folder,
+      keepsModel: keepsModel && i === 0,
+    })
     const worker = new HeadlessWorker({
       invitation,
-      name: nameOf(i),
-      storage: folder === null ? undefined : folderStorage(folder),
-      maxDialing: count > MANY ? 1 : undefined,
+      name: getWorkerName(i),
+      storage: folder === null ? undefined : openFolderTabStorage(folder),
+      maxDialing: count > MAX_WORKERS_FOR_PARALLEL_DIALING ? 1 : undefined,
       extras,
       post: (command, transfer = []) => port1.postMessage(command, transfer),
     })
@@ -72,18 +79,21 @@ export function startWorkers({
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
-  for (const workers of threads)
-    startTrainingThread({ backend, keepsSimd: backend === 'simd', workers }, onBroken)
+  for (const workers of workersByThread)
+    startTrainingThread({ backend, keepsSimd: backend === 'simd', workers }, onThreadError)
   return workers
 }
 
 /** Tells the room that these workers leave, so that nobody waits for them. */
-export async function leave(workers: readonly HeadlessWorker[]): Promise<void> {
+export async function leaveRoom(workers: readonly HeadlessWorker[]): Promise<void> {
   for (const { tab } of workers) tab.room.leave()
-  await sleep(GOODBYE_MS)
+  await sleep(LEAVE_DELAY_MS)
 }
 
-/** A hash, so that the room is not told this computer's name. */
+/**
+ * Returns an id of this computer. It is a hash, so that the room does not learn the computer's
+ * name.
+ */
 function identifyComputer(room: string): string {
   return createHash('sha256').update(`${room} ${hostname()}`).digest('hex').slice(0, 8)
 }

@@ -1,3 +1,7 @@
+/*
+ * The status output of `lab worker`, whose workers train in a room of tabs without a browser.
+ */
+
 import { countTrainedClients, getProgressUnit } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 
@@ -10,10 +14,10 @@ const LINE_EVERY_MS = 60_000
  * during a run.
  */
 export class WorkerLog {
-  private doing = ''
+  private lastActivity = ''
   private wroteAtMs = 0
-  /** current messages of the room and its run that have already been written */
-  private written = new Set<string>()
+  /** The current messages of the room and its run that have already been written. */
+  private writtenMessages = new Set<string>()
 
   constructor(
     private readonly workers: readonly HeadlessWorker[],
@@ -22,33 +26,33 @@ export class WorkerLog {
 
   /** Call this about once a second. */
   update(): void {
-    const now = new Set(
+    const messages = new Set(
       this.workers.flatMap(({ tab }) => [
         ...tab.room.getState().errors,
         tab.coordinator.getState().run?.message ?? '',
       ]),
     )
-    for (const sentence of now)
-      if (sentence !== '' && !this.written.has(sentence)) this.say(sentence)
-    this.written = now
-    const { doing, details } = this.activity()
-    const text = [doing, ...details].join(', ')
+    for (const sentence of messages)
+      if (sentence !== '' && !this.writtenMessages.has(sentence)) this.print(sentence)
+    this.writtenMessages = messages
+    const { activity, details } = this.describeState()
+    const text = [activity, ...details].join(', ')
     if (this.stream.isTTY) {
       this.stream.cursorTo(0)
       this.stream.write(text.slice(0, this.stream.columns - 1))
       this.stream.clearLine(1)
     } else if (
-      doing !== this.doing ||
+      activity !== this.lastActivity ||
       (details.length > 0 && performance.now() - this.wroteAtMs >= LINE_EVERY_MS)
     ) {
       this.stream.write(`${text}\n`)
       this.wroteAtMs = performance.now()
     }
-    this.doing = doing
+    this.lastActivity = activity
   }
 
   /** Writes a sentence that is not overwritten. */
-  say(sentence: string): void {
+  print(sentence: string): void {
     if (this.stream.isTTY) {
       this.stream.cursorTo(0)
       this.stream.clearLine(1)
@@ -56,31 +60,34 @@ export class WorkerLog {
     this.stream.write(`${sentence}\n`)
   }
 
-  /** `doing` only changes when the workers begin something else; `details` change all the time. */
-  private activity(): { doing: string; details: string[] } {
+  /**
+   * Describes the workers' state. `activity` changes only when they begin something else; `details`
+   * change all the time.
+   */
+  private describeState(): { activity: string; details: string[] } {
     const [{ tab }] = this.workers
     const { phase, tabs } = tab.room.getState()
-    if (phase !== 'joined') return { doing: 'looking for the room', details: [] }
-    const here = `${tabs.length} in the room`
+    if (phase !== 'joined') return { activity: 'looking for the room', details: [] }
+    const roomSizeText = `${tabs.length} in the room`
     const { run, participates } = tab.coordinator.getState()
-    if (run?.phase === 'preparing') return { doing: 'preparing a run', details: [here] }
+    if (run?.phase === 'preparing') return { activity: 'preparing a run', details: [roomSizeText] }
     if (!participates || (run?.phase !== 'running' && run?.phase !== 'paused'))
-      return { doing: 'waiting for a run', details: [here] }
+      return { activity: 'waiting for a run', details: [roomSizeText] }
     const progress = this.workers.map((worker) => worker.progress)
     const step = Math.min(...progress.map(({ step }) => step))
     const loss = progress.reduce((sum, { loss }) => sum + loss, 0) / progress.length
     const megabytes = progress.reduce((sum, { sentBytes }) => sum + sentBytes, 0) / 1e6
-    const round = countTrainedClients(
+    const roundProgress = countTrainedClients(
       step,
       this.workers.flatMap(({ clients }) => clients ?? []),
     )
     const details = [
       `${getProgressUnit(run.config)} ${step} of ${run.config.steps}`,
-      ...(round ? [`${round.learned} of ${round.of} clients here`] : []),
+      ...(roundProgress ? [`${roundProgress.learned} of ${roundProgress.of} clients here`] : []),
       ...(Number.isFinite(loss) ? [`loss ${loss.toFixed(3)}`] : []),
       `${megabytes.toFixed(1)} MB sent`,
-      here,
+      roomSizeText,
     ]
-    return { doing: run.phase === 'paused' ? 'paused' : 'training', details }
+    return { activity: run.phase === 'paused' ? 'paused' : 'training', details }
   }
 }

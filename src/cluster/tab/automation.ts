@@ -86,7 +86,7 @@ export interface LabAutomation {
   takeShard(shard: Record<string, string[]>): Promise<void>
   /**
    * For the checkpoints of `lab run`, as in RunCoordinator. A worker is packed; `restoreOwn` reads
-   * it from an address (cli/tabs/tab-states.ts).
+   * it from an address (cli/tabs/worker-state-transfer.ts).
    */
   checkpoints: {
     restore(config: RunConfig): void

@@ -102,9 +102,7 @@ export function replaceGraphWithOnnxFile(draft: Draft, { config }: PastRun): Dra
 
 /** Returns the settings whose file content, such as a graph, is too long for a command. */
 const listLongFileSettings = (draft: Draft) =>
-  fileSettings.filter(({ contentPath: content }) =>
-    isTooLongToInline(content, draft[content] ?? ''),
-  )
+  fileSettings.filter(({ contentPath }) => isTooLongToInline(contentPath, draft[contentPath] ?? ''))
 
 /** Returns the YAML of a sweep that repeats a run with its seed and two more. */
 export function formatRepeatSweep(run: PastRun): string {

@@ -44,7 +44,7 @@ export const fileSettings: readonly FileSetting[] = [
 ]
 
 export const isFileContentSetting = (path: string): boolean =>
-  fileSettings.some(({ contentPath: content }) => content === path)
+  fileSettings.some(({ contentPath }) => contentPath === path)
 
 /**
  * Servers refuse URLs of more than 8,000 characters, in which a semicolon takes three. The Windows

@@ -2,14 +2,22 @@ import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { AliasedOption, withValueAliases } from '../../../cli/flags/aliased-option.ts'
-import { addDefaultsFlag, tellDefaults } from '../../../cli/flags/config-flags.ts'
-import { listOf, parseNumber, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
-import { jsonText, makeResultsFolder, writeWhole } from '../../../cli/runs/results.ts'
-import { interruptSignal } from '../../../cli/system/interrupt.ts'
-import { progressLine } from '../../../cli/system/progress.ts'
-import { usualPlace } from '../../../cli/system/user-paths.ts'
-import { dataHere } from '../../../cli/threads/data-place.ts'
+import { AliasedOption, addValueAliases } from '../../../cli/flags/aliased-option.ts'
+import { addDefaultsFlag, printChangedDefaults } from '../../../cli/flags/config-flags.ts'
+import {
+  acceptListOf,
+  createNumberParser,
+  createPositiveIntegerParser,
+} from '../../../cli/flags/flag-values.ts'
+import {
+  formatJsonFile,
+  makeResultsFolder,
+  writeFileAtomically,
+} from '../../../cli/runs/results.ts'
+import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
+import { createProgressLine } from '../../../cli/system/progress.ts'
+import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
+import { createLocalDataAccess } from '../../../cli/threads/local-data-access.ts'
 import { simulate } from '../../../cluster/index.ts'
 import {
   algorithms,
@@ -93,19 +101,19 @@ export function attacksCommand(): Command {
       'Compare robust aggregation rules under Byzantine attacks: prints a table of accuracies (simulated workers, Shapes-10)',
     )
     .addOption(
-      listOf(
+      acceptListOf(
         new Option('--algorithms <list>', 'which, with commas'),
         algorithms.map(({ id }) => id),
       ).default(['d-sum', 'gt-dsum', 'gmc'], 'd-sum,gt-dsum,gmc'),
     )
     .addOption(
-      withValueAliases(
+      addValueAliases(
         'attack',
-        listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks),
+        acceptListOf(new Option('--attacks <list>', 'which, with commas'), realAttacks),
       ).default(realAttacks, realAttacks.join()),
     )
     .addOption(
-      listOf(
+      acceptListOf(
         new AliasedOption(
           'defences',
           '--aggregators <list>',
@@ -122,21 +130,26 @@ export function attacksCommand(): Command {
     .option(
       '--attackers <number>',
       'most attackers to try, starting from none',
-      parseNumber('--attackers', { integer: true, min: 0, max: 99 }),
+      createNumberParser('--attackers', { integer: true, min: 0, max: 99 }),
       2,
     )
-    .option('--workers <number>', 'all workers', parseWholeFrom1('--workers'), 8)
-    .option('--steps <number>', 'gradient steps of each', parseWholeFrom1('--steps'), 80)
+    .option('--workers <number>', 'all workers', createPositiveIntegerParser('--workers'), 8)
+    .option(
+      '--steps <number>',
+      'gradient steps of each',
+      createPositiveIntegerParser('--steps'),
+      80,
+    )
     .option(
       '--seed <number>',
       'every random choice follows from it',
-      parseNumber('--seed', { integer: true, min: 0 }),
+      createNumberParser('--seed', { integer: true, min: 0 }),
       42,
     )
     .option(
       '--out <file>',
       'where the table goes, run by run; what an earlier one of the same settings has is taken from there',
-      usualPlace('results/attacks.json'),
+      resolveDefaultPath('results/attacks.json'),
     )
   return addDefaultsFlag(command).action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
@@ -148,13 +161,13 @@ export function attacksCommand(): Command {
     for (const cell of wanted) configOf(config, cell, defaults)
     if (!flags.defaults && !earlier)
       for (const id of flags.algorithms)
-        tellDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
+        printChangedDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
     const cells = earlier && (earlier.defaults ?? 1) === defaults ? earlier.cells : []
     const table: AttackTable = { schema: SCHEMA, config: toStoredConfig(config), defaults, cells }
-    const signal = interruptSignal()
+    const signal = createInterruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
-    const progress = progressLine('attacks')
+    const progress = createProgressLine('attacks')
     for (const [i, cell] of wanted.entries()) {
       if (table.cells.some((known) => isSame(known, cell))) continue
       progress.update(
@@ -165,9 +178,9 @@ export function attacksCommand(): Command {
       const accuracy = await accuracyOf(configOf(config, cell, defaults), backend, signal)
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
-      await writeWhole(flags.out, jsonText(table))
+      await writeFileAtomically(flags.out, formatJsonFile(table))
     }
-    progress.done(
+    progress.finish(
       `the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`,
     )
     if (signal.aborted) process.exitCode = 130
@@ -220,7 +233,7 @@ async function accuracyOf(
   signal: AbortSignal,
 ): Promise<AttackedRun['accuracy']> {
   try {
-    const place = dataHere({ sources: [ownDataSource], signal })
+    const place = createLocalDataAccess({ sources: [ownDataSource], signal })
     const { summary } = await simulate({
       run: randomUUID(),
       config,

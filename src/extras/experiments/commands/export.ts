@@ -2,10 +2,10 @@ import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
-import { ResultsError, writeWhole } from '../../../cli/runs/results.ts'
+import { ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
 import { builtLabFolder } from '../../../cli/system/paths.ts'
-import { readModel } from '../../../cli/system/read-files.ts'
-import { makeReady } from '../../../cli/system/set-up.ts'
+import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
+import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { writeSafetensors } from '../../../cluster/index.ts'
 import { ConfigError, filterValues, logIgnored, usesBackbone } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
@@ -88,10 +88,10 @@ export function exportCommand(): Command {
               'got no file to write; name one with --onnx, --html, --half, --peft, --torch, --tensorboard or --partition',
           },
         ])
-      const trained = await readModel(file)
+      const trained = await readTrainedModelFile(file)
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
       if (html) {
-        await makeReady({ build: true })
+        await ensurePrerequisites({ build: true })
         const network = usesBackbone(trained) ? await loadBackbone() : undefined
         await write(
           '--html',
@@ -123,7 +123,7 @@ async function writeInto(
 }
 
 async function write(flag: string, file: string, content: string | Uint8Array): Promise<void> {
-  await writeWhole(file, content).catch(({ message }: Error) => {
+  await writeFileAtomically(file, content).catch(({ message }: Error) => {
     throw new ResultsError(
       `${flag} got ${JSON.stringify(file)}, which cannot be written (${message})`,
     )

@@ -1,10 +1,14 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
-import { oneOf, parseOneOf, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
-import { interruptSignal } from '../../../cli/system/interrupt.ts'
-import { shellWord, shownCommand } from '../../../cli/system/paths.ts'
-import { usualPlace } from '../../../cli/system/user-paths.ts'
+import {
+  acceptOneOf,
+  createNameParser,
+  createPositiveIntegerParser,
+} from '../../../cli/flags/flag-values.ts'
+import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
+import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
+import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import type { RunSpeed } from '../../../engine/index.ts'
 import type { Settings } from '../figures/methods.ts'
 import { tableText } from '../sweep/table.ts'
@@ -54,10 +58,12 @@ export function paperCommand(): Command {
       'Put the claims of papers to the test, and repeat the benchmarks of federated learning, each with a sweep of its own; without a name, list them',
     )
     .addArgument(
-      new Argument('[claim]', 'one of them, or all').choices(names).argParser(parseOneOf(names)),
+      new Argument('[claim]', 'one of them, or all')
+        .choices(names)
+        .argParser(createNameParser(names)),
     )
     .addOption(
-      oneOf(
+      acceptOneOf(
         new Option(
           '--scale <name>',
           'minutes: a claim takes a few minutes on 2 cores; night: some hours; full: as published, for GPUs or patience. Without it, the smallest that the claim has',
@@ -68,19 +74,19 @@ export function paperCommand(): Command {
     .option(
       '--seeds <number>',
       'runs of each setting at first; default: those of the claim’s design, or else 4 at minutes and 3 at other scales',
-      parseWholeFrom1('--seeds'),
+      createPositiveIntegerParser('--seeds'),
     )
     .addOption(
       new AliasedOption(
         'mostSeeds',
         '--max-seeds <number>',
         'add runs where a comparison is not decided, up to this many; default: --seeds, or those of the claim’s design, or 4 at minutes, 12 at night, 6 at full',
-      ).argParser(parseWholeFrom1('--max-seeds')),
+      ).argParser(createPositiveIntegerParser('--max-seeds')),
     )
     .option(
       '--out <folder>',
       'where results go, a folder for each claim, and what is there already is taken from',
-      usualPlace('results/paper'),
+      resolveDefaultPath('results/paper'),
     )
     .option(
       '--known <folder>',
@@ -145,7 +151,7 @@ async function list(threads: number): Promise<void> {
 }
 
 async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promise<void> {
-  const signal = interruptSignal()
+  const signal = createInterruptSignal()
   for (const claim of chosen) {
     process.stdout.write(await judgedText(claim, flags, signal))
     if (signal.aborted) {
@@ -163,10 +169,10 @@ async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal):
   const { out, scale, known: knownFolder, only = [] } = flags
   const { first, most } = countSeeds(claim, flags)
   const seeds = new Seeds(first, most)
-  const place = knownFolder ? ` --known ${shellWord(knownFolder)}` : ''
+  const place = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
   const chosen =
-    only.length > 0 ? ` --only ${shellWord(only.map((part) => part.join('=')).join(','))}` : ''
-  const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
+    only.length > 0 ? ` --only ${quoteShellWord(only.map((part) => part.join('=')).join(','))}` : ''
+  const again = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${quoteShellWord(out)}${place}${chosen}`
   for (;;) {
     const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
     const plan = chosenPlan(claim, scale, { seeds, only, known })

@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
-import { MODEL_FILE, summaryIn } from '../../../cli/runs/results.ts'
-import { progressLine } from '../../../cli/system/progress.ts'
-import { readModel, readTextFile } from '../../../cli/system/read-files.ts'
+import { MODEL_FILE, readRunSummary } from '../../../cli/runs/results.ts'
+import { createProgressLine } from '../../../cli/system/progress.ts'
+import { readTextFile, readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import { identifyDatasetCopy } from '../../../cluster/index.ts'
 import {
   ConfigError,
@@ -62,7 +62,7 @@ async function ofDataset(config: RunConfig, run: string, place: Place): Promise<
       '--dataset',
       `got ${quoteValue(place.dataset)}; allowed: ${config.dataset}, the data set of the run`,
     )
-  const progress = progressLine('export')
+  const progress = createProgressLine('export')
   const dataset =
     config.dataset === 'shapes10'
       ? shapes10
@@ -78,7 +78,7 @@ async function ofDataset(config: RunConfig, run: string, place: Place): Promise<
 export async function listOrderWarnings(dataset: Dataset, run: string): Promise<string[]> {
   const { name, title } = dataset.manifest
   const { orderChecksum } = await identifyDatasetCopy(dataset)
-  const summary = await summaryIn(run).catch(logIgnored('storage', 'reading a summary'))
+  const summary = await readRunSummary(run).catch(logIgnored('storage', 'reading a summary'))
   const ofRun = summary?.datasetCopy?.orderChecksum ?? orderChecksum
   const warnings = [
     describeUnofficialOrder(name, orderChecksum),
@@ -106,7 +106,9 @@ async function ofOwnImages(config: RunConfig, file: string, place: Place): Promi
     config,
   )
   const model = path.join(path.dirname(file), MODEL_FILE)
-  const known = existsSync(model) ? (await readModel(model)).provenance?.fingerprint : undefined
+  const known = existsSync(model)
+    ? (await readTrainedModelFile(model)).provenance?.fingerprint
+    : undefined
   if (known === undefined)
     process.stderr.write('The run has left no record of its images, so these must be the same.\n')
   else if (known !== provenance.fingerprint)

@@ -6,15 +6,15 @@
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
-import { simulateHere } from '../../../cli/commands/simulate.ts'
+import { simulateInProcess } from '../../../cli/commands/simulate.ts'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
 import type { Extras } from '../../../cli/extras.ts'
-import { parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
-import { carryOut } from '../../../cli/runs/planned-run.ts'
-import { makeResultsFolder, ResultsError, summaryIn } from '../../../cli/runs/results.ts'
+import { createPositiveIntegerParser } from '../../../cli/flags/flag-values.ts'
+import { executeRun } from '../../../cli/runs/planned-run.ts'
+import { makeResultsFolder, ResultsError, readRunSummary } from '../../../cli/runs/results.ts'
 import { Interrupted } from '../../../cli/system/interrupt.ts'
-import { progressLine } from '../../../cli/system/progress.ts'
-import { usualPlace } from '../../../cli/system/user-paths.ts'
+import { createProgressLine } from '../../../cli/system/progress.ts'
+import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { readMetricHeader } from '../../../cluster/index.ts'
 import { ConfigError, messageOf, parseRunConfig } from '../../../engine/index.ts'
 import { outcomeOf, type Verdict, verdictOf, verdictOfSettings } from '../leaderboard/outcome.ts'
@@ -45,7 +45,7 @@ export function recordCommand(extras: Extras): Command {
     .option(
       '--threads <number>',
       'threads of a check; default: one for each core. The numbers are the same',
-      parseWholeFrom1('--threads'),
+      createPositiveIntegerParser('--threads'),
     )
     .option(
       '--backend <name>',
@@ -88,7 +88,7 @@ async function make(
 
 async function runIn(folder: string) {
   try {
-    const summary = await summaryIn(folder)
+    const summary = await readRunSummary(folder)
     if (summary?.schema !== 'tabswarm/summary/1') throw new Error('it has no summary.json of a run')
     const [header] = (await readFile(path.join(folder, 'metrics.jsonl'), 'utf8')).split('\n', 1)
     return { summary, from: readMetricHeader(header).from }
@@ -102,7 +102,7 @@ async function runIn(folder: string) {
 async function check(
   extras: Extras,
   file: string,
-  { by, out = usualPlace('results'), threads, backend }: Flags,
+  { by, out = resolveDefaultPath('results'), threads, backend }: Flags,
 ): Promise<void> {
   if (by !== undefined)
     throw new ConfigError([
@@ -134,8 +134,8 @@ async function repeat(
     process.stderr.write(
       `This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`,
     )
-  const { summary } = await carryOut(extras, { config, out: flags.out }, (run) =>
-    simulateHere(run, flags),
+  const { summary } = await executeRun(extras, { config, out: flags.out }, (run) =>
+    simulateInProcess(run, flags),
   )
   if (summary.status !== 'finished') throw new Interrupted()
   return verdictOf(record, {
@@ -146,7 +146,7 @@ async function repeat(
 }
 
 function dataOf({ config }: RunRecord): Promise<string | null> {
-  const line = progressLine(config.dataset)
+  const line = createProgressLine(config.dataset)
   return dataSha256Of(config.dataset, (name) =>
     ensureDataset(name, {
       onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),

@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { oneOf, parseNumber } from '../../../cli/flags/flag-values.ts'
-import { makeResultsFolder, ResultsError, writeWhole } from '../../../cli/runs/results.ts'
-import { interruptSignal } from '../../../cli/system/interrupt.ts'
+import { acceptOneOf, createNumberParser } from '../../../cli/flags/flag-values.ts'
+import { makeResultsFolder, ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
+import { createInterruptSignal } from '../../../cli/system/interrupt.ts'
 import { openBrowser } from '../../../cli/system/open-browser.ts'
-import { shellWord, shownCommand } from '../../../cli/system/paths.ts'
-import { makeReady } from '../../../cli/system/set-up.ts'
-import { usualPlace } from '../../../cli/system/user-paths.ts'
+import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
+import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
+import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { ConfigError, quoteValue, WHY_NO_QUEUE } from '../../../engine/index.ts'
 import { svgOf } from '../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../figures/figure.ts'
@@ -75,21 +75,21 @@ export function sweepCommand(): Command {
           message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}`,
         },
       ])
-    const folder = flags.out ?? usualPlace(path.join('results', written.name))
+    const folder = flags.out ?? resolveDefaultPath(path.join('results', written.name))
     const sweep = await withUserData(written, await defaultsIn(folder, written))
     const plan = await planIn(folder, sweep)
     for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])]))
       process.stderr.write(`${note}\n`)
     if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))
     else {
-      const again = `${shownCommand} sweep ${shellWord(file)} --out ${shellWord(folder)}`
+      const again = `${terminalCommand} sweep ${quoteShellWord(file)} --out ${quoteShellWord(folder)}`
       const { table, status } = await runSweep({
         ...flags,
         sweep,
         plan,
         folder,
         again,
-        signal: interruptSignal(),
+        signal: createInterruptSignal(),
       })
       process.stdout.write(`${tableText(table)}\n`)
       if (status === 'stopped') process.exitCode = 130
@@ -106,14 +106,14 @@ function showCommand(): Command {
         throw new ResultsError(
           `got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`,
         )
-      await makeReady({ build: true })
+      await ensurePrerequisites({ build: true })
       const { startServer } = await import('../../../cli/server/server.ts')
       const { sweepRoutes } = await import('./sweep/routes.ts')
       const server = await startServer({ routes: sweepRoutes(folder) })
       const page = `${server.url}sweep.html?follow`
       process.stdout.write(`${folder} is shown at ${page} (Ctrl-C stops it)\n`)
       openBrowser(page)
-      await new Promise((resolve) => interruptSignal().addEventListener('abort', resolve))
+      await new Promise((resolve) => createInterruptSignal().addEventListener('abort', resolve))
       await server.close()
     })
 }
@@ -130,13 +130,13 @@ function figureCommand(): Command {
     .argument('<folder>', 'of the sweep, as results/NAME')
     .option('--out <file>', 'the figure, as .pdf or .svg', 'figure.pdf')
     .addOption(
-      oneOf(
+      acceptOneOf(
         new Option('--x <name>', 'what the horizontal axis counts').default('steps'),
         Object.keys(figureAxes),
       ),
     )
     .addOption(
-      oneOf(
+      acceptOneOf(
         new Option(
           '--width <name>',
           'that of a column, 3.25 inches, or of a page with two, 6.75',
@@ -163,7 +163,7 @@ function figureCommand(): Command {
         throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
       const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)
       const drawing = drawFigure(figure, figureWidths[width])
-      await writeWhole(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
+      await writeFileAtomically(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
       if (methods.length > MAX_LINES)
         process.stderr.write(
           `drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`,
@@ -184,7 +184,7 @@ function workCommand(): Command {
     .option(
       '--idle <minutes>',
       'quit after this long without work',
-      parseNumber('--idle', { min: 0 }),
+      createNumberParser('--idle', { min: 0 }),
       10,
     )
   return addMachineFlags(command).action(
@@ -197,7 +197,7 @@ function workCommand(): Command {
       lease,
     }: WorkFlags) => {
       await makeResultsFolder(scratch)
-      const signal = interruptSignal()
+      const signal = createInterruptSignal()
       const database = await openServer(url)
       const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: false })
       process.stderr.write(`ready for runs, on ${threads} threads\n`)

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { eventsIn, metricsFileOf } from '../../../cli/runs/read-metrics.ts'
-import { ResultsError, writeWhole } from '../../../cli/runs/results.ts'
-import { shellWord } from '../../../cli/system/paths.ts'
+import { findMetricsFile, readMetricEvents } from '../../../cli/runs/read-metrics.ts'
+import { ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
+import { quoteShellWord } from '../../../cli/system/paths.ts'
 import { ConfigError, messageOf } from '../../../engine/index.ts'
 import {
   generateTensorboardRecords,
@@ -25,14 +25,14 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
   for (const [i, { file }] of runs.entries()) {
     // This also checks the whole file before anything is written.
     let seconds = 0
-    for await (const event of eventsIn(file, 'lab export'))
+    for await (const event of readMetricEvents(file, 'lab export'))
       if (event.type === 'step') seconds = event.seconds
     try {
       await mkdir(folders[i], { recursive: true })
-      await writeWhole(
+      await writeFileAtomically(
         path.join(folders[i], TENSORBOARD_EVENT_FILE),
         generateTensorboardRecords(
-          eventsIn(file, 'lab export'),
+          readMetricEvents(file, 'lab export'),
           (await stat(file)).mtimeMs / 1_000 - seconds,
         ),
       )
@@ -43,13 +43,13 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
     }
     process.stderr.write(`${i + 1} of ${runs.length}: ${folders[i]}\n`)
   }
-  process.stderr.write(`to look at it: tensorboard --logdir ${shellWord(out)}\n`)
+  process.stderr.write(`to look at it: tensorboard --logdir ${quoteShellWord(out)}\n`)
 }
 
 async function runsIn(source: string): Promise<{ name: string; file: string }[]> {
   const [summary, folder] = ['summary.json', 'runs'].map((name) => path.join(source, name))
   if (!existsSync(summary) || !existsSync(folder)) {
-    const file = await metricsFileOf(source)
+    const file = await findMetricsFile(source)
     const { dir, name } = path.parse(path.resolve(file))
     return [{ name: name === 'metrics' ? path.basename(dir) : name, file }]
   }

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Browser, Page } from 'playwright'
 import { launchChromium } from '../../../cli/system/chromium.ts'
-import { plainRoot } from '../../../cli/system/paths.ts'
-import { makeReady } from '../../../cli/system/set-up.ts'
+import { getViteRootOptions } from '../../../cli/system/paths.ts'
+import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { type BenchPort, createBenchPort } from './page/port.ts'
 
 /** The place where engines are measured: this process or Chromium. */
@@ -41,7 +41,7 @@ export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchH
   // The server is slow to load, and not needed to measure in Node.
   const { startServer } = await import('../../../cli/server/server.ts')
   // The lab need not be built, because this function builds its own page.
-  await makeReady({ chromium: true })
+  await ensurePrerequisites({ chromium: true })
   const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-bench-'))
   // After Ctrl-C, Playwright closes the browser and ends the process, so nothing but an `exit`
   // listener still runs.
@@ -71,7 +71,7 @@ async function buildPage(folder: string): Promise<void> {
   const { build } = await import('vite')
   await build({
     configFile: false,
-    ...plainRoot('src/extras/measure/bench/page'),
+    ...getViteRootOptions('src/extras/measure/bench/page'),
     base: './',
     publicDir: false,
     logLevel: 'error',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { styled } from '../../../cli/help/help-style.ts'
+import { applyHelpStyle } from '../../../cli/help/help-style.ts'
 import { benchCommand } from './bench.ts'
 
 it.each([
@@ -23,7 +23,7 @@ it.each([
   ],
   [['speed'], 'commands: device, compressors, engine, kernels'],
 ])('lab bench %j names what is allowed', async (args, allowed) => {
-  const bench = styled(benchCommand())
+  const bench = applyHelpStyle(benchCommand())
   let errors = ''
   for (const command of [bench, ...bench.commands])
     command.exitOverride().configureOutput({

@@ -1,6 +1,11 @@
 import { cpus } from 'node:os'
 import { Command, Option } from 'commander'
-import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
+import {
+  acceptListOf,
+  acceptOneOf,
+  createNumberParser,
+  createPositiveIntegerParser,
+} from '../../../cli/flags/flag-values.ts'
 import { SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
 import {
   type CompiledBackendName,
@@ -114,12 +119,12 @@ function engineSuite(): Command {
     ['cnn', 'resnet20-gn', 'vit'],
   )
     .addOption(
-      listOf(new Option('--engines <list>', 'which, with commas'), engineNames)
+      acceptListOf(new Option('--engines <list>', 'which, with commas'), engineNames)
         .default(names, names.join(','))
         .conflicts('backend'),
     )
     .addOption(
-      oneOf(new Option('--backend <name>', 'this engine only, in Node, without a browser'), [
+      acceptOneOf(new Option('--backend <name>', 'this engine only, in Node, without a browser'), [
         ...compiledBackendNames,
         'wasm',
       ]),
@@ -157,12 +162,12 @@ function kernelSuite(): Command {
     ['resnet20-gn'],
   )
     .addOption(
-      oneOf(new Option('--engine <name>', 'whose'), compiledBackendNames)
+      acceptOneOf(new Option('--engine <name>', 'whose'), compiledBackendNames)
         .default('wgsl')
         .conflicts('backend'),
     )
     .addOption(
-      oneOf(
+      acceptOneOf(
         new Option('--backend <name>', 'this engine, in Node, without a browser'),
         compiledBackendNames,
       ),
@@ -211,12 +216,14 @@ function estimateSuite(): Command {
     .option(
       '--workers <number>',
       'simulated workers whose steps are computed at once, with such a batch each',
-      parseWholeFrom1('--workers'),
+      createPositiveIntegerParser('--workers'),
       1,
     )
     .option('--json', JSON_HELP)
     .addOption(
-      oneOf(new Option('--backend <name>', 'which engine'), ['wgsl', 'wgsl-f16']).default('wgsl'),
+      acceptOneOf(new Option('--backend <name>', 'which engine'), ['wgsl', 'wgsl-f16']).default(
+        'wgsl',
+      ),
     )
     .action(async ({ models, batches, json, ...step }: EstimateFlags) => {
       const rows: EstimateRow[] = []
@@ -240,7 +247,7 @@ function suite(name: string, description: string, seconds: number): Command {
     .option(
       '--seconds <number>',
       'time for each row',
-      parseNumber('--seconds', { above: 0, max: 600 }),
+      createNumberParser('--seconds', { above: 0, max: 600 }),
       seconds,
     )
     .option('--json', JSON_HELP)
@@ -264,7 +271,7 @@ function modelSuite(
 }
 
 const modelList = (models: ModelName[]) =>
-  listOf(new Option('--models <list>', 'which, with commas'), modelNames).default(
+  acceptListOf(new Option('--models <list>', 'which, with commas'), modelNames).default(
     models,
     models.join(','),
   )
@@ -301,4 +308,4 @@ function machine(): string {
   return `${first?.model.trim() ?? 'unknown CPU'}, ${others.length + 1} cores, Node ${process.versions.node}`
 }
 
-const parseBatch = (flag: string) => parseNumber(flag, { integer: true, min: 1, max: 1_024 })
+const parseBatch = (flag: string) => createNumberParser(flag, { integer: true, min: 1, max: 1_024 })

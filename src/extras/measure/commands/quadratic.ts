@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander'
 import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
-import { offering } from '../../../cli/flags/flag-values.ts'
+import { suggestNames } from '../../../cli/flags/flag-values.ts'
 import { ConfigError } from '../../../engine/index.ts'
 import { getFieldFlag } from '../../../library/index.ts'
 import {
@@ -48,7 +48,7 @@ export function quadraticCommand(): Command {
       "Gradient sparsification on small quadratics, as in the GMC paper's section 3.2; its constants were not available, so these are the lab's own",
     )
     .addOption(
-      offering(
+      suggestNames(
         new Option(
           '--preset <name>',
           '2 workers and 2 dimensions, or 8 workers and 100 dimensions',
@@ -57,7 +57,7 @@ export function quadraticCommand(): Command {
       ).default(undefined, 'plane'),
     )
     .addOption(
-      offering(
+      suggestNames(
         new AliasedOption('methods', '--algorithms <list>', 'which, with commas'),
         quadraticMethodIds,
       ).default(undefined, plane.methods),

@@ -1,8 +1,8 @@
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { oneOf } from '../../../cli/flags/flag-values.ts'
+import { acceptOneOf } from '../../../cli/flags/flag-values.ts'
 import { launchChromium, SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
-import { makeReady } from '../../../cli/system/set-up.ts'
+import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import {
   backendNames,
   chooseBackend,
@@ -26,7 +26,7 @@ export function verifyCommand(): Command {
       'JSON files of format reference-case/1, and manifests or folders of format model-case/1',
     )
     .addOption(
-      oneOf(
+      acceptOneOf(
         new Option(
           '--backend <name>',
           'who computes; wgsl, webgpu and webgl run in headless Chromium',
@@ -93,7 +93,7 @@ async function inNode(name: RunConfig['backend']): Promise<CaseRunner> {
 async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Promise<CaseRunner> {
   // The server is slow to load, and the backends of Node do without it.
   const { startServer } = await import('../../../cli/server/server.ts')
-  await makeReady({ chromium: true, build: true })
+  await ensurePrerequisites({ chromium: true, build: true })
   const server = await startServer()
   const browser = await launchChromium({ softwareGpu })
   const page = await browser.newPage()

@@ -2,11 +2,11 @@ import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
 import { resolveFlags } from '../../../cli/flags/config-flags.ts'
-import { parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
-import { aligned } from '../../../cli/runs/result-table.ts'
-import { progressLine } from '../../../cli/system/progress.ts'
-import { readModel } from '../../../cli/system/read-files.ts'
-import { dataHere } from '../../../cli/threads/data-place.ts'
+import { createPositiveIntegerParser } from '../../../cli/flags/flag-values.ts'
+import { alignColumns } from '../../../cli/runs/result-table.ts'
+import { createProgressLine } from '../../../cli/system/progress.ts'
+import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
+import { createLocalDataAccess } from '../../../cli/threads/local-data-access.ts'
 import { computeWilsonInterval } from '../../../cluster/index.ts'
 import {
   ConfigError,
@@ -50,12 +50,12 @@ export function evaluateCommand(): Command {
     .option(
       '--test-images <number>',
       'how many of a data set’s test images (default: all)',
-      parseWholeFrom1('--test-images'),
+      createPositiveIntegerParser('--test-images'),
     )
     .option('--owners <file>', 'as in the model’s run, so that its own folder is recognized')
     .option('--json', 'print the result as JSON')
     .action(async (file: string, flags: Flags) => {
-      const result = await evaluated(await readModel(file), file, flags)
+      const result = await evaluated(await readTrainedModelFile(file), file, flags)
       for (const note of result.notes) console.error(note)
       process.stdout.write(`${flags.json ? JSON.stringify(result) : textOf(result)}\n`)
     })
@@ -81,7 +81,7 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
   const confusion = classNames.map(() => classNames.map(() => 0))
   const examples = test.labels.length
   const each = test.images.length / examples
-  const progress = progressLine('evaluate')
+  const progress = createProgressLine('evaluate')
   for (let first = 0; first < examples; first += IMAGES_AT_ONCE) {
     progress.update('testing', first / examples)
     const all = await classify(
@@ -94,7 +94,7 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
       confusion[labelOf[label]][own.indexOf(Math.max(...own))]++
     }
   }
-  progress.done(`tested ${examples} images`)
+  progress.finish(`tested ${examples} images`)
   const right = sum(confusion.map((row, label) => row[label]))
   const classes = confusion.map((row, label) => {
     const [support, predicted] = [sum(row), sum(confusion.map((other) => other[label]))]
@@ -176,7 +176,7 @@ async function testSetOf(
       '--dataset',
       `got ${dataset}, with images of ${resolveInputFormat(usual).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
     )
-  const progress = progressLine('evaluate')
+  const progress = createProgressLine('evaluate')
   const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) =>
     progress.update(stage, fraction)
   const opened =
@@ -184,7 +184,11 @@ async function testSetOf(
   const config = { ...usual, testImages: testImages ?? opened.manifest.testRecords }
   const test: Examples = await loadEvaluationSet(opened, config)
   if (!needsBackbone) return { test, names, notes: [] }
-  const { embed, close } = openEmbedder({}, dataHere({ tell: progress.tell }), test.labels.length)
+  const { embed, close } = openEmbedder(
+    {},
+    createLocalDataAccess({ tell: progress.print }),
+    test.labels.length,
+  )
   const images = await embed(test.images, opened.manifest.imageShape, (fraction) =>
     onProgress({ stage: 'embedding', fraction }),
   ).finally(close)
@@ -202,7 +206,7 @@ function textOf({
   confusion,
 }: Awaited<ReturnType<typeof evaluated>>): string {
   const percent = (share: number | null) => (share === null ? '-' : `${(100 * share).toFixed(2)} %`)
-  const matrix = aligned([
+  const matrix = alignColumns([
     ['', ...classes.map((_, label) => `${label}`)],
     ...confusion.map((row, label) => [
       `${shortened(classes[label].name)} ${label}`,
@@ -213,7 +217,7 @@ function textOf({
     `${model} on ${examples.toLocaleString('en-US')} test images of ${dataset}`,
     `accuracy ${percent(accuracy)} (95 % Wilson interval: ${interval.map(percent).join(' to ')}), balanced accuracy ${percent(balancedAccuracy)}`,
     '',
-    ...aligned([
+    ...alignColumns([
       ['class', 'images', 'recall', 'precision'],
       ...classes.map(({ name, support, recall, precision }) => [
         shortened(name),

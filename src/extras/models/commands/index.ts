@@ -16,5 +16,5 @@ export const modelCommands: CommandExtra = {
       'with --model FILE.onnx: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5,0.5,0.5/0.2,0.2,0.2',
     ),
   findModel: importedBy,
-  filesBeside: stateDictBeside,
+  createModelSideFiles: stateDictBeside,
 }

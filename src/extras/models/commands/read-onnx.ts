@@ -1,6 +1,6 @@
 import { readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { givenSettings } from '../../../cli/flags/config-flags.ts'
+import { readGivenSettings } from '../../../cli/flags/config-flags.ts'
 import {
   ConfigError,
   isImported,
@@ -39,7 +39,7 @@ export async function importedBy({
 
 /** That of the imported model in the settings of --config, if they have one. */
 async function normalizationIn(config: unknown): Promise<string | undefined> {
-  const { model, layers } = (await givenSettings({ config })).given as Partial<RunConfig>
+  const { model, layers } = (await readGivenSettings({ config })).given as Partial<RunConfig>
   if (!isImported({ model, layers })) return undefined
   const { normalization } = readLayerGraph(layers)
   return normalization === 'dataset' ? normalization : `${normalization.mean}/${normalization.std}`

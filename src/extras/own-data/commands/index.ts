@@ -23,7 +23,7 @@ export const ownDataCommands: CommandExtra = {
   addRunFlags: addUserDataFlags,
   findData: (flags, earlier) =>
     findUserFiles(flags, earlier).then((files) => files && foundIn(files)),
-  notesOn: aboutCanary,
+  describeAveragedModel: aboutCanary,
   worker: { addFlags: addWorkerFlags, open: openWorkerData },
 }
 

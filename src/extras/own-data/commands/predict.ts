@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
-import { readModel } from '../../../cli/system/read-files.ts'
+import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import {
   getInputShape,
   type ImageShape,
@@ -37,7 +37,7 @@ export function predictCommand(): Command {
     )
   return addReadingFlags(command).action(
     async (file: string, paths: string[], flags: TableWords & { json?: boolean }) => {
-      const trained = await readModel(file)
+      const trained = await readTrainedModelFile(file)
       const { classNames } = trained
       if (isTableModel(trained))
         return predictRows(trained, paths, flags, (probabilities) =>

@@ -1,8 +1,8 @@
 /* `--dataset folder:PATH`, `texts:PATH` and `table:PATH` for every command: finds the files. */
 
 import type { Command } from 'commander'
-import type { Earlier, FoundData } from '../../../cli/extras.ts'
-import { withFlags } from '../../../cli/flags/config-flags.ts'
+import type { RunStart, UserDataFiles } from '../../../cli/extras.ts'
+import { planWithFlags } from '../../../cli/flags/config-flags.ts'
 import { modalities, type TrainedModel } from '../../../engine/index.ts'
 import { deal } from '../pipeline/deal.ts'
 import { type Prepared, prepare } from '../pipeline/prepare.ts'
@@ -24,28 +24,28 @@ export const addUserDataFlags = (command: Command): Command =>
 /** Null for a data set that all have. @throws LabError `dataset`, ConfigError */
 export const findUserFiles = async (
   flags: Flags,
-  earlier: Earlier = {},
+  earlier: RunStart = {},
 ): Promise<UserFiles | null> =>
   (await runOfTables(flags, earlier)) ??
   (await runOfTexts(flags, earlier)) ??
   (await runOfFolder(flags, earlier))
 
 /** The files as the commands of the core take them. */
-export function foundIn(files: UserFiles): FoundData {
+export function foundIn(files: UserFiles): UserDataFiles {
   const { source } = files
   const dealtData = (prepared: Prepared) => ({
     ...prepared,
     files: files.filesOf?.(prepared.config),
-    findings: (trained: TrainedModel) => files.findings?.(trained, prepared),
+    describeTrainedModel: (trained: TrainedModel) => files.findings?.(trained, prepared),
   })
   return {
     dataset: modalities[source.modality].user.dataset,
     get notes() {
       return source.notes
     },
-    async begin(flags, options) {
+    async prepareNewRun(flags, options) {
       const all = { ...options, data: source, found: { ...files.found, ...options.found } }
-      const prepared = await withFlags(flags, all, (chosen, options) =>
+      const prepared = await planWithFlags(flags, all, (chosen, options) =>
         prepare(source, chosen, options),
       )
       return {
@@ -55,7 +55,7 @@ export function foundIn(files: UserFiles): FoundData {
         user: dealtData(prepared),
       }
     },
-    async resume(config) {
+    async prepareResumedRun(config) {
       const prepared = { ...deal(await source.load(config), config), config }
       return { user: dealtData(prepared), notes: [...source.notes, ...prepared.notes] }
     },

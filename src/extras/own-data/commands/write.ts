@@ -1,6 +1,6 @@
 import { Command } from 'commander'
-import { parseNumber } from '../../../cli/flags/flag-values.ts'
-import { readModel } from '../../../cli/system/read-files.ts'
+import { createNumberParser } from '../../../cli/flags/flag-values.ts'
+import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import { continueText, DEFAULT_TEMPERATURE } from '../text/continue-text.ts'
 
 interface WriteOptions {
@@ -18,23 +18,23 @@ export function writeCommand(): Command {
     .option(
       '--length <number>',
       'how many characters to write',
-      parseNumber('--length', { integer: true, min: 1, max: 1_000_000 }),
+      createNumberParser('--length', { integer: true, min: 1, max: 1_000_000 }),
       500,
     )
     .option(
       '--temperature <number>',
       'at 0 the likeliest character follows, above 1 it gets wild',
-      parseNumber('--temperature', { min: 0, max: 10 }),
+      createNumberParser('--temperature', { min: 0, max: 10 }),
       DEFAULT_TEMPERATURE,
     )
     .option(
       '--seed <number>',
       'another seed gives another text',
-      parseNumber('--seed', { integer: true, min: 0 }),
+      createNumberParser('--seed', { integer: true, min: 0 }),
       0,
     )
     .action(async (file: string, beginning = '', { length, ...options }: WriteOptions) => {
-      const trained = await readModel(file)
+      const trained = await readTrainedModelFile(file)
       process.stdout.write(beginning)
       let written = 0
       for await (const character of continueText(trained, beginning, options)) {

@@ -6,7 +6,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { InvalidArgumentError } from 'commander'
-import { writeWhole } from '../../../../cli/runs/results.ts'
+import { writeFileAtomically } from '../../../../cli/runs/results.ts'
 import { allowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
 import { isRow, rowOf } from '../../sweep/rows.ts'
@@ -142,7 +142,7 @@ export async function keepSummary(folder: string, summary: SweepSummary): Promis
     JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }),
   )
   await mkdir(folder, { recursive: true })
-  await writeWhole(
+  await writeFileAtomically(
     fileOf(folder, summary.name),
     `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
   )

@@ -1,4 +1,4 @@
-import { inNode } from '../../../../cli/system/tunings.ts'
+import { nodeBackendOptions } from '../../../../cli/system/tunings.ts'
 import { estimateComputeSeconds } from '../../../../cluster/index.ts'
 import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
@@ -19,7 +19,7 @@ export async function estimateSeconds(
   let seconds = 0
   for (const { config } of expectedRuns(plan)) {
     const key = getSpeedKey(config)
-    const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
+    const speed = speeds.get(key) ?? (await measureRunSpeed(config, nodeBackendOptions))
     speeds.set(key, speed)
     seconds += estimateComputeSeconds(config, speed)
   }

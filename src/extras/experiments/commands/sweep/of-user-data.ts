@@ -3,7 +3,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { meantInput } from '../../../../cli/system/user-paths.ts'
+import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import {
   ConfigError,
   filterValues,
@@ -44,7 +44,7 @@ export async function withUserData(
   }
   const files = await findUserFiles({
     ...words,
-    dataset: prefix + meantInput(place),
+    dataset: prefix + resolveInputPath(place),
     defaults,
     pipelineVersion,
     ...division,

@@ -1,4 +1,4 @@
-import { progressLine } from '../../../../cli/system/progress.ts'
+import { createProgressLine } from '../../../../cli/system/progress.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { rowOf } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000
  * run and each finished row of the table.
  */
 export class SweepProgress {
-  private readonly line = progressLine('sweep', process.stderr, { maxSilenceMs: 45_000 })
+  private readonly line = createProgressLine('sweep', process.stderr, { maxSilenceMs: 45_000 })
 
   prepare(): void {
     this.line.update('preparing the queue', 0)
@@ -44,7 +44,7 @@ export class SweepProgress {
   }
 
   say(message: string): void {
-    this.line.done(message)
+    this.line.finish(message)
   }
 }
 

@@ -1,6 +1,6 @@
-import { withNamedFiles } from '../../../../cli/flags/named-files.ts'
+import { readNamedFiles } from '../../../../cli/flags/named-files.ts'
 import { readTextFile } from '../../../../cli/system/read-files.ts'
-import { meantInput } from '../../../../cli/system/user-paths.ts'
+import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import { readOnnx } from '../../../models/commands/read-onnx.ts'
 import { MAX_SWEEP_BYTES } from '../../sweep/bounded-yaml.ts'
 import { noSweep, readSweep } from '../../sweep/read-sweep.ts'
@@ -19,10 +19,10 @@ export async function readSweepFile(file: string): Promise<SweepFile> {
     ...sweep.base,
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
   ]) {
-    const draft = await withNamedFiles(entry.draft, () => entry.place)
+    const draft = await readNamedFiles(entry.draft, () => entry.place)
     if (draft !== entry.draft) Object.assign(entry, { draft, written: entry.draft })
   }
   return sweep.onnx
-    ? withModel(sweep, await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization))
+    ? withModel(sweep, await readOnnx(resolveInputPath(sweep.onnx.file), sweep.onnx.normalization))
     : sweep
 }

@@ -5,9 +5,12 @@
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import type { Command } from 'commander'
-import { parseNumber, parseWholeFrom1 } from '../../../../cli/flags/flag-values.ts'
+import {
+  createNumberParser,
+  createPositiveIntegerParser,
+} from '../../../../cli/flags/flag-values.ts'
 import { makeResultsFolder } from '../../../../cli/runs/results.ts'
-import { shellWord, shownCommand } from '../../../../cli/system/paths.ts'
+import { quoteShellWord, terminalCommand } from '../../../../cli/system/paths.ts'
 import { keysIn, type SweepPlan } from '../../sweep/plan.ts'
 import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -33,18 +36,18 @@ export function addMachineFlags(command: Command): Command {
     .option(
       '--threads <number>',
       'threads on this machine, for all runs together',
-      parseWholeFrom1('--threads'),
+      createPositiveIntegerParser('--threads'),
       availableParallelism(),
     )
     .option(
       '--parallel <number>',
       'the most runs at a time; default: one for each thread, which is fastest, but takes most memory',
-      parseWholeFrom1('--parallel'),
+      createPositiveIntegerParser('--parallel'),
     )
     .option(
       '--lease <seconds>',
       'after this long without a sign of life, other machines take over the runs of one',
-      parseNumber('--lease', { min: 1 }),
+      createNumberParser('--lease', { min: 1 }),
       60,
     )
 }
@@ -143,7 +146,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     if (collecting.status === 'rejected') throw collecting.reason
     const summary = collecting.value
     progress.say(
-      `results in ${folder}; to see them: ${shownCommand} sweep show ${shellWord(folder)}`,
+      `results in ${folder}; to see them: ${terminalCommand} sweep show ${quoteShellWord(folder)}`,
     )
     if (summary.status === 'stopped')
       progress.say(

@@ -2,13 +2,13 @@ import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import {
-  evaluationsIn,
-  jsonText,
-  SAVE_MS,
-  summaryIn,
-  writeWhole,
+  formatJsonFile,
+  readRunEvaluations,
+  readRunSummary,
+  SUMMARY_INTERVAL_MS,
+  writeFileAtomically,
 } from '../../../../cli/runs/results.ts'
-import { labStart, projectFolder } from '../../../../cli/system/paths.ts'
+import { projectCommand, projectFolder } from '../../../../cli/system/paths.ts'
 import { buildAveragedCurve } from '../../../../cluster/index.ts'
 import { logIgnored, sum } from '../../../../engine/index.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
@@ -96,7 +96,10 @@ class Collector {
       )
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
-      const pauseMs = Math.min(Math.max(SAVE_MS, this.writingMs / WRITING_SHARE), MAX_SAVE_MS)
+      const pauseMs = Math.min(
+        Math.max(SUMMARY_INTERVAL_MS, this.writingMs / WRITING_SHARE),
+        MAX_SAVE_MS,
+      )
       if (performance.now() - this.writtenMs >= pauseMs) await this.write(summary)
       await setTimeout(LOOK_MS, null, { signal }).catch(logIgnored('sweep', 'waiting'))
     }
@@ -214,13 +217,13 @@ class Collector {
   private async write(summary: SweepSummary): Promise<void> {
     const { folder } = this.options
     const startMs = performance.now()
-    await writeWhole(path.join(folder, 'summary.json'), jsonText(summary))
-    await writeWhole(path.join(folder, 'summary.csv'), tableCsv(summary.table))
-    await writeWhole(path.join(folder, 'runs.csv'), runsCsv(summary.runs))
+    await writeFileAtomically(path.join(folder, 'summary.json'), formatJsonFile(summary))
+    await writeFileAtomically(path.join(folder, 'summary.csv'), tableCsv(summary.table))
+    await writeFileAtomically(path.join(folder, 'runs.csv'), runsCsv(summary.runs))
     const notebook =
       summary.status === 'finished' &&
-      notebookOfSweep(summary, { folder: projectFolder, start: labStart })
-    if (notebook) await writeWhole(path.join(folder, 'notebook.ipynb'), notebook)
+      notebookOfSweep(summary, { folder: projectFolder, start: projectCommand })
+    if (notebook) await writeFileAtomically(path.join(folder, 'notebook.ipynb'), notebook)
     this.writtenMs = performance.now()
     this.writingMs = this.writtenMs - startMs
   }
@@ -240,13 +243,13 @@ async function readFinished(
   folder: string,
   curve?: CurvePoint[],
 ): Promise<Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> | null> {
-  const summary = await summaryIn(folder)
+  const summary = await readRunSummary(folder)
   if (summary?.status !== 'finished') return null
   return resultsIn(summary, curve ?? (await readCurve(folder)))
 }
 
 async function readCurve(folder: string): Promise<CurvePoint[]> {
-  const evaluations = await evaluationsIn(path.join(folder, 'metrics.jsonl'))
+  const evaluations = await readRunEvaluations(path.join(folder, 'metrics.jsonl'))
   const curve = buildAveragedCurve(evaluations, (seconds) => Math.max(...seconds), MAX_POINTS)
   return curve.map((point) => {
     const workers = evaluations.filter(({ step }) => step === point.step)
@@ -260,4 +263,4 @@ async function readCurve(folder: string): Promise<CurvePoint[]> {
  * none.
  */
 const reachedIn = async (folder: string): Promise<number | null> =>
-  (await summaryIn(folder))?.accuracy?.averaged ?? null
+  (await readRunSummary(folder))?.accuracy?.averaged ?? null

@@ -3,12 +3,12 @@ import { statSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { BACKBONE, ensureBackbone } from '../../../../cli/datasets/backbone.ts'
+import { BACKBONE_NAME, ensureBackbone } from '../../../../cli/datasets/backbone.ts'
 import { ensureDataset } from '../../../../cli/datasets/prepare-dataset.ts'
-import { savedIn } from '../../../../cli/runs/interrupted-run.ts'
-import { ResultsError, recordRun, summaryIn } from '../../../../cli/runs/results.ts'
-import { machineMemory } from '../../../../cli/system/memory.ts'
-import { startThread } from '../../../../cli/threads/start-thread.ts'
+import { readFolderCheckpoint } from '../../../../cli/runs/interrupted-run.ts'
+import { ResultsError, readRunSummary, recordRun } from '../../../../cli/runs/results.ts'
+import { getMachineMemory } from '../../../../cli/system/memory.ts'
+import { startSimulationThread } from '../../../../cli/threads/start-thread.ts'
 import {
   buildImportedModel,
   createWorkersFromModel,
@@ -98,7 +98,7 @@ export async function work(options: WorkOptions): Promise<void> {
   const prepare = (name: string) => {
     const preparing =
       datasets.get(name) ??
-      (name === BACKBONE ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
+      (name === BACKBONE_NAME ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
     datasets.set(name, preparing)
     // After a failure, the next run tries again.
     preparing.catch(() => datasets.delete(name))
@@ -210,12 +210,12 @@ async function carryOut(
   if (artifacts) await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   await artifacts?.fetch(key, folder)
-  const saved = await savedIn(folder).catch((error: Error) => {
+  const saved = await readFolderCheckpoint(folder).catch((error: Error) => {
     onRestart(`run ${key} begins anew: ${error.message}`)
     return undefined
   })
   if (saved === null) {
-    const steps = job.steps || ((await summaryIn(folder))?.steps ?? 0)
+    const steps = job.steps || ((await readRunSummary(folder))?.steps ?? 0)
     if (steps > 0)
       onRestart(
         `run ${key} begins anew: it ended after ${steps} ${getProgressUnit(job.config)}s, before it was first saved`,
@@ -235,8 +235,8 @@ async function carryOut(
     {
       backends: new BackendSelector(),
       maxThreads: threads,
-      memory: machineMemory(),
-      startThread,
+      memory: getMachineMemory(),
+      startThread: startSimulationThread,
       prepareDataset: prepare,
     },
   ).catch((error: unknown) =>
@@ -249,7 +249,7 @@ async function carryOut(
       message: placement.message,
       diverged: false,
     }))
-  if (usesBackbone(config)) await prepare(BACKBONE)
+  if (usesBackbone(config)) await prepare(BACKBONE_NAME)
   const provenance: Provenance = {}
   const shards = async () => {
     // The queue may still have runs from before a file was changed.
@@ -265,7 +265,7 @@ async function carryOut(
       {
         folder,
         provenance,
-        filesBeside: stateDictBeside,
+        createModelSideFiles: stateDictBeside,
         from: saved && { folder, saved },
         progress: quiet,
         signal,
@@ -342,4 +342,4 @@ function follow(progress: Progress, event: MetricEvent): void {
 }
 
 /** Single runs show no progress, because many of them run at the same time. */
-const quiet = { event: () => {}, done: () => {} }
+const quiet = { handleEvent: () => {}, finish: () => {} }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
-import type { Earlier } from '../../../../cli/extras.ts'
+import type { RunStart } from '../../../../cli/extras.ts'
 import { joinNames, LabError, shortened, splitNames } from '../../../../engine/index.ts'
 import type { FolderOfClasses, PictureClass } from '../../images/image-folder.ts'
 
@@ -31,7 +31,7 @@ export interface ClassOrder {
 }
 
 /** @param named the names of classes in the user's settings */
-export async function orderFor(named: unknown, { run, trained }: Earlier): Promise<ClassOrder> {
+export async function orderFor(named: unknown, { run, trained }: RunStart): Promise<ClassOrder> {
   const table = run?.folder
     ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null)
     : null

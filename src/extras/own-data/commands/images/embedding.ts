@@ -1,6 +1,9 @@
 /* Embeds image files for a command, on all cores. */
 
-import { dataHere, type Preparing } from '../../../../cli/threads/data-place.ts'
+import {
+  createLocalDataAccess,
+  type LocalDataOptions,
+} from '../../../../cli/threads/local-data-access.ts'
 import { backbone } from '../../../../engine/index.ts'
 import { openEmbedder } from '../../embeddings/embeddings.ts'
 import { type Picture, readPictures } from './read-images.ts'
@@ -14,12 +17,12 @@ const AT_ONCE = 500
  */
 export async function embedFiles(
   files: readonly Picture[],
-  preparing: Preparing = {},
+  preparing: LocalDataOptions = {},
   onProgress?: (done: number) => void,
   isLegacy = false,
 ): Promise<Uint8Array> {
   const { input, width } = backbone
-  const { embed, close } = openEmbedder(preparing, dataHere(preparing), files.length)
+  const { embed, close } = openEmbedder(preparing, createLocalDataAccess(preparing), files.length)
   try {
     const rows = new Uint8Array(files.length * width)
     for (let first = 0; first < files.length; first += AT_ONCE) {

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { openPieces, readTextFile } from '../../../../cli/system/read-files.ts'
+import { openRangeReader, readTextFile } from '../../../../cli/system/read-files.ts'
 import {
   LabError,
   MAX_CLASS_NAME_LENGTH,
@@ -97,7 +97,7 @@ export async function listFolder(
   const isFile = (await stat(folder).catch(cannotBeRead)).isFile()
   const opened = async (place: string, file: string) => ({
     path: file,
-    content: await openPieces(path.join(place, file)),
+    content: await openRangeReader(path.join(place, file)),
   })
   const isPackedIn = (place: string, file: string) =>
     opened(place, file).then(isPacked).catch(cannotBeRead)
@@ -253,7 +253,7 @@ async function unpacked(zip: string): Promise<string> {
   const root = await mkdtemp(path.join(tmpdir(), 'tabswarm-zip-'))
   process.once('exit', () => rmSync(root, { recursive: true, force: true }))
   exitOnInterrupt()
-  for await (const file of unpackZip(zip, await openPieces(zip))) {
+  for await (const file of unpackZip(zip, await openRangeReader(zip))) {
     const target = path.join(root, file.path)
     await mkdir(path.dirname(target), { recursive: true })
     await writeFile(target, await file.read())

@@ -1,7 +1,7 @@
 import path from 'node:path'
-import type { Earlier } from '../../../../cli/extras.ts'
-import { givenSettings } from '../../../../cli/flags/config-flags.ts'
-import { progressLine } from '../../../../cli/system/progress.ts'
+import type { RunStart } from '../../../../cli/extras.ts'
+import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
+import { createProgressLine } from '../../../../cli/system/progress.ts'
 import {
   CONFIG_VERSION,
   ConfigError,
@@ -72,7 +72,7 @@ const withoutFolder = new ConfigError([
  */
 export async function runOfFolder(
   flags: Record<string, unknown>,
-  earlier: Earlier = {},
+  earlier: RunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (typeof dataset !== 'string' || !dataset.startsWith(FOLDER)) {
@@ -80,7 +80,7 @@ export async function runOfFolder(
     if (dataset === 'own') throw withoutFolder
     return null
   }
-  const { given, numberOf } = await givenSettings(flags, earlier.run?.saved.config)
+  const { given, readNumber: numberOf } = await readGivenSettings(flags, earlier.run?.saved.config)
   const isIndexed = given.partition === 'own-indices'
   const order = await orderFor(given.classNames, earlier)
   const folder = await listFolder(
@@ -179,7 +179,7 @@ async function readFolder(
   told: string[],
   threads?: number,
 ): Promise<Pool> {
-  const progress = progressLine('run')
+  const progress = createProgressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
   const isLegacy = usesLegacyPipeline(config)
   const { folder, base, files, pictures: paths, labels, classes, owners, leftOut, notes } = pictures
@@ -224,7 +224,7 @@ async function readFolder(
     )
   for (const note of cropNotes(sizes)) tell(note)
   const rows = modalityOf(config).needsBackbone
-    ? await embedFiles(paths, { threads, tell: progress.tell }, report, isLegacy)
+    ? await embedFiles(paths, { threads, tell: progress.print }, report, isLegacy)
     : undefined
   const refused = [...unreadable].map(
     ([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }),

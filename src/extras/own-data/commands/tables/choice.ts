@@ -4,7 +4,7 @@
  */
 
 import { type Command, Option } from 'commander'
-import { offering } from '../../../../cli/flags/flag-values.ts'
+import { suggestNames } from '../../../../cli/flags/flag-values.ts'
 import {
   allowedNames,
   ConfigError,
@@ -44,7 +44,7 @@ export function addReadingFlags(command: Command, group?: string): Command {
 export function addTableFlags(command: Command): Command {
   const flags = [
     new Option('--label <column>', 'the column to predict'),
-    offering(
+    suggestNames(
       new Option(
         '--predict <what>',
         'what the label is. Without this flag, words and up to 10 whole numbers are classes',

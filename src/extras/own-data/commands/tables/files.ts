@@ -6,7 +6,7 @@
 import { existsSync, openAsBlob } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { meantInput } from '../../../../cli/system/user-paths.ts'
+import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
 import { byName, didYouMean, LabError, quoteValue } from '../../../../engine/index.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { type ReadOptions, readTable } from '../../tables/read/index.ts'
@@ -33,7 +33,9 @@ export const exampleAt = (place: string): ExampleTable | undefined =>
 export async function readTables(place: string, options: ReadOptions): Promise<Table[]> {
   const example = exampleAt(place)
   if (example) return [await readTable(await example.file(), example.name, options)]
-  const places = existsSync(place) ? [place] : place.split(',').map((one) => meantInput(one.trim()))
+  const places = existsSync(place)
+    ? [place]
+    : place.split(',').map((one) => resolveInputPath(one.trim()))
   const files = (await Promise.all(places.map(filesAt))).flat()
   const tables: Table[] = []
   for (const [i, file] of files.entries())

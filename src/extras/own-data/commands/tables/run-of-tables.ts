@@ -3,9 +3,9 @@
  * what is said about its model at the end.
  */
 
-import type { Earlier } from '../../../../cli/extras.ts'
-import { givenSettings } from '../../../../cli/flags/config-flags.ts'
-import { progressLine } from '../../../../cli/system/progress.ts'
+import type { RunStart } from '../../../../cli/extras.ts'
+import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
+import { createProgressLine } from '../../../../cli/system/progress.ts'
 import {
   ConfigError,
   isRegressionLayout,
@@ -43,7 +43,7 @@ const withoutTables = new ConfigError([
  */
 export async function runOfTables(
   flags: Record<string, unknown>,
-  { run, trained }: Earlier = {},
+  { run, trained }: RunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE) throw withoutTables
@@ -52,7 +52,7 @@ export async function runOfTables(
     return null
   }
   const saved = run?.saved.config
-  const { given, numberOf } = await givenSettings(flags, saved)
+  const { given, readNumber: numberOf } = await readGivenSettings(flags, saved)
   const typed: TableWords = Object.fromEntries(
     tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])),
   )
@@ -61,7 +61,7 @@ export async function runOfTables(
   const before = fixed ?? parseTableLayout(String(given.table ?? ''))
   const chosen = before ? wordsOfLayout(before, typed) : {}
   const layout = fixed && chosen.label !== undefined ? fixed : undefined
-  const progress = progressLine('run')
+  const progress = createProgressLine('run')
   const agreed = await agreeOn(
     dataset.slice(TABLE.length),
     { ...chosen, ...typed },

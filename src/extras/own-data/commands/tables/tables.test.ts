@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { simulateCommand } from '../../../../cli/commands/simulate.ts'
-import type { Earlier } from '../../../../cli/extras.ts'
+import { createSimulateCommand } from '../../../../cli/commands/simulate.ts'
+import type { RunStart } from '../../../../cli/extras.ts'
 import { buildTableRecipe, parseRunConfig, parseTableLayout } from '../../../../engine/index.ts'
 import { buildRepeatCommand, formatRepeatSweep } from '../../../../library/index.ts'
 import { commandExtras } from '../../../commands.ts'
@@ -40,7 +40,7 @@ const ownLines = ['City', 'Hillside', 'Lakeview'].map((name) => [
 const own = ownLines.map((lines, i) => file(`own/${i + 9}.csv`, lines))
 const whole = file('whole.csv', [header, ...patients])
 
-async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: Earlier) {
+async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: RunStart) {
   const { config, shards, notes, source } = await preparedBy(
     { dataset: `table:${place}`, ...flags },
     earlier,
@@ -136,7 +136,7 @@ describe('a run that is repeated', () => {
     async (more) => {
       const { config, shards } = await planned('hospitals', { ...flags, ...more })
       const { words } = buildRepeatCommand({ config }, { evaluations: true })
-      const command = simulateCommand(commandExtras)
+      const command = createSimulateCommand(commandExtras)
       command.parseOptions(words.slice(1))
       const { dataset, ...shown } = command.opts()
       expect([dataset, words.join(' ').includes('deviation')]).toEqual(['table:PATH', false])
@@ -162,7 +162,7 @@ describe('a run that is repeated', () => {
     const resume = (files: string[]) =>
       runOfTables({ dataset: `table:${files}`, resume: 'run' }, {
         run: { saved: { config } },
-      } as Earlier)
+      } as RunStart)
     expect((await resume(own))?.found).toEqual({ table: config.table })
     await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')
   })

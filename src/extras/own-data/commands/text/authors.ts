@@ -1,8 +1,8 @@
 import { openAsBlob } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { progressLine } from '../../../../cli/system/progress.ts'
-import { openPieces } from '../../../../cli/system/read-files.ts'
+import { createProgressLine } from '../../../../cli/system/progress.ts'
+import { openRangeReader } from '../../../../cli/system/read-files.ts'
 import {
   createPassageSplitter,
   LabError,
@@ -81,7 +81,7 @@ export async function readAuthors(place: string): Promise<Found> {
       `${place} has ${has} of files; ${most} of text are the most. Name a part of it`,
     )
   }
-  const progress = total > LONG_BYTES ? progressLine('texts') : null
+  const progress = total > LONG_BYTES ? createProgressLine('texts') : null
   const leftOut: LeftOutText[] = []
   const guessed: { file: string; encoding: string }[] = []
   const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
@@ -147,7 +147,7 @@ function add(author: Author, passages: Uint8Array): void {
  */
 async function packedIn(place: string): Promise<Source[]> {
   const sources: Source[] = []
-  for await (const { path, size, read } of unpackZip(place, await openPieces(place)))
+  for await (const { path, size, read } of unpackZip(place, await openRangeReader(place)))
     if (!isOfSystem(path)) sources.push({ path, size, open: async () => new Blob([await read()]) })
   // Most programs pack the folder itself, too.
   const [outer] = (sources.at(0)?.path ?? '').split('/')

@@ -1,5 +1,5 @@
-import type { Earlier } from '../../../../cli/extras.ts'
-import { givenSettings } from '../../../../cli/flags/config-flags.ts'
+import type { RunStart } from '../../../../cli/extras.ts'
+import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
 import {
   byName,
   ConfigError,
@@ -43,13 +43,13 @@ const withoutTexts = new ConfigError([
  */
 export async function runOfTexts(
   flags: Record<string, unknown>,
-  earlier: Earlier = {},
+  earlier: RunStart = {},
 ): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-texts') throw withoutTexts
   if (typeof dataset !== 'string' || !dataset.startsWith(TEXTS)) return null
   refuseOwners(flags)
-  const { given, numberOf } = await givenSettings(flags, earlier.run?.saved.config)
+  const { given, readNumber: numberOf } = await readGivenSettings(flags, earlier.run?.saved.config)
   const place = dataset.slice(TEXTS.length)
   const found = await readAuthors(place)
   const { notes } = found

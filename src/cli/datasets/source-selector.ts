@@ -1,25 +1,25 @@
 /*
- * Decides which source to download from. Unlike mirrors, sources cannot continue each other's files.
- * One that was slow or has failed for the moment gets another trial later, with exponential backoff,
- * while another one delivers.
+ * Decides from which source to download. A source is a set of files from which the result can be
+ * made, so unlike mirrors, sources cannot continue each other's files. While one source delivers,
+ * another that was slow or has failed transiently is tried again with exponential backoff.
  */
 
 import { TransientError } from '../../cluster/index.ts'
 import type { LabError } from '../../engine/index.ts'
 
-/** The first pause before a source gets another trial. It doubles each time. */
+/** The first pause before a source is tried again, in units of `tickMs`. It doubles each time. */
 const FIRST_PAUSE_TICKS = 10
 
-interface Trials {
+interface TrialHistory {
   count: number
   nextAtMs: number
-  /** when it was last left */
+  /** Its speed when it was last abandoned. */
   bytesPerSecond?: number
   failure?: LabError
 }
 
-export class SourceChoice<Source> {
-  private readonly trials = new Map<Source, Trials>()
+export class SourceSelector<Source> {
+  private readonly trials = new Map<Source, TrialHistory>()
 
   /** @param sources in the order of preference */
   constructor(
@@ -29,22 +29,23 @@ export class SourceChoice<Source> {
   ) {}
 
   /**
-   * The first source that is due for a trial, or else the one that would finish first. Undefined
-   * when all have failed.
+   * Returns the first source that is due for a trial, or else the one that would finish first.
+   * Returns undefined if all have failed.
    */
   chooseNext(): Source | undefined {
-    const working = this.sources.filter((source) => !this.trials.get(source)?.failure)
-    if (working.length === 0) return undefined
+    const workingSources = this.sources.filter((source) => !this.trials.get(source)?.failure)
+    if (workingSources.length === 0) return undefined
     return (
       this.sources.find((source) => this.isDue(source)) ??
-      working.sort((a, b) => this.estimateSeconds(a) - this.estimateSeconds(b) || 0)[0]
+      workingSources.sort((a, b) => this.estimateSeconds(a) - this.estimateSeconds(b) || 0)[0]
     )
   }
 
   /**
-   * How long each other source would take; undefined for one that is due for a trial.
+   * Estimates how many seconds each other source would take; undefined for one that is due for a
+   * trial.
    * @param isDelivering whether the current source sends anything. If not, it must get the time to
-   * fail, or silent hosts would take turns forever
+   * time out, or hosts that send nothing would alternate forever
    */
   estimateOthers(current: Source, isDelivering: boolean): (number | undefined)[] {
     return this.sources
@@ -56,17 +57,17 @@ export class SourceChoice<Source> {
       )
   }
 
-  recordTrial(source: Source, result: Pick<Trials, 'bytesPerSecond' | 'failure'>): void {
+  recordTrial(source: Source, result: Pick<TrialHistory, 'bytesPerSecond' | 'failure'>): void {
     const { failure } = result
     const count = this.trials.get(source)?.count ?? 0
-    const askedMs = failure instanceof TransientError ? failure.hints.retryAfterMs : 0
-    const pauseMs = Math.max(FIRST_PAUSE_TICKS * this.tickMs * 2 ** count, askedMs ?? 0)
-    const isFinal = failure && !(failure instanceof TransientError)
-    const nextAtMs = isFinal ? Number.POSITIVE_INFINITY : performance.now() + pauseMs
+    const retryAfterMs = failure instanceof TransientError ? failure.hints.retryAfterMs : 0
+    const pauseMs = Math.max(FIRST_PAUSE_TICKS * this.tickMs * 2 ** count, retryAfterMs ?? 0)
+    const isPermanentFailure = failure && !(failure instanceof TransientError)
+    const nextAtMs = isPermanentFailure ? Number.POSITIVE_INFINITY : performance.now() + pauseMs
     this.trials.set(source, { ...result, count: count + 1, nextAtMs })
   }
 
-  /** After all sources have failed, those whose failure may pass begin anew. */
+  /** Lets the sources whose failure was transient start over. */
   forgetTransientFailures(): void {
     for (const [source, { failure }] of this.trials)
       if (failure instanceof TransientError) this.trials.delete(source)

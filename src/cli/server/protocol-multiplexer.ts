@@ -9,63 +9,62 @@ import { pipeline } from 'node:stream'
 import { Server as TlsServer } from 'node:tls'
 
 /** The first byte of a TLS handshake (RFC 8446, section 5.1); no HTTP request begins with it. */
-const HANDSHAKE = 22
+const TLS_FIRST_BYTE = 22
 /**
  * The first byte of a request to a TURN server (RFC 8489, section 5); no HTTP request begins with
  * it.
  */
-const TURN_REQUEST = 0
+const TURN_FIRST_BYTE = 0
 /** A connection that sends nothing for this long is closed, because each one takes up a socket. */
-const SILENCE_MS = 20_000
+const IDLE_TIMEOUT_MS = 20_000
 
-export interface BothProtocols {
+export interface ProtocolMultiplexer {
   /** The server to call `listen` on. */
-  door: NetServer
+  listener: NetServer
   /** Ends all connections, including those that have not sent anything yet. */
   closeAllConnections(): void
 }
 
 /**
  * Serves https and http on one port, both with the same HTTP server.
- * @param relayPort port of a TURN server on this computer. It can then be reached through the lab's
- * port too, so a firewall that lets the
- *   pages through does not stop it
+ * @param relayPort the port of a TURN server on this computer. It can then be reached through the
+ * lab's port too, so a firewall that lets the pages through does not stop it
  */
-export function acceptBoth(
-  http: Server,
+export function multiplexProtocols(
+  httpServer: Server,
   certificate: { key: string; cert: string },
   relayPort?: number,
-): BothProtocols {
+): ProtocolMultiplexer {
   const sockets = new Set<Socket>()
-  const secure = new TlsServer({ ...certificate, ALPNProtocols: ['http/1.1'] }, (socket) =>
-    http.emit('connection', socket),
+  const tlsServer = new TlsServer({ ...certificate, ALPNProtocols: ['http/1.1'] }, (socket) =>
+    httpServer.emit('connection', socket),
   )
-  secure.on('tlsClientError', (_, socket) => socket.destroy())
-  const door = createServer((socket) => {
+  tlsServer.on('tlsClientError', (_, socket) => socket.destroy())
+  const listener = createServer((socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     // A visitor may close the connection at any time; without a listener, the error would end this
     // process.
     socket.on('error', () => socket.destroy())
-    socket.setTimeout(SILENCE_MS, () => socket.destroy())
-    socket.once('data', (first) => {
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy())
+    socket.once('data', (firstChunk) => {
       socket.setTimeout(0).removeAllListeners('timeout')
       socket.pause()
-      socket.unshift(first)
+      socket.unshift(firstChunk)
       // The relay listens on the same addresses as the lab, and answers from the one that the
       // visitor used.
-      if (first[0] === TURN_REQUEST && relayPort) {
+      if (firstChunk[0] === TURN_FIRST_BYTE && relayPort) {
         const relay = connect({ port: relayPort, host: socket.localAddress, noDelay: true })
         socket.setNoDelay()
         return void pipeline(socket, relay, socket, () => relay.destroy())
       }
-      const server = first[0] === HANDSHAKE ? secure : http
+      const server = firstChunk[0] === TLS_FIRST_BYTE ? tlsServer : httpServer
       server.emit('connection', socket)
       process.nextTick(() => socket.resume())
     })
   })
   return {
-    door,
+    listener,
     closeAllConnections() {
       for (const socket of sockets) socket.destroy()
     },

@@ -1,40 +1,43 @@
 /*
- * Moves the states of workers between this process and its tabs. A worker of ResNet-18 has 500 MB,
- * and Playwright's own messages carry about 20 MB a second. So states travel by HTTP, and in parts,
- * which keeps a tab from holding all of one twice.
+ * Moves the training states of workers between this process and its tabs, for checkpoints. A worker
+ * of ResNet-18 has 500 MB, and Playwright's own messages carry about 20 MB a second. So states
+ * travel by HTTP, and in parts, which keeps a tab from holding a whole state twice.
  */
 
 import { randomUUID } from 'node:crypto'
 import { Router } from 'express'
 import type { Page } from 'playwright'
 import { packWorker, type SimulatedWorkerState, unpackWorker } from '../../cluster/index.ts'
-import type { OwnMember } from '../runs/room-run.ts'
+import type { RoomMember } from '../runs/room-run.ts'
 
-export class TabStates {
-  /** by the secret address to which a page has been told to send them */
-  private readonly awaited = new Map<string, Buffer<ArrayBuffer>[]>()
-  /** by the secret address from which a page has been told to read them */
-  private readonly offered = new Map<string, Blob>()
-  /** for the cluster's own server */
+export class WorkerStateTransfer {
+  /** The chunks received so far, by the secret URL to which a page has been told to send them. */
+  private readonly uploadsByUrl = new Map<string, Buffer<ArrayBuffer>[]>()
+  /** The states to restore, by the secret URL from which a page has been told to read them. */
+  private readonly downloadsByUrl = new Map<string, Blob>()
+  /** The routes to mount on the lab's server, if this process runs it. */
   readonly routes = Router()
     .post('/states/:id', async (request, response) => {
-      const chunks = this.awaited.get(request.path)
+      const chunks = this.uploadsByUrl.get(request.path)
       if (chunks) for await (const chunk of request) chunks.push(chunk)
       response.sendStatus(chunks ? 204 : 404)
     })
     .get('/states/:id', async (request, response) => {
-      const piece = await this.pieceAt(request.url)
+      const piece = await this.readRequestedRange(request.url)
       response
         .status(piece ? 200 : 404)
         .set('Cache-Control', 'no-store')
         .end(piece)
     })
 
-  /** @param hasServer if not, states can only be restored, and Playwright answers in its place */
+  /**
+   * @param hasServer whether `routes` are mounted. If not, states can only be restored, and
+   * Playwright answers the page's requests instead
+   */
   constructor(private readonly hasServer: boolean) {}
 
-  memberOf = (page: Page): OwnMember => ({
-    // A page that is being loaded again has none.
+  createRoomMember = (page: Page): RoomMember => ({
+    // A page that is being reloaded has no worker.
     hasWorker: (worker) =>
       page
         .evaluate((worker) => window.lab.checkpoints.hasWorker(worker), worker)
@@ -46,54 +49,58 @@ export class TabStates {
   private async restore(page: Page, worker: SimulatedWorkerState): Promise<void> {
     const url = `/states/${randomUUID()}`
     const file = new Blob(await packWorker(worker))
-    const isOwn = ({ pathname }: URL) => pathname === url
-    this.offered.set(url, file)
+    const isStateUrl = ({ pathname }: URL) => pathname === url
+    this.downloadsByUrl.set(url, file)
     try {
       if (!this.hasServer)
-        await page.route(isOwn, async (route) =>
-          route.fulfill({ body: await this.pieceAt(route.request().url()) }),
+        await page.route(isStateUrl, async (route) =>
+          route.fulfill({ body: await this.readRequestedRange(route.request().url()) }),
         )
       await page.evaluate(({ url, size }) => window.lab.checkpoints.restoreOwn(url, size), {
         url,
         size: file.size,
       })
-      await page.unroute(isOwn)
+      await page.unroute(isStateUrl)
     } finally {
-      this.offered.delete(url)
+      this.downloadsByUrl.delete(url)
     }
   }
 
-  private async pieceAt(url: string): Promise<Buffer | undefined> {
+  private async readRequestedRange(url: string): Promise<Buffer | undefined> {
     const { pathname, searchParams } = new URL(url, 'http://localhost')
-    const piece = this.offered
+    const piece = this.downloadsByUrl
       .get(pathname)
       ?.slice(Number(searchParams.get('start')), Number(searchParams.get('end')))
     return piece && Buffer.from(await piece.arrayBuffer())
   }
 
+  /**
+   * Reads a worker's state part by part, until a part has no vectors. Returns null if the worker
+   * has moved on meanwhile.
+   */
   private async save(page: Page): Promise<SimulatedWorkerState | null> {
-    const whole = await this.savePart(page, 0)
-    for (let part = 1; whole; part++) {
-      const next = await this.savePart(page, part)
-      if (next?.steps !== whole.steps) return null
-      if (Object.keys(next.algorithm.vectors).length === 0) break
-      whole.algorithm.vectors = { ...whole.algorithm.vectors, ...next.algorithm.vectors }
+    const state = await this.savePart(page, 0)
+    for (let part = 1; state; part++) {
+      const nextPart = await this.savePart(page, part)
+      if (nextPart?.steps !== state.steps) return null
+      if (Object.keys(nextPart.algorithm.vectors).length === 0) break
+      state.algorithm.vectors = { ...state.algorithm.vectors, ...nextPart.algorithm.vectors }
     }
-    return whole
+    return state
   }
 
   private async savePart(page: Page, part: number): Promise<SimulatedWorkerState | null> {
     const url = `/states/${randomUUID()}`
     const chunks: Buffer<ArrayBuffer>[] = []
     const pieces = await page.evaluateHandle((part) => window.lab.checkpoints.saveOwn(part), part)
-    this.awaited.set(url, chunks)
+    this.uploadsByUrl.set(url, chunks)
     try {
       // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses
       // more.
-      while (await pieces.evaluate(postSome, url)) await page.requestGC()
+      while (await pieces.evaluate(postNextPieces, url)) await page.requestGC()
       await pieces.dispose()
     } finally {
-      this.awaited.delete(url)
+      this.uploadsByUrl.delete(url)
     }
     return chunks.length > 0 ? unpackWorker(new Blob(chunks)) : null
   }
@@ -103,7 +110,7 @@ export class TabStates {
  * Runs in the page, and posts about 30 MB as a blob, which unlike other bodies is not copied to
  * Playwright. Returns false if nothing was left.
  */
-async function postSome(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
+async function postNextPieces(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
   let count = 0
   for (let bytes = 0; count < pieces.length && bytes < 30e6; count++) bytes += pieces[count].length
   if (count > 0) await fetch(url, { method: 'POST', body: new Blob(pieces.splice(0, count)) })
