@@ -76,7 +76,9 @@ export interface ImportedModelFile {
   settings: SettingValues
   /** The settings that record from which file the run begins, for the resolver's option `found`. */
   found: SettingValues
+  /** Returns the model, with its weights, from which a run with this configuration begins. */
   startOf(config: RunConfig): TrainedModel
+  /** Returns notes for the user on training this model with this configuration. */
   notesFor(config: RunConfig): string[]
 }
 

@@ -9,7 +9,7 @@ import {
   algorithms,
   type Backend,
   describeRange,
-  linesOf,
+  formatBox,
   MUON_BOX,
   MUON_SGD_BOX,
 } from '../../engine/index.ts'
@@ -259,10 +259,10 @@ function listVariantValues(field: FieldSpec): (string | boolean)[] {
 /** Returns the algorithm's update rule, and the lines that differ with other hyperparameters. */
 function renderUpdateRule(definition: AlgorithmDefinition): string {
   const defaults = definition.hyperparameters.parse({})
-  const lines = linesOf(definition, defaults)
+  const lines = formatBox(definition, defaults)
   const variantLines = listSchemaFields(definition.hyperparameters).flatMap((field) => {
     return listVariantValues(field).flatMap((option) => {
-      const changedLines = linesOf(definition, { ...defaults, [field.path]: option }).split('\n')
+      const changedLines = formatBox(definition, { ...defaults, [field.path]: option }).split('\n')
       const differingLines = changedLines.filter((line) => !lines.split('\n').includes(line))
       return differingLines.length > 0
         ? ['', `with ${field.path} = ${option}:`, ...differingLines.map((line) => `  ${line}`)]

@@ -111,8 +111,8 @@ export function addDefaultsFlag(command: Command): Command {
 const getFlagForPath = (path: string) => getFieldFlag({ path })
 
 /**
- * Prints the settings that the model's recipe, its default hyperparameters, has set, and the other
- * defaults that have changed since version 1.
+ * Prints the hyperparameters that the model's recipe has set, and the other defaults that have
+ * changed since version 1.
  */
 export function printChangedDefaults(
   resolved: ResolvedSettings,
@@ -233,12 +233,10 @@ export async function refuseChangesToResumedRun(
     ...(typeof file === 'string' && { config: file }),
     ...(defaults !== undefined && { defaults: String(defaults) }),
   })
+  const matchesSavedValue = (path: string, value: string | boolean) =>
+    value === savedDraft[path] || parseFieldNumber(path, value) === Number(savedDraft[path])
   const issues = givenValues
-    .filter(
-      ([path, value]) =>
-        value !== savedDraft[path] &&
-        (parseFieldNumber(path, value) ?? Number.NaN) !== Number(savedDraft[path]),
-    )
+    .filter(([path, value]) => !matchesSavedValue(path, value))
     .map(([path, value]) => ({
       field: getFieldFlag({ path }),
       message: `got ${formatValue(path, value)}, but a run that is resumed keeps its settings; this one has ${formatValue(path, savedDraft[path] ?? 'none')}`,

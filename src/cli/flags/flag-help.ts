@@ -93,7 +93,7 @@ const listAlgorithmsWithField = (field: FieldSpec) =>
 function listVariantsWithField(
   path: string,
   variants: Record<string, readonly FieldSpec[]>,
-): [id: string, own: FieldSpec][] {
+): [id: string, field: FieldSpec][] {
   return Object.entries(variants).flatMap(([id, fields]) => {
     const variantField = fields.find((field) => field.path === path)
     return variantField ? [[id, variantField] as [string, FieldSpec]] : []

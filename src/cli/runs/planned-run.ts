@@ -149,6 +149,7 @@ function addModelFlags(
     layers: initialModel.layers,
     whitening: `${initialModel.whitening ?? false}`,
     ...(dataset && takesDataset && !userDataOf({ dataset }) && { dataset }),
+    /** `photos` is the stored name of the value `backbone`. */
     ...(modalityOfModel(initialModel).needsBackbone && { startFrom: 'photos' }),
     ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),
     ...flags,
@@ -220,11 +221,10 @@ export async function executeRun<Result extends RecordedRun>(
         progress,
         recorder: { ...recorder, onInsight },
       })
-      for (const extra of extras.commands)
-        for (const line of (averagedWeights &&
-          extra.describeAveragedModel?.(config, averagedWeights)) ??
-          [])
-          progress.print(line)
+      for (const extra of extras.commands) {
+        const modelNotes = averagedWeights && extra.describeAveragedModel?.(config, averagedWeights)
+        for (const line of modelNotes ?? []) progress.print(line)
+      }
       return result
     },
   )
@@ -244,6 +244,7 @@ export async function printRunResult(
   { json, recipe }: RunFlags,
   formatLastLines: () => Promise<string>,
 ) {
+  // Shells report 130 for a command that Ctrl-C has interrupted.
   if (summary.status !== 'finished') process.exitCode = 130
   const isDemo =
     recipe === 'demo' && summary.config.dataset === 'shapes10' && summary.status === 'finished'

@@ -118,7 +118,7 @@ class ResultsFolder {
   private hasFailed = false
   private hasWarnedOfSummary = false
   /**
-   * The `finishedEvents` events are written last, so that the metrics of a final checkpoint have none,
+   * The `finished` events are written last, so that the metrics of a final checkpoint have none,
    * and the run can be extended.
    */
   private readonly finishedEvents: MetricEvent[] = []
@@ -159,13 +159,8 @@ class ResultsFolder {
     const { destination } = this
     const { facts } = this.summary
     const metricsFile = path.join(this.path, METRICS_FILE)
-    writeFileSync(
-      path.join(this.path, 'config.json'),
-      formatJsonFile(toStoredConfig(facts.config)),
-      {
-        flush: true,
-      },
-    )
+    const configJson = formatJsonFile(toStoredConfig(facts.config))
+    writeFileSync(path.join(this.path, 'config.json'), configJson, { flush: true })
     for (const [name, content] of Object.entries(destination.files ?? {}))
       writeFileSync(path.join(this.path, name), content)
     const parent = parseProvenance(facts.config.parent)?.from?.file
@@ -205,7 +200,8 @@ class ResultsFolder {
       events: [] as MetricEvent[],
       metrics: 0,
     }
-    // Once the last worker's state is read, this records how far the metrics go at the checkpoint.
+    // Once all workers' states have been read, this records how far the metrics go at the
+    // checkpoint.
     const recordMetricsPosition = async () => {
       checkpoint.metrics = fstatSync(this.metricsDescriptor).size
       checkpoint.events = this.summary.events().filter(({ type }) => type !== 'finished')
@@ -506,6 +502,7 @@ export async function recordRun<Result extends RecordedRun>(
         ]
         summary.facts.wasSimulated =
           resumedRun?.saved.simulated || earlierSummary?.privacy?.isPublic
+        /** A resumed run keeps its id, unless it is made longer. */
         summary.facts.run = (!resumedRun?.isLonger && resumedRun?.saved.run) || summary.facts.run
         results = new ResultsFolder(
           destination,

@@ -38,6 +38,7 @@ const PAUSE_TIMEOUT_MS = 60_000
  */
 export interface RoomMember {
   hasWorker(worker: number): boolean | Promise<boolean>
+  /** Returns the state of this member's worker. */
   saveOwn(): Promise<SimulatedWorkerState | null>
   restoreOwn(worker: SimulatedWorkerState): unknown
 }
@@ -202,11 +203,12 @@ function createEventForwarder(
       summary = new RunningSummary({ run: id, config, backends, simulated: false })
       listener.onBegin?.(summary)
     }
-    // Workers may join during the run.
-    if (summary) summary.facts.backends = backends
     bufferedEvents.push(events)
-    for (const event of summary ? bufferedEvents.splice(0).flat() : []) {
-      summary?.add(event)
+    if (!summary) return null
+    // Workers may join during the run.
+    summary.facts.backends = backends
+    for (const event of bufferedEvents.splice(0).flat()) {
+      summary.add(event)
       listener.onEvent(event)
     }
     return summary

@@ -59,12 +59,10 @@ export function findMinimalChoices(
   const removablePaths = Object.keys(choices).filter((path) => !(path in fixedChoices))
   for (const path of removablePaths.reverse()) {
     const fewerChoices = filterValues(choices, (otherPath) => otherPath !== path)
-    if (
-      findMismatches(fewerChoices).every(
-        (otherPath) => mismatches.includes(otherPath) && otherPath !== path,
-      )
+    const isNeeded = findMismatches(fewerChoices).some(
+      (otherPath) => otherPath === path || !mismatches.includes(otherPath),
     )
-      choices = fewerChoices
+    if (!isNeeded) choices = fewerChoices
   }
   return choices
 }

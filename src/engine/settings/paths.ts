@@ -30,8 +30,8 @@ export const filterValues = <Value>(
 ) => Object.fromEntries(Object.entries(values).filter(([path, value]) => shouldKeep(path, value)))
 
 /**
- * `algorithm.id` -> algorithm, `algorithm.localSteps` -> localSteps, `compressor.ratio` ->
- * compressorRatio
+ * Converts a path to one word: `algorithm.id` becomes `algorithm`, `algorithm.localSteps` becomes
+ * `localSteps`, and `compressor.ratio` becomes `compressorRatio`.
  */
 export function toCamelCaseName(path: string): string {
   const [setting, key] = path.split('.')

@@ -8,7 +8,7 @@
  * (../versions).
  */
 
-import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
+import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
 import { modalityOf, userDataOf } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
@@ -89,7 +89,7 @@ const vitRecipe: ModelRecipe = {
 }
 
 /**
- * The settings that make the CNNs of Jordan's paper train fast. The named recipe `fastRecipe` also
+ * The settings that make the CNNs of Jordan's paper train fast. The named recipe `fast` also
  * applies them to models that have no recipe.
  */
 export const fastCnnSettings = {
@@ -289,7 +289,7 @@ function keepApplicableSettings(
     ...(!userDataOf(run) && run.privacy.id === 'none' && { whitening }),
     // BatchNorm calibration needs an exchange among all workers, which pays off only in longer runs.
     ...(isWholeCifar && !differentialPrivacyOf(run) && communicates && { calibrationImages }),
-    ...(!optimizers[optimizerOf(run).id].isAdaptive && { biasRate }),
+    ...(!optimizers[getEffectiveOptimizer(run).id].isAdaptive && { biasRate }),
     ...(run.backend === 'auto' && { preferInt16 }),
     ...(run.augment && { cropBy, cropFill, mirroring }),
   }
@@ -319,6 +319,6 @@ function getCifarRunSize(
 
 /** Returns the family of the run's optimizer. SGD counts as `momentum` if the algorithm adds that. */
 export function getOptimizerFamily(run: RunConfig): OptimizerFamily {
-  const { family } = optimizers[optimizerOf(run).id]
+  const { family } = optimizers[getEffectiveOptimizer(run).id]
   return family === 'sgd' && !findAlgorithm(run.algorithm.id)?.lacksMomentum ? 'momentum' : family
 }
