@@ -8,7 +8,7 @@ import { findFileDataset } from '../src/cli/datasets/file-dataset.ts'
 import { ensureDataset } from '../src/cli/datasets/prepare-dataset.ts'
 import { startServer } from '../src/cli/server/server.ts'
 import { datasetsFolder } from '../src/cli/system/paths.ts'
-import { backbone, cifarFormats, messageOf, sum } from '../src/engine/index.ts'
+import { backbone, cifarFormats, getErrorMessage, sum } from '../src/engine/index.ts'
 import { expectSameInNode } from './in-node.ts'
 import { test as base, expect, openMoreExports, quickRun } from './lab-fixture.ts'
 import { press } from './people.ts'
@@ -56,7 +56,7 @@ test('five tabs teach three things with ten photos each, on a pretrained backbon
     (await findFileDataset(datasetsFolder, 'cifar10')) ??
     (await findExistingCopy(cifarFormats.cifar10))
   test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
-  await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
+  await ensureBackbone().catch((error) => test.skip(true, getErrorMessage(error)))
   const photos = await cifarPhotos(THINGS, TAUGHT + TRIED)
   let downloads = 0
   context.on('request', (request) => {
@@ -114,7 +114,7 @@ test('two tabs fine-tune with LoRA and personal heads as Node does, and export t
   context,
   openTabs,
 }, info) => {
-  await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
+  await ensureBackbone().catch((error) => test.skip(true, getErrorMessage(error)))
   const [tab] = await openTabs(2, '', 1)
   const { page } = tab
   await tab.start({

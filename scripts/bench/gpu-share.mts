@@ -6,8 +6,8 @@
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { countSharedParameters } from '../../src/cluster/limits/dry-run.ts'
 import {
+  computeMean,
   type MetricEvent,
-  meanOf,
   parseChoices,
   resolveConfig,
   sum,
@@ -99,7 +99,7 @@ for (const variant of variants.length > 0 ? variants : ['{}']) {
     (tabs * times.stepMs).toFixed(1),
     gpuMs.toFixed(1),
     `${((100 * gpuMs) / stepMs).toFixed(0)} %`,
-    ...phases.map((phase) => meanOf(counted.map((event) => event[phase] ?? 0)).toFixed(1)),
+    ...phases.map((phase) => computeMean(counted.map((event) => event[phase] ?? 0)).toFixed(1)),
   )
 }
 await lab.end()

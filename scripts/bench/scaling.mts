@@ -11,12 +11,12 @@ import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { startServer } from '../../src/cli/server/server.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import {
+  buildGraph,
   buildModel,
   chooseBackend,
-  graphOf,
+  computeMedian,
   type Message,
   type ModelName,
-  medianOf,
   modelNames,
   openBackend,
   parseRunConfig,
@@ -145,7 +145,7 @@ async function gradientSeconds(name: ModelName): Promise<number> {
   // One more try than needed, because the first is slower, until the code is compiled.
   for (let i = 0; i <= TRIES; i++)
     tries.push(((await secondsOf(many)) - (await secondsOf(few))) / (many - few))
-  return medianOf(tries)
+  return computeMedian(tries)
 }
 
 function codingSecondsPerByte(name: ModelName): MachineTimes['codingSecondsPerByte'] {
@@ -195,7 +195,7 @@ async function trainPeers({
   const share = Math.max(1, peers / cores)
   const predicted = await roundCost({
     size: peers,
-    way: graphOf('ring', peers),
+    way: buildGraph('ring', peers),
     arrays: [{ kind: 'model', message: { kind: 'dense', size, values: new Float32Array(size) } }],
     networks: [{}],
     computingSeconds: share * computingSeconds,

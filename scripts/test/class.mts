@@ -16,7 +16,7 @@ import {
 } from '../../e2e/people.ts'
 import { chromiumFlags } from '../../setup/chromium.mjs'
 import { setUp } from '../../setup/index.mjs'
-import { messageOf } from '../../src/engine/index.ts'
+import { getErrorMessage } from '../../src/engine/index.ts'
 import { beginTable, machine, readFlags, until } from '../support/harness.mts'
 
 const PUPILS = 8
@@ -157,7 +157,7 @@ for (let time = 1; time <= times; time++) {
     print(time, time % 2 === 0 ? 'lost' : 'sent', ...(await teachOnce(time % 2 === 0)))
   } catch (error) {
     failed++
-    console.log(`class ${time} FAILED: ${messageOf(error)}`)
+    console.log(`class ${time} FAILED: ${getErrorMessage(error)}`)
   }
   for (const context of browser.contexts()) await context.close()
 }

@@ -6,7 +6,7 @@ import { type Fault, faults, Swarm } from '../../e2e/faults.ts'
 import type { Tab } from '../../e2e/lab-fixture.ts'
 import { setUp } from '../../setup/index.mjs'
 import { launchChromium } from '../../src/cli/system/chromium.ts'
-import { medianOf, parseRunConfig } from '../../src/engine/index.ts'
+import { computeMedian, parseRunConfig } from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../support/harness.mts'
 import { missingFor } from './two-networks.mts'
 
@@ -37,7 +37,7 @@ for (const fault of chosen) {
   while (outcomes.length < tries) await suffer(fault, outcomes)
   const seconds = outcomes.filter((outcome) => outcome !== null).sort((a, b) => a - b)
   survivedAll &&= seconds.length === tries
-  const [median, longest] = [medianOf(seconds), seconds.at(-1)].map(
+  const [median, longest] = [computeMedian(seconds), seconds.at(-1)].map(
     (value) => value?.toFixed(1) ?? '',
   )
   rows.push([fault.name, tries, seconds.length, median, longest])

@@ -11,7 +11,7 @@ import {
   type BackendName,
   buildBaseModel,
   chooseBackend,
-  messageOf,
+  getErrorMessage,
   openBackend,
   resolveConfig,
 } from '../../src/engine/index.ts'
@@ -51,7 +51,7 @@ if (batches) {
         buildBaseModel(resolveConfig((await readOnnx(path.join(folder, file))).settings).config),
         2,
       )
-      console.log(file, batch, await runner.prepare(batch).then(JSON.stringify, messageOf))
+      console.log(file, batch, await runner.prepare(batch).then(JSON.stringify, getErrorMessage))
       runner.dispose()
     }
   process.exit()
@@ -75,7 +75,7 @@ for (const file of files) {
     const errors = await errorsAgainstPytorch(onnx, computed, backend)
     printRow(file, ...Object.values(errors).map((error) => error.toExponential(0)))
   } catch (error) {
-    printRow(file, messageOf(error))
+    printRow(file, getErrorMessage(error))
   }
 }
 process.exit()

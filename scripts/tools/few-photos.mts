@@ -3,14 +3,14 @@
  * drawings. npx tsx scripts/tools/few-photos.mts [photos | drawings]
  */
 
-import { type Line, pictureOf } from '../../src/app/base/pen.ts'
+import { rasterizeStrokes, type Stroke } from '../../src/app/base/pen.ts'
 import { ensureBackbone } from '../../src/cli/datasets/backbone.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
 import {
   chooseBackend,
+  computeMean,
   type Examples,
-  meanOf,
   openBackend,
   parseRunConfig,
   type RunConfig,
@@ -129,11 +129,11 @@ function drawings(
   const off = () => shake * (2 * stream.uniform() - 1)
   return Array.from({ length: count }, () => {
     const [size, lean] = [1 - Math.abs(10 * off()), 5 * off()]
-    const moved = ([x, y]: Line[number]): Line[number] => [
+    const moved = ([x, y]: Stroke[number]): Stroke[number] => [
       0.5 + size * (x - 0.5 + lean * (y - 0.5)) + off(),
       0.5 + size * (y - 0.5) + off(),
     ]
-    return pictureOf(
+    return rasterizeStrokes(
       drawers[name](() => stream.uniform()).map((line) => line.map(moved)),
       64,
     )
@@ -181,7 +181,7 @@ async function compare(
       )
   }
   const [photos, scratch] = accuracies.map(
-    (all) => `${meanOf(all).toFixed(1)} % (worst ${Math.min(...all).toFixed(0)})`,
+    (all) => `${computeMean(all).toFixed(1)} % (worst ${Math.min(...all).toFixed(0)})`,
   )
   console.log(`${title}: ${photos} with the pretrained backbone, ${scratch} from scratch`)
 }

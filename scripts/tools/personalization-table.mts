@@ -5,7 +5,7 @@ import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { type RunSummary, simulate } from '../../src/cluster/index.ts'
 import {
   chooseBackend,
-  meanOf,
+  computeMean,
   openBackend,
   parseRunConfig,
   type RunConfig,
@@ -30,8 +30,8 @@ async function cellOf(config: RunConfig): Promise<string> {
       ).summary,
     )
   const own = runs.map(({ personalizedAccuracy }) => 100 * Number(personalizedAccuracy?.mean))
-  const global = meanOf(runs.map(({ accuracy }) => 100 * Number(accuracy?.mean)))
-  return `${meanOf(own).toFixed(1)} (${Math.min(...own).toFixed(0)}–${Math.max(...own).toFixed(0)}) / ${global.toFixed(0)}`
+  const global = computeMean(runs.map(({ accuracy }) => 100 * Number(accuracy?.mean)))
+  return `${computeMean(own).toFixed(1)} (${Math.min(...own).toFixed(0)}–${Math.max(...own).toFixed(0)}) / ${global.toFixed(0)}`
 }
 
 const printRow = beginTable('', ...lesson.steps.map(({ title }) => title))

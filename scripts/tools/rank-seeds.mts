@@ -4,8 +4,8 @@
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import {
   computeEffectiveClasses,
+  computeMean,
   getRunPartition,
-  meanOf,
   parseRunConfig,
 } from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../support/harness.mts'
@@ -18,7 +18,7 @@ const ranking: { seed: number; classes: number }[] = []
 for (let seed = from; seed < from + SEED_COUNT; seed++) {
   const config = parseRunConfig({ recipe: 'cifar10-resnet20', workers, seed })
   const { counts } = await getRunPartition(dataset, config)
-  ranking.push({ seed, classes: meanOf(counts.map(computeEffectiveClasses)) })
+  ranking.push({ seed, classes: computeMean(counts.map(computeEffectiveClasses)) })
 }
 ranking.sort((a, b) => a.classes - b.classes)
 

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { SimulationResult } from '../../src/cluster/index.ts'
-import { meanOf, readPastConfig } from '../../src/engine/index.ts'
+import { computeMean, readPastConfig } from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
 import {
@@ -115,7 +115,7 @@ function rowOf(group: string, name: string, summary: SimulationResult['summary']
     name,
     workers: config.workers,
     seed: config.seed,
-    effectiveClasses: meanOf(classesByWorker).toFixed(2),
+    effectiveClasses: computeMean(classesByWorker).toFixed(2),
     batchSize: config.batchSize,
     steps: summary.steps,
     accuracy: summary.accuracy?.averaged,

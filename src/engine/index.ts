@@ -1,21 +1,27 @@
-export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
-export { ruleAlgorithm } from './algorithms/from-rule/algorithm.ts'
+export {
+  buildEquations,
+  formatBox,
+  formatBoxAsRule,
+  toOwnRuleMacroName,
+  typesetName,
+} from './algorithms/box.ts'
+export { createRuleAlgorithm } from './algorithms/from-rule/algorithm.ts'
 export {
   type AlgorithmConfig,
   algorithms,
   findAlgorithm,
   findPartnerKind,
-  optimizerOf,
+  getEffectiveOptimizer,
   stepsPerRound,
 } from './algorithms/index.ts'
-export { pullOf } from './algorithms/pull.ts'
+export { choosePull } from './algorithms/pull.ts'
 export type {
   Algorithm,
   AlgorithmDefinition,
   AlgorithmParts,
   StepContext,
 } from './algorithms/types.ts'
-export { directionOf, watchedStep } from './algorithms/watch.ts'
+export { computeUpdateDirection, takeObservedStep } from './algorithms/watch.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasFloat16Shaders, setWebGpuInstaller } from './backends/gpu.ts'
 export {
@@ -44,45 +50,45 @@ export {
 export type { DispatchWork } from './backends/wgsl/estimate.ts'
 export { addDebugChannels, logIgnored, takeDebugChannels } from './base/debug-log.ts'
 export {
-  adviceIn,
   asSentence,
+  extractAdvice,
+  formatNameList,
+  getErrorMessage,
   LabError,
-  messageOf,
-  named,
   quoteValue,
-  shortened,
-  WRONG_VALUE,
+  truncateText,
+  WRONG_VALUE_PATTERN,
 } from './base/errors.ts'
 export { LARGE_MODEL_SIZE, Memory } from './base/memory.ts'
 export {
-  type Averaging,
-  eachValue,
-  type FewerBits,
+  type AveragingOptions,
+  countScalars,
+  forEachValue,
   type Message,
   type PayloadKind,
   payloadKinds,
-  scalarCount,
+  type QuantizedBits,
   type VectorKind,
 } from './base/message.ts'
 export {
+  createNormalSampler,
   mixBits,
-  normal,
   type RandomSource,
   randomStream,
   secretStream,
   shuffle,
 } from './base/random.ts'
 export { inBrowser } from './base/runtime.ts'
-export { meanOf, medianOf, productOf, sum } from './base/sums.ts'
+export { computeMean, computeMedian, computeProduct, sum } from './base/sums.ts'
 export type { Vector } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
-export { blockFrom } from './compression/block.ts'
+export { createBlockCompressor } from './compression/block.ts'
 export {
   compressorSchema,
   compressors,
-  compressorsOf,
   createCompressor,
-  resetCompressorOf,
+  createWorkerCompressors,
+  resolveResetCompressor,
 } from './compression/index.ts'
 export { exactTopK } from './compression/top-k.ts'
 export type { Compressor } from './compression/types.ts'
@@ -195,17 +201,17 @@ export {
 } from './data/stored-images.ts'
 export { createDetokenizer, detokenize, tokenize } from './data/vocabulary.ts'
 export { type RangeReadable, unpackZip, type ZippedFile } from './data/zip.ts'
-export { missingClass } from './modalities/images.ts'
+export { describeMissingClasses } from './modalities/images.ts'
 export {
-  dealtImages,
+  countAssignedExamples,
+  findUserData,
+  getDataNouns,
+  getModality,
+  getModelModality,
+  getTask,
   type Modality,
   modalities,
-  modalityOf,
-  modalityOfModel,
-  nounsOf,
   scores,
-  taskOf,
-  userDataOf,
   usesBackbone,
   WHY_NO_QUEUE,
 } from './modalities/index.ts'
@@ -217,33 +223,45 @@ export {
   type UserData,
 } from './modalities/modality.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
-export { activate, arithmeticOf } from './models/activations.ts'
+export { activate, createArithmetic } from './models/activations.ts'
 export { packBackbone } from './models/backbone-file.ts'
 export { ModelBuilder } from './models/builder.ts'
-export { embeddingModel, hasAdapters, isPretrained, loraOf, withBackbone } from './models/dinov2.ts'
-export { isTextModel } from './models/gpt.ts'
-export { copyToLayout, hasFrozen, hasGroups, sharedPart, withGroups } from './models/groups.ts'
 export {
-  addStep,
-  classesOfHead,
-  headOfGraph,
+  embeddingModel,
+  hasAdapters,
+  isPretrained,
+  pickLoraSettings,
+  withBackbone,
+} from './models/dinov2.ts'
+export { isTextModel } from './models/gpt.ts'
+export { copyToLayout, getSharedPart, hasFrozen, hasGroups, withGroups } from './models/groups.ts'
+export {
+  addGraphStep,
+  countHeadClasses,
+  findGraphHead,
+  type GraphStep,
   IMPORT_LIMITS,
   isImported,
   isOnnxFile,
   type LayerGraph,
+  listGraphTensors,
   normalizations,
   type OriginalTensor,
   readLayerGraph,
-  type Step,
-  tensorsOfGraph,
-  withoutSteps,
+  stripGraphSteps,
 } from './models/imported.ts'
 export { buildModel, type ModelName, modelNames } from './models/index.ts'
-export { commonParameters, initialParameters, initialState } from './models/initialize.ts'
-export { type Layer, type Lora, type Model, type Parameter, WHITENED } from './models/types.ts'
+export { getSharedInitialParameters, initialParameters, initialState } from './models/initialize.ts'
+export {
+  type Layer,
+  type Lora,
+  type Model,
+  type Parameter,
+  WHITENING_SIDE,
+} from './models/types.ts'
 export { ADAM_BOX } from './optimizers/adam.ts'
 export {
-  decayOfGradients,
+  getGradientDecay,
   type OptimizerConfig,
   optimizerSchema,
   optimizers,
@@ -252,24 +270,24 @@ export { MUON_BOX, MUON_SGD_BOX } from './optimizers/muon.ts'
 export { DELTA } from './protection/accountant.ts'
 export {
   attackNames,
+  countAssumedByzantine,
   DIVERGED,
-  expectedByzantine,
+  getAttackFactor,
   isAttacker,
   robustAggregationNames,
-  sendingFactor,
-  weakenedAggregation,
+  warnOfWeakenedDefense,
 } from './protection/attacks.ts'
-export { type Canary, canaryOf, type Exposure } from './protection/canary.ts'
+export { type Canary, type Exposure, parseCanary } from './protection/canary.ts'
 export {
-  differentialPrivacyOf,
+  findDifferentialPrivacy,
+  getPrivacyUnit,
   hasSecureAggregation,
   MIN_SECURE_AGGREGATION_WORKERS,
-  privacyUnitOf,
 } from './protection/privacy.ts'
-export { participantsOf } from './protection/sampling.ts'
-export { type Rule, ruleOf } from './rules/read.ts'
-export { BETWEEN } from './rules/steps.ts'
-export { MAX_CHARACTERS } from './rules/syntax.ts'
+export { drawParticipants } from './protection/sampling.ts'
+export { compileRule, type Rule } from './rules/compile.ts'
+export { MAX_RULE_CHARACTERS } from './rules/syntax.ts'
+export { ASSIGNMENT_SEPARATOR } from './rules/time-indices.ts'
 export type { Equation } from './rules/typeset.ts'
 export {
   getSpeedKey,
@@ -390,36 +408,42 @@ export {
   usesLegacyPipeline,
 } from './settings/versions/versions.ts'
 export {
-  byName,
-  foldedName,
+  compareNames,
+  foldName,
   joinNames,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   splitNames,
 } from './text/class-names.ts'
-export { allowedNames, didYouMean } from './text/near-names.ts'
-export { decodeAs, decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
+export { describeAllowedNames, didYouMean } from './text/near-names.ts'
 export {
+  createTextStream,
+  decodeAs,
+  decodeText,
+  parseJsonText,
+  TextError,
+} from './text/text-bytes.ts'
+export {
+  describeAllowedNumbers,
   describeRange,
-  inLatin,
   type NumberRange,
-  numbersIn,
-  readAllowed,
   readNumber,
+  readNumberInRange,
   type TypedNumber,
+  toAsciiDigits,
 } from './text/typed-number.ts'
 export {
-  everyLink,
+  buildGraph,
+  buildUnionGraph,
   type GossipRound,
-  graphOf,
-  isChanging,
+  isTimeVarying,
   type MixingMatrix,
   mixingMatrix,
   type Topology,
   type TopologyName,
   topologyNames,
 } from './topology/graphs.ts'
-export { MAX_GRAPH_FILE_LENGTH, readGraph, topologyOf } from './topology/own-graph.ts'
+export { MAX_GRAPH_FILE_LENGTH, readGraph, resolveTopology } from './topology/own-graph.ts'
 export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 export {
   averageWithNumbers,

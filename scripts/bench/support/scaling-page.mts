@@ -3,11 +3,11 @@
 
 import { Matrix, SingularValueDecomposition } from 'ml-matrix'
 import {
+  buildGraph,
   buildModel,
   createPlainVectorSpace,
   exactTopK,
   gapPerRound,
-  graphOf,
   type ModelName,
   mixingMatrix,
   randomStream,
@@ -15,7 +15,7 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../../src/engine/index.ts'
-import { periodOf } from '../../../src/engine/topology/graphs.ts'
+import { getTopologyPeriod } from '../../../src/engine/topology/graphs.ts'
 import { formatCsv, formatMarkdownTable } from '../../../src/library/index.ts'
 import { type LinkModel, MAX_TABS } from '../../../src/p2p/index.ts'
 import type { FrameArray } from '../../../src/p2p/wire/frame.ts'
@@ -113,7 +113,7 @@ export async function scalingTexts({
   const rows: Row[] = [
     ...topologyNames.map((name) => ({
       name: `\`${name}\``,
-      way: (workers: number) => graphOf(name, workers),
+      way: (workers: number) => buildGraph(name, workers),
       sent,
       roundsToAgree: (workers: number) => gossipRounds(name, workers),
     })),
@@ -234,7 +234,7 @@ function gossipRounds(topology: TopologyName, workers: number): number {
   const gap = gapPerRound(topology, workers)
   // All have the exact mean after a whole sequence, but not before.
   return gap === 1
-    ? periodOf(topology, workers)
+    ? getTopologyPeriod(topology, workers)
     : Math.max(1, Math.ceil(Math.log(0.1) / Math.log(1 - gap)))
 }
 
@@ -263,11 +263,13 @@ function sameBytesText(): string {
       `\`${name}\``,
       ...sizes.map(
         (workers) =>
-          `${(100 * distanceLeft(name, workers, periodOf('base-2', workers))).toFixed(0)} %`,
+          `${(100 * distanceLeft(name, workers, getTopologyPeriod('base-2', workers))).toFixed(0)} %`,
       ),
     ],
   )
-  const times = sizes.map((workers) => `${periodOf('base-2', workers)} times (${workers} workers)`)
+  const times = sizes.map(
+    (workers) => `${getTopologyPeriod('base-2', workers)} times (${workers} workers)`,
+  )
   return `**Of these graphs, only \`base-2\` gives any number of workers the exact mean.** This much of the differences is left after each worker has sent its model ${new Intl.ListFormat('en-US', { type: 'disjunction' }).format(times)}. With \`base-2\` it sends a little less, because it sometimes has no partner.
 
 ${formatMarkdownTable(['workers', ...sizes.map(count)], rows)}`
@@ -279,7 +281,7 @@ ${formatMarkdownTable(['workers', ...sizes.map(count)], rows)}`
  */
 function distanceLeft(topology: TopologyName, workers: number, models: number): number {
   if (topology === 'random-matching') return (1 - gapPerRound(topology, workers)) ** models
-  const rounds = models / graphOf(topology, workers)[0].length
+  const rounds = models / buildGraph(topology, workers)[0].length
   const mixed = Array.from(
     { length: rounds },
     (_, round) => new Matrix(mixingMatrix(topology, workers, { seed: 0, round })),

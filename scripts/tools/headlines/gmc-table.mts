@@ -2,8 +2,8 @@
 
 import {
   computeEffectiveClasses,
+  computeMean,
   drawPartition,
-  meanOf,
   type RunConfig,
 } from '../../../src/engine/index.ts'
 import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
@@ -29,7 +29,7 @@ function classesOf(config: RunConfig): string {
     scheme: 'dirichlet',
     classCounts: new Array(10).fill(5_000),
   })
-  return meanOf(counts.map(computeEffectiveClasses)).toFixed(1)
+  return computeMean(counts.map(computeEffectiveClasses)).toFixed(1)
 }
 
 export function gmcTable(): string {

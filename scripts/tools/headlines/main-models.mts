@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
-import { meanOf } from '../../../src/engine/index.ts'
+import { computeMean } from '../../../src/engine/index.ts'
 import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import {
@@ -42,9 +42,9 @@ export const rowsOf = (model: string, partition = 'dirichlet') =>
     )
 
 export const megabytes = (bytes: number[]) =>
-  `${Math.round(meanOf(bytes) / 1e6).toLocaleString('en-US')} MB`
+  `${Math.round(computeMean(bytes) / 1e6).toLocaleString('en-US')} MB`
 const points = (fraction: number) => (100 * fraction).toFixed(1)
-export const percent = (fractions: number[]) => `${points(meanOf(fractions))} %`
+export const percent = (fractions: number[]) => `${points(computeMean(fractions))} %`
 
 /** The mean over the seeds, and each seed's figure if there are several. */
 export const percentWithSeeds = (fractions: number[]) =>

@@ -3,7 +3,7 @@
 import { paperIds, papers } from '../../../src/app/base/papers.ts'
 import type { Findings, SpeedupSeries } from '../../../src/app/papers/findings.ts'
 import { formatDifference, formatSigned, formatSpeedup } from '../../../src/app/papers/texts.ts'
-import { meanOf } from '../../../src/engine/index.ts'
+import { computeMean } from '../../../src/engine/index.ts'
 import {
   gmcMethods,
   gmcTables,
@@ -150,7 +150,7 @@ export function tabulateGmcMethods(): string {
           title,
           String(measured.tuned?.learningRate),
           estimateText(measured.accuracy),
-          `${(100 * meanOf(costs)).toFixed(2)} %`,
+          `${(100 * computeMean(costs)).toFixed(2)} %`,
           `${accuracy.toFixed(2)} % (${place})`,
           rcc ? `${rcc} %` : '-',
         ],

@@ -5,7 +5,7 @@
  */
 
 import { mainJobTexts } from '../../../src/app/front/texts.ts'
-import { meanOf } from '../../../src/engine/index.ts'
+import { computeMean } from '../../../src/engine/index.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { readRuns } from '../workers.mts'
 import { megabytes, percent, percentWithSeeds } from './main-models.mts'
@@ -51,8 +51,8 @@ export function measuredRuns(): string {
   const distinct = new Map(offered.map((run) => [`${run.name} ${run.workers}`, run]))
   const means = [...distinct.values()].map(({ name, workers }) => {
     const seeds = offered.filter((run) => run.name === name && run.workers === workers)
-    const accuracy = meanOf(seeds.map((run) => Number(run.accuracy)))
-    const uploadBytes = Math.round(meanOf(seeds.map((run) => Number(run.mostBytes))))
+    const accuracy = computeMean(seeds.map((run) => Number(run.accuracy)))
+    const uploadBytes = Math.round(computeMean(seeds.map((run) => Number(run.mostBytes))))
     return { name, workers: Number(workers), accuracy: Number(accuracy.toFixed(4)), uploadBytes }
   })
   return `${JSON.stringify(means, null, 2)}\n`

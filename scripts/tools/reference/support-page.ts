@@ -13,7 +13,7 @@ import {
   toDocumentedName,
   tryResolveConfig,
   WHY_NO_QUEUE,
-  WRONG_VALUE,
+  WRONG_VALUE_PATTERN,
 } from '../../../src/engine/index.ts'
 import { WHY_NO_CLIENTS } from '../../../src/engine/modalities/index.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
@@ -66,7 +66,8 @@ function objectionOf(algorithm: string, ...names: string[]): string | undefined 
   )
   return [
     ...issues.map(
-      ({ field, message }) => `\`${toDocumentedName(field)}\`:${message.replace(WRONG_VALUE, '')}`,
+      ({ field, message }) =>
+        `\`${toDocumentedName(field)}\`:${message.replace(WRONG_VALUE_PATTERN, '')}`,
     ),
     ...notes.map(({ text }) => text.replace(/^\w+/, '`$&`')),
   ][0]

@@ -1,9 +1,13 @@
+/*
+ * Tracks which data sets the lab's server can provide, and names the classes of a data set.
+ */
+
 import { z } from 'zod'
 import {
+  findUserData,
   type InputSettings,
   logIgnored,
   resolveInputFormat,
-  userDataOf,
 } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../library/index.ts'
 
@@ -21,38 +25,44 @@ const statusesSchema = z.record(
 ) satisfies z.ZodType<DatasetStatuses>
 
 /**
- * Follows how the server prepares data sets: asks every second while one is being prepared, and
+ * Polls the server for the status of its data sets: every second while one is being prepared, and
  * whenever the user returns to the page. No connection stays open, because a browser allows only
- * six per host, over all its tabs. A static host has no such interface, so only a CIFAR-10 that it
- * has is reported.
+ * six per host, over all its tabs. A static host has no such API, so for it only CIFAR-10 is
+ * reported, if the host has its manifest.
  */
-export function followDatasets(base: URL, report: (statuses: DatasetStatuses) => void) {
-  const url = new URL('api/datasets', base)
-  const ending = new AbortController()
+export function watchDatasetStatuses(
+  baseUrl: URL,
+  onStatuses: (statuses: DatasetStatuses) => void,
+) {
+  const url = new URL('api/datasets', baseUrl)
+  const abortController = new AbortController()
   let timer: ReturnType<typeof setTimeout> | undefined
   let isPreparing = false
-  const ask = async () => {
+  const pollStatuses = async () => {
     clearTimeout(timer)
-    const parsed = statusesSchema.safeParse(await fetchJson(url, ending.signal))
-    if (ending.signal.aborted) return false
+    const parsed = statusesSchema.safeParse(await fetchJson(url, abortController.signal))
+    if (abortController.signal.aborted) return false
     if (parsed.success) {
-      report(parsed.data)
+      onStatuses(parsed.data)
       isPreparing = Object.values(parsed.data).some(({ state }) => state === 'preparing')
     }
     clearTimeout(timer)
-    // Also after a request without an answer: the progress must go on when the network is back.
-    if (isPreparing) timer = setTimeout(ask, POLL_MS)
+    // Polling goes on after a failed request, so that progress resumes when the network is back.
+    if (isPreparing) timer = setTimeout(pollStatuses, POLL_MS)
     return parsed.success
   }
-  ask().then(async (answered) => {
-    if (answered) return window.addEventListener('focus', ask, { signal: ending.signal })
-    const hosted = z
+  pollStatuses().then(async (hasAnswered) => {
+    if (hasAnswered)
+      return window.addEventListener('focus', pollStatuses, { signal: abortController.signal })
+    const manifest = z
       .object({ title: z.string() })
-      .safeParse(await fetchJson(new URL('datasets/cifar10/manifest.json', base), ending.signal))
-    if (hosted.success)
-      report({
+      .safeParse(
+        await fetchJson(new URL('datasets/cifar10/manifest.json', baseUrl), abortController.signal),
+      )
+    if (manifest.success)
+      onStatuses({
         cifar10: {
-          ...hosted.data,
+          ...manifest.data,
           state: 'ready',
           fraction: 1,
           message: 'published with this lab',
@@ -61,17 +71,17 @@ export function followDatasets(base: URL, report: (statuses: DatasetStatuses) =>
   })
   return {
     /**
-     * Has the server get a data set. Resolves with whether it has answered, after its new status
-     * has been reported.
+     * Asks the server to prepare a data set, and reports the new statuses. Resolves with whether
+     * the server has answered.
      */
     async request(name: string): Promise<boolean> {
       await fetch(`${url}/${name}`, { method: 'POST' }).catch(
         logIgnored('data', 'asking the server for a data set'),
       )
-      return ask()
+      return pollStatuses()
     },
     stop() {
-      ending.abort()
+      abortController.abort()
       clearTimeout(timer)
     },
   }
@@ -90,10 +100,10 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
   }
 }
 
-/** Names of the first `count` classes of a run, by label. */
-export function classNamesOf(config: InputSettings, count: number): string[] {
+/** Returns the names of the first `count` classes of a run, indexed by label. */
+export function listClassNames(config: InputSettings, count: number): string[] {
   const { classNames: names } = resolveInputFormat(config)
-  if (userDataOf(config)) return names
+  if (findUserData(config)) return names
   return Array.from(
     { length: count },
     (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`,

@@ -1,33 +1,44 @@
-import { everyLink } from '../../engine/index.ts'
-import { workerColor } from '../base/theme.ts'
-import { classNames, type Dealt, type Voice } from './dealt.ts'
-import { front as words } from './texts.ts'
+/*
+ * The drawing of the start page's toy race: the workers on a circle, each with a few of its images.
+ * One of them has a speech bubble, which shows it learning from the others a class that it lacks.
+ */
 
-const [WIDTH, HEIGHT] = [620, 400]
-/** radius of a worker, and the size of each of its four pictures */
-const [RADIUS, PICTURE] = [46, 29]
+import { buildUnionGraph } from '../../engine/index.ts'
+import { getWorkerColor } from '../base/theme.ts'
+import { type RaceShards, raceClassNames, type SpeechBubble } from './race-images.ts'
+import { startPageTexts as texts } from './texts.ts'
+
+const WIDTH = 620
+const HEIGHT = 400
+/** The radii of the ellipse on which the workers stand. */
+const LAYOUT_RADIUS_X = 238
+const LAYOUT_RADIUS_Y = 148
+/** The radius of a worker's circle, which holds four images. */
+const RADIUS = 46
+const IMAGE_SIZE = 29
 
 interface Props {
-  dealt: Dealt
-  voice: Voice | null
+  shards: RaceShards
+  bubble: SpeechBubble | null
   /** Sparks run along the links. */
-  isTalking: boolean
+  isExchanging: boolean
 }
 
-/**
- * The workers on a circle, each with a few of its pictures. One of them says what it has learned
- * from the others.
- */
-export function Swarm({ dealt, voice, isTalking }: Props) {
-  const count = dealt.own.length
-  const places = dealt.own.map((_, worker) => {
-    const angle = (2 * Math.PI * (worker + 0.5)) / count - Math.PI / 2
-    return { x: WIDTH / 2 + 238 * Math.cos(angle), y: HEIGHT / 2 + 148 * Math.sin(angle) }
+export function RaceSwarm({ shards, bubble, isExchanging }: Props) {
+  const workerCount = shards.samples.length
+  const centers = shards.samples.map((_, worker) => {
+    const angle = (2 * Math.PI * (worker + 0.5)) / workerCount - Math.PI / 2
+    return {
+      x: WIDTH / 2 + LAYOUT_RADIUS_X * Math.cos(angle),
+      y: HEIGHT / 2 + LAYOUT_RADIUS_Y * Math.sin(angle),
+    }
   })
-  const graph = everyLink('exponential', count)
-  const links = graph.flatMap((_, from) =>
-    graph.flatMap((_, to) =>
-      from < to && (graph[from].includes(to) || graph[to].includes(from)) ? [{ from, to }] : [],
+  const neighbors = buildUnionGraph('exponential', workerCount)
+  const links = neighbors.flatMap((_, from) =>
+    neighbors.flatMap((_, to) =>
+      from < to && (neighbors[from].includes(to) || neighbors[to].includes(from))
+        ? [{ from, to }]
+        : [],
     ),
   )
   return (
@@ -35,8 +46,8 @@ export function Swarm({ dealt, voice, isTalking }: Props) {
       <svg
         viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
         role="img"
-        aria-label={words.swarm(count)}
-        data-talking={isTalking || undefined}
+        aria-label={texts.swarm(workerCount)}
+        data-talking={isExchanging || undefined}
       >
         {links.map(({ from, to }) => (
           <g key={`${from} ${to}`}>
@@ -44,56 +55,62 @@ export function Swarm({ dealt, voice, isTalking }: Props) {
               <line
                 key={kind}
                 className={`front-${kind}`}
-                x1={places[from].x}
-                y1={places[from].y}
-                x2={places[to].x}
-                y2={places[to].y}
+                x1={centers[from].x}
+                y1={centers[from].y}
+                x2={centers[to].x}
+                y2={centers[to].y}
               />
             ))}
           </g>
         ))}
-        {voice && (
+        {bubble && (
           <line
             className="front-voice-line"
-            style={{ stroke: workerColor(voice.worker) }}
+            style={{ stroke: getWorkerColor(bubble.worker) }}
             x1={WIDTH / 2}
             y1={HEIGHT / 2}
-            x2={places[voice.worker].x}
-            y2={places[voice.worker].y}
+            x2={centers[bubble.worker].x}
+            y2={centers[bubble.worker].y}
           />
         )}
-        {dealt.own.map((pictures, worker) => (
+        {shards.samples.map((images, worker) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: workers have no other identity
-          <g key={worker} transform={`translate(${places[worker].x} ${places[worker].y})`}>
+          <g key={worker} transform={`translate(${centers[worker].x} ${centers[worker].y})`}>
             <title>
-              {words.worker(
+              {texts.worker(
                 worker + 1,
-                [...new Set(pictures.map(({ label }) => classNames[label]))].join(', '),
+                [...new Set(images.map(({ label }) => raceClassNames[label]))].join(', '),
               )}
             </title>
-            <circle r={RADIUS} className="front-worker" style={{ stroke: workerColor(worker) }} />
-            {pictures.map(({ url }, i) => (
+            <circle
+              r={RADIUS}
+              className="front-worker"
+              style={{ stroke: getWorkerColor(worker) }}
+            />
+            {images.map(({ url }, i) => (
               <image
                 // biome-ignore lint/suspicious/noArrayIndexKey: a worker can have the same picture twice
                 key={i}
                 href={url}
-                width={PICTURE}
-                height={PICTURE}
-                x={i % 2 ? 1 : -PICTURE - 1}
-                y={i < 2 ? -PICTURE - 1 : 1}
+                width={IMAGE_SIZE}
+                height={IMAGE_SIZE}
+                x={i % 2 ? 1 : -IMAGE_SIZE - 1}
+                y={i < 2 ? -IMAGE_SIZE - 1 : 1}
               />
             ))}
           </g>
         ))}
       </svg>
-      {voice && (
+      {bubble && (
         <p
           className="front-voice"
-          data-knows={voice.knows || undefined}
-          style={{ borderColor: workerColor(voice.worker) }}
+          data-knows={bubble.isRecognized || undefined}
+          style={{ borderColor: getWorkerColor(bubble.worker) }}
         >
-          <img src={voice.picture.url} alt="" />
-          {(voice.knows ? words.names : words.neverSeen)(classNames[voice.picture.label])}
+          <img src={bubble.testImage.url} alt="" />
+          {(bubble.isRecognized ? texts.recognized : texts.neverSeen)(
+            raceClassNames[bubble.testImage.label],
+          )}
         </p>
       )}
     </div>

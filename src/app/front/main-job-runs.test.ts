@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { optimizerOf, parseChoices, type RunConfig } from '../../engine/index.ts'
+import { getEffectiveOptimizer, parseChoices, type RunConfig } from '../../engine/index.ts'
 import { resolveDraftConfig } from '../../library/index.ts'
-import { checkRun } from '../lab/run/check-run.ts'
+import { checkRunDraft } from '../lab/run/check-run.ts'
 import { findOriginalRun, suggestNextRuns } from '../lab/run/next-runs.ts'
 import { listLeaderboardPoints } from '../record/charts/leaderboard.ts'
 import {
-  draftMainJob,
+  createMainJobDraft,
   findMeasuredRun,
   type MainJobChoice,
   MEASURED_ALPHA,
@@ -27,7 +27,7 @@ const choices = Object.keys(mainJobTexts.models).flatMap((recipe) =>
   ),
 )
 const configOf = (choice: MainJobChoice, workers = 4) =>
-  checkRun(draftMainJob(choice), workers).config as RunConfig
+  checkRunDraft(createMainJobDraft(choice), workers).config as RunConfig
 
 function listDifferences(before: RunConfig, after: RunConfig): string[] {
   const earlier = parseChoices(before)
@@ -65,7 +65,7 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
           ),
         ).toEqual([])
         expect(untracked.algorithm.id).toBe('d-psgd')
-        expect(optimizerOf(untracked)).toEqual(optimizerOf(short))
+        expect(getEffectiveOptimizer(untracked)).toEqual(getEffectiveOptimizer(short))
       } else if (choice.algorithm === 'gt-dsum')
         expect(listDifferences(short, untracked)).toEqual(['algorithm.trackingStrength'])
       else expect(untracked).toBeUndefined()
@@ -75,7 +75,7 @@ describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
 
 it('changes nothing but α with the slider, whose first place is the α of every recipe', () => {
   for (const choice of choices.filter(({ algorithm }) => algorithm === first.algorithm)) {
-    expect(draftMainJob(choice)).not.toHaveProperty('alpha')
+    expect(createMainJobDraft(choice)).not.toHaveProperty('alpha')
     const moved = configOf({ ...choice, alpha: 2.5 })
     expect(moved.alpha).toBe(2.5)
     expect(listDifferences(configOf(choice), moved)).toEqual(['alpha'])
@@ -90,7 +90,7 @@ it('offers no full run after the full run', () => {
 })
 
 it('has the demo as its short run without CIFAR', () => {
-  expect(draftMainJob({ ...first, dataset: 'shapes10' })).toEqual({ recipe: 'demo' })
+  expect(createMainJobDraft({ ...first, dataset: 'shapes10' })).toEqual({ recipe: 'demo' })
 })
 
 it('announces an accuracy only where one was measured, and says with how many workers', () => {

@@ -1,18 +1,24 @@
+/*
+ * Writes the status sentence of the dashboard, which says what is happening and what to try next. A
+ * *room* is a group of tabs that train together, its *host* is the tab that coordinates them, and
+ * the *draft* holds the form's values for the next run.
+ */
+
 import type { RunResult } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   findPartnerKind,
+  getDataNouns,
+  getModality,
   getProgressUnit,
+  getTask,
   hasClients,
-  modalityOf,
-  nounsOf,
   type RunConfig,
-  taskOf,
 } from '../../engine/index.ts'
 import { formatFieldAdvice } from '../../library/index.ts'
-import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
+import { formatBits, formatBytes, formatCount, formatPercent, isolateBidi } from '../base/format.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../base/state.ts'
-import { fieldLabel, shortLabel, stepsText } from '../base/texts/labels.ts'
+import { formatStepCount, getFieldLabel, getShortOptionLabel } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { isAveragingGlobal, listFreeTabs, summarizeNames } from '../record/cluster-view.ts'
 import { computeAccuracyNoise, countLocalTestImages } from '../record/conclusion.ts'
@@ -20,7 +26,7 @@ import { findLatestResult, isExactConsensus } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
 import { pastRunTexts } from './past-runs/texts.ts'
-import { checkRun, countSimulatedWorkers, countTabWorkers } from './run/check-run.ts'
+import { checkRunDraft, countSimulatedWorkers, countTabWorkers } from './run/check-run.ts'
 import type { LabState } from './store.ts'
 
 type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> &
@@ -52,26 +58,27 @@ export function describeSituation({
       ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulated here”.'
       : 'Looking for other tabs in this room…'
   if (!isActive(run)) {
-    const { issues } = checkRun(draft, countTabWorkers({ room, simulated }))
-    const wrong = Object.keys(issues)
-    if (!simulated && wrong.length === 1 && wrong[0] === 'workers')
+    const { issues } = checkRunDraft(draft, countTabWorkers({ room, simulated }))
+    const invalidFields = Object.keys(issues)
+    if (!simulated && invalidFields.length === 1 && invalidFields[0] === 'workers')
       return 'This algorithm does not work with as many workers as there are tabs in this room. Choose another algorithm, or “Simulated here” with fewer workers.'
-    if (wrong.length > 0)
-      return `Fix before starting: ${wrong.map(fieldLabel).join(', ')}.${wrong.length === 1 ? ` ${adviseOnField(wrong[0], issues)}` : ''}`
+    if (invalidFields.length > 0)
+      return `Fix before starting: ${invalidFields.map(getFieldLabel).join(', ')}.${invalidFields.length === 1 ? ` ${adviseOnField(invalidFields[0], issues)}` : ''}`
   }
   if (!run) return describeBeforeRun(room, draft, countSimulatedWorkers({ draft, simulated }))
-  const self = room.tabs.find((tab) => tab.self)
-  const worker = run.workers.find(({ id }) => id === self?.id)
+  const ownTab = room.tabs.find((tab) => tab.self)
+  const worker = run.workers.find(({ id }) => id === ownTab?.id)
+  // This tab is joining a run that has already started.
   if (worker?.coming)
     return 'This tab is getting ready. In a few seconds it will start training with the others, from the mean of their models.'
-  if (self && isActive(run) && !run.simulation && !worker)
-    return explainWatching(self.sitsOut, room)
+  if (ownTab && isActive(run) && !run.simulation && !worker)
+    return explainWatching(ownTab.sitsOut, room)
   const givesTips = lesson === null && !isLockedByOtherTab(room)
   switch (run.phase) {
     case 'preparing':
       if (run.simulation)
-        return `The simulated workers are getting ready, each with its own ${nounsOf(run.config.dataset).data} and the same starting model.`
-      return `Every tab is loading its own ${nounsOf(run.config.dataset).data} and building the same starting model. Training begins when all are ready.`
+        return `The simulated workers are getting ready, each with its own ${getDataNouns(run.config.dataset).data} and the same starting model.`
+      return `Every tab is loading its own ${getDataNouns(run.config.dataset).data} and building the same starting model. Training begins when all are ready.`
     case 'running':
       return describeProgress(run, metrics, givesTips)
     case 'paused':
@@ -95,50 +102,56 @@ function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): st
   return 'This tab is watching. It will join the next run, because the host does not let latecomers in.'
 }
 
-/** What a field needs, which may be out of sight. Its reasons stand beside it. */
+/**
+ * Returns the first sentence of the advice for an invalid field, which may be out of sight. The
+ * rest stands beside the field.
+ */
 const adviseOnField = (path: string, issues: Record<string, string>) =>
   formatFieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
 
 function describeBeforeRun(
   room: LabState['room'],
   draft: LabState['draft'],
-  simulated: number | null,
+  simulatedWorkers: number | null,
 ): string {
-  const own = room.tabs.find((tab) => tab.self)
-  const self = own ? isolated(own.name) : 'this tab'
-  const tabs = listFreeTabs(room).length
-  if (simulated !== null)
-    return `Start trains ${simulated} simulated ${simulated === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
-  if (own?.sitsOut)
-    return `You are ${self}. The host has chosen this tab to sit out the next run, so it will watch.`
+  const ownTab = room.tabs.find((tab) => tab.self)
+  const ownName = ownTab ? isolateBidi(ownTab.name) : 'this tab'
+  const tabCount = listFreeTabs(room).length
+  if (simulatedWorkers !== null)
+    return `Start trains ${simulatedWorkers} simulated ${simulatedWorkers === 1 ? 'worker' : 'workers'} in this tab. Other tabs in the room are not affected.`
+  if (ownTab?.sitsOut)
+    return `You are ${ownName}. The host has chosen this tab to sit out the next run, so it will watch.`
   if (isLockedByOtherTab(room))
-    return `You are ${self}. The teacher is in control: your tab starts when the host presses Start.`
-  if (tabs <= 1 && room.tabs.some(({ self, browser, busy }) => !self && browser === 'this' && busy))
-    return `You are ${self}. Another tab of this browser is busy with simulated workers. Wait for it, or stop it and train together with one click.`
-  if (tabs <= 1)
-    return `You are ${self}, the only worker here. To see gossip, add workers: open another tab, join with a phone, or simulate some here.`
-  return `You are ${self}, one of ${tabs} tabs. Press Start ${room.locked ? 'here' : 'in any of them'}, and each becomes a worker with its own ${nounsOf(draft.dataset).data}.`
+    return `You are ${ownName}. The teacher is in control: your tab starts when the host presses Start.`
+  if (
+    tabCount <= 1 &&
+    room.tabs.some(({ self, browser, busy }) => !self && browser === 'this' && busy)
+  )
+    return `You are ${ownName}. Another tab of this browser is busy with simulated workers. Wait for it, or stop it and train together with one click.`
+  if (tabCount <= 1)
+    return `You are ${ownName}, the only worker here. To see gossip, add workers: open another tab, join with a phone, or simulate some here.`
+  return `You are ${ownName}, one of ${tabCount} tabs. Press Start ${room.locked ? 'here' : 'in any of them'}, and each becomes a worker with its own ${getDataNouns(draft.dataset).data}.`
 }
 
 /**
- * What Start would do now, in a few words. Null while the form is invalid, and when only another
- * tab can start a run, with its own form.
+ * Says in a few words what Start would do now. Returns null while the form is invalid, and when
+ * only another tab can start a run, with its own form.
  */
 export function summarizeNextRun({
   room,
   draft,
   simulated,
 }: Pick<LabState, 'room' | 'draft' | 'simulated'>): string | null {
-  const { config } = checkRun(draft, countTabWorkers({ room, simulated }))
+  const { config } = checkRunDraft(draft, countTabWorkers({ room, simulated }))
   if (!config || (!simulated && isLockedByOtherTab(room))) return null
   const { workers, model, dataset, steps, clients, clientsPerRound } = config
-  const who = hasClients(config)
+  const participants = hasClients(config)
     ? `${formatCount(clientsPerRound)} of ${formatCount(clients)} clients`
     : `${workers} ${simulated ? 'simulated ' : ''}${workers === 1 ? 'worker' : 'workers'}`
-  return `Start: ${who}, ${shortLabel(model)}${modalityOf(config).needsBackbone ? ' with a good start' : ''} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
+  return `Start: ${participants}, ${getShortOptionLabel(model)}${getModality(config).needsBackbone ? ' with a good start' : ''} on ${getShortOptionLabel(dataset)}, ${formatStepCount(config, steps)}`
 }
 
-const exchanging = {
+const exchangePhrases = {
   neighbors: 'gossips with its neighbors',
   everybody: 'averages with all the others',
   nobody: 'keeps what it learns to itself',
@@ -151,46 +164,51 @@ function describeProgress(
 ): string {
   const result = findLatestResult(metrics)
   const partners = findPartnerKind(config)
-  const refused = workers.flatMap(({ name }, rank) => (metrics.findLastRefusal(rank) ? [name] : []))
-  if (refused.length > 0)
-    return `${summarizeNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
+  const rejectedSenders = workers.flatMap(({ name }, rank) =>
+    metrics.findLastRefusal(rank) ? [name] : [],
+  )
+  if (rejectedSenders.length > 0)
+    return `${summarizeNames(rejectedSenders)} ${rejectedSenders.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
-    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then their updates are aggregated into the global model.`
+    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${getDataNouns(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
   // At step 0, all have the same untrained model, about which there is nothing to say.
   if (!result || result.step === 0)
-    return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
-  const task = taskOf(config)
+    return `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${exchangePhrases[partners]}.`
+  const task = getTask(config)
   if (task === 'language-modeling') return describeTextProgress(result)
   if (task === 'regression')
     return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
-  const chance = computeAccuracyNoise(mean, result.tested?.fewest ?? countLocalTestImages(config))
+  const samplingNoise = computeAccuracyNoise(
+    mean,
+    result.tested?.fewest ?? countLocalTestImages(config),
+  )
   if (
     averaged !== null &&
     result.averagedStep === result.step &&
-    averaged - mean > Math.max(0.05, chance)
+    averaged - mean > Math.max(0.05, samplingNoise)
   )
     return `The averaged model reaches ${formatPercent(averaged)} test accuracy, the workers’ local models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
-  if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
+  if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, samplingNoise))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.accuracyTitle}” shows which classes it misses.`
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result, config)}.`
-  const latest = result.averagedStep === result.step ? (averaged ?? mean) : mean
-  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latest)}. ${describeDistance(result, config)}.`
+  const latestAccuracy = result.averagedStep === result.step ? (averaged ?? mean) : mean
+  return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeDistance(result, config)}.`
 }
 
 /**
- * At 3.5 bits the lab's models write syllables, at 3 about every third word exists, and further
- * down most do.
+ * Describes the quality of a language model. At 3.5 bits per character the lab's models write
+ * syllables, at 3 about every third word exists, and below that most do.
  */
 function describeTextProgress({ loss }: RunResult): string {
   const bits = bitsPerCharacter(loss.averaged ?? loss.mean)
-  let said = 'write words'
-  if (bits > 2.7) said = 'write syllables and short words'
-  if (bits > 3.8) said = 'still babble'
-  return `The models ${said}: their test loss is ${formatBits(bits)} bits per character. “${pageTexts.views.writing}” shows what they write.`
+  let ability = 'write words'
+  if (bits > 2.7) ability = 'write syllables and short words'
+  if (bits > 3.8) ability = 'still babble'
+  return `The models ${ability}: their test loss is ${formatBits(bits)} bits per character. “${pageTexts.views.writing}” shows what they write.`
 }
 
 const suggestMoreWorkers = (simulation: ShownRun['simulation']) =>
@@ -204,13 +222,13 @@ function describeDistance({ consensusDistance }: RunResult, config: RunConfig): 
 }
 
 /**
- * The conclusion above the charts says what the run has shown, so this is only about what to do
- * next.
+ * Suggests what to do after a run. The results are left out, because the conclusion above the
+ * charts gives them.
  */
-function suggestNextAction({ simulation, workers, config }: ShownRun, tabs: number): string {
+function suggestNextAction({ simulation, workers, config }: ShownRun, tabCount: number): string {
   if (workers.length > 1 || hasClients(config))
     return 'The run has finished. Change one setting and start again to compare.'
-  if (!simulation && tabs > 1)
-    return `The run has finished. Start again, and all ${tabs} tabs will train together.`
+  if (!simulation && tabCount > 1)
+    return `The run has finished. Start again, and all ${tabCount} tabs will train together.`
   return `The run has finished. ${suggestMoreWorkers(simulation)} and start again to train together.`
 }

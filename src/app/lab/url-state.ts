@@ -1,3 +1,9 @@
+/*
+ * Converts between the page's URL and its state. The query holds the *draft*, which is the form's
+ * values for the next run, and the fragment holds the room and its secret. A link records the
+ * version of the defaults that it was made with, so that it means the same run in later releases.
+ */
+
 import {
   applyPrivacySwitch,
   CONFIG_VERSION,
@@ -18,10 +24,10 @@ import {
   MAX_WORKERS,
   parseVersionedChoices,
   type ResolvedSettings,
+  stripGraphSteps,
   toSettingPath,
   toStoredValue,
   tryResolveConfig,
-  withoutSteps,
 } from '../../engine/index.ts'
 import {
   type Draft,
@@ -47,9 +53,6 @@ import { parseLessonPosition, writeLessonPosition } from './lessons/address.ts'
 import { listTrialDrafts } from './lessons/position.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 
-/**
- * What an address says: the query carries the configuration, the fragment the room and its secret.
- */
 export interface UrlState {
   draft: Draft
   /** `simulated=true`: Start trains simulated workers in the tab itself */
@@ -60,7 +63,7 @@ export interface UrlState {
   secret: string
   /** what was wrong with the address; those parts are left at their defaults */
   problems: ConfigIssue[]
-  /** what it means although it does not say so */
+  /** remarks for the user on how the URL was interpreted */
   notes: string[]
 }
 
@@ -69,17 +72,17 @@ export interface UrlState {
  * there may be very many.
  */
 const MAX_PROBLEMS = 20
-/** Most characters for the names of all classes, with quotes around them. */
+/** The limit on the characters of all class names, with quotes around them. */
 const MAX_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
 /**
  * Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it
  * and have version 1.
  */
-const VERSION = 'v'
+const VERSION_PARAMETER = 'v'
 /** Parameters that are not fields of a run. */
 const OTHER_PARAMETERS = new Set<string>([
   ...connectionParameters,
-  VERSION,
+  VERSION_PARAMETER,
   'simulated',
   'lesson',
   'step',
@@ -90,7 +93,7 @@ const OTHER_PARAMETERS = new Set<string>([
  * Fields that only simulated runs take from an address. In the room, the number of workers is the
  * number of tabs.
  */
-const ONLY_SIMULATED = new Set(['workers'])
+const SIMULATED_ONLY_FIELDS = new Set(['workers'])
 
 /**
  * Reads an address, which anybody may have written or damaged. Never throws; `problems` says what
@@ -105,24 +108,23 @@ export function parseUrl(link: URL): UrlState {
   const typedRoom = address.searchParams.get('room')
   if (typedRoom && !fragment.has('room')) fragment.set('room', typedRoom)
   const lesson = parseLessonPosition(address.searchParams, fragment, problems)
-  const own = parseSwitch(
-    'simulated',
-    address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false),
-    problems,
-  )
-  const simulated = own ?? false
-  const typed = parseDraft(address.searchParams, simulated, problems)
+  const simulatedText =
+    address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false)
+  const simulated = parseSwitch('simulated', simulatedText, problems) ?? false
+  const linkDraft = parseDraft(address.searchParams, simulated, problems)
   // A link to a lesson has no settings until somebody changes the form. Then the address contains
   // all choices.
   const { draft, notes } =
-    lesson && Object.keys(typed).length === 0
+    lesson && Object.keys(linkDraft).length === 0
       ? { draft: listTrialDrafts(lesson)[0], notes: [] }
-      : applyVersionDefaults(address.searchParams, typed, problems)
+      : applyVersionDefaults(address.searchParams, linkDraft, problems)
   return { draft, simulated, lesson, ...readRoomFromFragment(fragment, problems), problems, notes }
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
-  const names = [...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS])]
+  const knownNames = [
+    ...new Set([...fieldByPath.keys(), ...choosableSettingNames, ...OTHER_PARAMETERS]),
+  ]
   const draft: Record<string, string | boolean> = {}
   for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
@@ -132,9 +134,9 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     if (!kind)
       problems.push({
         field: name.slice(0, 60),
-        message: `not a field of a run; left out${didYouMean(name, names)}`,
+        message: `not a field of a run; left out${didYouMean(name, knownNames)}`,
       })
-    else if (ONLY_SIMULATED.has(path) && !simulated)
+    else if (SIMULATED_ONLY_FIELDS.has(path) && !simulated)
       problems.push({
         field: path,
         message: 'the tabs of the room are the workers; allowed only with simulated=true',
@@ -150,52 +152,68 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     else if (kind !== 'switch')
       draft[path] = toStoredValue(path, removeTrailingPunctuation(text).slice(0, 60))
     else {
-      const on = parseSwitch(path, text, problems)
-      if (on !== null) draft[path] = on
+      const isOn = parseSwitch(path, text, problems)
+      if (isOn !== null) draft[path] = isOn
     }
   }
   return applyPrivacySwitches(query, draft, problems)
 }
 
+/**
+ * Translates boolean parameters such as `differentialPrivacy=true` into the single field
+ * `privacy.id`.
+ */
 function applyPrivacySwitches(
   query: URLSearchParams,
   draft: Draft,
   problems: ConfigIssue[],
 ): Draft {
-  let id = draft['privacy.id']
+  let privacyId = draft['privacy.id']
   for (const name of new Set([...query.keys()].filter(isPrivacySwitch))) {
     const isOn = parseSwitch(name, query.get(name) ?? '', problems)
-    if (isOn !== null) id = applyPrivacySwitch(id, name, isOn)
+    if (isOn !== null) privacyId = applyPrivacySwitch(privacyId, name, isOn)
   }
   for (const field of ['noiseMultiplier', 'dpClipNorm'])
-    if (query.has(field) && id !== applyPrivacySwitch(id, 'differentialPrivacy', true))
+    if (
+      query.has(field) &&
+      privacyId !== applyPrivacySwitch(privacyId, 'differentialPrivacy', true)
+    )
       problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
-  return id === undefined ? draft : { ...draft, 'privacy.id': id }
+  return privacyId === undefined ? draft : { ...draft, 'privacy.id': privacyId }
 }
 
-const inForm = { frontEnd: 'form' } as const
+const FORM_OPTIONS = { frontEnd: 'form' } as const
 
 /**
- * A field that a link omits keeps the default from when the link was made. The form has today's
- * defaults, so these become choices.
+ * Applies the defaults of the link's version to the fields that the link omits. The form has
+ * today's defaults, so those that differ become explicit values of the draft.
  */
 function applyVersionDefaults(
   query: URLSearchParams,
-  typed: Draft,
+  linkDraft: Draft,
   problems: ConfigIssue[],
 ): Pick<UrlState, 'draft' | 'notes'> {
   // Without any settings, the address is not a link to a run.
-  if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated'))
-    return { draft: typed, notes: [] }
-  const named = query.has(VERSION) ? removeTrailingPunctuation(query.get(VERSION) ?? '') : undefined
+  if (
+    Object.keys(linkDraft).length === 0 &&
+    !query.has(VERSION_PARAMETER) &&
+    !query.has('simulated')
+  )
+    return { draft: linkDraft, notes: [] }
+  const versionText = query.has(VERSION_PARAMETER)
+    ? removeTrailingPunctuation(query.get(VERSION_PARAMETER) ?? '')
+    : undefined
   try {
     const { version, isAssumed } = parseVersionedChoices({
-      recipe: typed.recipe,
-      version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
+      recipe: linkDraft.recipe,
+      version:
+        /^\s*\d/.test(versionText ?? '') && Number.isFinite(Number(versionText))
+          ? Number(versionText)
+          : versionText,
     })
-    const validFields = removeBadFields(typed, problems, version)
-    const linkedRun = tryResolveConfig(parseDraftChoices(validFields), { ...inForm, version })
-    // What its version ignores must not take effect today.
+    const validFields = removeBadFields(linkDraft, problems, version)
+    const linkedRun = tryResolveConfig(parseDraftChoices(validFields), { ...FORM_OPTIONS, version })
+    // A field that the link's version ignored must not take effect today.
     const usedFields = filterValues(
       validFields,
       (path) => !linkedRun.unused.has(path) || isSettingKept(linkedRun, path),
@@ -204,15 +222,21 @@ function applyVersionDefaults(
       ({ field }) => field in validFields && !(field in usedFields),
     )
     if (isAssumed && Object.keys(validFields).length > 0)
-      notes.unshift(...explainAssumedVersion(linkedRun, inForm, `&${VERSION}=${CONFIG_VERSION}`))
+      notes.unshift(
+        ...explainAssumedVersion(
+          linkedRun,
+          FORM_OPTIONS,
+          `&${VERSION_PARAMETER}=${CONFIG_VERSION}`,
+        ),
+      )
     return {
       draft: pinEarlierDefaults(usedFields, linkedRun, version),
       notes: listNoteTexts(notes),
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
-    return { draft: removeBadFields(typed, problems), notes: [] }
+    problems.push(...error.issues.map(({ message }) => ({ field: VERSION_PARAMETER, message })))
+    return { draft: removeBadFields(linkDraft, problems), notes: [] }
   }
 }
 
@@ -224,7 +248,11 @@ function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version:
   const hasEarlierRules = version < CONFIG_VERSION && 'recipe' in fields && scaledToday.length > 0
   if (hasEarlierRules && !('workers' in fields)) return { ...fields, defaults: String(version) }
 
-  const changedDefaults = findMinimalChoices(linkedRun.values, inForm, parseDraftChoices(fields))
+  const changedDefaults = findMinimalChoices(
+    linkedRun.values,
+    FORM_OPTIONS,
+    parseDraftChoices(fields),
+  )
   const formerlyFixed = filterValues(
     linkedRun.values,
     (path) => scaledToday.includes(path) && !scaledThen.includes(path),
@@ -232,9 +260,12 @@ function pinEarlierDefaults(fields: Draft, linkedRun: ResolvedSettings, version:
   return { ...toDraft({ ...changedDefaults, ...formerlyFixed }), ...fields }
 }
 
-/** The settings that a version derives from the number of workers. */
-function listScaledSettings({ choices: chosen }: ResolvedSettings, version: number): string[] {
-  const { origins } = tryResolveConfig({ workers: MAX_WORKERS, ...chosen }, { ...inForm, version })
+/** Returns the settings that a version derives from the number of workers. */
+function listScaledSettings({ choices }: ResolvedSettings, version: number): string[] {
+  const { origins } = tryResolveConfig(
+    { workers: MAX_WORKERS, ...choices },
+    { ...FORM_OPTIONS, version },
+  )
   return Object.keys(origins).filter((path) => origins[path] === 'workers')
 }
 
@@ -249,14 +280,18 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
 }
 
 function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
-  const bad = tryResolveConfig(parseDraftChoices(draft), {
+  const issues = tryResolveConfig(parseDraftChoices(draft), {
     frontEnd: 'form',
     version,
   }).issues.filter(({ field }) => field in draft)
-  problems.push(...bad)
-  return bad.length === 0
+  problems.push(...issues)
+  return issues.length === 0
     ? draft
-    : removeBadFields(removeDraftFields(draft, ...bad.map(({ field }) => field)), problems, version)
+    : removeBadFields(
+        removeDraftFields(draft, ...issues.map(({ field }) => field)),
+        problems,
+        version,
+      )
 }
 
 /**
@@ -272,8 +307,8 @@ export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
 }
 
 /**
- * Returns an address that restores this state. It contains only what was chosen, and the connection
- * parameters of `base`. Without a room, it leads everybody home.
+ * Returns a URL that restores this state. It contains only what the user has chosen, and the
+ * connection parameters of `base`. Without a room, it leads each browser to its own default room.
  */
 export function writeUrl(
   base: URL,
@@ -284,26 +319,27 @@ export function writeUrl(
   url.search = ''
   if (state.lesson) writeLessonPosition(state.lesson, url.searchParams, fragment)
   const { draft, simulated, lesson } = state
-  // The layout of a table says something about its rows, and is worked out anew for each run.
+  // The field `table` describes the user's tabular data. It is left out because it reveals
+  // something about the rows, and is computed anew for each run.
   const paths = [recipeField, ...listActiveFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
     .filter((path) => path in draft && path !== 'table' && !isTooLongToInline(path, draft[path]))
   // The graph of an imported model is longer than servers allow, and useless without its weights.
   // Whoever opens the link is asked for the file.
-  const valueAt = (path: string) =>
+  const getLinkValue = (path: string) =>
     path === 'layers' && isImported(resolveDraftConfig(draft))
-      ? withoutSteps(String(draft.layers))
+      ? stripGraphSteps(String(draft.layers))
       : draft[path]
   const settings = paths
-    .filter((path) => simulated || !ONLY_SIMULATED.has(path))
-    .map((path) => [path, valueAt(path)] as const)
+    .filter((path) => simulated || !SIMULATED_ONLY_FIELDS.has(path))
+    .map((path) => [path, getLinkValue(path)] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
   if (settings.length > 0)
-    url.searchParams.set(VERSION, String(findChoicesVersion(resolveDraft(draft))))
+    url.searchParams.set(VERSION_PARAMETER, String(findChoicesVersion(resolveDraft(draft))))
   for (const name of connectionParameters)
     for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
-  // A secret alone means the lobby.
+  // A URL with only a secret means the default room.
   if (state.room !== '' && !(state.room === DEFAULT_ROOM && state.secret))
     fragment.set('room', state.room)
   if (state.secret) fragment.set('secret', state.secret)

@@ -1,5 +1,10 @@
+/*
+ * Shows only the charts and cards that the current step of a lesson names, in place of the whole
+ * dashboard.
+ */
+
 import { type ComponentType, type ReactNode, useEffect } from 'react'
-import { hasClients, taskOf } from '../../engine/index.ts'
+import { getTask, hasClients } from '../../engine/index.ts'
 import { resolveDraftConfig } from '../../library/index.ts'
 import { Card } from '../base/widgets/Card.tsx'
 import { ChartBar, getChartedSettings } from '../dashboard/charts/Charts.tsx'
@@ -12,7 +17,7 @@ import { Tabs } from '../dashboard/room/Tabs.tsx'
 import { OwnWorkerCard } from '../dashboard/shards/OwnWorkerCard.tsx'
 import { Shards } from '../dashboard/shards/Shards.tsx'
 import { Swarm } from '../dashboard/swarm/Swarm.tsx'
-import { followsLesson, getLessonStep } from '../lab/lessons/position.ts'
+import { getLessonStep, isFollowingHostLesson } from '../lab/lessons/position.ts'
 import type { CardName } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { useLab } from '../lab/store.ts'
@@ -32,8 +37,8 @@ const cards = new Map<string, ComponentType>(
 )
 
 /**
- * What a lesson's step says to watch, fitted into the window.
- * @param children the step's view, if that is another one than the charts
+ * @param names the names of the charts and cards to show
+ * @param children the step's view, unless that is the view of the charts
  */
 export default function StepPanels({
   names,
@@ -42,29 +47,36 @@ export default function StepPanels({
   names: readonly string[]
   children: ReactNode
 }) {
-  const workers = useWorkerLines()
-  const task = useLab((state) => taskOf(getChartedSettings(state)))
-  const hasMany = useLab(({ run, draft }) => hasClients(run?.config ?? resolveDraftConfig(draft)))
+  const workerLines = useWorkerLines()
+  const task = useLab((state) => getTask(getChartedSettings(state)))
+  const isCrossDevice = useLab(({ run, draft }) =>
+    hasClients(run?.config ?? resolveDraftConfig(draft)),
+  )
   const hasDiagram = useLab(({ lesson }) => lesson && getLessonStep(lesson).diagram)
-  const follows = useLab(followsLesson)
-  const compared = useComparedRuns(task)
+  const isFollowingHost = useLab(isFollowingHostLesson)
+  const comparedRuns = useComparedRuns(task)
   const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [runId])
-  const charts = listEmbeddableCharts(task, hasMany)
+  const charts = listEmbeddableCharts(task, isCrossDevice)
   const panels = names.map((name) => {
     const Panel = cards.get(name)
     if (Panel) return <Panel key={name} />
     const chart = charts.find((chart) => chart.name === name)
     return (
       chart && (
-        <LiveChart key={name} chart={chart} workerLines={workers} earlierRuns={compared.earlier} />
+        <LiveChart
+          key={name}
+          chart={chart}
+          workerLines={workerLines}
+          earlierRuns={comparedRuns.earlier}
+        />
       )
     )
   })
   const hasWorkerLines = charts.some(
     (chart) =>
-      names.includes(chart.name) && chart.listLines(workers).some(({ rank }) => rank !== null),
+      names.includes(chart.name) && chart.listLines(workerLines).some(({ rank }) => rank !== null),
   )
   return (
     <>
@@ -75,10 +87,10 @@ export default function StepPanels({
           {hasDiagram && <TrackingDiagram />}
           {panels}
         </div>
-        <RunLegend {...compared} />
-        <ChartBar workers={hasWorkerLines ? workers : []} />
+        <RunLegend {...comparedRuns} />
+        <ChartBar workers={hasWorkerLines ? workerLines : []} />
       </div>
-      {follows && <OwnWorkerCard />}
+      {isFollowingHost && <OwnWorkerCard />}
     </>
   )
 }

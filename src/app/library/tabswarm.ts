@@ -1,16 +1,16 @@
 /*
- * The library in the pages of others. A page can only start workers of its own origin, and bundlers
- * move files around. So the training worker is a text in one of the library's modules, and starts
- * from a blob.
+ * The entry point of Tabswarm as a library for other people's pages. A page can only start Web
+ * Workers of its own origin, and bundlers move files around. So the training worker's script is a
+ * string in one of the library's modules, and starts from a blob URL.
  */
 
 import { fetchBackbone } from '../../cluster/index.ts'
-import { addDebugChannels, logIgnored, messageOf } from '../../engine/index.ts'
+import { addDebugChannels, getErrorMessage, logIgnored } from '../../engine/index.ts'
 import { createLibrary } from '../../library/api/library.ts'
 
 let workerUrl: Promise<string> | null = null
 
-function loadWorker(): Promise<string> {
+function loadWorkerUrl(): Promise<string> {
   workerUrl ??= import('./worker.ts?text').then(({ default: text }) =>
     URL.createObjectURL(new Blob([text], { type: 'text/javascript' })),
   )
@@ -19,15 +19,15 @@ function loadWorker(): Promise<string> {
 }
 
 /** Without `String`, bundlers would take the folder for a file to copy. */
-const lab = new URL('..', String(import.meta.url))
+const labUrl = new URL('..', String(import.meta.url))
 
 export const { simulate, join, loadModel } = createLibrary({
   cores: navigator.hardwareConcurrency || 1,
-  lab,
-  loadBackbone: () => fetchBackbone(new URL('datasets/', lab).href),
+  lab: labUrl,
+  loadBackbone: () => fetchBackbone(new URL('datasets/', labUrl).href),
 
   startWorker(onEvent, onBroken, datasetsUrl) {
-    const starting = loadWorker().then((url) => {
+    const workerPromise = loadWorkerUrl().then((url) => {
       const worker = new Worker(url, { name: addDebugChannels(datasetsUrl) })
       worker.onmessage = ({ data }) => onEvent(data)
       worker.onerror = ({ message }) =>
@@ -37,14 +37,15 @@ export const { simulate, join, loadModel } = createLibrary({
         )
       return worker
     })
-    starting.catch((error: unknown) =>
-      onBroken(`The training worker could not be loaded: ${messageOf(error)}`),
+    workerPromise.catch((error: unknown) =>
+      onBroken(`The training worker could not be loaded: ${getErrorMessage(error)}`),
     )
-    const use = (what: (worker: Worker) => void) =>
-      void starting.then(what, logIgnored('run', 'starting the training worker'))
+    const withWorker = (action: (worker: Worker) => void) =>
+      void workerPromise.then(action, logIgnored('run', 'starting the training worker'))
     return {
-      post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)),
-      close: () => use((worker) => worker.terminate()),
+      post: (command, transfer = []) =>
+        withWorker((worker) => worker.postMessage(command, transfer)),
+      close: () => withWorker((worker) => worker.terminate()),
     }
   },
 })

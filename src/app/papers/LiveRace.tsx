@@ -1,11 +1,14 @@
-/* A button that trains a paper's rivals in this tab, and the chart in which their curves grow. */
+/*
+ * A *race*: a button that trains the runs that a paper compares in this tab, and the chart in which
+ * their curves grow.
+ */
 
 import { Button } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
-import { messageOf } from '../../engine/index.ts'
-import { workerColor } from '../base/theme.ts'
-import { hasCifar } from '../lab/lessons/edition.ts'
+import { getErrorMessage } from '../../engine/index.ts'
+import { getWorkerColor } from '../base/theme.ts'
+import { isCifarAvailable } from '../lab/lessons/edition.ts'
 import { useLab } from '../lab/store.ts'
 import { accuracyChart } from '../record/charts/accuracy.ts'
 import { LineChartCard } from '../record/charts/drawing/LineChartCard.tsx'
@@ -15,21 +18,21 @@ import { trainRace } from './race.ts'
 import { describeRace, listRaceRows, type RaceCurves, TARGET_KEY } from './race-results.ts'
 import { paperTexts } from './texts.ts'
 
-const words = paperTexts.race
+const texts = paperTexts.race
 
 type Phase = { kind: 'training' | 'finished' | 'stopped' } | { kind: 'failed'; message: string }
 
-interface BegunRace {
+interface StartedRace {
   dataset: keyof RacesByDataset
   curves: RaceCurves
   phase: Phase
 }
 
 export function LiveRace({ label, races }: { label: string; races: RacesByDataset }) {
-  const available = useLab(hasCifar) ? 'cifar10' : 'shapes10'
-  const { begun, start, stop } = useRace(races)
-  const isTraining = begun?.phase.kind === 'training'
-  const dataset = begun?.dataset ?? available
+  const availableDataset = useLab(isCifarAvailable) ? 'cifar10' : 'shapes10'
+  const { begun: startedRace, start, stop } = useRace(races)
+  const isTraining = startedRace?.phase.kind === 'training'
+  const dataset = startedRace?.dataset ?? availableDataset
   return (
     <>
       <div className="paper-button">
@@ -37,61 +40,61 @@ export function LiveRace({ label, races }: { label: string; races: RacesByDatase
           size="md"
           variant={isTraining ? 'default' : 'filled'}
           leftSection={isTraining ? <SquareIcon /> : <PlayIcon />}
-          onClick={isTraining ? stop : () => start(available)}
+          onClick={isTraining ? stop : () => start(availableDataset)}
         >
-          {isTraining ? words.stop : label}
+          {isTraining ? texts.stop : label}
         </Button>
-        <p className="dim">{words.settings[dataset]}</p>
+        <p className="dim">{texts.settings[dataset]}</p>
       </div>
-      {begun && <RaceChart race={races[dataset]} curves={begun.curves} />}
-      <p role="status" className={begun?.phase.kind === 'failed' ? 'problem' : 'note'}>
-        {begun && describePhase(races[dataset], begun)}
+      {startedRace && <RaceChart race={races[dataset]} curves={startedRace.curves} />}
+      <p role="status" className={startedRace?.phase.kind === 'failed' ? 'problem' : 'note'}>
+        {startedRace && describePhase(races[dataset], startedRace)}
       </p>
     </>
   )
 }
 
-function describePhase(race: Race, { phase, curves }: BegunRace): string {
-  if (phase.kind === 'failed') return words.failed(phase.message)
+function describePhase(race: Race, { phase, curves }: StartedRace): string {
+  if (phase.kind === 'failed') return texts.failed(phase.message)
   if (phase.kind === 'finished') return describeRace(race, curves)
-  return words[phase.kind]
+  return texts[phase.kind]
 }
 
-/** The race ends when its component goes. */
+/** Holds the state of a race, and aborts it when the component unmounts. */
 function useRace(races: RacesByDataset) {
-  const [begun, setBegun] = useState<BegunRace | null>(null)
-  const ending = useRef<AbortController>(null)
-  useEffect(() => () => ending.current?.abort(), [])
+  const [startedRace, setStartedRace] = useState<StartedRace | null>(null)
+  const abortController = useRef<AbortController>(null)
+  useEffect(() => () => abortController.current?.abort(), [])
 
-  function end(phase: Phase) {
-    ending.current?.abort()
-    setBegun((before) => before && { ...before, phase })
+  function endRace(phase: Phase) {
+    abortController.current?.abort()
+    setStartedRace((before) => before && { ...before, phase })
   }
 
   function start(dataset: keyof RacesByDataset) {
     const race = races[dataset]
-    ending.current = new AbortController()
-    const { signal } = ending.current
-    setBegun({ dataset, curves: race.runs.map(() => []), phase: { kind: 'training' } })
+    abortController.current = new AbortController()
+    const { signal } = abortController.current
+    setStartedRace({ dataset, curves: race.runs.map(() => []), phase: { kind: 'training' } })
     const showCurve = (run: number, curve: RaceCurves[number]) =>
-      setBegun((before) => before && { ...before, curves: before.curves.with(run, curve) })
+      setStartedRace((before) => before && { ...before, curves: before.curves.with(run, curve) })
     trainRace(race, showCurve, signal).then(
-      () => signal.aborted || end({ kind: 'finished' }),
-      (error) => signal.aborted || end({ kind: 'failed', message: messageOf(error) }),
+      () => signal.aborted || endRace({ kind: 'finished' }),
+      (error) => signal.aborted || endRace({ kind: 'failed', message: getErrorMessage(error) }),
     )
   }
 
-  return { begun, start, stop: () => end({ kind: 'stopped' }) }
+  return { begun: startedRace, start, stop: () => endRace({ kind: 'stopped' }) }
 }
 
 const lossChart = {
-  title: words.loss,
-  help: words.lossHelp,
+  title: texts.loss,
+  help: texts.lossHelp,
   format: (loss: number) => loss.toFixed(2),
 }
 const targetLine: ChartLine = {
   key: TARGET_KEY,
-  name: words.target,
+  name: texts.target,
   rank: null,
   color: 'var(--dim)',
   width: 1,
@@ -106,19 +109,19 @@ function RaceChart({ race, curves }: { race: Race; curves: RaceCurves }) {
       key: String(run),
       name,
       rank: null,
-      color: workerColor(run),
+      color: getWorkerColor(run),
       width: 2.5,
       sparse: true,
     }),
   )
   return (
     <LineChartCard
-      {...(hasTarget ? lossChart : { ...accuracyChart, help: words.accuracyHelp, fromZero: false })}
+      {...(hasTarget ? lossChart : { ...accuracyChart, help: texts.accuracyHelp, fromZero: false })}
       rows={listRaceRows(race, curves)}
       lines={hasTarget ? [...lines, targetLine] : lines}
-      xUnit={words.steps}
+      xUnit={texts.steps}
       xEnd={hasTarget ? undefined : race.runs[0].config.steps}
-      emptyText={words.preparing}
+      emptyText={texts.preparing}
       isStale={false}
     />
   )

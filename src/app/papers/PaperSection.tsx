@@ -1,9 +1,13 @@
+/*
+ * One paper on the page “Papers”: its claim, our verdict, a figure, and how to check it.
+ */
+
 import { type ReactNode, useEffect, useId, useRef } from 'react'
-import { findAlgorithm, linesOf } from '../../engine/index.ts'
+import { findAlgorithm, formatBox } from '../../engine/index.ts'
 import { type PaperId, papers } from '../base/papers.ts'
 import { siteLinks } from '../base/site.ts'
 import { useLab } from '../lab/store.ts'
-import { paperTexts as words } from './texts.ts'
+import { paperTexts as texts } from './texts.ts'
 
 interface Props {
   id: PaperId
@@ -16,12 +20,12 @@ export function PaperSection({ id, verdict, children }: Props) {
   const { name, title, authors, arxiv, claim } = papers[id]
   const headingId = useId()
   const section = useRef<HTMLElement>(null)
-  const isAskedFor = useLab(({ paper }) => paper === id)
+  const isSelected = useLab(({ paper }) => paper === id)
   useEffect(() => {
-    if (!isAskedFor) return
+    if (!isSelected) return
     section.current?.focus({ preventScroll: true })
     section.current?.scrollIntoView()
-  }, [isAskedFor])
+  }, [isSelected])
   return (
     <section ref={section} className="paper" aria-labelledby={headingId} tabIndex={-1}>
       <header>
@@ -34,9 +38,9 @@ export function PaperSection({ id, verdict, children }: Props) {
         </p>
       </header>
       <dl>
-        <dt>{words.claim}</dt>
+        <dt>{texts.claim}</dt>
         <dd>{claim}</dd>
-        <dt>{words.verdict}</dt>
+        <dt>{texts.verdict}</dt>
         <dd>{verdict}</dd>
       </dl>
       {children}
@@ -45,10 +49,10 @@ export function PaperSection({ id, verdict, children }: Props) {
   )
 }
 
-/** What somebody needs who wants to check the figure. */
+/** The pseudocode, commands and links with which a reader can check the figure. */
 function Sources({ id }: { id: PaperId }) {
   const { algorithms, experiments, scene } = papers[id]
-  const labCommand = useLab(({ meeting }) => meeting.command) ?? 'node scripts/lab.mjs'
+  const labCommand = useLab(({ signaling }) => signaling.command) ?? 'node scripts/lab.mjs'
   const commands = experiments.map((name) => `${labCommand} paper ${name} --scale night`)
   return (
     <div className="paper-sources">
@@ -56,23 +60,23 @@ function Sources({ id }: { id: PaperId }) {
         <Pseudocode key={algorithm} algorithm={algorithm} />
       ))}
       <div className="wide">
-        <h3>{words.repeat}</h3>
+        <h3>{texts.repeat}</h3>
         <pre>{commands.join('\n')}</pre>
         <p>
           <a
-            href={`manual/docs/results.html#${words.manualSections[id]}`}
+            href={`manual/docs/results.html#${texts.manualSections[id]}`}
             target="_blank"
             rel="noreferrer"
           >
-            {words.manual}
+            {texts.manual}
           </a>{' '}
           ·{' '}
           <a href={`${siteLinks.Playground}?show=${scene}`} target="_blank" rel="noreferrer">
-            {words.playground}
+            {texts.playground}
           </a>
         </p>
       </div>
-      <p className="dim wide">{words.caveats[id]}</p>
+      <p className="dim wide">{texts.caveats[id]}</p>
     </div>
   )
 }
@@ -83,7 +87,7 @@ function Pseudocode({ algorithm }: { algorithm: string }) {
   return (
     <div>
       <h3>{definition.title}</h3>
-      <pre>{linesOf(definition, definition.hyperparameters.parse({}))}</pre>
+      <pre>{formatBox(definition, definition.hyperparameters.parse({}))}</pre>
       <p className="dim">src/engine/algorithms/{algorithm}.ts</p>
     </div>
   )

@@ -6,18 +6,18 @@
 
 import type { WorkerOfRun } from '../../cluster/index.ts'
 import {
-  everyLink,
+  buildGraph,
+  buildUnionGraph,
   findExchangeGraph,
   findPartnerKind,
   type GossipRound,
-  graphOf,
+  getErrorMessage,
   isText,
-  messageOf,
   type RunConfig,
   stepsPerRound,
 } from '../../engine/index.ts'
 import type { Draft } from '../../library/index.ts'
-import { isolated } from '../base/format.ts'
+import { isolateBidi } from '../base/format.ts'
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 
@@ -90,7 +90,7 @@ const listFormat = new Intl.ListFormat('en-GB')
 
 /** Names a few workers, and counts many: "Tab 2 and Tab 3", "31 workers". */
 export const summarizeNames = (names: readonly string[]): string =>
-  names.length > 4 ? `${names.length} workers` : listFormat.format(names.map(isolated))
+  names.length > 4 ? `${names.length} workers` : listFormat.format(names.map(isolateBidi))
 
 /** Lists the tabs that would become workers if a run started now, in the order of their ranks. */
 export const listFreeTabs = (room: ShownRoom): ShownTab[] =>
@@ -134,8 +134,8 @@ export function isNextRunDifferent(
   nextConfig: RunConfig,
   plannedSimulatedCount: number | null = null,
 ): boolean {
-  const isRunActive: boolean = isActive(run)
-  if (!run || isRunActive || run.phase === 'replay') return false
+  const isUnderWay: boolean = isActive(run)
+  if (!run || isUnderWay || run.phase === 'replay') return false
   if (findExchangeGraph(nextConfig) !== findExchangeGraph(run.config)) return true
   if (run.simulation || plannedSimulatedCount !== null)
     return !run.simulation || plannedSimulatedCount !== run.workers.length
@@ -171,8 +171,8 @@ export function listEdges(
     .flatMap(({ rank }) => (rank === null ? [] : [rank]))
   try {
     const neighborLists = gossipRound
-      ? graphOf(graph, ranks.length, gossipRound)
-      : everyLink(graph, ranks.length)
+      ? buildGraph(graph, ranks.length, gossipRound)
+      : buildUnionGraph(graph, ranks.length)
     const pairs = neighborLists.flatMap((neighbors, i) =>
       neighbors.map((j): [number, number] => [Math.min(i, j), Math.max(i, j)]),
     )
@@ -181,7 +181,7 @@ export function listEdges(
     )
     return { edges: [...uniqueEdges.values()], problem: null }
   } catch (error) {
-    return { edges: [], problem: messageOf(error) }
+    return { edges: [], problem: getErrorMessage(error) }
   }
 }
 
@@ -193,7 +193,7 @@ export function isCompleteGraph(
   const workerCount = workers.filter(({ lost }) => !lost).length
   return (
     workerCount > 1 &&
-    everyLink(graph, workerCount).every((neighbors) => neighbors.length === workerCount - 1)
+    buildUnionGraph(graph, workerCount).every((neighbors) => neighbors.length === workerCount - 1)
   )
 }
 
@@ -202,7 +202,7 @@ export function isAveragingGlobal(config: RunConfig): boolean {
   const partnerKind = findPartnerKind(config)
   const graph = findExchangeGraph(config)
   if (partnerKind !== 'neighbors' || graph === null) return partnerKind === 'everybody'
-  return everyLink(graph, config.workers).every(
+  return buildUnionGraph(graph, config.workers).every(
     (neighbors) => neighbors.length === config.workers - 1,
   )
 }

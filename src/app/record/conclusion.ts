@@ -13,23 +13,23 @@ import {
   computePrivacyBudget,
   describePrivacyCaveats,
   findPartnerKind,
+  findUserData,
+  getDataNouns,
   getMaxSplitExamples,
+  getPrivacyUnit,
+  getTask,
   hasClients,
   isAttacker,
   isPersonalized,
   isRegressionLayout,
-  nounsOf,
   parseTableLayout,
-  privacyUnitOf,
   type RunConfig,
   stepsPerRound,
   type TableLayout,
-  taskOf,
-  userDataOf,
 } from '../../engine/index.ts'
-import { classNamesOf } from '../base/datasets.ts'
-import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
-import { atStep, stepsText } from '../base/texts/labels.ts'
+import { listClassNames } from '../base/datasets.ts'
+import { formatBits, formatBytes, formatCount, formatNumber, isolateBidi } from '../base/format.ts'
+import { formatStep, formatStepCount } from '../base/texts/labels.ts'
 import { summarizeNames } from './cluster-view.ts'
 import { findLatestClassAccuracies, findLatestResult, isExactConsensus } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
@@ -74,7 +74,7 @@ export function describeConclusion(
   if (end === 'stopped') return describeStoppedRun(run, evaluation)
   // In a room, the last evaluation of other tabs can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
-  if (taskOf(config) === 'language-modeling')
+  if (getTask(config) === 'language-modeling')
     return joinSentences([
       compareTextLoss(run, evaluation, earlierRuns) ?? describeTextLoss(run, evaluation),
       describePrivacyLoss(run),
@@ -103,9 +103,9 @@ function describeStoppedRun({ config, metrics }: EndedRun, evaluation: RunResult
     classification: describeMeanAccuracy(evaluation.accuracy.mean),
     regression: `the local models have an R² of ${formatWholePercent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
     'language-modeling': `the local models have a test loss of ${formatLossInBits(evaluation.loss.mean)} bits per character on average`,
-  }[taskOf(config)]
+  }[getTask(config)]
   const lastStep = Math.max(metrics.maxStep, evaluation.step)
-  return `Stopped after ${formatCount(lastStep)} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${resultClause}.`
+  return `Stopped after ${formatCount(lastStep)} of ${formatStepCount(config, config.steps)}. At ${formatStep(config, evaluation.step)}, ${resultClause}.`
 }
 
 const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
@@ -176,7 +176,7 @@ function describeTabularResult(
   const { mean, averaged } = regression?.r2 ?? accuracy
   const usesAveragedModel = hasCommonModel(config) && averaged !== null
   const scoreText = formatWholePercent(usesAveragedModel ? averaged : mean)
-  const label = `“${isolated(layout.label.name)}”`
+  const label = `“${isolateBidi(layout.label.name)}”`
   let subject = 'The model'
   if (usesAveragedModel) subject = 'The averaged model'
   else if (config.workers > 1) subject = 'A worker’s local model'
@@ -207,7 +207,7 @@ function listComparableRuns(
   { id, config, workers }: EndedRun,
   earlierRuns: readonly EarlierResult[],
 ): EarlierResult[] {
-  if (userDataOf(config) || !hadStableWorkers(config, workers)) return []
+  if (findUserData(config) || !hadStableWorkers(config, workers)) return []
   return earlierRuns.filter(
     (otherRun) =>
       otherRun.id !== id &&
@@ -334,7 +334,7 @@ function compareTextLoss(
     (hasCommonModel(otherRun.config) && otherRun.figures.loss.averaged) ||
     otherRun.figures.loss.mean
   const bytesClause = describeBytesRatio(run, sentBytes, otherRun.figures)
-  const changeClause = describeChange(change, nounsOf(config.dataset))
+  const changeClause = describeChange(change, getDataNouns(config.dataset))
   if (Math.abs(bitsPerCharacter(currentLoss - earlierLoss)) < SEED_NOISE_BITS)
     return `${changeClause}, the models are about as good${bytesClause}: ${formatLossInBits(currentLoss)} and ${formatLossInBits(earlierLoss)} bits per character.`
   const subjectAndVerb = hasCommonModel(config) ? 'the averaged model has' : 'the local models have'
@@ -410,7 +410,7 @@ function findObservation(run: EndedRun, evaluation: RunResult, isCompared: boole
  * States the privacy budget (ε) that a run has spent. Returns null without differential privacy.
  */
 function describePrivacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
-  const privacyUnit = privacyUnitOf(config)
+  const privacyUnit = getPrivacyUnit(config)
   const { epsilon = null, isPublic } =
     computePrivacyBudget(config, simulated, metrics.lastEvents()) ?? {}
   if (epsilon === Number.POSITIVE_INFINITY)
@@ -441,7 +441,7 @@ const MIN_NOTABLE_ACCURACY_GAP = 0.25
 function describeMissingClass({ config, workers, shards, metrics }: EndedRun): string | null {
   const classAccuracies = findLatestClassAccuracies(metrics)
   if (!shards || !classAccuracies) return null
-  const classNames = classNamesOf(config, shards[0]?.length ?? 0)
+  const classNames = listClassNames(config, shards[0]?.length ?? 0)
   const lostClassName = classNames.find((_, label) =>
     shards.every((shard, rank) => shard[label] === 0 || workers[rank]?.lost),
   )
@@ -454,7 +454,7 @@ function describeMissingClass({ config, workers, shards, metrics }: EndedRun): s
 
   // With the user's own data, each worker is tested on its own examples, so its accuracy on a class
   // that it lacks is unknown.
-  if (userDataOf(config)) return null
+  if (findUserData(config)) return null
   if (countLocalTestImages(config) / classNames.length < MIN_TEST_IMAGES_PER_CLASS) return null
   const unseenClasses = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
@@ -481,7 +481,7 @@ function describeAveragingGain(
   { accuracy: { mean, averaged } }: RunResult,
 ): string | null {
   // With the user's own data, local models and the averaged model have different test sets.
-  if (averaged === null || !hasCommonModel(config) || userDataOf(config)) return null
+  if (averaged === null || !hasCommonModel(config) || findUserData(config)) return null
   if (
     averaged - mean <=
     computeAccuracyNoise(mean, countLocalTestImages(config), countTestImages(config))

@@ -1,6 +1,6 @@
-import { hasClients, named, sum, taskOf } from '../../engine/index.ts'
-import { classNamesOf } from '../base/datasets.ts'
-import { isolated } from '../base/format.ts'
+import { formatNameList, getTask, hasClients, sum } from '../../engine/index.ts'
+import { listClassNames } from '../base/datasets.ts'
+import { isolateBidi } from '../base/format.ts'
 import type { ShownRun } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
 
@@ -18,10 +18,10 @@ export function listDepartures(
   const departedWorkers = metrics
     .listWorkers()
     .filter(({ rank, step }) => workers[rank]?.lost && step > 0 && step < config.steps)
-  const hasClassShards = taskOf(config) === 'classification' && !hasClients(config)
+  const hasClassShards = getTask(config) === 'classification' && !hasClients(config)
   // The number of examples, as `[rank][label]`.
   const shardCounts = hasClassShards && shards ? shards : []
-  const classNames = shardCounts.length > 0 ? classNamesOf(config, shardCounts[0].length) : []
+  const classNames = shardCounts.length > 0 ? listClassNames(config, shardCounts[0].length) : []
   const totalCounts = classNames.map((_, label) => sum(shardCounts.map((shard) => shard[label])))
   let remainingCounts = totalCounts
   return departedWorkers
@@ -41,8 +41,8 @@ export function listDepartures(
         : 'hardly anybody'
       const lostClassesClause =
         lostLabels.length > 0
-          ? `: ${subject} has ${named(lostLabels.map((label) => `“${classNames[label]}”`))} now`
+          ? `: ${subject} has ${formatNameList(lostLabels.map((label) => `“${classNames[label]}”`))} now`
           : ''
-      return { step, text: `${isolated(workers[rank].name)} left${lostClassesClause}` }
+      return { step, text: `${isolateBidi(workers[rank].name)} left${lostClassesClause}` }
     })
 }

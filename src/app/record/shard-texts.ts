@@ -3,7 +3,7 @@
  * images; runs on text or tables override some of its entries.
  */
 
-import { type DataChoice, type Modality, modalityOf } from '../../engine/index.ts'
+import { type DataChoice, getModality, type Modality } from '../../engine/index.ts'
 import { formatCount } from '../base/format.ts'
 
 export const shardTexts = {
@@ -88,5 +88,5 @@ const overridesByModality = {
 
 export const getShardTexts = (choice: DataChoice) => ({
   ...shardTexts,
-  ...overridesByModality[modalityOf(choice).id],
+  ...overridesByModality[getModality(choice).id],
 })

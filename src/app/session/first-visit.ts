@@ -1,98 +1,108 @@
-import { logIgnored, userDataOf } from '../../engine/index.ts'
+/*
+ * Decides what the page shows when it opens: the start page on a first visit, and otherwise a
+ * replay (*recording*) of the last run.
+ */
+
+import { findUserData, logIgnored } from '../../engine/index.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
-import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
+import { browserStorage, canStoreData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
-import { loadRecording, loadStoredRuns, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { namesStartPage } from '../lab/room/open-tab.ts'
+import { loadRecording, loadStoredRuns, useStoredRuns } from '../lab/past-runs/stored-runs.ts'
+import { isStartPageUrl } from '../lab/room/open-tab.ts'
 import {
   isInitialDraft,
   setInitialSettings,
   simulateWhileAlone,
 } from '../lab/run/first-settings.ts'
-import { isRace } from '../lab/run/race.ts'
-import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
+import { isRaceConfig } from '../lab/run/race.ts'
+import { addToLog, hasExtraBegun, isUserDataScreen, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
-import { namesPaper, showLinkedPaper } from './paper-address.ts'
+import { isPaperUrl, showLinkedPaper } from './paper-address.ts'
 
 /** Set once this browser has trained. */
-const TRAINED_KEY = 'tabswarm-has-trained'
+const HAS_TRAINED_KEY = 'tabswarm-has-trained'
 /** In the storage of this tab: the run that it has shown last. */
-const SHOWN_KEY = 'tabswarm-shown-run'
+const LAST_SHOWN_RUN_KEY = 'tabswarm-shown-run'
 /**
- * Steps of all workers in a recording that opens by itself. More would keep the page busy for
- * longer than a quarter of a second.
+ * The limit on the steps, summed over the workers, of a recording that opens unasked. More would
+ * block the page for longer than a quarter of a second.
  */
-const MAX_STEPS = 20_000
+const MAX_AUTO_REPLAY_STEPS = 20_000
 let isLaterVisit = false
 
 /**
- * What a script's run uses if it does not say so. At later visits, scripts get this tab alone, as
- * in every release, unless somebody has chosen otherwise.
+ * Whether a script's run uses simulated workers if the script does not say. On later visits the
+ * form simulates by default, but scripts still get this tab as their only worker, as in every
+ * release, unless the user has changed the form.
  */
-export const simulatesForScripts = ({
+export const shouldScriptSimulate = ({
   simulated,
   draft,
 }: Pick<LabState, 'simulated' | 'draft'>): boolean =>
   simulated && !(isLaterVisit && isInitialDraft(draft))
 
 /**
- * A reloaded tab shows the run that it has shown before. Otherwise, if the address asks for
- * nothing, the page begins where the last visit ended: with the last run. Those who have never
- * trained see the first screen, and an example on the dashboard. While the tab is alone, Start
- * trains simulated workers. If the browser takes long to list its runs, the page begins without
- * them, and shows the last one later unless something has begun by then.
+ * Chooses the first thing to show:
+ * - A reloaded tab shows the run that it showed before.
+ * - With a plain URL, a returning user sees their last run.
+ * - A user who has never trained sees the start page, and an example on the dashboard.
+ * While the tab is alone, Start trains simulated workers. If the browser takes long to list its
+ * runs, the page begins without them, and shows the last one later unless something has begun by
+ * then.
  */
-export async function greet(address: URL): Promise<void> {
-  if (namesStartPage(address)) showScreen('front')
+export async function showInitialScreen(address: URL): Promise<void> {
+  if (isStartPageUrl(address)) showScreen('front')
   showLinkedPaper(address)
   useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' && isLockedByOtherTab(room)) leaveStartPage()
   })
-  const trained = browserStorage.getItem(TRAINED_KEY) !== null
-  if (!trained)
+  const hasTrained = browserStorage.getItem(HAS_TRAINED_KEY) !== null
+  if (!hasTrained)
     useLab.subscribe(({ run }, before) => {
-      if (run !== before.run && isActive(run)) browserStorage.setItem(TRAINED_KEY, 'true')
+      if (run !== before.run && isActive(run)) browserStorage.setItem(HAS_TRAINED_KEY, 'true')
     })
-  const shownId = tabStorage.getItem(SHOWN_KEY)
-  const kept = await loadStoredRuns()
+  const lastShownId = tabStorage.getItem(LAST_SHOWN_RUN_KEY)
+  const storedRuns = await loadStoredRuns()
   useLab.subscribe(({ run }, before) => {
     if (run?.id === before.run?.id) return
-    if (run) tabStorage.setItem(SHOWN_KEY, run.id)
-    else tabStorage.removeItem(SHOWN_KEY)
+    if (run) tabStorage.setItem(LAST_SHOWN_RUN_KEY, run.id)
+    else tabStorage.removeItem(LAST_SHOWN_RUN_KEY)
   })
   const fragment = new URLSearchParams(address.hash.slice(1))
-  const asksForNothing =
+  const isPlainUrl =
     !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && address.search === ''
-  const goOnWith = (kept: readonly ArchivedRun[]) => {
-    const shown = kept.find(({ id }) => id === shownId)
-    // A room that teaches or writes with people's own data opens the screen for that.
-    if (shown && !userDataOf(shown.config)) showAgain(shown, asksForNothing)
-    if (asksForNothing && kept.length > 0) beginWith(kept[0], shown !== undefined)
-    return shown
+  const restoreFromRuns = (storedRuns: readonly ArchivedRun[]) => {
+    const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
+    // A run with user data is not reopened, because its room opens a screen of its own for that.
+    if (lastShownRun && !findUserData(lastShownRun.config))
+      reopenRecording(lastShownRun, isPlainUrl)
+    if (isPlainUrl && storedRuns.length > 0)
+      startFromLastRun(storedRuns[0], lastShownRun !== undefined)
+    return lastShownRun
   }
-  const shown = goOnWith(kept)
-  onLateRuns((late) => {
+  const lastShownRun = restoreFromRuns(storedRuns)
+  onRunsListedLate((lateRuns) => {
     const { run, screen, draft } = useLab.getState()
     if (run || screen === 'front') return
     const isUntouched = isInitialDraft(draft)
-    goOnWith(late)
+    restoreFromRuns(lateRuns)
     if (isUntouched) simulateWhileAlone()
   })
   const { draft, lesson } = useLab.getState()
-  // Somebody has come with a link to a rule.
-  if (!shown && !lesson && draft['algorithm.id'] === 'own-rule') showView('method')
-  if (!asksForNothing) return
+  // A link with a custom update rule opens the view that shows the rule.
+  if (!lastShownRun && !lesson && draft['algorithm.id'] === 'own-rule') showView('method')
+  if (!isPlainUrl) return
   simulateWhileAlone()
-  isLaterVisit = trained || kept.length > 0
+  isLaterVisit = hasTrained || storedRuns.length > 0
   if (isLaterVisit) return
   // A browser that stores nothing would show the first screen at each visit.
-  if (keepsData() && !namesPaper(address)) showScreen('front')
-  const stop = useLab.subscribe(({ screen, room }) => {
+  if (canStoreData() && !isPaperUrl(address)) showScreen('front')
+  const unsubscribe = useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' || screen === 'papers') return
-    stop()
+    unsubscribe()
     if (room.tabs.length > 1) return
-    hideFromCompany()
+    closeRecordingWhenTabJoins()
     import('../dashboard/past-runs/example/example.ts')
       .then(({ showExample }) => showExample())
       .catch((error: unknown) =>
@@ -105,12 +115,12 @@ export async function greet(address: URL): Promise<void> {
 }
 
 /** Calls this with the stored runs if the page has begun before the browser listed them. */
-function onLateRuns(take: (runs: readonly ArchivedRun[]) => void): void {
-  if (useKeptRuns.getState().runs) return
-  const stop = useKeptRuns.subscribe(({ runs }) => {
+function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void {
+  if (useStoredRuns.getState().runs) return
+  const unsubscribe = useStoredRuns.subscribe(({ runs }) => {
     if (!runs) return
-    stop()
-    take(runs)
+    unsubscribe()
+    onRuns(runs)
   })
 }
 
@@ -118,36 +128,37 @@ function onLateRuns(take: (runs: readonly ArchivedRun[]) => void): void {
  * Puts the settings of the last run into the form, and the run on screen unless there is one
  * already.
  */
-function beginWith(last: ArchivedRun, isShown: boolean): void {
-  // People's own pictures and texts are gone.
-  if (userDataOf(last.config)) return
-  if (!isRace(last.config)) setInitialSettings(last.config)
-  if (!isShown) showAgain(last, true)
+function startFromLastRun(storedRun: ArchivedRun, isRunAlreadyShown: boolean): void {
+  // User data does not outlive its page, so such a run cannot be repeated.
+  if (findUserData(storedRun.config)) return
+  if (!isRaceConfig(storedRun.config)) setInitialSettings(storedRun.config)
+  if (!isRunAlreadyShown) reopenRecording(storedRun, true)
 }
 
 /**
  * Opens the recording of a run, unless something else has begun.
- * @param alone only while no other tab is there
+ * @param onlyIfAlone shows it only while no other tab is in the room
  */
-function showAgain(last: ArchivedRun, alone: boolean): void {
-  if (last.figures.steps * last.config.workers > MAX_STEPS) return
-  afterEntering(() =>
-    loadRecording(last).then(
+function reopenRecording(storedRun: ArchivedRun, onlyIfAlone: boolean): void {
+  if (storedRun.figures.steps * storedRun.config.workers > MAX_AUTO_REPLAY_STEPS) return
+  whenInRoom(() =>
+    loadRecording(storedRun).then(
       ({ metrics, insight }) => {
         const state = useLab.getState()
         const { run, room, screen, lesson, view } = state
         if (
           run ||
-          hasOwnData(screen) ||
+          isUserDataScreen(screen) ||
           lesson ||
           hasExtraBegun(state) ||
-          (alone && room.tabs.length > 1)
+          (onlyIfAlone && room.tabs.length > 1)
         )
           return
-        openReplay(last, metrics, insight, 'own run')
-        // Whoever is typing a rule, or came with a link to one, still sees it.
-        useLab.setState({ view, changedDuring: last.id })
-        if (alone) hideFromCompany()
+        openReplay(storedRun, metrics, insight, 'own run')
+        // The view stays, so that a user who is editing an update rule, or came with a link to one,
+        // still sees it.
+        useLab.setState({ view, runIdAtLastEdit: storedRun.id })
+        if (onlyIfAlone) closeRecordingWhenTabJoins()
       },
       // The list of runs says what cannot be read.
       logIgnored('storage', 'listing stored runs'),
@@ -156,13 +167,13 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
 }
 
 /** Calls this as soon as the page is in a room. */
-function afterEntering(go: () => void): void {
+function whenInRoom(callback: () => void): void {
   const check = ({ room }: LabState) => {
     if (room.phase === 'connecting') return
-    stop()
-    go()
+    unsubscribe()
+    callback()
   }
-  const stop = useLab.subscribe(check)
+  const unsubscribe = useLab.subscribe(check)
   check(useLab.getState())
 }
 
@@ -170,10 +181,10 @@ function afterEntering(go: () => void): void {
  * Closes the recording with which the page began when another tab comes, because the screen should
  * show who is really there.
  */
-function hideFromCompany(): void {
-  const stop = useLab.subscribe(({ room, replay }) => {
+function closeRecordingWhenTabJoins(): void {
+  const unsubscribe = useLab.subscribe(({ room, replay }) => {
     if (room.tabs.length <= 1) return
-    stop()
+    unsubscribe()
     if (replay?.isAutoOpened) leaveReplay()
   })
 }

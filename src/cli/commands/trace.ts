@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { Command } from 'commander'
-import { ConfigError, messageOf } from '../../engine/index.ts'
+import { ConfigError, getErrorMessage } from '../../engine/index.ts'
 import { generatePerfettoTrace } from '../../library/index.ts'
 import { findMetricsFile, readMetricEvents } from '../runs/read-metrics.ts'
 import { ResultsError, writeFileAtomically } from '../runs/results.ts'
@@ -29,7 +29,7 @@ export function createTraceCommand(): Command {
       ).catch((error) => {
         if (error instanceof ConfigError) throw error
         throw new ResultsError(
-          `--out got ${JSON.stringify(out)}, which cannot be written (${messageOf(error)})`,
+          `--out got ${JSON.stringify(out)}, which cannot be written (${getErrorMessage(error)})`,
         )
       })
       process.stderr.write(`Open ${out} at https://ui.perfetto.dev\n`)

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { fetchBackbone } from '../../cluster/index.ts'
-import { backbone, dequantizeFeature, messageOf } from '../../engine/index.ts'
+import { backbone, dequantizeFeature, getErrorMessage } from '../../engine/index.ts'
 import { type Embed, openBackbone } from '../../extras/own-data/embeddings/embed.ts'
 import { startServer } from '../server/server.ts'
 import { ensureBackbone, hasBackbone, prepareBackbone } from './backbone.ts'
@@ -15,7 +15,8 @@ afterAll(() => rm(root, { recursive: true }))
 
 // It is downloaded once for a checkout.
 const packed = await ensureBackbone().catch(
-  (error) => void console.warn(`Tests of the pretrained backbone are skipped. ${messageOf(error)}`),
+  (error) =>
+    void console.warn(`Tests of the pretrained backbone are skipped. ${getErrorMessage(error)}`),
 )
 
 /** Ellipses in three colors, as in photo-rows.fixture.py. */

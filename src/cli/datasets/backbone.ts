@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { renameWithRetries } from '../../../setup/files.mjs'
-import { backbone, LabError, messageOf, packBackbone } from '../../engine/index.ts'
+import { backbone, getErrorMessage, LabError, packBackbone } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, terminalCommand } from '../system/paths.ts'
 import { createProgressLine } from '../system/progress.ts'
 import { applyHuggingFaceMirror, downloadFromBestSource } from './download-files.ts'
@@ -87,7 +87,7 @@ function downloadBackbone(
     const advice = `With a copy of its model.safetensors: ${terminalCommand} datasets backbone --from FILE`
     throw new LabError(
       'model',
-      `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`,
+      `The pretrained backbone could not be downloaded: ${getErrorMessage(cause).replace(/\.$/, '')}. ${advice}`,
       {
         cause,
       },

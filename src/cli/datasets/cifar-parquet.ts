@@ -15,9 +15,9 @@ import {
 } from 'hyparquet'
 import { compressors } from 'hyparquet-compressors'
 import {
+  getErrorMessage,
   type HuggingFaceVersion,
   LabError,
-  messageOf,
   type NamedBytes,
   type OfficialFiles,
   type PublishedDataset,
@@ -99,7 +99,7 @@ async function readRecords(
   } catch (cause) {
     throw new LabError(
       'dataset',
-      `${name}: cannot be read from row ${row} on (${messageOf(cause)}). Get it again.`,
+      `${name}: cannot be read from row ${row} on (${getErrorMessage(cause)}). Get it again.`,
       { cause },
     )
   }

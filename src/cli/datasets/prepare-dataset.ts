@@ -11,10 +11,10 @@ import {
   type Dataset,
   type DatasetManifest,
   datasetFormats,
+  getErrorMessage,
   getFileFormat,
   isPublishedDatasetName,
   LabError,
-  messageOf,
   type OfficialFiles,
   type PublishedDataset,
   prepareImages,
@@ -58,7 +58,7 @@ export class DownloadError extends LabError {
     const advice = `The next try continues with what has come. With a local copy: ${terminalCommand} datasets ${name} --from FILE_OR_FOLDER`
     super(
       'dataset',
-      `${title} could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`,
+      `${title} could not be downloaded: ${getErrorMessage(cause).replace(/\.$/, '')}. ${advice}`,
       { cause },
     )
   }

@@ -9,8 +9,8 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  differentialPrivacyOf,
   filterValues,
+  findDifferentialPrivacy,
   getFrontEndBehavior,
   hasSecureAggregation,
   isChoosablePath,
@@ -26,10 +26,10 @@ import {
   resolveConfig,
   resolveStored,
   type SettingValues,
-  shortened,
   TextError,
   toCamelCaseName,
   toStandardValue,
+  truncateText,
   tryResolveConfig,
 } from '../../engine/index.ts'
 import {
@@ -225,7 +225,7 @@ export async function refuseChangesToResumedRun(
   const savedDraft = toDraft({
     ...config,
     secureAggregation: hasSecureAggregation(config),
-    differentialPrivacy: differentialPrivacyOf(config) !== null,
+    differentialPrivacy: findDifferentialPrivacy(config) !== null,
   })
   const { config: file, defaults } = flags
   const givenValues = Object.entries({
@@ -245,7 +245,7 @@ export async function refuseChangesToResumedRun(
 }
 
 const formatValue = (path: string, value: string | boolean) =>
-  isFileContentSetting(path) ? shortened(String(value || 'none')) : toStandardValue(path, value)
+  isFileContentSetting(path) ? truncateText(String(value || 'none')) : toStandardValue(path, value)
 
 function parseFlagsToDraft(flags: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}

@@ -4,11 +4,11 @@
 
 import { InvalidArgumentError, type Option } from 'commander'
 import {
-  allowedNames,
   ConfigError,
+  describeAllowedNames,
   didYouMean,
   type NumberRange,
-  readAllowed,
+  readNumberInRange,
 } from '../../engine/index.ts'
 
 /**
@@ -39,7 +39,7 @@ export function acceptListOf(option: Option, names: readonly string[]): Option {
 /** Makes the parser of an option or argument that must be one of the names. */
 export function createNameParser(names: readonly string[]): (text: string) => string {
   return (text) => {
-    if (!names.includes(text)) throw new InvalidArgumentError(allowedNames(text, names))
+    if (!names.includes(text)) throw new InvalidArgumentError(describeAllowedNames(text, names))
     return text
   }
 }
@@ -50,7 +50,7 @@ export function createNameParser(names: readonly string[]): (text: string) => st
  */
 export function createNumberParser(flag: string, range: NumberRange): (text: string) => number {
   return (text) => {
-    const { value, said: message } = readAllowed(text, range)
+    const { value, message } = readNumberInRange(text, range)
     if (value === null) throw new ConfigError([{ field: flag, message: message ?? '' }])
     if (message) process.stderr.write(`${flag}: ${message}\n`)
     return value

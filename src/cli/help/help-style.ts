@@ -1,5 +1,5 @@
 import type { Argument, Command, HelpConfiguration, Option } from 'commander'
-import { shortened } from '../../engine/index.ts'
+import { truncateText } from '../../engine/index.ts'
 import { formatOlderNamesHelp } from '../flags/aliased-option.ts'
 
 /** Lists choices and defaults in the same way as errors and the dashboard's form do. */
@@ -44,7 +44,7 @@ export const truncateLongLines = (message: string): string =>
 function truncateLine(line: string): string {
   const words = line
     .split(' ')
-    .map((word) => (word.length > MAX_WORD_LENGTH ? shortened(word) : word))
+    .map((word) => (word.length > MAX_WORD_LENGTH ? truncateText(word) : word))
   const shortenedLine = words.join(' ')
   return shortenedLine.length > MAX_LINE_LENGTH
     ? `${shortenedLine.slice(0, MAX_LINE_LENGTH / 2)} … ${shortenedLine.slice(-MAX_LINE_LENGTH / 2)}`

@@ -12,7 +12,12 @@ import {
   openCheckpoint,
   type RunSummary,
 } from '../../cluster/index.ts'
-import { getProgressUnit, type RunConfig, readPastConfig, userDataOf } from '../../engine/index.ts'
+import {
+  findUserData,
+  getProgressUnit,
+  type RunConfig,
+  readPastConfig,
+} from '../../engine/index.ts'
 import { formatDatasetFlagValue, toFlag } from '../../library/index.ts'
 import { quoteShellWord, terminalCommand } from '../system/paths.ts'
 import { openRangeReader } from '../system/read-files.ts'
@@ -107,7 +112,7 @@ async function explainFinishedRun(
  * the same run must repeat them.
  */
 export function listUserDataFlags({ dataset }: RunConfig, flags: ResumeFlags): string[] {
-  if (!userDataOf({ dataset })) return []
+  if (!findUserData({ dataset })) return []
   const flagsWithDataset: ResumeFlags = {
     ...flags,
     dataset: flags.dataset ?? formatDatasetFlagValue(dataset),

@@ -14,9 +14,9 @@ import {
   buildBaseModel,
   buildNormalizationTable,
   chooseBackend,
+  getErrorMessage,
   type Lora,
   listTensors,
-  messageOf,
   openBackend,
   parseRunConfig,
   resolveInputFormat,
@@ -29,7 +29,8 @@ import { classify } from '../../extras/own-data/inference/classify.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 
 const packed = await ensureBackbone().catch(
-  (error) => void console.warn(`Tests of LoRA against PyTorch are skipped. ${messageOf(error)}`),
+  (error) =>
+    void console.warn(`Tests of LoRA against PyTorch are skipped. ${getErrorMessage(error)}`),
 )
 const load = async () => packed as Uint8Array
 const cases: { settings: Lora; logits: string; gradients: Record<string, string> }[] = JSON.parse(

@@ -17,14 +17,14 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type Examples,
+  findUserData,
   getFrontEndBehavior,
+  getModelModality,
   type Insight,
   isPretrained,
-  loraOf,
-  modalityOfModel,
+  pickLoraSettings,
   type RunConfig,
   type TrainedModel,
-  userDataOf,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { type Extras, findInExtras } from '../extras.ts'
@@ -148,9 +148,9 @@ function addModelFlags(
     model: initialModel.model,
     layers: initialModel.layers,
     whitening: `${initialModel.whitening ?? false}`,
-    ...(dataset && takesDataset && !userDataOf({ dataset }) && { dataset }),
+    ...(dataset && takesDataset && !findUserData({ dataset }) && { dataset }),
     /** `photos` is the stored name of the value `backbone`. */
-    ...(modalityOfModel(initialModel).needsBackbone && { startFrom: 'photos' }),
+    ...(getModelModality(initialModel).needsBackbone && { startFrom: 'photos' }),
     ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),
     ...flags,
   }
@@ -161,7 +161,7 @@ function addModelFlags(
  * flags.
  */
 function getLoraFlags(initialModel: TrainedModel): Record<string, string> {
-  const { loraRank, inputSize, ...adapterSettings } = loraOf(initialModel)
+  const { loraRank, inputSize, ...adapterSettings } = pickLoraSettings(initialModel)
   return Object.fromEntries(
     Object.entries({ loraRank, inputSize, ...(loraRank > 0 && adapterSettings) }).map(
       ([name, value]) => [name, `${value}`],

@@ -1,7 +1,7 @@
 import { open, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { readMetricHeader, readMetricLine } from '../../cluster/index.ts'
-import { ConfigError, type MetricEvent, messageOf } from '../../engine/index.ts'
+import { ConfigError, getErrorMessage, type MetricEvent } from '../../engine/index.ts'
 
 /** Returns the path of a run's metrics, given either the run's folder or that file. */
 export const findMetricsFile = async (runPath: string): Promise<string> =>
@@ -24,7 +24,7 @@ export async function* readMetricEvents(
       else if (line.trim()) yield readMetricLine(line, lineNumber)
     if (lineNumber === 0) throw new Error('it is empty')
   } catch (error) {
-    const message = `got ${JSON.stringify(file)} (${messageOf(error)}); allowed: the folder of a run, or its metrics.jsonl`
+    const message = `got ${JSON.stringify(file)} (${getErrorMessage(error)}); allowed: the folder of a run, or its metrics.jsonl`
     throw new ConfigError([{ field: command, message }])
   }
 }

@@ -14,22 +14,22 @@ import {
   buildTrainedModel,
   DELTA,
   describePrivacyCaveats,
+  getDataNouns,
+  getPrivacyUnit,
   getProgressUnit,
+  getTask,
   isPersonalized,
-  nounsOf,
   payloadKinds,
-  privacyUnitOf,
   resolveInputFormat,
   scores,
-  shortened,
   sum,
-  taskOf,
+  truncateText,
 } from '../../engine/index.ts'
 
 export function formatRunResult(summary: RunSummary): string {
   const { config, loss, sentBytes, personalizedAccuracy } = summary
   const accuracy = summary.regression?.r2 ?? summary.accuracy
-  const score = scores[taskOf(config)]
+  const score = scores[getTask(config)]
   const languageModel =
     score.field === 'loss' ? buildTrainedModel({ ...config, ...resolveInputFormat(config) }) : null
   const formatPercent = (fraction: number | null) =>
@@ -61,7 +61,7 @@ export function formatRunResult(summary: RunSummary): string {
       ...(languageModel ? ['accuracy', 'bits'] : [score.name]),
       ...(showsPersonalized ? ['personalized'] : []),
       'sent',
-      `${languageModel ? 'tokens' : nounsOf(config.dataset).examples}/s`,
+      `${languageModel ? 'tokens' : getDataNouns(config.dataset).examples}/s`,
     ],
     ...workerRows,
   ]
@@ -101,7 +101,7 @@ export function formatRunResult(summary: RunSummary): string {
     ...(summary.epsilon === null
       ? []
       : [
-          `of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${describePrivacyCaveats(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
+          `of one ${getPrivacyUnit(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${describePrivacyCaveats(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
         ]),
     ...(summary.warnings ?? []).map((warning) => `warning: ${warning}`),
     `${summary.status} after ${summary.steps} ${progressUnit}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
@@ -138,7 +138,7 @@ function formatTaskMetrics({ config, regression, classification }: RunSummary): 
       ? classRecalls.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS)
       : classRecalls
   const recallText = shownRecalls
-    .map(({ name, recall }) => `${shortened(name)} ${Math.round(100 * recall)} %`)
+    .map(({ name, recall }) => `${truncateText(name)} ${Math.round(100 * recall)} %`)
     .join(', ')
   return [
     `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${shownRecalls === classRecalls ? '' : 'lowest '}recall: ${recallText}`,

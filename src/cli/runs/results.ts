@@ -38,11 +38,11 @@ import {
 } from '../../cluster/index.ts'
 import {
   type EvaluationEvent,
+  getErrorMessage,
   type Insight,
   isPersonalized,
   logIgnored,
   type MetricEvent,
-  messageOf,
   type Provenance,
   parseProvenance,
   type RunConfig,
@@ -83,7 +83,7 @@ export async function makeResultsFolder(root: string): Promise<void> {
     await rmdir(await mkdtemp(path.join(root, '.tabswarm-')))
   } catch (error) {
     throw new ResultsError(
-      `--out got ${JSON.stringify(root)}, where no results can be written (${messageOf(error)})`,
+      `--out got ${JSON.stringify(root)}, where no results can be written (${getErrorMessage(error)})`,
     )
   }
 }
@@ -296,7 +296,7 @@ class ResultsFolder {
     if (errorCode(error) === 'ENOENT') return this.fail(error)
     if (!this.hasWarnedOfSummary)
       this.warn(
-        `warning: summary.json in ${this.path} could not be updated (${messageOf(error)}); the run goes on`,
+        `warning: summary.json in ${this.path} could not be updated (${getErrorMessage(error)}); the run goes on`,
       )
     this.hasWarnedOfSummary = true
   }
@@ -322,7 +322,7 @@ class ResultsFolder {
 
   private toResultsError(error: unknown): ResultsError {
     return new ResultsError(
-      `results can no longer be written to ${this.path} (${messageOf(error)}); make room there, or name another --out`,
+      `results can no longer be written to ${this.path} (${getErrorMessage(error)}); make room there, or name another --out`,
     )
   }
 }
@@ -361,7 +361,7 @@ function createUniqueFolder(basePath: string): string {
       return folder
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
-        throw new ResultsError(`cannot make ${folder} for the results (${messageOf(error)})`)
+        throw new ResultsError(`cannot make ${folder} for the results (${getErrorMessage(error)})`)
     }
   }
 }

@@ -13,9 +13,9 @@ import {
 } from '../../cluster/index.ts'
 import {
   type BackendChoice,
+  getErrorMessage,
   logIgnored,
   type MetricEvent,
-  messageOf,
   type RunConfig,
 } from '../../engine/index.ts'
 import { CheckpointSkipped, type RunRecorder } from './results.ts'
@@ -239,7 +239,7 @@ async function* collectWorkerStates(
       sleep(PAUSE_TIMEOUT_MS, null, { ref: false }),
     ]).catch((error) => {
       throw new CheckpointSkipped(
-        `no checkpoint was written, because worker ${rank} could not be read (${messageOf(error).split('\n')[0]}); an earlier one stays`,
+        `no checkpoint was written, because worker ${rank} could not be read (${getErrorMessage(error).split('\n')[0]}); an earlier one stays`,
       )
     })
     steps ??= worker?.steps

@@ -15,11 +15,11 @@ import {
   bitsPerCharacter,
   countTrainedClients,
   getProgressUnit,
+  getTask,
   type LearningClients,
   type MetricEvent,
   type RunConfig,
   scores,
-  taskOf,
 } from '../../engine/index.ts'
 import { getFieldFlag, toDraft } from '../../library/index.ts'
 import { createProgressLine, formatDuration, type ProgressLine } from '../system/progress.ts'
@@ -124,7 +124,7 @@ export class RunProgress {
   }
 
   private get isScoredByLoss(): boolean {
-    return scores[taskOf(this.config)].field === 'loss'
+    return scores[getTask(this.config)].field === 'loss'
   }
 
   private formatLoss(loss: number): string {

@@ -7,20 +7,20 @@
 import type { OpenedCheckpoint } from '../../cluster/index.ts'
 import {
   ConfigError,
-  differentialPrivacyOf,
+  findDifferentialPrivacy,
+  findUserData,
+  formatNameList,
   isTextModel,
   listNoteTexts,
-  named,
   parseChoices,
   type ResolveOptions,
   type RunConfig,
   resolveInputFormat,
   settingDefinitions,
-  shortened,
   type TrainedModel,
   toStandardValue,
   toStoredConfig,
-  userDataOf,
+  truncateText,
 } from '../../engine/index.ts'
 import { getFieldFlag, resolveDraft, toDraft } from '../../library/index.ts'
 import { type Extras, findInExtras, type RunStart, type UserDataFiles } from '../extras.ts'
@@ -59,7 +59,7 @@ export async function resolveRunSettings(
   })
   // The settings ask for user data, but --dataset has not said where it is. Passing the bare name
   // makes the responsible extra throw an error that says what it expects.
-  if (!userFiles && userDataOf(run.config)) await findData({ dataset: run.config.dataset }, {})
+  if (!userFiles && findUserData(run.config)) await findData({ dataset: run.config.dataset }, {})
   if (start.trained) run.notes.push(...listParentModelNotes(start.trained, run.config))
   run.notes.push(...(findMoreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) print(note)
@@ -75,12 +75,12 @@ function listParentModelNotes(
   const notes = [
     !isTextModel(model) &&
       String(runClassNames) !== String(classNames) &&
-      `The model knows the classes ${named(classNames)}, and this run has ${named(runClassNames)}, so its last layer starts fresh. --dataset chooses the data.`,
+      `The model knows the classes ${formatNameList(classNames)}, and this run has ${formatNameList(runClassNames)}, so its last layer starts fresh. --dataset chooses the data.`,
     config.heldOutImages > (provenance?.heldOutImages ?? 0) &&
       (provenance?.dataset ?? config.dataset) === config.dataset &&
       'The model may have learned from the examples that this run holds out, so results on them may be too good.',
     provenance?.privacy !== undefined &&
-      !differentialPrivacyOf(config) &&
+      !findDifferentialPrivacy(config) &&
       'The model was trained with differential privacy. This run has no noise, so its model has no epsilon.',
   ]
   return notes.filter((note) => note !== false)
@@ -139,7 +139,7 @@ function listEffectiveSettings({
 
 export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {
   const formatRow = (name: string, value: unknown, origin: string) =>
-    `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
+    `${name.padEnd(32)}${truncateText(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
   const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
     formatRow(getFieldFlag({ path }), toStandardValue(path, value), origins[path]),
   )

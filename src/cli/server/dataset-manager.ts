@@ -6,7 +6,7 @@
 import {
   backbone,
   datasetFormats,
-  messageOf,
+  getErrorMessage,
   type PublishedDatasetName,
   publishedDatasetNames,
   speeches,
@@ -173,8 +173,8 @@ export class DatasetManager {
       const errorNamesDataset =
         error instanceof DownloadError || name === BACKBONE_NAME || name === speeches.name
       const message = errorNamesDataset
-        ? messageOf(error)
-        : `${title} could not be prepared: ${messageOf(error)}`
+        ? getErrorMessage(error)
+        : `${title} could not be prepared: ${getErrorMessage(error)}`
       this.pendingStatuses.set(name, { state: 'unavailable', fraction: 0, message })
     }
   }

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http'
 import { type Request, Router } from 'express'
-import { messageOf } from '../../engine/index.ts'
+import { getErrorMessage } from '../../engine/index.ts'
 import {
   LAB_SETTINGS_FILE,
   type LabSettings,
@@ -39,7 +39,7 @@ function isFromThisComputer({ socket, hostname, headers }: Request): boolean {
 
 function warnOfMissingStun(error: unknown): null {
   console.error(
-    `warning: the lab cannot open a UDP port for its STUN server (${messageOf(error)}). Tabs of this computer will only meet if the browser may use the local network.`,
+    `warning: the lab cannot open a UDP port for its STUN server (${getErrorMessage(error)}). Tabs of this computer will only meet if the browser may use the local network.`,
   )
   return null
 }

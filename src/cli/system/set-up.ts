@@ -1,6 +1,6 @@
 import { logTo, setUp } from '../../../setup/index.mjs'
 import { installPackages } from '../../../setup/packages.mjs'
-import { messageOf } from '../../engine/index.ts'
+import { getErrorMessage } from '../../engine/index.ts'
 import { isPackage } from './paths.ts'
 
 /**
@@ -28,5 +28,6 @@ export async function ensurePrerequisites(needs: {
  */
 export async function installWebGpu(): Promise<void> {
   const log = logTo(process.stderr)
-  if (!isPackage) await installPackages(['webgpu'], log).catch((error) => log(messageOf(error)))
+  if (!isPackage)
+    await installPackages(['webgpu'], log).catch((error) => log(getErrorMessage(error)))
 }

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { type Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import { globSync } from 'tinyglobby'
 import { placeFor } from '../../../setup/places.mjs'
-import { byName } from '../../engine/index.ts'
+import { compareNames } from '../../engine/index.ts'
 import { projectFolder, startFolder } from './paths.ts'
 
 /** Options that name a place to write to. All others name a file or folder that must exist. */
@@ -82,7 +82,7 @@ function expandInputGlob(text: string): string[] {
     const matches = globSync(toGlobPattern(candidate), options).map((file) =>
       file.replace(/\/$/, ''),
     )
-    if (matches.length > 0) return matches.sort(byName)
+    if (matches.length > 0) return matches.sort(compareNames)
   }
   throw new InvalidArgumentError(`No file in ${process.cwd()} has such a name.`)
 }

@@ -6,7 +6,7 @@
 
 import type { Page } from 'playwright'
 import { readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
-import { type RunConfig, userDataOf } from '../../engine/index.ts'
+import { findUserData, type RunConfig } from '../../engine/index.ts'
 import type { RecoveryOutcome, RoomListener } from '../runs/room-run.ts'
 import { TabsError } from './pages.ts'
 import type { RunFollower } from './run-follower.ts'
@@ -39,7 +39,9 @@ export class CrashRecovery {
    * aggregation, no round may be sent twice, and new tabs would lack the user's own data.
    */
   get shouldRecover(): boolean {
-    return this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !userDataOf(this.config)
+    return (
+      this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !findUserData(this.config)
+    )
   }
 
   /** @throws TabsError */

@@ -6,10 +6,10 @@
 import type { Browser } from 'playwright'
 import { setUp } from '../../../setup/index.mjs'
 import {
+  findUserData,
   MAX_WORKERS,
   type RunConfig,
   type SettingValues,
-  userDataOf,
   usesBackbone,
 } from '../../engine/index.ts'
 import { planWithSettings, printWarnings, resolveWithNotes } from '../../library/api/settings.ts'
@@ -111,7 +111,7 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
 function setWorkersToTabs(choices: SettingValues, tabCount: number): SettingValues {
   if (choices.workers !== undefined && choices.workers !== tabCount)
     throw createArgumentError('workers', choices.workers, `${tabCount}, one for each tab`)
-  if (userDataOf(choices))
+  if (findUserData(choices))
     throw createArgumentError(
       'dataset',
       choices.dataset,

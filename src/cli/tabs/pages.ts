@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BrowserContext, Page } from 'playwright'
 import type { AutomationState } from '../../cluster/index.ts'
-import { messageOf } from '../../engine/index.ts'
+import { getErrorMessage } from '../../engine/index.ts'
 import { raceWithAbort } from '../../library/index.ts'
 
 const POLL_MS = 50
@@ -142,6 +142,6 @@ export async function waitForLinks(
  * http://...`, which a log follows.
  */
 export function extractPlaywrightReason(error: unknown): string {
-  const [line] = messageOf(error).split('\n')
+  const [line] = getErrorMessage(error).split('\n')
   return line.replace(/^\w+\.\w+: (Error: )?/, '').replace(/ at http.*$/, '')
 }

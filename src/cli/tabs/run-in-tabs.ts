@@ -6,8 +6,8 @@
 import { readSafetensors } from '../../cluster/index.ts'
 import {
   type BackendChoice,
+  getErrorMessage,
   isPersonalized,
-  messageOf,
   type RunConfig,
   usesBackbone,
 } from '../../engine/index.ts'
@@ -70,7 +70,7 @@ export async function runInTabs(
     }
     await recorder.onEnd(summary)
     const screenshot = await cluster.screenshot().catch((error) => {
-      progress.print(`run: warning: the results have no screenshot: ${messageOf(error)}`)
+      progress.print(`run: warning: the results have no screenshot: ${getErrorMessage(error)}`)
       return null
     })
     return { summary, attachments: screenshot && { [SCREENSHOT_FILE]: screenshot } }

@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod'
-import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
+import { backendNames, findUserData, measured, parseRunConfig } from '../../engine/index.ts'
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { sentSoFar } from './sent-so-far.ts'
 
@@ -277,7 +277,7 @@ export const initialAbout: z.output<typeof about> = {
 
 /** Whether a tab stays out of runs with this data set that others start. */
 export const declinesRun = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
-  keepsTo !== null && keepsTo !== userDataOf({ dataset })?.brought
+  keepsTo !== null && keepsTo !== findUserData({ dataset })?.presenceField
 
 export const isActive = ({ phase }: { phase: RunPhase }): boolean =>
   phase === 'preparing' || phase === 'running' || phase === 'paused'

@@ -5,7 +5,7 @@
  */
 
 import type { z } from 'zod'
-import { type DataChoice, userDataOf } from '../../engine/index.ts'
+import { type DataChoice, findUserData } from '../../engine/index.ts'
 import type { RoomState } from '../../p2p/index.ts'
 import type { Tab } from '../tab/tab.ts'
 import {
@@ -108,7 +108,7 @@ export class RoomFields {
   /** For a run with user data, a tab must have enough of it, or a shard from a script. */
   hasDataFor(run: DataChoice, about: About): boolean {
     return (
-      !userDataOf(run) ||
+      !findUserData(run) ||
       about.hasShard ||
       this.extras.some((extra) => extra.hasDataFor?.(run, about))
     )

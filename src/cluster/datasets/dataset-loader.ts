@@ -10,22 +10,22 @@ import {
   countImageBytes,
   type Dataset,
   type DatasetCopy,
+  describeMissingClasses,
   type Examples,
+  findUserData,
+  getModality,
   getRunPartition,
   hasClients,
   LabError,
   loadEvaluationSet,
   loadShard,
   loadTestSplit,
-  missingClass,
-  modalityOf,
   openClients,
   type Partition,
   type RunConfig,
   SHARD_SAMPLE,
   sampleUniformly,
   shapes10,
-  userDataOf,
   type WorkerData,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
@@ -39,7 +39,7 @@ export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = 
   return async ({ config, worker, onProgress }) => {
     const datasetPromise =
       datasetsByName.get(config.dataset) ??
-      (userDataOf(config) ? undefined : openDataset?.(config.dataset))
+      (findUserData(config) ? undefined : openDataset?.(config.dataset))
     if (!datasetPromise)
       throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
     datasetsByName.set(config.dataset, datasetPromise)
@@ -134,7 +134,7 @@ async function loadClientData(
 ): Promise<WorkerData> {
   const partition = await getRunPartition(dataset, config)
   const { imageShape, classes, canFlip } = dataset.manifest
-  const inMemory = !dataset.isOnDisk || !modalityOf(config).canStayOnDisk
+  const inMemory = !dataset.isOnDisk || !getModality(config).canStayOnDisk
   const clients = await openClients(dataset, partition, { inMemory, onProgress })
   const { images, labels } = clients
   return {
@@ -209,6 +209,6 @@ export function mergeShardClassCounts(
 
 /** @throws LabError `dataset` if no worker has images of a class */
 export function checkAllClassesPresent(config: RunConfig, counts: readonly number[][]): void {
-  const message = missingClass(config, counts)
+  const message = describeMissingClasses(config, counts)
   if (message !== null) throw new LabError('dataset', message)
 }

@@ -9,9 +9,9 @@ import { bytesToHex } from '@noble/hashes/utils.js'
 import { type IDBPDatabase, openDB } from 'idb'
 import {
   backbone,
+  getErrorMessage,
   LabError,
   logIgnored,
-  messageOf,
   packBackbone,
   sleep,
 } from '../../engine/index.ts'
@@ -190,7 +190,7 @@ async function downloadVerified(
       return file
     } catch (cause) {
       if (cause instanceof LabError) throw cause
-      throw new TransientError('model', formatFailure(messageOf(cause)), {
+      throw new TransientError('model', formatFailure(getErrorMessage(cause)), {
         cause,
         madeProgress: receivedBytes > furthestByte,
       })

@@ -10,17 +10,17 @@ import {
   findAlgorithm,
   getProgressUnit,
   hasGroups,
-  isChanging,
   isPretrained,
   isSameConfig,
+  isTimeVarying,
   LabError,
   mixingMatrix,
   modelNames,
   parseRunConfig,
   type RunConfig,
   type RunConfigInput,
+  resolveTopology,
   sum,
-  topologyOf,
   type WaitedFor,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
@@ -367,8 +367,8 @@ function tryChangeConfig(config: RunConfig, input: Partial<RunConfigInput>): Run
   try {
     const changedConfig = parseRunConfig({ ...config, ...input })
     // Building the matrix throws if the topology is impossible for this number of workers.
-    if (!isChanging(changedConfig.topology))
-      mixingMatrix(topologyOf(changedConfig), changedConfig.workers)
+    if (!isTimeVarying(changedConfig.topology))
+      mixingMatrix(resolveTopology(changedConfig), changedConfig.workers)
     return isSameConfig(changedConfig, config) ? null : changedConfig
   } catch (error) {
     if (error instanceof ConfigError || error instanceof LabError) return null

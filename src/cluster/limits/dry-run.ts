@@ -5,16 +5,16 @@
 
 import {
   buildBaseModel,
-  compressorsOf,
   countLocalSteps,
   createPlainVectorSpace,
+  createWorkerCompressors,
   findParticipation,
   getAlgorithmWithCompression,
+  getSharedPart,
   hasSecureAggregation,
-  isChanging,
+  isTimeVarying,
   type RunConfig,
   randomStream,
-  sharedPart,
   stepsPerRound,
   withGroups,
 } from '../../engine/index.ts'
@@ -32,7 +32,7 @@ export interface DryRun {
 
 /** Returns the number of parameters that workers exchange, without frozen and personal ones. */
 export const countSharedParameters = (config: RunConfig): number =>
-  sharedPart(withGroups(buildBaseModel(config), config)).size
+  getSharedPart(withGroups(buildBaseModel(config), config)).size
 
 /**
  * The rounds of a dry run. The first does not count, because no messages are in flight when it
@@ -73,7 +73,7 @@ export async function predictStepSeconds({
   const compressorContext = { size: dimension, seed: config.seed, worker: 0 }
   const random = randomStream(config.seed, 'rehearsal')
   const matrixAt = createMixingSchedule(config)
-  const isGraphChanging = isChanging(config.topology) || config.participation < 1
+  const isGraphChanging = isTimeVarying(config.topology) || config.participation < 1
   const { id: _, ...hyperparameters } = config.algorithm
   const secondsAfterStep: number[] = []
   await runQuadratic(
@@ -89,7 +89,7 @@ export async function predictStepSeconds({
       },
       definition: getAlgorithmWithCompression(config),
       hyperparameters,
-      ...compressorsOf(config, compressorContext),
+      ...createWorkerCompressors(config, compressorContext),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) =>
         matrixAt(workers, round),
       ),

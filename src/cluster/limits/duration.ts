@@ -5,9 +5,9 @@
 
 import {
   countActiveWorkers,
+  countAssignedExamples,
   countEvaluations,
   countRoundsPerEpoch,
-  dealtImages,
   findPartnerKind,
   getMaxSplitExamples,
   getQuickEvaluationSizes,
@@ -40,7 +40,8 @@ const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
  */
 export function countTrainedExamples(config: RunConfig): number {
   const { steps, fineTuneSteps, workers, batchSize } = config
-  if (hasClients(config)) return (steps / countRoundsPerEpoch(config)) * dealtImages(config)
+  if (hasClients(config))
+    return (steps / countRoundsPerEpoch(config)) * countAssignedExamples(config)
   const batchCount = steps * countActiveWorkers(config, workers) + fineTuneSteps * workers
   return batchCount * batchSize
 }

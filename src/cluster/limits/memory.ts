@@ -6,12 +6,12 @@
 
 import {
   buildTrainedModel,
-  compressorsOf,
   createPlainVectorSpace,
+  createWorkerCompressors,
   findAlgorithm,
   getAlgorithmWithCompression,
   hasClients,
-  isChanging,
+  isTimeVarying,
   LabError,
   loadPlanBytes,
   Memory,
@@ -172,10 +172,10 @@ function countAlgorithmVectors(config: RunConfig): { kept: number; evaluated: nu
     getAlgorithmWithCompression(config).create(hyperparameters, {
       model: memory.vector('model'),
       memory,
-      ...compressorsOf(config, compressorContext),
+      ...createWorkerCompressors(config, compressorContext),
       optimizer: config.optimizer,
       weightDecay: config.weightDecay,
-      isGraphChanging: isChanging(config.topology) || config.participation < 1,
+      isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
     })
   return {
     kept: count,

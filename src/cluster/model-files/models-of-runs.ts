@@ -7,6 +7,7 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import {
   buildBaseModel,
+  computeProduct,
   copyToLayout,
   hasGroups,
   IMPORT_LIMITS,
@@ -17,12 +18,12 @@ import {
   joinWeights,
   LabError,
   type Lora,
+  listGraphTensors,
   listTensors,
-  loraOf,
   MODEL,
   type Provenance,
   parseProvenance,
-  productOf,
+  pickLoraSettings,
   quoteValue,
   type RunConfig,
   readLayerGraph,
@@ -30,7 +31,6 @@ import {
   resolveInputFormat,
   sum,
   type TrainedModel,
-  tensorsOfGraph,
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
@@ -49,7 +49,7 @@ export const toTrainedModel = (
   model: config.model,
   ...(config.whitening && { whitening: true }),
   ...(config.model === 'own-layers' && { layers: config.layers }),
-  ...(isPretrained(config.model) && loraOf(config)),
+  ...(isPretrained(config.model) && pickLoraSettings(config)),
   weights,
   ...resolveInputFormat(config),
 })
@@ -81,7 +81,7 @@ export function toModelWithProvenance(
 export const hashWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
   bytesToHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)))
 
-const listImportedTensors = (layers: string) => tensorsOfGraph(readLayerGraph(layers))
+const listImportedTensors = (layers: string) => listGraphTensors(readLayerGraph(layers))
 
 /**
  * Returns the number of values in the file of an imported model. It is capped, because the graph
@@ -90,7 +90,7 @@ const listImportedTensors = (layers: string) => tensorsOfGraph(readLayerGraph(la
 export const countImportedWeights = (layers: string): number =>
   Math.min(
     2 * IMPORT_LIMITS.parameters,
-    sum(listImportedTensors(layers).map(([, shape]) => productOf(shape))),
+    sum(listImportedTensors(layers).map(([, shape]) => computeProduct(shape))),
   )
 
 /**
@@ -109,7 +109,7 @@ export function buildImportedModel(config: RunConfig, values: Float32Array): Tra
   )
   let end = 0
   for (const [name, shape] of listImportedTensors(config.layers)) {
-    const size = productOf(shape)
+    const size = computeProduct(shape)
     end += size
     const target = targetsByName.get(name)
     if (target?.length === size) target.set(values.subarray(end - size, end))
@@ -156,7 +156,7 @@ function checkSameArchitecture(trainedModel: TrainedModel, config: RunConfig): v
       `layers: got ${quoteValue(config.layers)}; allowed: those of the file, ${trainedModel.layers}`,
     )
   for (const [name, value] of Object.entries(
-    isPretrained(config.model) ? loraOf(trainedModel) : {},
+    isPretrained(config.model) ? pickLoraSettings(trainedModel) : {},
   ))
     if (value !== config[name as keyof Lora])
       throw new LabError(

@@ -9,6 +9,7 @@ import {
   backbone,
   buildTrainedModel,
   createRowFormat,
+  getModelModality,
   IMPORT_LIMITS,
   imageFormatSchema,
   isPretrained,
@@ -16,12 +17,11 @@ import {
   LabError,
   type LibraryInputFormat,
   listTensors,
-  loraOf,
   loraSettings,
-  modalityOfModel,
   modelNames,
   parseProvenance,
   parseTableLayout,
+  pickLoraSettings,
   splitNames,
   type Tensor,
   type TrainedModel,
@@ -115,7 +115,9 @@ const metadataSchema = z
       (kind === embeddingFormat.kind && String(imageShape) === String(embeddingFormat.imageShape)),
   )
   // A classifier needs at least two classes, but a language model may have a single author.
-  .refine((description) => description.classNames.length >= modalityOfModel(description).minClasses)
+  .refine(
+    (description) => description.classNames.length >= getModelModality(description).minClasses,
+  )
 
 const headerSchema = z.record(
   z.string(),
@@ -149,7 +151,7 @@ export function writeSafetensors(
   } = trainedModel
   const joinedClassNames = joinNames(classNames, ',')
   const version = joinedClassNames === classNames.join(',') ? {} : { version: QUOTED_VERSION }
-  const loraEntries = Object.entries(isPretrained(model) ? loraOf(trainedModel) : {}).map(
+  const loraEntries = Object.entries(isPretrained(model) ? pickLoraSettings(trainedModel) : {}).map(
     ([name, value]) => [name, `${value}`],
   )
   const metadata = {

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import { type Trial, type TrialState, tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
-import { findAlgorithm, ruleOf, ruleTextOf } from '../../engine/index.ts'
+import { compileRule, findAlgorithm, formatBoxAsRule } from '../../engine/index.ts'
 
 /**
  * Hyperparameters for the reference cases of algorithms whose defaults leave some code unused, by
@@ -45,8 +45,8 @@ export async function runRuleInFloat64(
   { kept, pull, ...trial }: Omit<Trial, 'compress'> & { kept: number; pull?: number },
 ): Promise<TrialState[]> {
   const definition = findAlgorithm(id) ?? expect.fail(id)
-  const found = ruleOf(
-    ruleTextOf(definition, definition.hyperparameters.parse(hyperparameters), pull),
+  const found = compileRule(
+    formatBoxAsRule(definition, definition.hyperparameters.parse(hyperparameters), pull),
   )
   if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
   return tryRule(found.rule, { ...trial, compress: (values) => keepTopK(values, kept) })

@@ -6,14 +6,14 @@ import {
   type AlgorithmDefinition,
   algorithms,
   type Backend,
-  blockFrom,
   type Compressor,
   chooseBackend,
   compressorSchema,
+  createBlockCompressor,
   createCompressor,
   exactTopK,
   findAlgorithm,
-  isChanging,
+  isTimeVarying,
   mixingMatrix,
   type OptimizerConfig,
   openBackend,
@@ -372,7 +372,7 @@ describe('CSER', () => {
         { beta: 0.9, resetInterval: 5 },
         {
           compressor: top3,
-          resetCompressor: blockFrom(4, (step) => step % DIMENSION),
+          resetCompressor: createBlockCompressor(4, (step) => step % DIMENSION),
           problem: equal,
         },
       ),
@@ -579,7 +579,7 @@ describe('decentralized baselines', () => {
       run('d-psgd', {}, { topology: 'ring' }),
     ))
 
-  it.each(topologyNames.filter(isChanging))(
+  it.each(topologyNames.filter(isTimeVarying))(
     'CHOCO-SGD without compression and gamma = 1 is D-PSGD on %s, too',
     async (topology) => {
       const matrices = Array.from({ length: STEPS }, (_, round) =>

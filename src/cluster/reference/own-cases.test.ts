@@ -6,10 +6,10 @@ import {
   algorithms,
   type Backend,
   chooseBackend,
-  isChanging,
+  choosePull,
+  isTimeVarying,
   mixingMatrix,
   openBackend,
-  pullOf,
   topologyNames,
 } from '../../engine/index.ts'
 import { verifyTrajectory } from '../../extras/measure/verify/trajectory.ts'
@@ -19,7 +19,7 @@ import { nonDefaultHyperparameters, runRuleInFloat64 } from './float64.fixture.t
 // `lab verify`.
 
 const folder = path.join(import.meta.dirname, 'cases')
-const graphs = topologyNames.filter(isChanging) as Graph[]
+const graphs = topologyNames.filter(isTimeVarying) as Graph[]
 /** What the notation of boxes can express. Somebody's own rule has no second implementation. */
 const boxed = (algorithms as readonly AlgorithmDefinition[]).filter(
   ({ id, equations }) => !equations && id !== 'own-rule',
@@ -64,12 +64,12 @@ async function caseOf(
   const workers = WORKERS[topology]
   const algorithm = { id, ...schema.parse(nonDefaultHyperparameters[id]?.[other] ?? {}) }
   const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 5) }
-  const matrices = Array.from({ length: isChanging(topology) ? STEPS : 1 }, (_, round) =>
+  const matrices = Array.from({ length: isTimeVarying(topology) ? STEPS : 1 }, (_, round) =>
     mixingMatrix(topology, workers, { seed: 42, round }),
   )
   const run = {
     steps: STEPS,
-    pull: pullOf({ algorithm, topology }),
+    pull: choosePull({ algorithm, topology }),
     learningRate: Array.from({ length: STEPS }, (_, step) => (step < STEPS / 2 ? 0.05 : 0.02)),
     weightDecay: 0.01,
     initial: table(1, -2, 2, 3)[0],

@@ -12,15 +12,15 @@ import {
   type Backend,
   beginExchange,
   type Compressor,
-  decayOfGradients,
+  countScalars,
   exchangeVectors,
+  getGradientDecay,
   Memory,
   type Message,
   type OptimizerConfig,
   type Participation,
   RosterChanged,
   type StepContext,
-  scalarCount,
   tradeModelSums,
   type Vector,
 } from '../../engine/index.ts'
@@ -146,7 +146,7 @@ class ScalarCounter {
 
   /** Counts messages that differ between neighbors. */
   countPairwise(messages: ReadonlyMap<number, readonly Message[]>): void {
-    for (const message of [...messages.values()].flat()) this.scalars += scalarCount(message)
+    for (const message of [...messages.values()].flat()) this.scalars += countScalars(message)
   }
 
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
@@ -171,7 +171,7 @@ function createWorkers(
     members: Array.from({ length: run.workers }, (_, rank) => `worker-${rank}`),
   }
   const { matrices, time, optimizer = { id: 'sgd' }, weightDecay } = run
-  const decay = decayOfGradients(
+  const decay = getGradientDecay(
     run.definition.ownOptimizer?.(run.hyperparameters) ?? optimizer,
     weightDecay,
   )
@@ -238,7 +238,7 @@ function createWorkers(
           ...options,
           of: participation?.ranks,
         })
-        counter.countServerRound(scalarCount(message), scalarCount(mean))
+        counter.countServerRound(countScalars(message), countScalars(mean))
         return mean
       },
       async averageSideData(numbers) {
@@ -249,7 +249,7 @@ function createWorkers(
         return 1
       },
       mixMessages(messages, kinds) {
-        const scalars = messages.reduce((sum, message) => sum + scalarCount(message), 0)
+        const scalars = messages.reduce((sum, message) => sum + countScalars(message), 0)
         counter.countGossip(scalars, nextMatrix(), rank)
         return exchange.mixMessages(kinds ?? 'model', messages)
       },

@@ -4,7 +4,7 @@
  * corrections.
  */
 
-import { type MetricEvent, meanOf } from '../../engine/index.ts'
+import { computeMean, type MetricEvent } from '../../engine/index.ts'
 
 export type SketchEvent = Extract<MetricEvent, { type: 'sketch' }>
 
@@ -35,7 +35,7 @@ export function dot(a: Float32Array, b: Float32Array): number {
 }
 
 export const computeMeanVector = (vectors: readonly Float32Array[]): Float32Array =>
-  vectors[0].map((_, k) => meanOf(vectors.map((vector) => vector[k])))
+  vectors[0].map((_, k) => computeMean(vectors.map((vector) => vector[k])))
 
 export function toUnitVector(vector: Float32Array): Float32Array {
   const length = Math.sqrt(dot(vector, vector)) || 1
@@ -65,7 +65,7 @@ export const measureDisagreement = (workers: readonly WorkerSketches[]): Disagre
   gradientAngle: computeMeanPairAngle(workers.map(({ gradient }) => gradient)),
   directionAngle: computeMeanPairAngle(workers.map(({ direction }) => direction)),
   sketchedDistance: Math.sqrt(
-    meanOf(computeOffsetsFromMean(workers).map((offset) => dot(offset, offset))),
+    computeMean(computeOffsetsFromMean(workers).map((offset) => dot(offset, offset))),
   ),
 })
 

@@ -12,8 +12,8 @@ import {
   quoteValue,
   readMetricEvent,
   readPastConfig,
-  shortened,
   toStoredConfig,
+  truncateText,
 } from '../../engine/index.ts'
 import { computeSpectralGap } from '../worker/partners.ts'
 import type { SummaryFacts } from './summary.ts'
@@ -148,7 +148,7 @@ function createLineError(
     )
   const ErrorClass = lineNumber === 1 ? NotMetricsError : MetricsFileError
   return new ErrorClass(
-    `line ${lineNumber}: got ${line === '' ? 'an empty line' : shortened(line)}; expected ${expected}`,
+    `line ${lineNumber}: got ${line === '' ? 'an empty line' : truncateText(line)}; expected ${expected}`,
   )
 }
 

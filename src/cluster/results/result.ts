@@ -7,16 +7,16 @@
 
 import { z } from 'zod'
 import {
+  computeMean,
   type EvaluationEvent,
   type FinishedEvent,
+  findUserData,
+  formatNameList,
+  getDataNouns,
   getRunBehavior,
-  meanOf,
-  named,
-  nounsOf,
   type RunConfig,
   resolveInputFormat,
   sum,
-  userDataOf,
 } from '../../engine/index.ts'
 
 const amountSchema = z.number().min(0)
@@ -97,12 +97,12 @@ export function computeRunResult(
   return {
     step,
     accuracy: {
-      mean: meanOf(accuracies),
+      mean: computeMean(accuracies),
       worst: Math.min(...accuracies),
       averaged: averagedEvaluation.averagedAccuracy,
     },
     loss: {
-      mean: meanOf(losses),
+      mean: computeMean(losses),
       worst: Math.max(...losses),
       averaged: averagedEvaluation.averagedLoss,
     },
@@ -113,7 +113,7 @@ export function computeRunResult(
     averagedStep: averagedEvaluation.averagedAccuracy === null ? null : averagedEvaluation.step,
     consensusDistance: averagedEvaluation.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
-    sentBytes: meanOf(
+    sentBytes: computeMean(
       lastEvaluations.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes),
     ),
   }
@@ -130,7 +130,7 @@ function summarizeRegression(
     findWorst = Math.max,
   ): Scores => {
     const values = evaluations.map((evaluation) => evaluation[name] ?? Number.NaN)
-    return { mean: meanOf(values), worst: findWorst(...values), averaged }
+    return { mean: computeMean(values), worst: findWorst(...values), averaged }
   }
   return {
     r2: toScores('r2', averagedEvaluation.averagedR2, Math.min),
@@ -156,7 +156,7 @@ function summarizePersonalized(
     .flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])
     .filter(Number.isFinite)
   if (accuracies.length === 0) return null
-  return { mean: meanOf(accuracies), worst: Math.min(...accuracies) }
+  return { mean: computeMean(accuracies), worst: Math.min(...accuracies) }
 }
 
 function summarizeTestSizes(
@@ -171,7 +171,7 @@ function summarizeTestSizes(
     averaged: averagedEvaluation.averagedExamples,
     fewest: Math.min(...counts),
     most: Math.max(...counts),
-    ...(haveAllSampled && { averagedAccuracyOnSample: meanOf(sampleAccuracies) }),
+    ...(haveAllSampled && { averagedAccuracyOnSample: computeMean(sampleAccuracies) }),
   }
 }
 
@@ -186,9 +186,9 @@ export function describeTestSets(
   const [averaged, fewest, most] = [tested?.averaged, tested?.fewest, tested?.most].map((count) =>
     count?.toLocaleString('en-US'),
   )
-  const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${nounsOf(config.dataset).examples}`
+  const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
   const tester =
-    getRunBehavior(config).firstTestsAveraged && !userDataOf(config)
+    getRunBehavior(config).firstTestsAveraged && !findUserData(config)
       ? 'worker 0'
       : 'whoever tests, which no single file has'
   const isSplit = config.splitLocalTests && most !== averaged
@@ -220,10 +220,12 @@ export function listClassNotes(
   const untestedClasses = classNames.filter((_, label) => recall[label] === null)
   return [
     ...(missedClasses.length > 0
-      ? [`The averaged model never finds ${named(missedClasses)}.`]
+      ? [`The averaged model never finds ${formatNameList(missedClasses)}.`]
       : []),
     ...(untestedClasses.length > 0
-      ? [`The test set has no ${nounsOf(config.dataset).example} of ${named(untestedClasses)}.`]
+      ? [
+          `The test set has no ${getDataNouns(config.dataset).example} of ${formatNameList(untestedClasses)}.`,
+        ]
       : []),
   ]
 }

@@ -6,12 +6,12 @@
 
 import type { ViewEvent } from '../../engine/index.ts'
 import {
+  computeMedian,
   describeUnofficialOrder,
   type EvaluationEvent,
   findPartnerKind,
   isAttacker,
   type MetricEvent,
-  medianOf,
   type RunConfig,
 } from '../../engine/index.ts'
 
@@ -64,7 +64,7 @@ export function listEvaluationWarnings(
     return (
       computeSkill(evaluation) < MAX_STUCK_SKILL &&
       otherSkills.length > 0 &&
-      medianOf(otherSkills) > MIN_LEARNING_SKILL
+      computeMedian(otherSkills) > MIN_LEARNING_SKILL
     )
   })
   return [

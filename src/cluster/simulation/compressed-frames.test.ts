@@ -2,13 +2,13 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decode } from '../../engine/base/message.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
 import {
   compressorSchema,
   createCompressor,
   createPlainVectorSpace,
-  type FewerBits,
   type Message,
+  type QuantizedBits,
   randomStream,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
@@ -46,7 +46,7 @@ function noise(size: number, seed = 1): Float32Array {
 function compressed(
   values: Float32Array,
   id: string,
-  bits: FewerBits | 32,
+  bits: QuantizedBits | 32,
   ratio = 0.3,
   tensors?: number[],
 ): Promise<Message> {
@@ -63,7 +63,7 @@ function compressed(
 const squared = (a: Float32Array, b?: Float32Array) =>
   a.reduce((sum, value, k) => sum + (value - (b?.[k] ?? 0)) * (value - (b?.[k] ?? 0)), 0)
 /** Adding a message makes no difference between the two zeros. */
-const valuesOf = (message?: Message) => message && decode(message).map((value) => value + 0)
+const valuesOf = (message?: Message) => message && decodeMessage(message).map((value) => value + 0)
 const choices = [fc.constantFrom(...selectors), fc.constantFrom(...allBits)] as const
 
 it('any finite values arrive as the sender has rounded them, and the error is never longer than the vector', async () => {
@@ -82,7 +82,9 @@ it('any finite values arrive as the sender has rounded them, and the error is ne
     const arrived = messageIn(frameOf(message))
     expect(arrived).toMatchObject({ bits })
     expect(valuesOf(arrived)).toEqual(valuesOf(message))
-    expect(squared(values, decode(message))).toBeLessThanOrEqual(squared(values) * (1 + 1e-12))
+    expect(squared(values, decodeMessage(message))).toBeLessThanOrEqual(
+      squared(values) * (1 + 1e-12),
+    )
   })
   await fc.assert(holds, { seed: 76, numRuns: 400 })
 })
@@ -97,7 +99,7 @@ it.each([
   async (bits, most) => {
     const values = noise(6_400)
     const message = await compressed(values, 'identity', bits)
-    expect(squared(values, decode(message)) / squared(values)).toBeLessThan(most)
+    expect(squared(values, decodeMessage(message)) / squared(values)).toBeLessThan(most)
     expect((8 * (frameOf(message).byteLength - HEADERS)) / values.length).toBe(
       bits + (bits === 1 ? 0.25 : 0.5),
     )
@@ -129,7 +131,9 @@ it('top-k in chunks serves a tensor of small values, sends a short one whole, an
     ...noise(30),
     ...new Float32Array(30),
   ])
-  const sent = decode(await compressed(values, 'chunk-top-k', 1, 1 / 64, [8_192, 4_096, 30, 30]))
+  const sent = decodeMessage(
+    await compressed(values, 'chunk-top-k', 1, 1 / 64, [8_192, 4_096, 30, 30]),
+  )
   const edges = [0, 4_096, 8_192, 12_288, 12_318]
   expect(edges.map((edge, i) => sent.slice(edge, edges[i + 1]).filter(Boolean).length)).toEqual([
     64, 64, 64, 30, 0,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, participantsOf, type RunConfigInput } from '../../engine/index.ts'
+import { drawParticipants, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { twoWayTopologies } from '../../engine/topology/graphs.ts'
 import { computeSpectralGap, createMixingSchedule } from '../worker/partners.ts'
 
@@ -8,18 +8,18 @@ const config = (input: RunConfigInput) =>
 
 it('draws other workers in each round, the same on every page, and each of them as often', () => {
   const run = config({ algorithm: { id: 'fedavg' } })
-  const rounds = Array.from({ length: 600 }, (_, round) => participantsOf(run, 6, round))
+  const rounds = Array.from({ length: 600 }, (_, round) => drawParticipants(run, 6, round))
   const times = [0, 1, 2, 3, 4, 5].map(
     (rank) => rounds.filter((ranks) => ranks.includes(rank)).length,
   )
   expect(rounds.every((ranks) => ranks.length === 3)).toBe(true)
   expect(rounds).toEqual(
     Array.from({ length: 600 }, (_, round) =>
-      participantsOf(config({ algorithm: { id: 'fedavg' } }), 6, round),
+      drawParticipants(config({ algorithm: { id: 'fedavg' } }), 6, round),
     ),
   )
   for (const count of times) expect(Math.abs(count - 300)).toBeLessThan(50)
-  expect(participantsOf({ ...run, participation: 0.01 }, 6, 1)).toHaveLength(1)
+  expect(drawParticipants({ ...run, participation: 0.01 }, 6, 1)).toHaveLength(1)
 })
 
 it('leaves a doubly stochastic matrix in gossip, in which the others keep what they have', () => {
@@ -27,7 +27,7 @@ it('leaves a doubly stochastic matrix in gossip, in which the others keep what t
     const run = config({ topology, algorithm: { id: 'd-sum' } })
     for (let round = 0; round < 20; round++) {
       const W = createMixingSchedule(run)(6, round)
-      const active = participantsOf(run, 6, round)
+      const active = drawParticipants(run, 6, round)
       for (const i of W.keys()) {
         expect(W[i].reduce((a, b) => a + b)).toBeCloseTo(1, 12)
         expect(W.reduce((sum, row) => sum + row[i], 0)).toBeCloseTo(1, 12)

@@ -7,10 +7,10 @@ import {
   type Backend,
   type BackendChoice,
   type BackendSelector,
+  findUserData,
   isOnGpu,
   isPretrained,
   type RunConfig,
-  userDataOf,
 } from '../../engine/index.ts'
 import { checkMemory, type MachineMemory } from '../limits/memory.ts'
 import { countCpuThreads, openBackendFor } from '../threads/open-backend.ts'
@@ -120,4 +120,4 @@ export async function placeSimulation(
 }
 
 const needsDatasetFiles = (config: RunConfig) =>
-  config.dataset !== 'shapes10' && !userDataOf(config)
+  config.dataset !== 'shapes10' && !findUserData(config)

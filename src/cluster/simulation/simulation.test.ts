@@ -6,7 +6,7 @@ import {
   type Backend,
   chooseBackend,
   findAlgorithm,
-  isChanging,
+  isTimeVarying,
   type MetricEvent,
   openBackend,
   parseRunConfig,
@@ -253,7 +253,7 @@ describe('simulate', () => {
     expect(slow.summary.simulatedTime?.computingSeconds).toBeGreaterThan(0)
   })
 
-  it.each(topologyNames.filter(isChanging))(
+  it.each(topologyNames.filter(isTimeVarying))(
     'on %s a worker speaks to one other each round, and evaluations change no neighbor',
     { tags: 'long' },
     async (topology) => {

@@ -7,11 +7,11 @@
 import {
   type Backend,
   findRoundEnd,
+  findUserData,
+  getModality,
   type Insight,
   isPersonalized,
-  modalityOf,
   SharedDevice,
-  userDataOf,
   yieldToMessages,
 } from '../../engine/index.ts'
 import {
@@ -46,9 +46,9 @@ const MAX_SHOWN_PARAMETERS = 4_000_000
  */
 function isWorthShowing(insight: Insight, config: SimulationOptions['config']): boolean {
   if (insight.type !== 'models' || insight.rank === 0) return true
-  if (userDataOf(config) !== undefined || isPersonalized(config)) return true
+  if (findUserData(config) !== undefined || isPersonalized(config)) return true
   return (
-    Boolean(modalityOf(config).showsEachModel) &&
+    Boolean(getModality(config).showsEachModel) &&
     insight.own.length * config.workers <= MAX_SHOWN_PARAMETERS
   )
 }

@@ -5,12 +5,12 @@
 
 import {
   type Backend,
+  getErrorMessage,
   getWorkload,
   type Insight,
   logIgnored,
   type MetricEvent,
   measureSustainedStepMs,
-  messageOf,
   type WorkerState,
 } from '../../engine/index.ts'
 import { DirectLinks, type PeerId, type Roster, type Transport } from '../../p2p/index.ts'
@@ -223,7 +223,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       },
       (error) => {
         if (!this.hasReportedStorageFailure)
-          this.page.post({ type: 'unstored', run, message: messageOf(error) })
+          this.page.post({ type: 'unstored', run, message: getErrorMessage(error) })
         this.hasReportedStorageFailure = true
       },
     )

@@ -4,7 +4,7 @@
  * itself.
  */
 
-import { logIgnored, messageOf, type RunConfig } from '../../engine/index.ts'
+import { getErrorMessage, logIgnored, type RunConfig } from '../../engine/index.ts'
 import { streamCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
@@ -109,7 +109,7 @@ export class StoredSimulation extends Checkpointing {
       )
       if (!this.hasEnded) this.listener.onStored(step)
     } catch (error) {
-      this.refuse(messageOf(error))
+      this.refuse(getErrorMessage(error))
     }
   }
 

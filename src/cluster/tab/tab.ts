@@ -3,7 +3,12 @@
  * with each other. Programs without a browser use it too.
  */
 
-import { type Examples, type MetricEvent, type RunConfig, userDataOf } from '../../engine/index.ts'
+import {
+  type Examples,
+  findUserData,
+  type MetricEvent,
+  type RunConfig,
+} from '../../engine/index.ts'
 import {
   addBytes,
   addPayload,
@@ -87,7 +92,7 @@ export class Tab {
       case 'prepare': {
         const switchboard = openSwitchboard?.() ?? null
         const localExamples =
-          userDataOf(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
+          findUserData(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
         return post(
           {
             ...order,

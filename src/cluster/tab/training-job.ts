@@ -6,11 +6,11 @@
 import {
   type Backend,
   type BackendChoice,
+  getErrorMessage,
   type Insight,
   LabError,
   logIgnored,
   type MetricEvent,
-  messageOf,
   type RunConfig,
 } from '../../engine/index.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
@@ -133,7 +133,7 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
   }
 
   protected reportFailure(error: unknown): void {
-    this.page.post({ type: 'failed', run: this.command.run, message: messageOf(error) })
+    this.page.post({ type: 'failed', run: this.command.run, message: getErrorMessage(error) })
   }
 
   /** The options that workers of both kinds get. Their callbacks forward everything to the page. */

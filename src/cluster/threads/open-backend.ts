@@ -8,10 +8,10 @@ import {
   type BackendName,
   type BackendSelector,
   buildBaseModel,
+  computeMean,
+  getModality,
   getWorkload,
   LARGE_MODEL_SIZE,
-  meanOf,
-  modalityOf,
   type RunConfig,
 } from '../../engine/index.ts'
 import type { SimulationOptions } from '../simulation/types.ts'
@@ -42,7 +42,7 @@ export interface Computer {
 export function countCpuThreads(config: RunConfig, workers: LocalWorkers, cores: number): number {
   if (workers.kind === 'tabs') return Math.min(cores, THREADS_PER_WORKER * workers.count)
   // A head on the frozen backbone is little work, and each thread would embed all test images.
-  if (modalityOf(config).needsBackbone) return 1
+  if (getModality(config).needsBackbone) return 1
   return Math.min(cores, Math.max(THREADS_PER_WORKER, config.workers))
 }
 
@@ -83,7 +83,7 @@ export async function measureContendedStepMs(
       threads.map((thread) => thread.call((remote) => remote.timeStep(config, cpuBackend))),
     )
     // Fast and slow cores add up their steps per second, not their times.
-    return 1 / meanOf(stepTimesMs.map((stepMs) => 1 / stepMs))
+    return 1 / computeMean(stepTimesMs.map((stepMs) => 1 / stepMs))
   } catch {
     return null
   } finally {

@@ -6,7 +6,7 @@ import {
   type BackendName,
   buildBaseModel,
   chooseBackend,
-  commonParameters,
+  getSharedInitialParameters,
   type Insight,
   initialState,
   joinWeights,
@@ -92,7 +92,10 @@ function differences(config: RunConfig, ...both: Float32Array[]): string[] {
 }
 
 const startOf = (config: RunConfig, seed = config.seed) =>
-  joinWeights(commonParameters(buildBaseModel(config), seed), initialState(buildBaseModel(config)))
+  joinWeights(
+    getSharedInitialParameters(buildBaseModel(config), seed),
+    initialState(buildBaseModel(config)),
+  )
 const HEAD = buildBaseModel(configOf({})).parameters.slice(-2)
 const headNames = HEAD.map(({ name }) => name)
 

@@ -5,8 +5,8 @@ import {
   type Backend,
   buildModel,
   chooseBackend,
-  commonParameters,
   type EvaluationEvent,
+  getSharedInitialParameters,
   type Insight,
   openBackend,
   parseRunConfig,
@@ -100,7 +100,7 @@ it('distances are from the model with which a run has begun, also if that was tr
     algorithm: { id: 'local' },
     learningRate: 1e-9,
   })
-  const weights = commonParameters(
+  const weights = getSharedInitialParameters(
     buildModel('cnn-tiny', { ...shapes10.manifest, classes: 10 }),
     77,
   )

@@ -3,7 +3,7 @@ import {
   mixingMatrix,
   parseRunConfig,
   type RunConfigInput,
-  topologyOf,
+  resolveTopology,
 } from '../../engine/index.ts'
 import { totalBytes } from '../../p2p/index.ts'
 import { createSwarm, listMemberIds } from '../../p2p/memory/swarm.fixture.ts'
@@ -36,7 +36,7 @@ it.each(runs)(
   async (_, size, input, most) => {
     const config = parseRunConfig({ ...input, workers: size })
     const mixing = (n: number, round: number) =>
-      mixingMatrix(topologyOf(config), n, { seed: config.seed, round })
+      mixingMatrix(resolveTopology(config), n, { seed: config.seed, round })
     const { exchanges, net } = createSwarm(size, { mixing, aggregation: config.aggregation })
     const arrays = () => [{ kind: 'model' as const, values: new Float32Array(3) }]
     for (let round = 0; round < 6; round++) {

@@ -4,18 +4,18 @@
  */
 
 import {
-  everyLink,
+  buildUnionGraph,
+  drawParticipants,
   findAlgorithm,
   findPartnerKind,
   gapPerRound,
-  isChanging,
+  isTimeVarying,
   type MixingMatrix,
   mixingMatrix,
-  participantsOf,
   type RunConfig,
+  resolveTopology,
   spectralGap,
   type Topology,
-  topologyOf,
 } from '../../engine/index.ts'
 import { listGatherPartners, type PeerId, type Roster } from '../../p2p/index.ts'
 
@@ -44,14 +44,15 @@ function computePartners(config: RunConfig, { members }: Roster, self: PeerId): 
     links.forEach((targets, from) => {
       for (const to of targets) if (from === rank || to === rank) ranks.add(from + to - rank)
     })
-  if (findPartnerKind(config) === 'neighbors') add(everyLink(chooseTopology(config, size), size))
-  if (config.aggregation === 'server') add(everyLink('star', size))
+  if (findPartnerKind(config) === 'neighbors')
+    add(buildUnionGraph(chooseTopology(config, size), size))
+  if (config.aggregation === 'server') add(buildUnionGraph('star', size))
   return [...ranks].sort((a, b) => a - b).map((other) => members[other])
 }
 
 /** @throws LabError if the topology does not exist for this number of workers */
 export function refuseMissingTopology(config: RunConfig): void {
-  mixingMatrix(topologyOf(config), config.workers, { seed: config.seed, round: 0 })
+  mixingMatrix(resolveTopology(config), config.workers, { seed: config.seed, round: 0 })
 }
 
 /**
@@ -61,7 +62,7 @@ export function refuseMissingTopology(config: RunConfig): void {
  */
 export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 'chain' | null {
   try {
-    mixingMatrix(topologyOf(config), size)
+    mixingMatrix(resolveTopology(config), size)
     return null
   } catch {
     return findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') === false
@@ -71,7 +72,7 @@ export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 
 }
 
 const chooseTopology = (config: RunConfig, size: number): Topology =>
-  findFallbackTopology(config, size) ?? topologyOf(config)
+  findFallbackTopology(config, size) ?? resolveTopology(config)
 
 /**
  * Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation.
@@ -92,7 +93,7 @@ export function computeSpectralGap(config: RunConfig): number | null {
     const gap = () =>
       lazily
         ? spectralGap(createMixingSchedule(config)(workers, 0))
-        : gapPerRound(topologyOf(config), workers)
+        : gapPerRound(resolveTopology(config), workers)
     gaps.set(key, findFallbackTopology(config, workers) ? null : gap())
   }
   return gaps.get(key) ?? null
@@ -111,15 +112,15 @@ export function createMixingSchedule(
     return findAlgorithm(config.algorithm)?.mixesLazily ? makeLazy(matrix) : matrix
   }
   const getFullMatrix = (size: number, round: number) => {
-    if (isChanging(config.topology))
-      return mixingMatrix(topologyOf(config), size, { seed: config.seed, round })
+    if (isTimeVarying(config.topology))
+      return mixingMatrix(resolveTopology(config), size, { seed: config.seed, round })
     const matrix = matrices.get(size) ?? buildFixedMatrix(size)
     matrices.set(size, matrix)
     return matrix
   }
   if (config.participation === 1) return getFullMatrix
   return (size, round) =>
-    restrictToParticipants(getFullMatrix(size, round), participantsOf(config, size, round))
+    restrictToParticipants(getFullMatrix(size, round), drawParticipants(config, size, round))
 }
 
 /**

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { type Backend, participantsOf, resolveConfig } from '../../engine/index.ts'
+import { type Backend, drawParticipants, resolveConfig } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 import { decodeFrame } from '../../p2p/wire/frame.ts'
 import { type Happening, runCluster, simd, smallNetwork } from './cluster.fixture.ts'
@@ -97,7 +97,8 @@ it('no secure sum has fewer than three contributors', async () => {
     participation: 0.25,
     workers: 12,
   })
-  for (let left = 12; left >= 3; left--) expect(participantsOf(config, left, left)).toHaveLength(3)
+  for (let left = 12; left >= 3; left--)
+    expect(drawParticipants(config, left, left)).toHaveLength(3)
   const leaving = [3, 2].map((worker): Happening => ({ step: 4, what: 'leave', worker }))
   await expect(runCluster({ ...config, workers: 4 }, leaving)).rejects.toThrow(
     'at least 3 workers, and only 2 are left',

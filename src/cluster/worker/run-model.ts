@@ -9,8 +9,9 @@
 
 import {
   buildBaseModel,
-  commonParameters,
   copyToLayout,
+  getSharedInitialParameters,
+  getSharedPart,
   hasFrozen,
   isPretrained,
   joinWeights,
@@ -20,7 +21,6 @@ import {
   type RunModel,
   readStartingSnapshot,
   type Snapshot,
-  sharedPart,
   type WorkerData,
   withGroups,
 } from '../../engine/index.ts'
@@ -60,7 +60,8 @@ export async function loadStartingModel(
     config.startFrom === 'cifar10'
       ? readStartingSnapshot(await loadCifar10Model(), config)
       : {
-          parameters: (config.parent && from?.start) || commonParameters(ungrouped, config.seed),
+          parameters:
+            (config.parent && from?.start) || getSharedInitialParameters(ungrouped, config.seed),
           state: null,
         }
   const initialParameters = from?.start ?? allTensors.parameters
@@ -133,7 +134,7 @@ export function extractSharedPart(
 ): Snapshot {
   const grouped = withGroups(ungrouped, config)
   if (grouped === ungrouped) return allTensors
-  const { parameters, state } = sharedPart(grouped)
+  const { parameters, state } = getSharedPart(grouped)
   return {
     parameters: copyToLayout(allTensors.parameters, ungrouped.parameters, parameters),
     state:

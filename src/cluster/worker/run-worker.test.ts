@@ -3,7 +3,7 @@ import {
   type AlgorithmConfig,
   type Backend,
   chooseBackend,
-  isChanging,
+  isTimeVarying,
   type MetricEvent,
   openBackend,
   parseRunConfig,
@@ -121,7 +121,7 @@ describe('a run that loses a member', () => {
     },
   )
 
-  it.each(topologyNames.filter(isChanging))(
+  it.each(topologyNames.filter(isTimeVarying))(
     'goes on with the rest on %s',
     { tags: 'long' },
     async (topology) => {

@@ -11,6 +11,7 @@ import {
   DeviceLoader,
   findAlgorithm,
   getAlgorithmWithCompression,
+  getTask,
   hasClients,
   hasPublicNoise,
   hasSecureAggregation,
@@ -20,7 +21,6 @@ import {
   secretStream,
   Trainer,
   type TrainerOptions,
-  taskOf,
   WorkerBatches,
 } from '../../engine/index.ts'
 import { refuseMissingTopology } from './partners.ts'
@@ -83,7 +83,7 @@ async function prepareWorker(
   )
 
   // 3. The training loop.
-  const hasClassCounts = !hasClients(config) && taskOf(config) !== 'regression'
+  const hasClassCounts = !hasClients(config) && getTask(config) !== 'regression'
   const trainer = new Trainer({
     ...options,
     ...batches.createTrainerOptions(definition, savedState?.batches),

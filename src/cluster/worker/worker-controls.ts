@@ -8,7 +8,7 @@ import {
   type Trainer,
   type WorkerBatches,
   type WorkerState,
-  weakenedAggregation,
+  warnOfWeakenedDefense,
 } from '../../engine/index.ts'
 import { findFallbackTopology } from './partners.ts'
 import type { NumberedWorkerOptions, RunWorker, TrainingFacts } from './types.ts'
@@ -103,7 +103,7 @@ function describeRosterChange(config: RunConfig, workers: number, reason: string
     fallback && workers > 1
       ? `The topology does not exist for ${workers} workers, so they gossip on a ${fallback}.`
       : ''
-  const robustnessNote = weakenedAggregation({
+  const robustnessNote = warnOfWeakenedDefense({
     ...config,
     workers,
     topology: fallback ?? config.topology,

@@ -2,8 +2,9 @@
 
 import {
   buildBaseModel,
-  expectedByzantine,
+  countAssumedByzantine,
   findAlgorithm,
+  getAttackFactor,
   getRunBehavior,
   hasSecureAggregation,
   isImported,
@@ -11,7 +12,6 @@ import {
   RosterChanged,
   type RunConfig,
   randomStream,
-  sendingFactor,
   stepsPerRound,
   usesCompressor,
 } from '../../engine/index.ts'
@@ -85,9 +85,9 @@ export class WorkerExchange extends Exchange {
           ? undefined
           : {
               rule: config.defence,
-              expectedByzantine: (combined) => expectedByzantine(config, combined),
+              expectedByzantine: (combined) => countAssumedByzantine(config, combined),
             },
-      attackScale: sendingFactor(config, worker),
+      attackScale: getAttackFactor(config, worker),
       isLost: (from, to) =>
         isLost(config, gossipRound(), from, to) ||
         (sendersLearnOfDrops(config) &&

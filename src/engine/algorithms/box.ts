@@ -1,25 +1,30 @@
 /*
- * What an algorithm does, in the notation of `rules`: the box that stands above it in its paper.
- * Equations, documents and tests follow from it, and people can change it into a rule of their own.
+ * An algorithm's box is its pseudocode, named after the box in which a paper prints it. It is
+ * written in the notation of `engine/rules`, so it can be typeset as equations, run in tests, and
+ * edited into a user's own rule.
+ *
+ * `pull` is the share of gossip's movement that a quasi-global momentum takes up (pull.ts).
  */
 
 import { type OptimizerConfig, optimizers } from '../optimizers/index.ts'
-import { programOf } from '../rules/read.ts'
-import { type Equations, letter, typeset } from '../rules/typeset.ts'
-import { ruleAlgorithm } from './from-rule/algorithm.ts'
+import { getRuleProgram } from '../rules/compile.ts'
+import { type Equations, typeset, typesetName } from '../rules/typeset.ts'
+import { createRuleAlgorithm } from './from-rule/algorithm.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
-/** Along what a momentum step goes: the momentum, or one step ahead of it. */
-export const stepAlong = (momentum: string, nesterov: boolean): string =>
+/**
+ * Returns the direction of a momentum step as pseudocode: the momentum, or Nesterov's look-ahead.
+ */
+export const formatStepDirection = (momentum: string, nesterov: boolean): string =>
   nesterov ? `(g + beta ${momentum})` : momentum
 
 type Hyperparameters = Readonly<Record<string, unknown>>
 
-/** Hyperparameters whose letter in a box is not their name. */
-const letters: Readonly<Record<string, string>> = { localSteps: 'K', resetInterval: 'H' }
+/** The symbols of hyperparameters whose symbol in a box is not their name. */
+const symbols: Readonly<Record<string, string>> = { localSteps: 'K', resetInterval: 'H' }
 
-/** The lines of a box, without the indentation that they have in the code. */
-export function linesOf(
+/** Returns an algorithm's box, without the indentation that it has in the source. */
+export function formatBox(
   { box }: Pick<AlgorithmDefinition, 'box'>,
   hyperparameters: Hyperparameters,
   pull = 1,
@@ -33,66 +38,80 @@ export function linesOf(
   return lines.map((line) => line.slice(indentation).trimEnd()).join('\n')
 }
 
-/** The box of an algorithm with its numbers, as somebody would type it. */
-export function ruleTextOf(
+/**
+ * Returns an algorithm's box followed by the values of its hyperparameters, as a user would type
+ * it.
+ */
+export function formatBoxAsRule(
   definition: Pick<AlgorithmDefinition, 'box'>,
   hyperparameters: Hyperparameters,
   pull = 1,
 ): string {
-  const lines = linesOf(definition, hyperparameters, pull)
-  const numbers = Object.entries(hyperparameters).flatMap(([name, value]) => {
-    const symbol = letters[name] ?? name
+  const lines = formatBox(definition, hyperparameters, pull)
+  const assignments = Object.entries(hyperparameters).flatMap(([name, value]) => {
+    const symbol = symbols[name] ?? name
     return typeof value === 'number' && new RegExp(`\\b${symbol}\\b`).test(lines)
       ? [`${symbol} = ${value}`]
       : []
   })
-  return [lines, ...(numbers.length > 0 ? ['', ...numbers] : [])].join('\n')
+  return [lines, ...(assignments.length > 0 ? ['', ...assignments] : [])].join('\n')
 }
 
-/** Runs an algorithm as its box says, for algorithms that need nothing else. */
+/** Creates an algorithm by interpreting its box, for algorithms that have no code of their own. */
 export const createFromBox = (
   definition: Pick<AlgorithmDefinition, 'box'>,
   hyperparameters: Hyperparameters,
   parts: AlgorithmParts,
-): Algorithm => ruleAlgorithm(programOf(ruleTextOf(definition, hyperparameters)), parts)
+): Algorithm =>
+  createRuleAlgorithm(getRuleProgram(formatBoxAsRule(definition, hyperparameters)), parts)
 
 /**
- * A number in TeX: a macro of the same name, which stands for a letter or for the number itself.
+ * Returns the name of the TeX macro for a hyperparameter, which is rendered as its symbol or its
+ * value. Macro names can have only letters, so a digit becomes `Za` to `Zj`, and any other
+ * character `Zz`.
  */
-const macroOf = (name: string): string =>
-  Object.entries(letters).find(([, symbol]) => symbol === name)?.[0] ??
-  name.replace(/[^A-Za-z]/g, (sign) => `Z${'abcdefghij'[Number(sign)] ?? 'z'}`)
-
-/** The macro of a number in somebody's own rule. It must not be one that TeX knows. */
-export const ownMacroOf = (name: string): string => `own${macroOf(name)}`
-
-export { letter }
+const toMacroName = (name: string): string =>
+  Object.entries(symbols).find(([, symbol]) => symbol === name)?.[0] ??
+  name.replace(/[^A-Za-z]/g, (character) => `Z${'abcdefghij'[Number(character)] ?? 'z'}`)
 
 /**
- * The equations of a run's algorithm. Those of the run's optimizer take the place of a worker's own
- * steps.
+ * Returns the macro for a constant of a user's own rule. The prefix keeps it apart from TeX's own
+ * macros.
  */
-export function equationsOf(
+export const toOwnRuleMacroName = (name: string): string => `own${toMacroName(name)}`
+
+export { typesetName }
+
+/**
+ * Returns the equations of a run's algorithm. With an optimizer other than SGD, its equations
+ * replace those of the worker's local step.
+ */
+export function buildEquations(
   definition: AlgorithmDefinition,
   hyperparameters: Hyperparameters,
   optimizer: OptimizerConfig,
   pull = 1,
 ): Equations {
-  const isOwn = 'rule' in hyperparameters
-  const drawn =
+  const isOwnRule = 'rule' in hyperparameters
+  const equations =
     definition.equations?.(hyperparameters as never) ??
-    typeset(linesOf(definition, hyperparameters, pull), {
-      letterOf: (name) => `\\${isOwn ? ownMacroOf(name) : macroOf(name)}`,
+    typeset(formatBox(definition, hyperparameters, pull), {
+      typesetNumber: (name) => `\\${isOwnRule ? toOwnRuleMacroName(name) : toMacroName(name)}`,
       isWeighted: hyperparameters.weighted === true,
     })
-  if (optimizer.id === 'sgd' || !definition.takesOptimizer) return drawn
+  if (optimizer.id === 'sgd' || !definition.takesOptimizer) return equations
   const { lines } = optimizers[optimizer.id]
   if (definition.estimateLines)
     return { point: 'x_i', step: [...definition.estimateLines, ...lines] }
-  // Up to the first line that changes the model, what changes it or its momentum is the worker's
-  // own step.
-  const last = drawn.step.findIndex(({ tex }) => tex.startsWith('x_i '))
-  const others = drawn.step.filter(({ tex }, i) => i > last || !/^[xm]_i /.test(tex))
-  const before = others.filter((line) => drawn.step.indexOf(line) < last)
-  return { ...drawn, step: [...before, ...lines, ...others.slice(before.length)] }
+  // The local step consists of the lines that update the model or its momentum, up to and including
+  // the first update of the model.
+  const modelUpdateIndex = equations.step.findIndex(({ tex }) => tex.startsWith('x_i '))
+  const keptLines = equations.step.filter(
+    ({ tex }, i) => i > modelUpdateIndex || !/^[xm]_i /.test(tex),
+  )
+  const leadingLines = keptLines.filter((line) => equations.step.indexOf(line) < modelUpdateIndex)
+  return {
+    ...equations,
+    step: [...leadingLines, ...lines, ...keptLines.slice(leadingLines.length)],
+  }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
-import { decode, type Message } from '../base/message.ts'
+import { decodeMessage, type Message } from '../base/message.ts'
 import { exactTopK } from '../compression/top-k.ts'
 import { chocoSgd } from './choco-sgd.ts'
 import type { SettlingContext } from './types.ts'
@@ -42,7 +42,11 @@ it.each([false, true])(
       },
       averageMessage: async (message) => message,
       mixMessages: async ([message]): Promise<Message[]> => [
-        { kind: 'dense', size: 2, values: mean(decode(message), decode(await swap(message))) },
+        {
+          kind: 'dense',
+          size: 2,
+          values: mean(decodeMessage(message), decodeMessage(await swap(message))),
+        },
       ],
       neighbors: () => [1 - rank],
       weights: () => new Map([[1 - rank, 0.5]]),

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { gamma } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
-import { mixedCopies, separateCopies } from './compressed/public-copies.ts'
+import { createLocalStep } from '../optimizers/index.ts'
+import { createMixedCopies, createSeparateCopies } from './compressed/public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ gamma })
@@ -41,20 +41,21 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create({ gamma }, parts) {
     const { model: x, memory, compressor, isGraphChanging = false } = parts
-    const takeStep = localStep(parts)
-    const copies = isGraphChanging ? separateCopies(memory) : mixedCopies(memory)
+    const takeStep = createLocalStep(parts)
+    const copies = isGraphChanging ? createSeparateCopies(memory) : createMixedCopies(memory)
     const difference = memory.scratch()
     return {
       model: x,
-      pullOfCopies: copies.writePull,
+      writeCopiesPull: copies.writePull,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
         difference.set(x).add(-1, copies.own)
         await copies.gossip(x, gamma, await compressor.compress(difference, context.step), context)
       },
       // Some workers may have applied increments that others missed, and the ranks have changed, so
-      // all copies must restart. They restart from the mean model. From zero, each copy would fill
-      // up in other places first, and gossip would pull the models apart.
+      // all copies must restart. They restart from the mean model. If they restarted from zero, a
+      // sparsifier would fill different entries of each copy first, and gossip would pull the
+      // models apart.
       async onRosterChange(context) {
         difference.set(x)
         await context.makeCommon({ residual: difference })

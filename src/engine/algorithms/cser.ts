@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
-import { exchange, line, meanOf } from '../rules/notation.ts'
-import { stepAlong } from './box.ts'
+import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -26,7 +26,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
     'The compressed momentum step after every step, and the compressed residual every H steps.',
   bytesPerStep: '8k (N-1) (1 + 1/H)',
   box: ({ nesterov }) => `
-      m = beta m + g,  p = eta ${stepAlong('m', nesterov)}
+      m = beta m + g,  p = eta ${formatStepDirection('m', nesterov)}
       r = p - C2(p)
       x = x - average(C2(p)) - r,  e = e - r
       every H steps:  r = e - C1(e),  x = x - e + average(C1(e)) + r,  e = r`,
@@ -38,12 +38,12 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
         ? line`p_i \leftarrow \learningRate\,(g_i + \beta\, m_i)`
         : line`p_i \leftarrow \learningRate\, m_i`,
       line`r_i \leftarrow p_i - C(p_i)`,
-      exchange`x_i \leftarrow x_i - ${meanOf`C(p_j)`} - r_i`,
+      exchange`x_i \leftarrow x_i - ${meanOverWorkers`C(p_j)`} - r_i`,
       line`e_i \leftarrow e_i - r_i`,
     ],
     round: [
       line`r_i \leftarrow e_i - C'(e_i)`,
-      exchange`x_i \leftarrow x_i - e_i + ${meanOf`C'(e_j)`} + r_i`,
+      exchange`x_i \leftarrow x_i - e_i + ${meanOverWorkers`C'(e_j)`} + r_i`,
       line`e_i \leftarrow r_i`,
     ],
   }),

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
-import { momentumStep } from '../optimizers/sgd.ts'
-import { stepAlong } from './box.ts'
+import { takeMomentumStep } from '../optimizers/sgd.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -22,7 +22,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '4D deg',
   box: ({ nesterov }) => `
       m = beta m + g
-      x = x - eta ${stepAlong('m', nesterov)}
+      x = x - eta ${formatStepDirection('m', nesterov)}
       x = mix(x)`,
   partners: 'neighbors',
   onTimeVaryingTopologies:
@@ -39,7 +39,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         const g = await context.gradient(x)
         m.scale(beta).add(1, g)
-        momentumStep(x, m, g, context.learningRate, beta, nesterov)
+        takeMomentumStep(x, m, g, context.learningRate, beta, nesterov)
         await context.mix({ model: x })
       },
       async onRosterChange() {},

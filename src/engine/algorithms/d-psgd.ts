@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({})
@@ -32,7 +32,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {
     const { model: x } = parts
-    const takeStep = localStep(parts)
+    const takeStep = createLocalStep(parts)
     return {
       model: x,
       async step(context) {

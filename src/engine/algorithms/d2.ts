@@ -9,10 +9,10 @@ const hyperparameters = z.object({})
  * differing shards.
  *
  * Tang et al.: D2: Decentralized training over decentralized data (ICML 2018), in the form that
- * allows a changing learning rate. It needs a symmetric mixing matrix with all eigenvalues above
- * -1/3. An even ring has one at -1/3 and a torus has smaller ones, so it mixes with (I + W) /
- * 2. W must also stay the same, because the correction assumes that the previous step was mixed
- *    with it.
+ * allows a changing learning rate. It needs a symmetric mixing matrix W with all eigenvalues above
+ * -1/3. An even ring has one at -1/3 and a torus has smaller ones, so it mixes with the lazy matrix
+ * (I+W)/2. W must also stay the same, because the correction assumes that the previous step was
+ * mixed with it.
  */
 export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'd2',

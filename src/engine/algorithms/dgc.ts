@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta } from '../optimizers/hyperparameters.ts'
-import { exchange, line, meanOf } from '../rules/notation.ts'
+import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -35,7 +35,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
     step: [
       line`u_i \leftarrow \beta\, u_i + g_i`,
       line`v_i \leftarrow v_i + u_i`,
-      exchange`w \leftarrow w - \learningRate\, ${meanOf`C(v_j)`}`,
+      exchange`w \leftarrow w - \learningRate\, ${meanOverWorkers`C(v_j)`}`,
       line`v_i \leftarrow v_i - C(v_i)`,
       ...(masking ? [line`u_i \leftarrow 0 \text{ at the entries just sent}`] : []),
     ],

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
-import { momentumStep } from '../optimizers/sgd.ts'
-import { withOuterStep } from './outer-step.ts'
+import { takeMomentumStep } from '../optimizers/sgd.ts'
+import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -52,9 +52,9 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ outerBeta, outerLr, ...local }, parts) {
     const [u, d] = [parts.memory.vector('u'), parts.memory.scratch()]
-    return withOuterStep(local, parts, { momentum: u }, (x, start) => {
+    return createWithOuterStep(local, parts, { momentum: u }, (x, start) => {
       u.scale(outerBeta).add(1, d.set(start).add(-1, x))
-      momentumStep(x.set(start), u, d, outerLr, outerBeta, true)
+      takeMomentumStep(x.set(start), u, d, outerLr, outerBeta, true)
     })
   },
 }

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
-import { exchange, meanOf } from '../rules/notation.ts'
-import { stepAlong } from './box.ts'
+import { createLocalStep } from '../optimizers/index.ts'
+import { exchange, meanOverWorkers } from '../rules/notation.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -24,19 +24,19 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   box: ({ nesterov }) => `
       g = average(g)
       m = beta m + g
-      x = x - eta ${stepAlong('m', nesterov)}`,
+      x = x - eta ${formatStepDirection('m', nesterov)}`,
   commonModel: true,
   partners: 'everybody',
   sendsOnlySums: true,
   takesOptimizer: true,
-  estimateLines: [exchange`g_i \leftarrow ${meanOf`g_j`}`],
+  estimateLines: [exchange`g_i \leftarrow ${meanOverWorkers`g_j`}`],
   compressors: 0,
   compressible: ['gradient'],
   hyperparameters,
   stepsPerRound: () => 1,
   create(momentum, parts) {
     const { model: w, memory } = parts
-    const takeStep = localStep(parts, momentum)
+    const takeStep = createLocalStep(parts, momentum)
     const mean = memory.scratch()
     return {
       model: w,
@@ -49,7 +49,7 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       // optimizers can differ.
       async onRosterChange(context) {
         if ((parts.optimizer?.id ?? 'sgd') === 'sgd')
-          return context.makeCommon({ model: w, momentum: memory.known('m') })
+          return context.makeCommon({ model: w, momentum: memory.findVector('m') })
         await context.makeCommon({ model: w })
         takeStep.restart()
       },

@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { beta, fraction, positiveFraction } from '../optimizers/hyperparameters.ts'
 import { exchange, line } from '../rules/notation.ts'
 import type { Equation } from '../rules/typeset.ts'
-import { pullOnOtherGraphs } from './pull.ts'
+import { REDUCED_PULL_NOTE } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 /**
@@ -22,14 +22,14 @@ import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
  */
 const PUBLISHED_STEPS = 19_600
 /** b, the weight of y in the point of the gradient, falls over this share of a run. */
-const B = { from: 0.3, to: 0.1, share: 0.15 }
+const B_SCHEDULE = { from: 0.3, to: 0.1, share: 0.15 }
 
 /**
- * The weight a begins at least this many times as high as it ends, so that a short run forgets its
- * first model. Scaling the authors' whole schedule to a short run would not do: with a large a, the
- * average and the momentum swing against each other.
+ * The weight a of the moving average begins at least this many times as high as it ends, so that a
+ * short run forgets its first model. Scaling the authors' whole schedule to a short run would not
+ * work: with a large a, the average and the momentum oscillate.
  */
-const MIN_FALL = 2.5
+const MIN_WEIGHT_DECAY_RATIO = 2.5
 
 const hyperparameters = z.object({
   beta,
@@ -39,7 +39,7 @@ const hyperparameters = z.object({
   ),
   averagingStart: positiveFraction(
     0.005,
-    `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FALL} times the last weight`,
+    `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_WEIGHT_DECAY_RATIO} times the last weight`,
   ),
   averagingEnd: z
     .number()
@@ -70,7 +70,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent: 'The fast iterate and then the model to every neighbor after every step.',
   bytesPerStep: '8D deg',
   box: () => `
-      g = grad(b y + (1 - b) x)      b falls from ${B.from} to ${B.to} in the first ${100 * B.share} % of the run
+      g = grad(b y + (1 - b) x)      b falls from ${B_SCHEDULE.from} to ${B_SCHEDULE.to} in the first ${100 * B_SCHEDULE.share} % of the run
       y' = mix(y - eta (beta u + g))
       u = (1 - momentumRate) u + momentumRate (y - y') / eta, y = y'
       x = mix((1 - a) x + a y)       a falls from averagingStart to averagingEnd / steps`,
@@ -84,7 +84,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange:
     'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: pullOnOtherGraphs,
+  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.1 }, rateFactor: 8, schedule: 'constant' },
   compressors: 0,
   hyperparameters,
@@ -93,11 +93,14 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
     createDpa(hyperparameters, parts, () => ({ learns: true, mixesModel: true })),
 }
 
-/** Exponential interpolation, which stays at `to` from a progress of 1 on. */
-const falling = (from: number, to: number, progress: number): number =>
+/** Interpolates exponentially, and stays at `to` from a progress of 1 on. */
+const interpolateExponentially = (from: number, to: number, progress: number): number =>
   from * exp(Math.min(1, progress) * ln(to / from))
 
-/** @param roundsAt which of the two exchanges a step has */
+/**
+ * @param chooseRounds says whether a step updates and gossips the fast iterate, and whether it
+ * gossips the model
+ */
 export function createDpa(
   {
     beta,
@@ -107,7 +110,7 @@ export function createDpa(
     warmupShare,
   }: z.infer<typeof hyperparameters>,
   { model: x, memory, pull = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
-  roundsAt: (step: number) => { learns: boolean; mixesModel: boolean },
+  chooseRounds: (step: number) => { learns: boolean; mixesModel: boolean },
 ): Algorithm {
   const lastWeight = averagingEnd / steps
   // y - x is kept instead of y, so that y follows when a worker is given another model.
@@ -119,20 +122,28 @@ export function createDpa(
     model: x,
     async step(context) {
       const progress = (context.step + 1) / steps
-      const { learns, mixesModel } = roundsAt(context.step)
+      const { learns, mixesModel } = chooseRounds(context.step)
       const a = Math.min(
         1,
-        falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress),
+        interpolateExponentially(
+          Math.max(averagingStart, MIN_WEIGHT_DECAY_RATIO * lastWeight),
+          lastWeight,
+          progress,
+        ),
       )
-      // On a quadratic, average and momentum can swing up unless b > a / (a + damping). Only short
-      // runs come near that; they keep twice the bound.
+      // On a quadratic loss, average and momentum can oscillate and diverge unless b > a / (a +
+      // damping). Only short runs come near that; they keep twice the bound.
       const damping = momentumRate * (1 - beta)
       const b = Math.min(
         1,
-        Math.max(falling(B.from, B.to, progress / B.share), (2 * a) / (a + damping)),
+        Math.max(
+          interpolateExponentially(B_SCHEDULE.from, B_SCHEDULE.to, progress / B_SCHEDULE.share),
+          (2 * a) / (a + damping),
+        ),
       )
       y.set(x).add(1, lead)
-      // Also in a step that does not learn from it, because every step reports the loss of a batch.
+      // The gradient is computed even in a step that does not use it, because every step reports
+      // the loss of a batch.
       const g = await context.gradient(scratch.set(x).add(b, lead))
       if (learns) {
         const eta = context.learningRate * Math.min(1, progress / warmupShare)

@@ -8,11 +8,11 @@ const hyperparameters = z.object({ beta })
 
 /**
  * Exact diffusion with momentum: D2 whose gradients are replaced by momenta. With beta = 0 it is
- * D2, and it needs the same mixing matrices. Its box is all there is: the rule is run as it stands
- * here.
+ * D2, and it needs the same mixing matrices. It has no code of its own: the pseudocode in `box` is
+ * interpreted.
  *
- * Exact diffusion with momentum (2025, arXiv 2501.19082). If its momentum is a weighted mean, (1 -
- * beta) g + beta m, its learning rate is larger by 1 / (1 - beta).
+ * Exact diffusion with momentum (2025, arXiv 2501.19082). If the paper's momentum is a weighted
+ * mean, (1 - beta) g + beta m, its learning rate is larger by 1 / (1 - beta).
  */
 export const edm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'edm',

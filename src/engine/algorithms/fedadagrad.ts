@@ -1,16 +1,16 @@
 import { z } from 'zod'
 import { line } from '../rules/notation.ts'
-import { adaptive } from './fedadam.ts'
+import { defineAdaptiveAlgorithm } from './fedadam.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
-const likeFedAdam = adaptive(
+const base = defineAdaptiveAlgorithm(
   'FedAdagrad',
   'FedAdam whose steps only become shorter',
   (v, square) => v + square,
   'v = v + d^2',
   line`v \leftarrow v + d^2`,
 )
-const { squareBeta: _, serverLr, outerBeta, ...others } = likeFedAdam.hyperparameters.shape
+const { squareBeta: _, serverLr, outerBeta, ...sharedHyperparameters } = base.hyperparameters.shape
 const hyperparameters = z.object({
   firstServerLr: serverLr.describe(
     'Learning rate of the outer step: about how far each parameter moves in the first round',
@@ -21,9 +21,10 @@ const hyperparameters = z.object({
     .describe(
       'Momentum coefficient of the outer step; 0 as in Flower, for 0.9 makes the first step a tenth as long',
     ),
-  ...others,
+  ...sharedHyperparameters,
 })
-const renamed = (text: string) => text.replace('serverLr', 'firstServerLr')
+/** FedAdagrad calls its outer learning rate `firstServerLr`, in pseudocode and equations too. */
+const renameServerLr = (text: string) => text.replace('serverLr', 'firstServerLr')
 
 /**
  * FedAdagrad: FedAdam that never forgets a square, so steps only become shorter.
@@ -31,19 +32,23 @@ const renamed = (text: string) => text.replace('serverLr', 'firstServerLr')
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */
 export const fedadagrad: AlgorithmDefinition<typeof hyperparameters.shape> = {
-  ...likeFedAdam,
+  ...base,
   hyperparameters,
   box: ({ firstServerLr, ...rest }) =>
-    renamed(likeFedAdam.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
+    renameServerLr(base.box({ ...rest, serverLr: firstServerLr, squareBeta: 0 })),
   equations({ firstServerLr, ...rest }) {
-    const { point, step, round } = likeFedAdam.equations?.({
+    const { point, step, round } = base.equations?.({
       ...rest,
       serverLr: firstServerLr,
       squareBeta: 0,
     }) ?? { point: '', step: [] }
-    return { point, step, round: round?.map((one) => ({ ...one, tex: renamed(one.tex) })) }
+    return {
+      point,
+      step,
+      round: round?.map((equation) => ({ ...equation, tex: renameServerLr(equation.tex) })),
+    }
   },
   stepsPerRound: ({ localSteps }) => localSteps,
   create: ({ firstServerLr, ...rest }, parts) =>
-    likeFedAdam.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
+    base.create({ ...rest, serverLr: firstServerLr, squareBeta: 0 }, parts),
 }

@@ -1,13 +1,13 @@
 /*
- * Workers train on their own for a while, and then all average how far they have come. Here, the
- * common step that follows is longer or shorter for each parameter, as in Adam.
+ * The adaptive federated optimizers. Workers take local steps, and then average their updates. The
+ * outer step that follows has its own step size for each parameter, as in Adam.
  */
 
 import { z } from 'zod'
 import { coefficient, localSteps, positiveFraction } from '../optimizers/hyperparameters.ts'
-import { exchange, gradientStep, line, meanOf } from '../rules/notation.ts'
+import { exchange, gradientStep, line, meanOverWorkers } from '../rules/notation.ts'
 import type { Equation } from '../rules/typeset.ts'
-import { withOuterStep } from './outer-step.ts'
+import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 const hyperparameters = z.object({
@@ -33,7 +33,7 @@ type MeanSquare = (v: number, square: number, squareBeta: number) => number
  *
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */
-export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = adaptive(
+export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = defineAdaptiveAlgorithm(
   'FedAdam',
   'FedAvg with its own step length for each parameter',
   (v, square, beta) => beta * v + (1 - beta) * square,
@@ -41,8 +41,11 @@ export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = adapti
   line`v \leftarrow \squareBeta\, v + (1 - \squareBeta)\, d^2`,
 )
 
-/** The definition of an algorithm that takes adaptive outer steps. */
-export function adaptive(
+/**
+ * Defines an algorithm with adaptive outer steps. The variants differ only in how they update the
+ * mean square, which is given as code, as pseudocode and as TeX.
+ */
+export function defineAdaptiveAlgorithm(
   title: string,
   goodFor: string,
   meanSquare: MeanSquare,
@@ -68,7 +71,7 @@ export function adaptive(
       point: 'x_i',
       step: [gradientStep],
       round: [
-        exchange`d \leftarrow ${meanOf`x_j`} - x^{\text{start}}`,
+        exchange`d \leftarrow ${meanOverWorkers`x_j`} - x^{\text{start}}`,
         line`u \leftarrow \outerBeta\, u + (1 - \outerBeta)\, d`,
         meanSquareLine,
         line`x_i \leftarrow x^{\text{start}} + \serverLr\, u / (\sqrt{v} + \tau)`,
@@ -91,27 +94,32 @@ function create(
   parts: AlgorithmParts,
   meanSquare: MeanSquare,
 ): ReturnType<AlgorithmDefinition['create']> {
-  const first = parts.memory.space.zeros()
-  first.write(new Float32Array(first.size).fill(tau * tau))
-  const [v, u] = [parts.memory.vector('v', first), parts.memory.vector('u')]
-  first.dispose()
+  const initialSquares = parts.memory.space.zeros()
+  initialSquares.write(new Float32Array(initialSquares.size).fill(tau * tau))
+  const [v, u] = [parts.memory.vector('v', initialSquares), parts.memory.vector('u')]
+  initialSquares.dispose()
   // The model has just been averaged on the host, so this step costs little there, and is the same
   // on every backend.
-  return withOuterStep({ localSteps }, parts, { momentum: u, tracker: v }, async (x, start) => {
-    const [next, mean, momentum, squares] = await Promise.all([
-      start.read(),
-      x.read(),
-      u.read(),
-      v.read(),
-    ])
-    for (let k = 0; k < next.length; k++) {
-      const d = mean[k] - next[k]
-      momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d
-      squares[k] = meanSquare(squares[k], d * d, squareBeta)
-      next[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
-    }
-    u.write(momentum)
-    v.write(squares)
-    x.write(next)
-  })
+  return createWithOuterStep(
+    { localSteps },
+    parts,
+    { momentum: u, tracker: v },
+    async (x, start) => {
+      const [next, mean, momentum, squares] = await Promise.all([
+        start.read(),
+        x.read(),
+        u.read(),
+        v.read(),
+      ])
+      for (let k = 0; k < next.length; k++) {
+        const d = mean[k] - next[k]
+        momentum[k] = outerBeta * momentum[k] + (1 - outerBeta) * d
+        squares[k] = meanSquare(squares[k], d * d, squareBeta)
+        next[k] += (serverLr * momentum[k]) / (Math.sqrt(squares[k]) + tau)
+      }
+      u.write(momentum)
+      v.write(squares)
+      x.write(next)
+    },
+  )
 }

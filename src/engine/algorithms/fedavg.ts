@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localSteps } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ localSteps })
@@ -34,7 +34,7 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, parts) {
     const { model: x } = parts
-    const takeStep = localStep(parts)
+    const takeStep = createLocalStep(parts)
     return {
       model: x,
       async step(context) {

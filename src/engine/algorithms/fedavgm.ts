@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
-import { withOuterStep } from './outer-step.ts'
+import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -38,7 +38,7 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ outerBeta, serverLr, ...local }, parts) {
     const u = parts.memory.vector('u')
-    return withOuterStep(local, parts, { momentum: u }, (x, start) => {
+    return createWithOuterStep(local, parts, { momentum: u }, (x, start) => {
       u.scale(outerBeta).add(1, start).add(-1, x)
       x.set(start).add(-serverLr, u)
     })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localSteps } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -16,11 +16,11 @@ const hyperparameters = z.object({
 })
 
 /**
- * FedDyn: FedProx whose pull is corrected by how far each worker has gone in earlier rounds, so
+ * FedDyn: FedProx whose proximal term is corrected by each worker's updates in earlier rounds, so
  * that all of them end at the common optimum.
  *
- * p and u are sums of such ways; the paper's gradients are -alpha p, and its h is -alpha u. As in
- * the authors' code, the model without u is evaluated.
+ * p sums a worker's own updates, and u the mean updates; the paper's gradients are -alpha p, and
+ * its h is -alpha u. As in the authors' code, the model without u is evaluated.
  *
  * Acar et al.: Federated learning based on dynamic regularization (ICLR 2021), Algorithm 1, and
  * alpemreacar/FedDyn.
@@ -52,8 +52,8 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ dynamicAlpha, localSteps }, parts) {
     const { model: x, memory } = parts
-    const takeStep = localStep(parts)
-    const own = memory.vector('own')
+    const takeStep = createLocalStep(parts)
+    const p = memory.vector('own')
     const u = memory.vector('u')
     const start = memory.scratch().set(x)
     return {
@@ -62,12 +62,12 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const g = await context.gradient(x)
         await takeStep(
           x,
-          g.add(dynamicAlpha, x).add(-dynamicAlpha, start).add(dynamicAlpha, own),
+          g.add(dynamicAlpha, x).add(-dynamicAlpha, start).add(dynamicAlpha, p),
           context,
         )
         if ((context.step + 1) % localSteps !== 0) return
         const { share, own: takesPart } = context.participation ?? { share: 1, own: true }
-        if (takesPart) own.add(1, x).add(-1, start)
+        if (takesPart) p.add(1, x).add(-1, start)
         await context.average({ model: x })
         u.add(share, x).add(-share, start)
         x.add(1, u)
@@ -76,7 +76,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async onRosterChange(context) {
         x.add(-1, u)
         await context.makeCommon({ model: x })
-        u.set(own)
+        u.set(p)
         await context.average({ momentum: u })
         x.add(1, u)
         start.set(x)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localSteps } from '../optimizers/hyperparameters.ts'
-import { exchange, gradientStep, line, meanOf } from '../rules/notation.ts'
+import { exchange, gradientStep, line, meanOverWorkers } from '../rules/notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ localSteps })
@@ -28,8 +28,8 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
     point: 'x_i',
     step: [gradientStep],
     round: [
-      exchange`d \leftarrow ${meanOf`(x^{\text{start}} - x_j) / K_j`} \quad (K_j \text{ steps of worker } j)`,
-      line`x_i \leftarrow x^{\text{start}} - \bigl(${meanOf`K_j`}\bigr)\, d`,
+      exchange`d \leftarrow ${meanOverWorkers`(x^{\text{start}} - x_j) / K_j`} \quad (K_j \text{ steps of worker } j)`,
+      line`x_i \leftarrow x^{\text{start}} - \bigl(${meanOverWorkers`K_j`}\bigr)\, d`,
     ],
   }),
   partners: 'everybody',
@@ -43,27 +43,27 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {
     const start = memory.scratch().set(x)
-    /** K_i so far */
-    const taken = memory.value('taken', 0)
+    /** K_i: the number of steps that this worker has taken in the current round. */
+    const stepsTaken = memory.value('taken', 0)
     return {
       model: x,
       async step(context) {
         x.add(-context.learningRate, await context.gradient(x))
-        if (!context.isIdle) taken.value++
+        if (!context.isIdle) stepsTaken.value++
         if ((context.step + 1) % localSteps !== 0) return
-        // Workers send where K steps would have led, because what is averaged must be a model: it
-        // is kept for the case that a device is lost.
-        const share = Float32Array.of(taken.value / localSteps)
-        if (taken.value > 0) x.scale(1 / share[0]).add(1 - 1 / share[0], start)
-        taken.value = 0
-        await context.average({ model: x }, share)
-        x.scale(share[0]).add(1 - share[0], start)
+        // Each worker rescales its update to K steps and sends the resulting model. What is
+        // averaged must be a model, because it is also kept as the backup for a lost GPU device.
+        const stepShare = Float32Array.of(stepsTaken.value / localSteps)
+        if (stepsTaken.value > 0) x.scale(1 / stepShare[0]).add(1 - 1 / stepShare[0], start)
+        stepsTaken.value = 0
+        await context.average({ model: x }, stepShare)
+        x.scale(stepShare[0]).add(1 - stepShare[0], start)
         start.set(x)
       },
       async onRosterChange(context) {
         await context.average({ model: x })
         start.set(x)
-        taken.value = 0
+        stepsTaken.value = 0
       },
     }
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localSteps } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -44,7 +44,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ proximalMu, localSteps }, parts) {
     const { model: x, memory } = parts
-    const takeStep = localStep(parts)
+    const takeStep = createLocalStep(parts)
     const start = memory.scratch().set(x)
     return {
       model: x,

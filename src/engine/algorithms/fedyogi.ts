@@ -1,5 +1,5 @@
 import { line } from '../rules/notation.ts'
-import { adaptive } from './fedadam.ts'
+import { defineAdaptiveAlgorithm } from './fedadam.ts'
 
 /**
  * FedYogi: FedAdam whose mean squares change only slowly, so that a single large step does not slow
@@ -7,7 +7,7 @@ import { adaptive } from './fedadam.ts'
  *
  * Reddi et al.: Adaptive federated optimization (ICLR 2021), Algorithm 2.
  */
-export const fedyogi = adaptive(
+export const fedyogi = defineAdaptiveAlgorithm(
   'FedYogi',
   'FedAdam whose step lengths change more slowly',
   (v, square, beta) => (v === square ? v : v + (1 - beta) * (v > square ? -square : square)),

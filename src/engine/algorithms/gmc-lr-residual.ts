@@ -1,4 +1,4 @@
-import { globalMomentum, gmc } from './gmc.ts'
+import { createGmc, gmc } from './gmc.ts'
 
 /**
  * A variant of GMC whose residual holds steps instead of gradients, so old entries keep the
@@ -17,5 +17,5 @@ export const gmcLrResidual: typeof gmc = {
       c = compress(u)
       e = u - c
       x = x - average(c)`,
-  create: ({ beta }, parts) => globalMomentum({ beta, inSteps: true }, parts),
+  create: ({ beta }, parts) => createGmc({ beta, inSteps: true }, parts),
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, lambda } from '../optimizers/hyperparameters.ts'
-import { globalMomentum } from './gmc.ts'
+import { createGmc } from './gmc.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, lambda: lambda(0.5) })
@@ -34,5 +34,5 @@ export const gmcPlus: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create: globalMomentum,
+  create: createGmc,
 }

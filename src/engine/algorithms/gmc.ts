@@ -34,14 +34,14 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create: globalMomentum,
+  create: createGmc,
 }
 
 /**
- * GMC and two of its forms: `lambda` detaches the point of the gradient, and `inSteps` moves the
- * learning rate into the residual.
+ * Creates GMC or one of its variants. `lambda` moves the point of the gradient along the residual
+ * (GMC+), and `inSteps` multiplies the learning rate into the residual.
  */
-export function globalMomentum(
+export function createGmc(
   { beta, lambda, inSteps }: { beta: number; lambda?: number; inSteps?: boolean },
   parts: AlgorithmParts,
 ): Algorithm {

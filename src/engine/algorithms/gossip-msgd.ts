@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, option } from '../optimizers/hyperparameters.ts'
-import { momentumStep } from '../optimizers/sgd.ts'
-import { stepAlong } from './box.ts'
+import { takeMomentumStep } from '../optimizers/sgd.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, option })
@@ -23,7 +23,7 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '8D deg',
   box: ({ option }) => `
       u = beta u + g
-      x = x - eta ${stepAlong('u', option === 'nesterov')}
+      x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       u = mix(u), x = mix(x)`,
   partners: 'neighbors',
   onTimeVaryingTopologies:
@@ -41,7 +41,7 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const eta = context.learningRate
         const g = await context.gradient(x)
         u.scale(beta).add(1, g)
-        momentumStep(x, u, g, eta, beta, option === 'nesterov')
+        takeMomentumStep(x, u, g, eta, beta, option === 'nesterov')
         await context.mix({ model: x, momentum: u })
       },
       async onRosterChange() {},

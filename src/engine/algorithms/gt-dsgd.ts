@@ -1,18 +1,18 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import { exchange, line } from '../rules/notation.ts'
-import { center } from './center.ts'
+import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({})
 
 /**
- * Gradient tracking: each worker steps along an estimate v of the mean gradient, which gossip keeps
- * up to date.
+ * Gradient tracking: each worker steps along its tracker v, an estimate of the mean gradient that
+ * gossip keeps up to date.
  *
- * The trackers always sum to the gradients over the workers. With SGD, this is the
- * adapt-then-combine form. Other optimizers step after the round, because the mean of their steps
- * is no step along the mean: they need the mixed tracker, which is closer to the mean gradient.
+ * Over all workers, the trackers always have the same sum as the gradients. With SGD, this is the
+ * adapt-then-combine form. Other optimizers step after the round: they are not linear, so they need
+ * the mixed tracker, which is closer to the mean gradient.
  */
 export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsgd',
@@ -44,29 +44,29 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {
     const { model: x, memory } = parts
-    const takeStep = (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : localStep(parts)
+    const takeStep = (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : createLocalStep(parts)
     const v = memory.vector('v')
-    const before = memory.vector('before')
+    const lastGradient = memory.vector('before')
     return {
       model: x,
       async step(context) {
         const g = await context.gradient(x)
         // Both v and g_before start at zero, so the first step makes v = g.
-        v.add(1, g).add(-1, before)
-        before.set(g)
+        v.add(1, g).add(-1, lastGradient)
+        lastGradient.set(g)
         if (!takeStep) x.add(-context.learningRate, v)
         await context.mix({ model: x, tracker: v })
         await takeStep?.(x, g.set(v), context)
       },
       async onRosterChange(context) {
         // The sum of v - g_before over the workers must be zero.
-        v.add(-1, before)
+        v.add(-1, lastGradient)
         const scratch = memory.space.zeros()
-        await center(v, scratch, context).finally(() => scratch.dispose())
-        v.add(1, before)
+        await centerAcrossWorkers(v, scratch, context).finally(() => scratch.dispose())
+        v.add(1, lastGradient)
       },
       correction(into) {
-        into.set(v).add(-1, before)
+        into.set(v).add(-1, lastGradient)
       },
     }
   },

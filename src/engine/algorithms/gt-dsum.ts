@@ -1,11 +1,11 @@
 /*
- * Workers with very different images pull their common model apart. Gradient tracking corrects the
- * gradients of each worker for that.
+ * Under label skew, the workers' gradients pull their models apart. Gradient tracking adds a
+ * correction c to each worker's gradients, which turns them towards the mean gradient.
  */
 
 import { z } from 'zod'
 import { beta, fraction, localSteps, s } from '../optimizers/hyperparameters.ts'
-import { center } from './center.ts'
+import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -25,7 +25,7 @@ const hyperparameters = z.object({
 })
 
 /**
- * How much of the movement that comes from mixing the momentum takes up. More than this makes
+ * The share of gossip's change to the model that is added to the momentum. More than this makes
  * models oscillate on graphs whose mixing matrix has eigenvalues near -0.7; a torus of 16 workers
  * has -0.6.
  */
@@ -81,7 +81,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, s, localSteps, momentumChanges, trackingStrength }, { model: x, memory }) {
-    const eachRound = momentumChanges === 'each-round'
+    const changesEachRound = momentumChanges === 'each-round'
     const m = memory.vector('m')
     const c = memory.vector('c')
     const v = memory.scratch()
@@ -91,7 +91,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
      * Number of vectors in `sum`: fewer than localSteps in a round that began with a change of
      * roster.
      */
-    const summed = memory.value('summed', 0)
+    const summedCount = memory.value('summed', 0)
     const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
@@ -99,36 +99,36 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const eta = context.learningRate
         v.set(await context.gradient(x)).add(trackingStrength, c)
         sum.add(1, v)
-        summed.value++
+        summedCount.value++
         etaSum.value += eta
-        const alongMomentum = -eta * (1 - s * (1 - beta))
-        if (eachRound) x.add(-eta * s + alongMomentum, v).add(alongMomentum * beta, m)
+        const momentumFactor = -eta * (1 - s * (1 - beta))
+        if (changesEachRound) x.add(-eta * s + momentumFactor, v).add(momentumFactor * beta, m)
         else {
           m.scale(beta).add(1, v)
-          x.add(-eta * s, v).add(alongMomentum, m)
+          x.add(-eta * s, v).add(momentumFactor, m)
         }
         if ((context.step + 1) % localSteps !== 0) return
-        sum.scale(1 / summed.value)
+        sum.scale(1 / summedCount.value)
         mean.set(sum)
-        // The tracker has the whole correction, however little of it the steps took.
+        // The tracker includes the whole correction, even if the steps used only a part of it.
         if (trackingStrength < 1) mean.add(1 - trackingStrength, c)
-        if (eachRound) {
-          const before = v.set(x)
+        if (changesEachRound) {
+          const unmixed = v.set(x)
           await context.mix({ model: x, tracker: mean })
           const share = PULL / etaSum.value
-          m.scale(beta).add(1, sum).add(share, before).add(-share, x)
+          m.scale(beta).add(1, sum).add(share, unmixed).add(-share, x)
         } else await context.mix({ model: x, momentum: m, tracker: mean })
         if (trackingStrength < 1) c.scale(trackingStrength)
         c.add(-1, sum).add(1, mean)
         sum.zero()
-        summed.value = 0
+        summedCount.value = 0
         etaSum.value = 0
       },
       async onRosterChange(context) {
         sum.zero()
-        summed.value = 0
+        summedCount.value = 0
         etaSum.value = 0
-        await center(c, mean, context)
+        await centerAcrossWorkers(c, mean, context)
       },
       correction(into) {
         into.set(c)

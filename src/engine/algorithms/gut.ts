@@ -49,7 +49,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create({ mu }, { model: x, memory }) {
     const current = memory.scratch()
-    const before = memory.vector('before')
+    const modelBefore = memory.vector('before')
     const gradientBefore = memory.vector('gradientBefore')
     const etaBefore = memory.value<number | null>('etaBefore', null)
     return {
@@ -60,10 +60,10 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
         current.set(x)
         x.add(-eta, g)
         if (etaBefore.value !== null)
-          x.add((-mu * eta) / etaBefore.value, before)
+          x.add((-mu * eta) / etaBefore.value, modelBefore)
             .add((mu * eta) / etaBefore.value, current)
             .add(mu * eta, gradientBefore)
-        before.set(current)
+        modelBefore.set(current)
         gradientBefore.set(g)
         etaBefore.value = eta
         await context.mix({ model: x })

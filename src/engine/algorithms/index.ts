@@ -42,7 +42,7 @@ import { motef } from './motef.ts'
 import { dMuon, gtMuon } from './muon-presets.ts'
 import { noloco } from './noloco.ts'
 import { oldsgd } from './oldsgd.ts'
-import { definitionOf, ownRule } from './own-rule.ts'
+import { defineOwnRule, ownRule } from './own-rule.ts'
 import { prSgdM } from './pr-sgd-m.ts'
 import { qgDsgdm } from './qg-dsgdm.ts'
 import { qgDsum } from './qg-dsum.ts'
@@ -115,17 +115,20 @@ export type AlgorithmId = (typeof algorithms)[number]['id']
 /** An algorithm's id and its hyperparameters. */
 export type AlgorithmConfig = { id: string } & Record<string, string | number | boolean>
 
-/** Finds an algorithm by its id, or that of a run, for which a typed rule says what it sends. */
+/**
+ * Finds an algorithm's definition by its id or by a run's `algorithm` setting. For a user's own
+ * rule, the definition is derived from the rule's text.
+ */
 export function findAlgorithm(
   algorithm: string | AlgorithmConfig,
 ): AlgorithmDefinition | undefined {
   const { id, rule }: { id: string; rule?: unknown } =
     typeof algorithm === 'string' ? { id: algorithm } : algorithm
-  const found =
+  const definition =
     id === ownRule.id && typeof rule === 'string'
-      ? definitionOf(rule)
+      ? defineOwnRule(rule)
       : algorithms.find((algorithm) => algorithm.id === id)
-  return found as AlgorithmDefinition | undefined
+  return definition as AlgorithmDefinition | undefined
 }
 
 /** Number of gradient steps between two rounds of communication. */
@@ -138,10 +141,10 @@ export function stepsPerRound({
 }
 
 /**
- * The optimizer that takes a run's steps: that of its algorithm if it has its own, otherwise the
+ * Returns the optimizer of a run's steps: the algorithm's own if it has one, and otherwise the
  * run's.
  */
-export const optimizerOf = ({
+export const getEffectiveOptimizer = ({
   algorithm,
   optimizer,
 }: {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localSteps } from '../optimizers/hyperparameters.ts'
-import { center } from './center.ts'
+import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ localSteps })
@@ -61,7 +61,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async onRosterChange(context) {
         start.set(x)
         etaSum.value = 0
-        await center(c, mixed, context)
+        await centerAcrossWorkers(c, mixed, context)
       },
       correction(into) {
         into.set(c)

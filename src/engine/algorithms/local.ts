@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, nesterov } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
-import { stepAlong } from './box.ts'
+import { createLocalStep } from '../optimizers/index.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
@@ -18,7 +18,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '0',
   box: ({ nesterov }) => `
       m = beta m + g
-      x = x - eta ${stepAlong('m', nesterov)}`,
+      x = x - eta ${formatStepDirection('m', nesterov)}`,
   partners: 'nobody',
   takesOptimizer: true,
   compressors: 0,
@@ -26,7 +26,7 @@ export const local: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create(momentum, parts) {
     const { model: x } = parts
-    const takeStep = localStep(parts, momentum)
+    const takeStep = createLocalStep(parts, momentum)
     return {
       model: x,
       async step(context) {

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta } from '../optimizers/hyperparameters.ts'
-import { center } from './center.ts'
+import { centerAcrossWorkers } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta })
@@ -44,7 +44,7 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
         x.add(context.learningRate, tracked)
         c.set(mixed).add(1, u)
       },
-      onRosterChange: (context) => center(c, mixed, context),
+      onRosterChange: (context) => centerAcrossWorkers(c, mixed, context),
       correction(into) {
         into.set(c)
       },

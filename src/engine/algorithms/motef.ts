@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, gamma } from '../optimizers/hyperparameters.ts'
-import { center } from './center.ts'
-import { mixedCopies } from './compressed/public-copies.ts'
+import { centerAcrossWorkers } from './center.ts'
+import { createMixedCopies } from './compressed/public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, gamma })
@@ -49,8 +49,8 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ beta, gamma }, { model: x, memory, compressor }) {
     const m = memory.vector('m')
     const v = memory.vector('v')
-    const h = mixedCopies(memory, ' of models')
-    const q = mixedCopies(memory, ' of trackers')
+    const h = createMixedCopies(memory, ' of models')
+    const q = createMixedCopies(memory, ' of trackers')
     const scratch = memory.scratch()
     return {
       model: x,
@@ -66,13 +66,16 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
           await compressor.compress(scratch.set(v).add(-1, q.own), context.step),
           await compressor.compress(scratch.set(x).add(-1, h.own), context.step),
         ]
-        const [ofTrackers, ofModels] = await context.mixMessages(increments, ['tracker', 'model'])
-        q.grow(increments[0], ofTrackers)
-        h.grow(increments[1], ofModels)
+        const [mixedTrackerIncrements, mixedModelIncrements] = await context.mixMessages(
+          increments,
+          ['tracker', 'model'],
+        )
+        q.addIncrements(increments[0], mixedTrackerIncrements)
+        h.addIncrements(increments[1], mixedModelIncrements)
       },
       async onRosterChange(context) {
         v.add(-1, m)
-        await center(v, scratch, context)
+        await centerAcrossWorkers(v, scratch, context)
         v.add(1, m)
         scratch.set(v)
         await context.makeCommon({ tracker: scratch })

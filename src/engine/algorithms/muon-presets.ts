@@ -1,19 +1,19 @@
 /*
- * Gradient tracking and all-reduce with the optimizer Muon, under names of their own. Muon steps
- * along an estimate v of the mean gradient.
+ * Gradient tracking and all-reduce with the optimizer Muon, as algorithms with their own names.
+ * Muon steps along an estimate v of the mean gradient.
  */
 
 import { z } from 'zod'
 import { beta, coefficient } from '../optimizers/hyperparameters.ts'
 import { optimizerSchema } from '../optimizers/index.ts'
-import { exchange, line, meanOf } from '../rules/notation.ts'
+import { exchange, line, meanOverWorkers } from '../rules/notation.ts'
 import { dmsgd } from './dmsgd.ts'
 import { gtDsgd } from './gt-dsgd.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.description)) })
 
-const muonWith = ({ beta }: { beta?: unknown }) =>
+const createMuonConfig = ({ beta }: { beta?: unknown }) =>
   optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
 
 const muonBox = `
@@ -35,9 +35,18 @@ function withMuon({
   lacksMomentum,
   ...algorithm
 }: typeof gtDsgd | typeof dmsgd) {
-  const create: Preset['create'] = (own, parts) =>
-    algorithm.create(own as never, { ...parts, optimizer: muonWith(own) })
-  return { ...algorithm, hyperparameters, stepsPerRound: () => 1, ownOptimizer: muonWith, create }
+  const create: Preset['create'] = (ownHyperparameters, parts) =>
+    algorithm.create(ownHyperparameters as never, {
+      ...parts,
+      optimizer: createMuonConfig(ownHyperparameters),
+    })
+  return {
+    ...algorithm,
+    hyperparameters,
+    stepsPerRound: () => 1,
+    ownOptimizer: createMuonConfig,
+    create,
+  }
 }
 
 /**
@@ -81,7 +90,7 @@ export const dMuon: Preset = {
   equations: () => ({
     point: 'x_i',
     step: [
-      exchange`v_i \leftarrow ${meanOf`g_j`}`,
+      exchange`v_i \leftarrow ${meanOverWorkers`g_j`}`,
       line`x_i \leftarrow (1 - \learningRate\, \weightDecay)\, x_i`,
       ...muonLines,
     ],

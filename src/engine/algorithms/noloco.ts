@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -49,7 +49,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, pairBeta, outerLr, localSteps }, parts) {
     const { model: x, memory } = parts
-    const takeStep = localStep(parts, { beta })
+    const takeStep = createLocalStep(parts, { beta })
     const u = memory.vector('u')
     const start = memory.scratch().set(x)
     return {

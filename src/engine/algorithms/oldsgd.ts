@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, localSteps } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**
@@ -43,12 +43,12 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, localSteps }, parts) {
     const { model: x, memory } = parts
-    const takeStep = localStep(parts, { beta })
+    const takeStep = createLocalStep(parts, { beta })
     const start = memory.scratch()
     const mixed = memory.scratch()
     const isMixing = memory.value('is mixing', false)
-    // A run that ends within a round ends its mixing too, so one that continues it has only the
-    // state left to mix.
+    // A run that ends within a round completes its mixing of the model. So a continued run has no
+    // `endMix`, and mixes only BatchNorm's statistics.
     let endMix: (() => Promise<void>) | undefined
     return {
       model: x,

@@ -1,21 +1,21 @@
 import type { Vector } from '../base/vector.ts'
-import { localStep } from '../optimizers/index.ts'
-import type { Algorithm, AlgorithmParts, Exchanged } from './types.ts'
+import { createLocalStep } from '../optimizers/index.ts'
+import type { Algorithm, AlgorithmParts, ExchangedVectors } from './types.ts'
 
 /**
- * What algorithms with an outer optimizer share: K local steps, with the momentum `beta` if there
- * is one, and a global average. `outerStep` then replaces that mean x by the next common model;
- * `start` is the last one.
- * @param common the state of the outer optimizer, which all workers have alike
+ * Creates an algorithm with an outer optimizer: K local steps, with the momentum `beta` if there is
+ * one, and then a global average. `outerStep` replaces that mean x by the next common model;
+ * `start` is the previous one.
+ * @param common the state of the outer optimizer, which is the same on all workers
  */
-export function withOuterStep(
+export function createWithOuterStep(
   { localSteps, beta }: { localSteps: number; beta?: number },
   parts: AlgorithmParts,
-  common: Exchanged,
+  common: ExchangedVectors,
   outerStep: (x: Vector, start: Vector, eta: number) => unknown,
 ): Algorithm {
   const { model: x, memory } = parts
-  const takeStep = localStep(parts, beta === undefined ? undefined : { beta })
+  const takeStep = createLocalStep(parts, beta === undefined ? undefined : { beta })
   const start = memory.scratch().set(x)
   return {
     model: x,

@@ -1,11 +1,21 @@
+/*
+ * The algorithm whose update rule the user types as pseudocode. `engine/rules` parses and compiles
+ * the text.
+ */
+
 import { z } from 'zod'
-import { programOf, ruleOf, toldOf } from '../rules/read.ts'
-import { isChanging, topologyNames } from '../topology/graphs.ts'
-import { needsCommonModel, ruleAlgorithm, type Sent, sentBy } from './from-rule/algorithm.ts'
+import { compileRule, formatRuleProblems, getRuleProgram } from '../rules/compile.ts'
+import { isTimeVarying, topologyNames } from '../topology/graphs.ts'
+import {
+  countSent,
+  createRuleAlgorithm,
+  needsCommonModel,
+  type SentCounts,
+} from './from-rule/algorithm.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
-/** Momentum and gossip, to begin with. */
-const FIRST_RULE = `m = beta m + g
+/** The rule that the editor starts with: momentum and gossip. */
+const DEFAULT_RULE = `m = beta m + g
 x = x - eta m
 every K steps:  x = mix(x)
 
@@ -16,18 +26,22 @@ const hyperparameters = z.object({
   rule: z
     .string()
     .superRefine((text, context) => {
-      const found = ruleOf(text)
-      if ('problems' in found)
-        context.addIssue({ code: 'custom', message: toldOf(found.problems), input: text })
+      const parsed = compileRule(text)
+      if ('problems' in parsed)
+        context.addIssue({
+          code: 'custom',
+          message: formatRuleProblems(parsed.problems),
+          input: text,
+        })
     })
-    .default(FIRST_RULE)
+    .default(DEFAULT_RULE)
     .meta({ format: 'lines' })
     .describe('What each worker does, line by line, as a paper prints it'),
 })
 
 type OwnRule = AlgorithmDefinition<typeof hyperparameters.shape>
 
-/** A rule that somebody has typed. */
+/** The definition without a particular rule. `defineOwnRule` adapts it to one. */
 export const ownRule: OwnRule = {
   id: 'own-rule',
   title: 'Your own rule',
@@ -43,44 +57,51 @@ export const ownRule: OwnRule = {
   hyperparameters,
   // If its workers also exchange at each step, each step is a round.
   stepsPerRound: ({ rule }) => {
-    const { step } = sentBy(programOf(rule))
-    return step.vectors + step.messages > 0 ? 1 : programOf(rule).stepsPerRound
+    const { step } = countSent(getRuleProgram(rule))
+    return step.vectors + step.messages > 0 ? 1 : getRuleProgram(rule).stepsPerRound
   },
-  create: ({ rule }, parts) => ruleAlgorithm(programOf(rule), parts),
+  create: ({ rule }, parts) => createRuleAlgorithm(getRuleProgram(rule), parts),
 }
 
-/** What holds for rules that add up what neighbors send, compressed. */
-const addsUp = {
+/** The restrictions of rules that accumulate their neighbors' compressed messages. */
+const accumulatingRestrictions = {
   topologies: {
-    names: topologyNames.filter((name) => !isChanging(name)),
+    names: topologyNames.filter((name) => !isTimeVarying(name)),
     reason:
       'It adds up the compressed vectors of its neighbors, which only fits neighbors that stay the same.',
   },
   whyNoRobustAggregation: 'What it adds up holds only if every change is added as it was sent.',
 }
 
-/** What is special about one rule: with whom it exchanges, and what. */
-export function definitionOf(text: string): OwnRule {
-  const found = ruleOf(text)
-  if ('problems' in found) return ownRule
-  const { how, step, round } = sentBy(found.rule.program)
+/**
+ * Returns the definition for a rule's text, which says with whom it exchanges, and what it sends.
+ */
+export function defineOwnRule(text: string): OwnRule {
+  const parsed = compileRule(text)
+  if ('problems' in parsed) return ownRule
+  const { how: exchangeKind, step, round } = countSent(parsed.rule.program)
   const messages = step.messages + round.messages
   return {
     ...ownRule,
-    partners: how === null ? 'nobody' : how === 'mix' ? 'neighbors' : 'everybody',
+    partners: exchangeKind === null ? 'nobody' : exchangeKind === 'mix' ? 'neighbors' : 'everybody',
     compressors: messages > 0 ? 1 : 0,
-    whatIsSent: sentence(how, step, round, found.rule.program.stepsPerRound),
-    ...(messages > 0 && how === 'mix' && addsUp),
-    ...(needsCommonModel(found.rule.program) && {
+    whatIsSent: describeWhatIsSent(exchangeKind, step, round, parsed.rule.program.stepsPerRound),
+    ...(messages > 0 && exchangeKind === 'mix' && accumulatingRestrictions),
+    ...(needsCommonModel(parsed.rule.program) && {
       whyNoSecureAggregation:
         'Its workers never average their models, from which all could continue when one of them leaves.',
     }),
   }
 }
 
-function sentence(how: 'mix' | 'average' | null, step: Sent, round: Sent, steps: number): string {
-  if (how === null) return 'Nothing.'
-  const told = ({ vectors, messages }: Sent) =>
+function describeWhatIsSent(
+  exchangeKind: 'mix' | 'average' | null,
+  step: SentCounts,
+  round: SentCounts,
+  steps: number,
+): string {
+  if (exchangeKind === null) return 'Nothing.'
+  const describeCounts = ({ vectors, messages }: SentCounts) =>
     [
       ...(vectors > 0 ? [vectors === 1 ? 'one vector' : `${vectors} vectors`] : []),
       ...(messages > 0
@@ -88,9 +109,9 @@ function sentence(how: 'mix' | 'average' | null, step: Sent, round: Sent, steps:
         : []),
     ].join(' and ')
   const parts = [
-    ...(told(step) ? [`${told(step)} after every step`] : []),
-    ...(told(round) ? [`${told(round)} after every ${steps} steps`] : []),
+    ...(describeCounts(step) ? [`${describeCounts(step)} after every step`] : []),
+    ...(describeCounts(round) ? [`${describeCounts(round)} after every ${steps} steps`] : []),
   ]
   const text = parts.join(', and ')
-  return `${text[0].toUpperCase()}${text.slice(1)}, to every ${how === 'mix' ? 'neighbor' : 'other worker'}.`
+  return `${text[0].toUpperCase()}${text.slice(1)}, to every ${exchangeKind === 'mix' ? 'neighbor' : 'other worker'}.`
 }

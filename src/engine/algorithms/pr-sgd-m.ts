@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, localSteps, option } from '../optimizers/hyperparameters.ts'
-import { momentumStep } from '../optimizers/sgd.ts'
-import { stepAlong } from './box.ts'
+import { takeMomentumStep } from '../optimizers/sgd.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, option, localSteps })
@@ -23,7 +23,7 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '8D (N-1) / K',
   box: ({ option }) => `
       u = beta u + g
-      x = x - eta ${stepAlong('u', option === 'nesterov')}
+      x = x - eta ${formatStepDirection('u', option === 'nesterov')}
       every K steps:  u = average(u), x = average(x)`,
   partners: 'everybody',
   compressors: 0,
@@ -37,7 +37,7 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async step(context) {
         const g = await context.gradient(x)
         u.scale(beta).add(1, g)
-        momentumStep(x, u, g, context.learningRate, beta, option === 'nesterov')
+        takeMomentumStep(x, u, g, context.learningRate, beta, option === 'nesterov')
         if ((context.step + 1) % localSteps === 0) await context.average({ model: x, momentum: u })
       },
       async onRosterChange() {},

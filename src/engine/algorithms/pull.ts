@@ -1,16 +1,17 @@
 /*
- * Quasi-global momentum takes up the movement that gossip causes. That feedback is stable if the
- * mixing matrix is fixed and symmetric, with eigenvalues of at least -1/3. On other graphs, the
- * models swing further and further apart, unless the momentum takes up only a share: the pull. A
- * lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
+ * Quasi-global momentum adds to the momentum the change that gossip makes to the model. That
+ * feedback is stable if the mixing matrix W is fixed and symmetric, with eigenvalues of at least
+ * -1/3. On other graphs, the models oscillate and diverge, unless only a share of the change is
+ * added. That share is called the pull. A lazy matrix, (I + W) / 2, would stabilize the torus, but
+ * no directed or time-varying graph.
  */
 
-import { isChanging, type TopologyName } from '../topology/graphs.ts'
-import { ownGraphOf } from '../topology/own-graph.ts'
+import { isTimeVarying, type TopologyName } from '../topology/graphs.ts'
+import { findOwnGraph } from '../topology/own-graph.ts'
 
 const PULL = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
 
-interface Gossip {
+interface GossipRun {
   algorithm: { id: string }
   topology: TopologyName | 'own-graph'
   graph?: string
@@ -21,38 +22,43 @@ interface Gossip {
   valueBits?: number
 }
 
-/** The share of gossip's movement that a quasi-global momentum takes up in a run. */
-export const pullOf = (run: Gossip): number => Math.min(pullOnGraph(run), pullWithCompression(run))
+/** Returns the pull for a run's graph and compression. */
+export const choosePull = (run: GossipRun): number =>
+  Math.min(choosePullForGraph(run), choosePullForCompression(run))
 
 /**
- * Compressed gossip acts on public copies, which lag behind the models, and late feedback swings up
+ * Compressed gossip acts on copies that lag behind the models, and delayed feedback is unstable
  * too.
  */
-function pullWithCompression({ compressUpdates, compressor, valueBits = 32 }: Gossip): number {
+function choosePullForCompression({
+  compressUpdates,
+  compressor,
+  valueBits = 32,
+}: GossipRun): number {
   const ratio = compressor?.ratio ?? 1
   const isNearlyExact = ratio === 1 && valueBits >= 8 && compressor?.id !== 'sign'
   return !compressUpdates || isNearlyExact ? 1 : Math.min(PULL.compressed, ratio / 2)
 }
 
-function pullOnGraph({
+function choosePullForGraph({
   algorithm,
   topology,
   graph,
   participation = 1,
   dropRate = 0,
-}: Gossip): number {
-  const own = ownGraphOf({ topology, graph })
+}: GossipRun): number {
+  const ownGraph = findOwnGraph({ topology, graph })
   // A directed graph of the user's may mix far more slowly than the exponential one.
-  if (isChanging(topology) || participation < 1 || own?.isSymmetric === false)
+  if (isTimeVarying(topology) || participation < 1 || ownGraph?.isSymmetric === false)
     return PULL.timeVarying
-  if (own && own.eigenvalueFloor < -1 / 3) return PULL.fixed
+  if (ownGraph && ownGraph.eigenvalueFloor < -1 / 3) return PULL.fixed
   // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep
   // their results.
-  const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'
-  return ['torus', 'exponential', 'kautz'].includes(topology) || isUpset ? PULL.fixed : 1
+  const losesMessages = dropRate > 0 && algorithm.id !== 'qg-dsum'
+  return ['torus', 'exponential', 'kautz'].includes(topology) || losesMessages ? PULL.fixed : 1
 }
 
-/** The pull as a factor in a box, where 1 is left out. */
-export const factorOf = (pull = 1): string => (pull === 1 ? '' : `${pull} `)
+/** Formats the pull as a factor in pseudocode, where 1 is left out. */
+export const formatPullFactor = (pull = 1): string => (pull === 1 ? '' : `${pull} `)
 
-export const pullOnOtherGraphs = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus, the exponential and the Kautz graph. This is the lab’s own change.`
+export const REDUCED_PULL_NOTE = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus, the exponential and the Kautz graph. This is the lab’s own change.`

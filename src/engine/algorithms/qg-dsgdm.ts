@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { beta, coefficient, nesterov } from '../optimizers/hyperparameters.ts'
-import { momentumStep } from '../optimizers/sgd.ts'
-import { stepAlong } from './box.ts'
+import { takeMomentumStep } from '../optimizers/sgd.ts'
+import { formatStepDirection } from './box.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -29,7 +29,7 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '4D deg',
   box: ({ nesterov }) => `
       m = beta h + g
-      x' = mix(x - eta ${stepAlong('m', nesterov)})
+      x' = mix(x - eta ${formatStepDirection('m', nesterov)})
       h = mu h + (1 - mu) (x - x') / eta
       x = x'`,
   partners: 'neighbors',
@@ -49,7 +49,7 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const g = await context.gradient(x)
         before.set(x)
         m.set(h).scale(beta).add(1, g)
-        momentumStep(x, m, g, eta, beta, nesterov)
+        takeMomentumStep(x, m, g, eta, beta, nesterov)
         await context.mix({ model: x })
         h.scale(mu)
           .add((1 - mu) / eta, before)

@@ -1,20 +1,21 @@
 import { z } from 'zod'
 import type { Vector } from '../base/vector.ts'
 import { beta, localSteps, s } from '../optimizers/hyperparameters.ts'
-import { center } from './center.ts'
-import { factorOf, pullOnOtherGraphs } from './pull.ts'
+import { centerAcrossWorkers } from './center.ts'
+import { formatPullFactor, REDUCED_PULL_NOTE } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 const hyperparameters = z.object({ beta, s, localSteps })
 
 /**
- * QG-DSUM: GT-DSUM's momentum, which changes once a round, without its corrections. The momentum
- * takes up all the movement that comes from mixing, so that what a worker's shard adds to it and
- * what gossip takes back cancel. scripts/tools/corrections.mts measures what corrections cost.
+ * QG-DSUM: local steps with a momentum that changes once a round, as in GT-DSUM, but without
+ * gradient tracking. The change that gossip makes to the model is added to the momentum
+ * (quasi-global momentum), where it cancels the bias of the worker's own shard.
+ * scripts/tools/corrections.mts measures what corrections cost.
  *
  * For an eigenvalue l of the mixing matrix, differences between models die out if (1 + l) / (1 - l)
- * > beta / (1 + beta). So l >= -1/3, as on a ring, allows every beta. pull.ts says what happens on
- * other graphs.
+ * > beta / (1 + beta). So l >= -1/3, as on a ring, allows every beta. On other graphs, only the
+ * share `pull` of the change is added (pull.ts).
  */
 export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'qg-dsum',
@@ -26,10 +27,10 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   box: (_, pull) => `
       x = x - eta (s g + (1 - s (1 - beta)) (beta m + g))
       every K steps:
-        m = beta m + g_mean + ${factorOf(pull)}(x - mix(x)) / (K eta_mean)
+        m = beta m + g_mean + ${formatPullFactor(pull)}(x - mix(x)) / (K eta_mean)
         x = mix(x)`,
   partners: 'neighbors',
-  onTimeVaryingTopologies: pullOnOtherGraphs,
+  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,
@@ -45,16 +46,16 @@ export function createQgDsum(
 ): Algorithm {
   const m = memory.vector('m')
   const sum = memory.scratch()
-  const before = memory.scratch()
+  const unmixed = memory.scratch()
   /**
    * Number of gradients in `sum`: fewer than localSteps in a round that began with a change of
    * roster.
    */
-  const summed = memory.value('summed', 0)
+  const summedCount = memory.value('summed', 0)
   const etaSum = memory.value('etaSum', 0)
   function beginRound() {
     sum.zero()
-    summed.value = 0
+    summedCount.value = 0
     etaSum.value = 0
   }
   return {
@@ -64,23 +65,23 @@ export function createQgDsum(
       const g = await context.gradient(x)
       if (tracking) g.add(1, tracking.c)
       sum.add(1, g)
-      summed.value++
+      summedCount.value++
       etaSum.value += eta
-      const alongMomentum = -eta * (1 - s * (1 - beta))
-      x.add(-eta * s + alongMomentum, g).add(alongMomentum * beta, m)
+      const momentumFactor = -eta * (1 - s * (1 - beta))
+      x.add(-eta * s + momentumFactor, g).add(momentumFactor * beta, m)
       if ((context.step + 1) % localSteps !== 0) return
-      before.set(x)
+      unmixed.set(x)
       await context.mix({ model: x })
-      const moved = before.add(-1, x)
+      const gossipChange = unmixed.add(-1, x)
       m.scale(beta)
-        .add(1 / summed.value, sum)
-        .add(pull / etaSum.value, moved)
-      tracking?.c.scale(tracking.decay).add((tracking.gain * pull) / etaSum.value, moved)
+        .add(1 / summedCount.value, sum)
+        .add(pull / etaSum.value, gossipChange)
+      tracking?.c.scale(tracking.decay).add((tracking.gain * pull) / etaSum.value, gossipChange)
       beginRound()
     },
     async onRosterChange(context) {
       beginRound()
-      if (tracking) await center(tracking.c, before, context)
+      if (tracking) await centerAcrossWorkers(tracking.c, unmixed, context)
     },
   }
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, coefficient } from '../optimizers/hyperparameters.ts'
-import { factorOf, pullOnOtherGraphs } from './pull.ts'
+import { formatPullFactor, REDUCED_PULL_NOTE } from './pull.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -36,18 +36,18 @@ export const qgGutm: AlgorithmDefinition<typeof hyperparameters.shape> = {
       v = beta m + g + mu c
       u = x - eta v
       x = mix(u)
-      p = ${factorOf(pull)}(u - x) / eta
+      p = ${formatPullFactor(pull)}(u - x) / eta
       m = v + p_before
       c = v - g + p + beta p_before`,
   whenMembersChange: 'Each worker keeps its momentum, and its correction restarts at zero.',
   partners: 'neighbors',
-  onTimeVaryingTopologies: pullOnOtherGraphs,
+  onTimeVaryingTopologies: REDUCED_PULL_NOTE,
   recipe: { plain: { learningRate: 0.0125, schedule: 'linear' }, rateFactor: 0.5 },
   compressors: 0,
   compressible: ['model'],
   hyperparameters,
   // The mean model has a momentum of beta + mu.
-  wrong: ({ beta, mu }) =>
+  findProblems: ({ beta, mu }) =>
     Number(beta) + Number(mu) < 1
       ? []
       : [

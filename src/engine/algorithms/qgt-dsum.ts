@@ -1,5 +1,5 @@
 import { fraction } from '../optimizers/hyperparameters.ts'
-import { factorOf } from './pull.ts'
+import { formatPullFactor } from './pull.ts'
 import { createQgDsum, qgDsum } from './qg-dsum.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
@@ -12,9 +12,9 @@ const hyperparameters = qgDsum.hyperparameters.extend({
 })
 
 /**
- * QGT-DSUM: QG-DSUM with damped tracking. If gossip keeps moving a worker the same way, its shard
- * pulls it the other way. The correction c sums up that movement, so it costs no message, and
- * decays, so it follows a model that changes fast.
+ * QGT-DSUM: QG-DSUM with damped gradient tracking. If gossip keeps moving a model in one direction,
+ * the worker's shard is biased in the opposite one. The correction c accumulates these moves, so it
+ * needs no extra message. It also decays, so that it keeps up with a model that changes fast.
  */
 export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   ...qgDsum,
@@ -26,7 +26,7 @@ export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       v = g + c
       x = x - eta (s v + (1 - s (1 - beta)) (beta m + v))
       every K steps:
-        p = ${factorOf(pull)}(x - mix(x)) / (K eta_mean)
+        p = ${formatPullFactor(pull)}(x - mix(x)) / (K eta_mean)
         m = beta m + v_mean + p
         c = trackerDecay c + trackerGain p
         x = mix(x)`,

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import { exchange, gradientStep, line } from '../rules/notation.ts'
-import type { AlgorithmDefinition, Counted } from './types.ts'
+import type { AlgorithmDefinition, CountedSum } from './types.ts'
 
 const hyperparameters = z.object({})
 
@@ -51,23 +51,25 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {
     const { model: x, memory } = parts
-    const takeStep = localStep(parts)
+    const takeStep = createLocalStep(parts)
     const initial = memory.vector('initial', x)
     const received = memory.value<Received[]>('received', [])
     return {
       model: x,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
-        const own = await x.read()
-        const messages = new Map(context.neighbors().map((j) => [j, sumUp(own, received.value, j)]))
+        const ownModel = await x.read()
+        const messages = new Map(
+          context.neighbors().map((j) => [j, sumModels(ownModel, received.value, j)]),
+        )
         received.value = [...(await context.trade(messages))].map(([from, { sum, count }]) => ({
           from,
           sum,
           count,
         }))
-        const all = sumUp(own, received.value)
-        x.write(all.sum)
-        x.add(context.size - all.count, initial).scale(1 / context.size)
+        const total = sumModels(ownModel, received.value)
+        x.write(total.sum)
+        x.add(context.size - total.count, initial).scale(1 / context.size)
       },
       // The received sums belong to the old tree, so all workers restart from the mean model.
       async onRosterChange(context) {
@@ -79,7 +81,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   },
 }
 
-interface Received extends Counted {
+interface Received extends CountedSum {
   /** rank */
   from: number
 }
@@ -87,12 +89,16 @@ interface Received extends Counted {
 /**
  * Adds up the local model and all received sums except the one from `except`, in rank order.
  */
-function sumUp(own: Float32Array, received: readonly Received[], except?: number): Counted {
-  const all: Counted = { sum: own.slice(), count: 1 }
+function sumModels(
+  ownModel: Float32Array,
+  received: readonly Received[],
+  except?: number,
+): CountedSum {
+  const total: CountedSum = { sum: ownModel.slice(), count: 1 }
   for (const { from, sum, count } of received.toSorted((a, b) => a.from - b.from)) {
     if (from === except) continue
-    for (let k = 0; k < sum.length; k++) all.sum[k] += sum[k]
-    all.count += count
+    for (let k = 0; k < sum.length; k++) total.sum[k] += sum[k]
+    total.count += count
   }
-  return all
+  return total
 }

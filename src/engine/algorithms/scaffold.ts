@@ -37,8 +37,8 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {
-    const own = memory.vector('own')
-    const mean = memory.vector('mean')
+    const ownVariate = memory.vector('own')
+    const meanVariate = memory.vector('mean')
     const start = memory.scratch().set(x)
     const change = memory.scratch()
     const etaSum = memory.value('etaSum', 0)
@@ -48,38 +48,38 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const eta = context.learningRate
         const g = await context.gradient(x)
         if (!context.isIdle) {
-          x.add(-eta, g).add(eta, own).add(-eta, mean)
+          x.add(-eta, g).add(eta, ownVariate).add(-eta, meanVariate)
           etaSum.value += eta
         }
         if ((context.step + 1) % localSteps !== 0) return
         const { participation } = context
-        const rate = etaSum.value
+        const rateSum = etaSum.value
         etaSum.value = 0
         if (participation) {
           change.zero()
-          if (participation.own && rate > 0)
+          if (participation.own && rateSum > 0)
             change
-              .add(-1, mean)
-              .add(1 / rate, start)
-              .add(-1 / rate, x)
-          own.add(1, change)
+              .add(-1, meanVariate)
+              .add(1 / rateSum, start)
+              .add(-1 / rateSum, x)
+          ownVariate.add(1, change)
           await context.average({ model: x, tracker: change })
-          mean.add(participation.share, change)
+          meanVariate.add(participation.share, change)
         } else {
-          // Without an own step since others joined or left, there is nothing to learn from.
-          if (rate > 0)
-            own
-              .add(-1, mean)
-              .add(1 / rate, start)
-              .add(-1 / rate, x)
-          mean.set(own)
-          await context.average({ model: x, tracker: mean })
+          // A worker that has taken no step since the roster changed keeps its control variate.
+          if (rateSum > 0)
+            ownVariate
+              .add(-1, meanVariate)
+              .add(1 / rateSum, start)
+              .add(-1 / rateSum, x)
+          meanVariate.set(ownVariate)
+          await context.average({ model: x, tracker: meanVariate })
         }
         start.set(x)
       },
       async onRosterChange(context) {
-        mean.set(own)
-        await context.average({ model: x, tracker: mean })
+        meanVariate.set(ownVariate)
+        await context.average({ model: x, tracker: meanVariate })
         start.set(x)
         etaSum.value = 0
       },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, coefficient, localSteps } from '../optimizers/hyperparameters.ts'
-import { withOuterStep } from './outer-step.ts'
+import { createWithOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -42,7 +42,7 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ slowBeta, slowLr, ...local }, parts) {
     const u = parts.memory.vector('u')
-    return withOuterStep(local, parts, { momentum: u }, (x, start, eta) => {
+    return createWithOuterStep(local, parts, { momentum: u }, (x, start, eta) => {
       u.scale(slowBeta)
         .add(1 / eta, start)
         .add(-1 / eta, x)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { beta, fraction, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -56,7 +56,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, errorBeta, outerLr, localSteps, overSenders }, parts) {
     const { model: x, memory, compressor } = parts
-    const takeStep = localStep(parts, { beta })
+    const takeStep = createLocalStep(parts, { beta })
     const e = memory.vector('e')
     const start = memory.scratch().set(x)
     return {

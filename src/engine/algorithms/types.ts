@@ -1,11 +1,15 @@
 /*
  * What a training algorithm gets, and what it must provide. It computes with vectors and asks for
- * rounds, and never sees images, a network or a browser.
+ * rounds of communication, and never sees images, a network or a browser.
+ *
+ * W is the mixing matrix of gossip. The roster is the list of workers in a run, and a rank is a
+ * position in it. A message is a vector as it is sent, possibly compressed. Clients are simulated
+ * devices, of which each worker plays a different one in each round.
  */
 
 import type { z } from 'zod'
 import type { Memory } from '../base/memory.ts'
-import type { Averaging, Message, VectorKind } from '../base/message.ts'
+import type { AveragingOptions, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Compressor } from '../compression/types.ts'
 import type { LocalStepParts, OptimizerConfig } from '../optimizers/index.ts'
@@ -42,30 +46,30 @@ export interface StepContext {
    */
   gradient(at: Vector): Promise<Vector>
   /** Replaces each vector: v_i <- sum_j W_ij v_j. All of them travel in one round. */
-  mix(vectors: Exchanged): Promise<void>
+  mix(vectors: ExchangedVectors): Promise<void>
   /**
    * Does `mix` in two halves: sends, then resolves with a function that waits for the others and
    * mixes. The gradients computed in between cost no time while messages are on their way.
    */
-  beginMix(vectors: Exchanged): Promise<() => Promise<void>>
+  beginMix(vectors: ExchangedVectors): Promise<() => Promise<void>>
   /**
    * Replaces each vector by its exact mean over all workers, v_i <- mean_j v_j, and each of the
    * numbers too. All of them travel in one round. With clients, numbers are neither clipped nor
    * hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
-  average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
+  average(vectors: ExchangedVectors, numbers?: Float32Array): Promise<void>
   /**
    * Returns the mean of the messages of all workers that take part. Their bytes are counted by
    * their kind; default `gradient`.
    */
-  averageMessage(message: Message, how?: Averaging & { kind?: VectorKind }): Promise<Message>
+  averageMessage(message: Message, how?: AveragingOptions & { kind?: VectorKind }): Promise<Message>
   /**
-   * For a model that is not sent as it is: averages what would have traveled with it, its running
-   * statistics and these numbers. Resolves with this worker's weight in the average, which is 1 in
-   * the mean over those that take part. Absent where nothing travels with a model.
+   * Averages the side data of a model that is sent compressed: BatchNorm's running statistics, and
+   * these numbers. Resolves with this worker's weight in the average, scaled so that the mean
+   * weight is 1. Absent if the run has no side data.
    */
   averageSideData?(numbers?: Float32Array): Promise<number>
-  /** The same for gossip. */
+  /** Mixes the side data of a model that is gossiped in compressed form. */
   mixSideData?(): Promise<void>
   /**
    * Returns sum_j W_ij m_j for each message. All of them travel in one round.
@@ -75,7 +79,7 @@ export interface StepContext {
   /** Ranks that this worker sends to, ascending, without its own. */
   neighbors(): number[]
   /** Sends each neighbor the sum meant for it, and resolves with the neighbors' sums, by rank. */
-  trade(messages: ReadonlyMap<number, Counted>): Promise<Map<number, Counted>>
+  trade(messages: ReadonlyMap<number, CountedSum>): Promise<Map<number, CountedSum>>
   /**
    * Weights W_ij of the next round, by the rank j of each worker that this one receives from,
    * without its own.
@@ -97,17 +101,17 @@ export interface SettlingContext extends StepContext {
    * Makes vectors that should be equal on all workers equal again: replaces them by the mean over
    * the workers that stayed.
    */
-  makeCommon(vectors: Exchanged): Promise<void>
+  makeCommon(vectors: ExchangedVectors): Promise<void>
 }
 
 /** A sum of models, and the number of models in it. */
-export interface Counted {
+export interface CountedSum {
   sum: Float32Array
   count: number
 }
 
 /** The vectors of one round by their kind, in the order in which they are sent. */
-export type Exchanged = Partial<Record<VectorKind, Vector>>
+export type ExchangedVectors = Partial<Record<VectorKind, Vector>>
 
 /**
  * One worker's running algorithm. All its vectors are created in `create`; a step allocates none
@@ -134,10 +138,10 @@ export interface Algorithm {
    */
   correction?(into: Vector): void
   /**
-   * With public copies on a fixed graph: writes where they pull the model. That sums to zero over
-   * the workers as long as all copies are right.
+   * For compressed gossip on a fixed graph: writes the direction in which the public copies pull
+   * the model. These directions sum to zero over the workers as long as all copies are right.
    */
-  pullOfCopies?(into: Vector): void
+  writeCopiesPull?(into: Vector): void
 }
 
 /** What an algorithm is created from. */
@@ -152,8 +156,8 @@ export interface AlgorithmParts extends LocalStepParts {
   /** whether the mixing matrix changes from round to round; default false */
   isGraphChanging?: boolean
   /**
-   * the share of gossip's movement that a quasi-global momentum can take up on the run's graph
-   * (pull.ts); default 1
+   * The share of gossip's change to the model that a quasi-global momentum can add on the run's
+   * graph (pull.ts); default 1.
    */
   pull?: number
   /** the length of the run, for algorithms with schedules of their own */
@@ -170,7 +174,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   source: string
   /** that paper's id on arXiv; the lab's own algorithms and the baselines have none */
   arxiv?: string
-  /** where a paper is that has no such id */
+  /** The address of a paper that is not on arXiv. */
   url?: string
   /** what the formulas were reconstructed from, if those of the paper were not available */
   reconstructedFrom?: string
@@ -188,8 +192,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    */
   bytesPerStep: string
   /**
-   * What each worker does, as in the paper, in the notation of `rules`. Hyperparameters have their
-   * names there, and localSteps is K. A test runs it against `create`.
+   * Returns the pseudocode of a worker, in the notation of `engine/rules`. Hyperparameters appear
+   * under their names, and localSteps as K. A test runs it against `create`.
    */
   box(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
   /** only for algorithms that this notation cannot express: their lines in TeX */
@@ -246,13 +250,13 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
     schedule?: 'constant'
   }
   /**
-   * whether workers can rest during a round or some of its steps; for algorithms that exchange with
-   * everybody
+   * Whether workers can sit out a round or some of its steps. It applies to algorithms that
+   * exchange with everybody.
    */
   samplesWorkers?: true
   /**
-   * names of the vectors in its memory that belong to a client, and wait until it takes part again;
-   * absent: a client begins with the common state
+   * The names of the vectors in its memory that belong to a client, and are stored until it takes
+   * part again. Without any, a client begins with the common state.
    */
   keptByClients?: readonly string[]
   /**
@@ -280,8 +284,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    */
   compressible?: readonly VectorKind[]
   /**
-   * whether it relies on a sum over the workers that gossip preserves, and that a message lost on
-   * one side would change for good
+   * Whether it relies on a sum over the workers that gossip preserves, and that a message lost in
+   * one direction would change permanently.
    */
   tracksSums?: true
   /**
@@ -315,8 +319,10 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   denseDown?: boolean
   /** hyperparameters, each with its range, default and one sentence on its meaning */
   hyperparameters: z.ZodObject<H>
-  /** what is wrong with hyperparameters that are each within their range */
-  wrong?(hyperparameters: Readonly<Record<string, unknown>>): { field: string; message: string }[]
+  /** Finds invalid combinations of hyperparameters that are each within their range. */
+  findProblems?(
+    hyperparameters: Readonly<Record<string, unknown>>,
+  ): { field: string; message: string }[]
   /** gradient steps between two rounds of communication */
   stepsPerRound(hyperparameters: z.infer<z.ZodObject<H>>): number
   create(hyperparameters: z.infer<z.ZodObject<H>>, parts: AlgorithmParts): Algorithm

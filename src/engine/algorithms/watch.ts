@@ -1,18 +1,18 @@
 /*
- * Finds the direction that any algorithm makes of a gradient, without asking the algorithm: it is
- * how the worker moves its model by itself, apart from what a round does to it. That includes
- * momentum, corrections, trackers and the optimizer. Whole steps would tell nothing, since gossip
- * makes all workers move alike in the long run.
+ * Finds the update direction that an algorithm makes of a gradient, by observing a step from
+ * outside. The direction is how the worker changes its model by itself, leaving out the rounds of
+ * communication. It includes momentum, corrections, trackers and the optimizer. The change over a
+ * whole step would tell nothing, since gossip makes all workers move alike in the long run.
  */
 
 import type { Vector } from '../base/vector.ts'
-import type { Algorithm, Exchanged, StepContext } from './types.ts'
+import type { Algorithm, ExchangedVectors, StepContext } from './types.ts'
 
-/** The gradient, and the model at four moments of a step. */
-export const marks = ['gradient', 'start', 'beforeRounds', 'afterRounds', 'end'] as const
-export type Mark = (typeof marks)[number]
+/** The vectors that are recorded in a step: the gradient, and the model at four moments. */
+export const STEP_MARKS = ['gradient', 'start', 'beforeRounds', 'afterRounds', 'end'] as const
+export type StepMark = (typeof STEP_MARKS)[number]
 
-const rounds = [
+const ROUND_METHODS = [
   'mix',
   'average',
   'averageMessage',
@@ -23,48 +23,54 @@ const rounds = [
   'tradeMessages',
 ] as const
 
-/** Takes a step. If a mark is noted several times, the last one counts. */
-export async function watchedStep(
+/**
+ * Takes a step, and calls `record` for each mark. If a mark is recorded several times, the last
+ * time counts.
+ */
+export async function takeObservedStep(
   algorithm: Algorithm,
   context: StepContext,
-  note: (mark: Mark, vector: Vector) => void,
+  record: (mark: StepMark, vector: Vector) => void,
 ): Promise<void> {
   const { model } = algorithm
-  let next = model
+  let nextModel = model
   let hasRound = false
-  const watched =
-    (round: (...given: never[]) => Promise<unknown>) =>
-    async (...given: never[]) => {
+  const observeRound =
+    (round: (...args: never[]) => Promise<unknown>) =>
+    async (...args: never[]) => {
       // Typed rules, and some algorithms, prepare their next model in another vector.
-      const sent = (given[0] as Exchanged | undefined)?.model
-      next = sent ?? next
-      if (!hasRound || sent) note('beforeRounds', next)
+      const sentModel = (args[0] as ExchangedVectors | undefined)?.model
+      nextModel = sentModel ?? nextModel
+      if (!hasRound || sentModel) record('beforeRounds', nextModel)
       hasRound = true
-      const result = await round(...given)
-      note('afterRounds', next)
+      const result = await round(...args)
+      record('afterRounds', nextModel)
       return result
     }
-  note('start', model)
+  record('start', model)
   await algorithm.step({
     ...context,
-    ...Object.fromEntries(rounds.map((name) => [name, context[name] && watched(context[name])])),
-    beginMix: async (vectors) => watched(await context.beginMix(vectors)) as () => Promise<void>,
+    ...Object.fromEntries(
+      ROUND_METHODS.map((name) => [name, context[name] && observeRound(context[name])]),
+    ),
+    beginMix: async (vectors) =>
+      observeRound(await context.beginMix(vectors)) as () => Promise<void>,
     async gradient(at) {
       const gradient = await context.gradient(at)
-      note('gradient', gradient)
+      record('gradient', gradient)
       return gradient
     },
   })
-  if (!hasRound) for (const mark of ['beforeRounds', 'afterRounds'] as const) note(mark, model)
-  note('end', model)
+  if (!hasRound) for (const mark of ['beforeRounds', 'afterRounds'] as const) record(mark, model)
+  record('end', model)
 }
 
 /**
- * The d of x <- x - eta d. Most algorithms step before their round; those that first exchange
- * gradients or trackers step after it.
+ * Returns the direction d of the update x <- x - eta d. Most algorithms update before their round;
+ * those that first exchange gradients or trackers update after it.
  */
-export function directionOf(
-  { start, beforeRounds, afterRounds, end }: Record<Mark, Float32Array>,
+export function computeUpdateDirection(
+  { start, beforeRounds, afterRounds, end }: Record<StepMark, Float32Array>,
   learningRate: number,
 ): Float32Array {
   const [from, to] = start.some((value, k) => value !== beforeRounds[k])

@@ -4,7 +4,7 @@
  */
 
 import { unpackBackbone } from '../models/backbone-file.ts'
-import { drawInto } from '../models/initialize.ts'
+import { drawInitialValues } from '../models/initialize.ts'
 import type { Base } from '../models/types.ts'
 
 /**
@@ -18,7 +18,7 @@ export function unpackBaseWeights(
   const pretrainedSize = size - (extraValues?.length ?? 0)
   const pretrained = parameters.filter(({ offset }) => offset < pretrainedSize)
   if (packed) unpackBackbone(packed, pretrained, into)
-  else drawInto(into, pretrained, 0)
+  else drawInitialValues(into, pretrained, 0)
   if (extraValues) into.set(extraValues, pretrainedSize)
   return into
 }

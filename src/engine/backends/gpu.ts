@@ -3,7 +3,7 @@
  */
 
 import { logIgnored } from '../base/debug-log.ts'
-import { LabError, messageOf } from '../base/errors.ts'
+import { getErrorMessage, LabError } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
 import { Deadline } from './deadline.ts'
 
@@ -90,7 +90,7 @@ export async function openDevice(needsFloat16 = false): Promise<GPUDevice> {
   } catch (cause) {
     throw new LabError(
       'backend',
-      `backend: the WebGPU adapter gives no device (${messageOf(cause)})`,
+      `backend: the WebGPU adapter gives no device (${getErrorMessage(cause)})`,
       {
         cause,
       },

@@ -10,19 +10,20 @@
  *     1          header: one bfloat16 level   bit 0: negative
  */
 
-import type { Coded, FewerBits, Message } from './message.ts'
+import type { CodedMessage, Message, QuantizedBits } from './message.ts'
 
-export const GROUP = 64
+export const CODE_GROUP_SIZE = 64
 
-export const isFewerBits = (bits: number): bits is FewerBits => [1, 2, 4, 8, 16].includes(bits)
+export const isQuantizedBits = (bits: number): bits is QuantizedBits =>
+  [1, 2, 4, 8, 16].includes(bits)
 
-export const headerBytes = (bits: FewerBits) => (bits === 1 ? 2 : 4)
-export const codesStart = (count: number, bits: FewerBits) =>
-  Math.ceil(count / GROUP) * headerBytes(bits)
+export const headerBytes = (bits: QuantizedBits) => (bits === 1 ? 2 : 4)
+export const codesStart = (count: number, bits: QuantizedBits) =>
+  Math.ceil(count / CODE_GROUP_SIZE) * headerBytes(bits)
 export const largestCode = (bits: number) => (1 << (bits - 1)) - 1
 
-/** Returns the number of bytes of so many values. */
-export const valuesLength = (count: number, bits?: FewerBits): number =>
+/** Returns the number of bytes that `count` values take, with their headers. */
+export const countValueBytes = (count: number, bits?: QuantizedBits): number =>
   bits ? codesStart(count, bits) + Math.ceil((count * bits) / 8) : 4 * count
 
 const float = new Float32Array(1)
@@ -33,27 +34,35 @@ function fromBfloat16(half: number): number {
   return float[0]
 }
 
-/** Returns the codes of the negated values, or of zeros. Both only change the headers. */
-export function timesSign(
+/**
+ * Returns the codes of the values times -1 or 0. Negation flips the sign bit of each header, which
+ * is in its last byte.
+ */
+export function multiplyCodesBySign(
   codes: Uint8Array,
   count: number,
-  bits: FewerBits,
+  bits: QuantizedBits,
   sign: -1 | 0,
 ): Uint8Array {
-  const [end, each] = [codesStart(count, bits), bits > 2 ? 4 : 2]
-  return codes.map((byte, at) =>
-    sign === 0 ? 0 : at < end && at % each === each - 1 ? byte ^ 0x80 : byte,
-  )
+  if (sign === 0) return new Uint8Array(codes.length)
+  const headersEnd = codesStart(count, bits)
+  const floatBytes = bits > 2 ? 4 : 2
+  const hasSignBit = (at: number) => at < headersEnd && at % floatBytes === floatBytes - 1
+  return codes.map((byte, at) => (hasSignBit(at) ? byte ^ 0x80 : byte))
 }
 
-/** Any `valuesLength` bytes stand for some values. */
-export function readValues(codes: Uint8Array, count: number, bits: FewerBits): Float32Array {
+/** Decodes `count` values. Any bytes of the right length are valid codes. */
+export function decodeCodes(codes: Uint8Array, count: number, bits: QuantizedBits): Float32Array {
   const view = new DataView(codes.buffer, codes.byteOffset, codes.length)
   const start = codesStart(count, bits)
   const values = new Float32Array(count)
   const levels = new Float32Array(4)
-  for (let first = 0, header = 0; first < count; first += GROUP, header += headerBytes(bits)) {
-    const end = Math.min(first + GROUP, count)
+  for (
+    let first = 0, header = 0;
+    first < count;
+    first += CODE_GROUP_SIZE, header += headerBytes(bits)
+  ) {
+    const end = Math.min(first + CODE_GROUP_SIZE, count)
     if (bits <= 2) {
       for (let at = 0; at < 2 * bits; at += 2) {
         levels[at] = fromBfloat16(view.getUint16(header + at, true))
@@ -78,10 +87,10 @@ export function readValues(codes: Uint8Array, count: number, bits: FewerBits): F
 }
 
 /**
- * A dense message that computes its values only for those who ask: backends with kernels for codes
- * never do.
+ * Creates a dense message whose values are computed on first access. Backends with kernels for
+ * codes never access them.
  */
-export function lazyDense(
+export function createLazyMessage(
   size: number,
   compute: () => Float32Array,
 ): Extract<Message, { kind: 'dense' }> {
@@ -96,49 +105,51 @@ export function lazyDense(
   }
 }
 
-export const codedMessage = (size: number, bits: FewerBits, codes: Uint8Array): Coded =>
+export const createCodedMessage = (
+  size: number,
+  bits: QuantizedBits,
+  codes: Uint8Array,
+): CodedMessage =>
   Object.assign(
-    lazyDense(size, () => readValues(codes, size, bits)),
+    createLazyMessage(size, () => decodeCodes(codes, size, bits)),
     { bits, codes },
   )
 
-export const isCoded = (message: Message): message is Coded =>
+export const isCoded = (message: Message): message is CodedMessage =>
   message.kind === 'dense' && !!message.bits && !!message.codes
 
-/**
- * For each byte: how many of its 2-bit codes have the second level, and the sum of the squares of
- * its 4-bit codes.
- */
-const upperIn = Uint8Array.from(
+/** For each byte, the number of its 2-bit codes that have the second level. */
+const secondLevelCounts = Uint8Array.from(
   { length: 256 },
   (_, byte) => [2, 8, 32, 128].filter((bit) => byte & bit).length,
 )
-const squaresIn = Uint8Array.from({ length: 256 }, (_, byte) =>
+/** For each byte, the sum of the squares of its two signed 4-bit codes. */
+const squareSums = Uint8Array.from({ length: 256 }, (_, byte) =>
   [(byte << 24) >> 28, (byte << 28) >> 28].reduce((sum, code) => sum + code * code, 0),
 )
 
-/** The sum of the squares of values with at most 4 bits, without decoding them. */
-export function squaredNormOfCodes({ size, bits, codes }: Coded): number {
+/** Returns the sum of the squares of values with at most 4 bits, without decoding them. */
+export function computeSquaredNormOfCodes({ size, bits, codes }: CodedMessage): number {
   const view = new DataView(codes.buffer, codes.byteOffset, codes.length)
-  const table = bits === 2 ? upperIn : squaresIn
+  const table = bits === 2 ? secondLevelCounts : squareSums
   let sum = 0
   for (
     let first = 0, header = 0, at = codesStart(size, bits);
     first < size;
-    first += GROUP, header += headerBytes(bits)
+    first += CODE_GROUP_SIZE, header += headerBytes(bits)
   ) {
-    const count = Math.min(GROUP, size - first)
-    let found = 0
+    const count = Math.min(CODE_GROUP_SIZE, size - first)
+    let tableSum = 0
     if (bits > 1) {
-      for (const end = at + ((count * bits) >> 3); at < end; at++) found += table[codes[at]]
-      if ((count * bits) & 7) found += table[codes[at] & ((1 << ((count * bits) & 7)) - 1)]
+      for (const end = at + ((count * bits) >> 3); at < end; at++) tableSum += table[codes[at]]
+      if ((count * bits) & 7) tableSum += table[codes[at] & ((1 << ((count * bits) & 7)) - 1)]
     }
     const low = bits === 4 ? 0 : fromBfloat16(view.getUint16(header, true))
     const unit =
       bits === 4
         ? view.getFloat32(header, true) / largestCode(bits)
         : fromBfloat16(view.getUint16(header + 2 * bits - 2, true))
-    sum += (count - found) * low * low + found * unit * unit
+    sum += (count - tableSum) * low * low + tableSum * unit * unit
   }
   return sum
 }

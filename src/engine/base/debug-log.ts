@@ -1,6 +1,7 @@
 /*
- * Errors that the lab goes on after leave a trace in named channels of the package `debug`. They are
- * off until `DEBUG` (Node) or `localStorage.debug` (pages) names them, for example as `tabswarm:*`.
+ * Logs errors that the lab recovers from, in named channels of the package `debug`. The channels
+ * are off until `DEBUG` (Node) or `localStorage.debug` (pages) names them, for example as
+ * `tabswarm:*`.
  *
  *     await store.delete(run).catch(logIgnored('storage', 'deleting a checkpoint'))
  */
@@ -34,7 +35,7 @@ export function logIgnored<Fallback = undefined>(
 ): (error: unknown) => NoInfer<Fallback> {
   return (error) => {
     const log = createDebug(`tabswarm:${channel}`)
-    // One plain text stays readable where a page's console is saved or forwarded.
+    // Without color codes, the text stays readable where a page's console is saved or forwarded.
     log.useColors = false
     if (log.enabled)
       log(`${action} failed: ${hideSecrets(describeError(error))}`.replaceAll('%', '%%'))
@@ -52,8 +53,9 @@ function describeError(error: unknown, causesLeft = MAX_CAUSES): string {
 }
 
 /**
- * The log is meant for public bug reports. Errors quote addresses, whose query and fragment may have
- * a room's name and secret or a relay's password, and which may begin with a database's password.
+ * Removes secrets from URLs, since the log is meant for public bug reports. The query and fragment
+ * of a URL may have a room's name and secret or a relay's password, and its user part a database's
+ * password.
  */
 const hideSecrets = (text: string): string =>
   text

@@ -1,15 +1,15 @@
 import type { Vector, VectorSpace } from './vector.ts'
 
-/** The contents of a `Memory`, on the host. */
-export interface Remembered {
+/** The saved contents of a `Memory`, as plain arrays outside any GPU. */
+export interface SavedMemory {
   vectors: Record<string, Float32Array>
   /** plain data, typed arrays included */
   values: Record<string, unknown>
 }
 
 /**
- * A model with more parameters is large: copies of its vectors are made sparingly. A part of a
- * saved memory has this many values, or one vector.
+ * A model with more parameters than this is large, and copies of its vectors are avoided. Its
+ * memory is saved in parts, each of which has at most this many values, or one vector.
  */
 export const LARGE_MODEL_SIZE = 10_000_000
 
@@ -27,16 +27,16 @@ export class Memory {
   private readonly cells = new Map<string, { value: unknown }>()
   private readonly scratchVectors: Vector[] = []
   /**
-   * what has been saved and not been asked for yet. People name vectors in their rules, even
-   * `constructor`, so these are no properties
+   * Saved entries that the algorithm has not requested yet. These are Maps, because users name the
+   * vectors of their own rules, and a name like `constructor` would break a plain object.
    */
   private readonly saved: { vectors: Map<string, Float32Array>; values: Map<string, unknown> }
-  private readonly marked = new Map<string, Vector>()
-  private markedValues: ReadonlyMap<string, unknown> = new Map()
+  private readonly restoreVectors = new Map<string, Vector>()
+  private restoreValues: ReadonlyMap<string, unknown> = new Map()
 
   constructor(
     readonly space: VectorSpace,
-    saved: Remembered = { vectors: {}, values: {} },
+    saved: SavedMemory = { vectors: {}, values: {} },
   ) {
     this.saved = {
       vectors: new Map(Object.entries(saved.vectors)),
@@ -82,29 +82,30 @@ export class Memory {
   }
 
   /**
-   * Remembers all vectors and values as they are, for `back`. Values are not copied, so they must
-   * be replaced rather than changed.
+   * Records all vectors and values, for `rollBack`. Values are not copied, so they must be replaced
+   * rather than mutated.
    */
-  mark(): void {
+  setRestorePoint(): void {
     for (const [name, vector] of this.vectorsByName) {
-      const copy = this.marked.get(name) ?? this.space.zeros()
-      this.marked.set(name, copy.set(vector))
+      const copy = this.restoreVectors.get(name) ?? this.space.zeros()
+      this.restoreVectors.set(name, copy.set(vector))
     }
-    this.markedValues = new Map([...this.cells].map(([name, { value }]) => [name, value]))
+    this.restoreValues = new Map([...this.cells].map(([name, { value }]) => [name, value]))
   }
 
-  /** Makes everything as it was at `mark`. */
-  back(): void {
-    for (const [name, vector] of this.vectorsByName) vector.set(this.marked.get(name) as Vector)
-    for (const [name, cell] of this.cells) cell.value = this.markedValues.get(name)
+  /** Restores the vectors and values of the last `setRestorePoint`. */
+  rollBack(): void {
+    for (const [name, vector] of this.vectorsByName)
+      vector.set(this.restoreVectors.get(name) as Vector)
+    for (const [name, cell] of this.cells) cell.value = this.restoreValues.get(name)
   }
 
-  /** Returns a vector that has been asked for; undefined if there is none of this name. */
-  known(name: string): Vector | undefined {
+  /** Returns a vector that `vector` has created, or undefined if there is none of this name. */
+  findVector(name: string): Vector | undefined {
     return this.vectorsByName.get(name)
   }
 
-  forget(name: string): void {
+  deleteVector(name: string): void {
     this.vectorsByName.get(name)?.dispose()
     this.vectorsByName.delete(name)
     this.saved.vectors.delete(name)
@@ -112,28 +113,29 @@ export class Memory {
 
   /**
    * Returns a copy of everything in this memory.
-   * @param part takes only some vectors: the model is in part 0, and a part after the last has none
+   * @param part selects one part of the vectors. Part 0 has the model and the values, and a part
+   * after the last is empty.
    */
-  async save(isWithinRound = false, part?: number): Promise<Remembered> {
+  async save(isWithinRound = false, part?: number): Promise<SavedMemory> {
     const scratch = (isWithinRound ? this.scratchVectors : []).map(
       (vector, k) => [`scratch ${k}`, vector] as const,
     )
     // Saved vectors that the algorithm has not asked for yet must not get lost.
-    const all = [...this.vectorsByName, ...scratch, ...this.saved.vectors]
-    const each = Math.max(1, Math.floor(LARGE_MODEL_SIZE / this.space.size))
-    const wanted = part === undefined ? all : all.slice(part * each, (part + 1) * each)
+    const entries = [...this.vectorsByName, ...scratch, ...this.saved.vectors]
+    const vectorsPerPart = Math.max(1, Math.floor(LARGE_MODEL_SIZE / this.space.size))
+    const selectedEntries =
+      part === undefined
+        ? entries
+        : entries.slice(part * vectorsPerPart, (part + 1) * vectorsPerPart)
+    const copy = (vector: Vector | Float32Array) =>
+      'read' in vector ? vector.read() : vector.slice()
     const vectors = await Promise.all(
-      wanted.map(
-        async ([name, one]) => [name, 'read' in one ? await one.read() : one.slice()] as const,
-      ),
+      selectedEntries.map(async ([name, vector]) => [name, await copy(vector)] as const),
     )
+    const values = part ? [] : [...this.cells].map(([name, { value }]) => [name, value])
     return {
       vectors: Object.fromEntries(vectors),
-      values: part
-        ? {}
-        : structuredClone(
-            Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value])),
-          ),
+      values: structuredClone(Object.fromEntries(values)),
     }
   }
 
@@ -141,7 +143,7 @@ export class Memory {
     for (const vector of [
       ...this.vectorsByName.values(),
       ...this.scratchVectors,
-      ...this.marked.values(),
+      ...this.restoreVectors.values(),
     ])
       vector.dispose()
   }

@@ -1,18 +1,22 @@
+/*
+ * Messages: vectors in the forms in which compressors produce them and workers send them.
+ */
+
 /**
  * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are
  * zero. `size` is the length of the complete vector.
  */
 export type Message =
   /**
-   * all values. A mix of quantized messages has them as `terms`, which kernels add up as
-   * p2p/exchange/combine.ts does
+   * All values. A weighted sum of quantized messages also lists them as `terms`, so that a
+   * backend's kernels can add them up without decoding them first.
    */
   | ({ kind: 'dense'; size: number; values: Float32Array; terms?: readonly Term[] } & Quantized)
   /** values at strictly ascending positions */
   | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
   /**
-   * neighboring values, from the first edge up to the second, from the third up to the fourth, and
-   * so on; edges are strictly ascending
+   * Runs of consecutive values, from the first edge up to the second, from the third up to the
+   * fourth, and so on. Edges are strictly ascending.
    */
   | ({ kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array } & Quantized)
   /** each value is scale * code / 127, with codes from -127 to 127 */
@@ -24,22 +28,26 @@ export type Message =
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
 
 /**
- * What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values
- * (codes.ts), with so many `bits` for each.
+ * The fields of a quantized message. `codes` are the bytes that are sent in place of the rounded
+ * values (codes.ts), with `bits` bits for each value.
  */
-type Quantized = { bits?: FewerBits; codes?: Uint8Array }
+type Quantized = { bits?: QuantizedBits; codes?: Uint8Array }
 
-export type FewerBits = 16 | 8 | 4 | 2 | 1
+export type QuantizedBits = 16 | 8 | 4 | 2 | 1
 
-/** A whole vector in codes. */
-export type Coded = { kind: 'dense'; size: number; values: Float32Array } & Required<Quantized>
-type Term = { weight: number; message: Coded }
+/** A dense, quantized message. */
+export type CodedMessage = {
+  kind: 'dense'
+  size: number
+  values: Float32Array
+} & Required<Quantized>
+type Term = { weight: number; message: CodedMessage }
 
-/** How a mean of messages differs from the plain one. */
-export interface Averaging {
+/** Options for averaging messages. */
+export interface AveragingOptions {
   /**
-   * Divides each entry of sparse messages by the number of those that have it, instead of by the
-   * number of all.
+   * Divides each entry of sparse messages by the number of workers that sent this entry, instead of
+   * by the number of all workers.
    */
   overSenders?: boolean
   /** What a server sends back in place of the mean. Only the server calls it. */
@@ -49,7 +57,7 @@ export interface Averaging {
 export type MessageKind = Message['kind']
 
 /** Calls back for every value in the message, in ascending order of position. */
-export function eachValue(
+export function forEachValue(
   message: Message,
   callback: (index: number, value: number) => void,
 ): void {
@@ -62,7 +70,7 @@ export function eachValue(
         callback(message.indices[k], message.values[k])
       break
     case 'blocks':
-      positionsIn(message.edges).forEach((index, k) => {
+      listBlockPositions(message.edges).forEach((index, k) => {
         callback(index, message.values[k])
       })
       break
@@ -80,7 +88,7 @@ export function eachValue(
 }
 
 /** Returns every position inside the blocks with these edges. */
-export function positionsIn(edges: Uint32Array): Uint32Array {
+export function listBlockPositions(edges: Uint32Array): Uint32Array {
   let count = 0
   for (let e = 0; e < edges.length; e += 2) count += edges[e + 1] - edges[e]
   const positions = new Uint32Array(count)
@@ -91,9 +99,9 @@ export function positionsIn(edges: Uint32Array): Uint32Array {
 }
 
 /** Returns the complete vector. */
-export function decode(message: Message): Float32Array {
+export function decodeMessage(message: Message): Float32Array {
   const values = new Float32Array(message.size)
-  eachValue(message, (index, value) => {
+  forEachValue(message, (index, value) => {
     values[index] = value
   })
   return values
@@ -105,7 +113,7 @@ export function decode(message: Message): Float32Array {
  * does not have, cost their share of a float's 32 bits for each value, and `byte` and `sign` one
  * float for their scale.
  */
-export function scalarCount(message: Message): number {
+export function countScalars(message: Message): number {
   switch (message.kind) {
     case 'dense':
       return (message.size * (message.bits ?? 32)) / 32

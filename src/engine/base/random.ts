@@ -1,6 +1,6 @@
 /*
- * Random numbers that can be repeated. Workers that know the same seed draw the same numbers, in
- * every browser, and so agree without talking.
+ * Seeded random numbers. Workers with the same seed draw the same numbers in every browser, and so
+ * agree without communicating.
  */
 
 import exp from '@stdlib/math-base-special-exp'
@@ -42,14 +42,14 @@ export function randomStream(seed: number, ...labels: (string | number)[]): Rand
   }
 }
 
-const SECRET_VALUES = 4_096
+const SECRET_BUFFER_LENGTH = 4_096
 
 /** Returns random numbers that nobody can predict or repeat. */
 export function secretStream(): Pick<RandomSource, 'uniform'> {
-  const values = new Uint32Array(SECRET_VALUES)
-  let next = SECRET_VALUES
+  const values = new Uint32Array(SECRET_BUFFER_LENGTH)
+  let next = SECRET_BUFFER_LENGTH
   const bits = () => {
-    if (next === SECRET_VALUES) {
+    if (next === SECRET_BUFFER_LENGTH) {
       globalThis.crypto.getRandomValues(values)
       next = 0
     }
@@ -66,9 +66,9 @@ export function shuffle<T extends { [index: number]: number; length: number }>(
 ): T {
   for (let i = values.length - 1; i > 0; i--) {
     const j = random.integer(i + 1)
-    const kept = values[i]
+    const swapped = values[i]
     values[i] = values[j]
-    values[j] = kept
+    values[j] = swapped
   }
   return values
 }
@@ -77,12 +77,12 @@ export function shuffle<T extends { [index: number]: number; length: number }>(
  * Returns a function that draws from a normal distribution around 0. It uses the polar method,
  * which gives two values at a time (Marsaglia and Bray 1964).
  */
-export function normal(
+export function createNormalSampler(
   { uniform }: Pick<RandomSource, 'uniform'>,
   deviation: number,
 ): () => number {
   let spare: number | null = null
-  let stretch = 0
+  let polarFactor = 0
   return () => {
     let value = spare
     spare = null
@@ -91,11 +91,11 @@ export function normal(
       const y = uniform() * 2 - 1
       const square = x * x + y * y
       if (square === 0 || square > 1) continue
-      stretch = Math.sqrt((-2 * ln(square)) / square)
+      polarFactor = Math.sqrt((-2 * ln(square)) / square)
       spare = x
       value = y
     }
-    return deviation * value * stretch
+    return deviation * value * polarFactor
   }
 }
 
@@ -103,16 +103,16 @@ export function normal(
  * Returns a function that draws from the gamma distribution with this shape and scale 1 (Marsaglia
  * and Tsang 2000; for shapes below 1, their section 6).
  */
-export function gamma(random: RandomSource, shape: number): () => number {
+export function createGammaSampler(random: RandomSource, shape: number): () => number {
   const { uniform } = random
   if (shape === 1) return () => -log1p(-uniform())
   if (shape < 1) {
-    const larger = gamma(random, shape + 1)
-    return () => larger() * exp(ln(uniform()) / shape)
+    const drawWithLargerShape = createGammaSampler(random, shape + 1)
+    return () => drawWithLargerShape() * exp(ln(uniform()) / shape)
   }
   const d = shape - 1 / 3
   const c = 1 / (3 * Math.sqrt(d))
-  const draw = normal(random, 1)
+  const draw = createNormalSampler(random, 1)
   return () => {
     for (;;) {
       const x = draw()

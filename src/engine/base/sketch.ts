@@ -12,12 +12,12 @@ export const SKETCH_SIZE = 128
  * The vector is read in rows of SKETCH_SIZE values. Each row is rotated, so that a strong channel
  * does not fill a single bucket.
  */
-export function sketchOf(values: Float32Array, seed: number): Float32Array {
+export function computeSketch(values: Float32Array, seed: number): Float32Array {
   const sketch = new Float32Array(SKETCH_SIZE)
   for (const [i, value] of values.entries()) {
-    const ofRow = mixBits(seed + Math.floor(i / SKETCH_SIZE))
-    const isNegative = mixBits(ofRow + (i >> 2)) & (1 << (i & 3))
-    sketch[(i + 4 * ofRow) & (SKETCH_SIZE - 1)] += isNegative ? -value : value
+    const rowHash = mixBits(seed + Math.floor(i / SKETCH_SIZE))
+    const isNegative = mixBits(rowHash + (i >> 2)) & (1 << (i & 3))
+    sketch[(i + 4 * rowHash) & (SKETCH_SIZE - 1)] += isNegative ? -value : value
   }
   return sketch
 }

@@ -1,4 +1,4 @@
-import type { FewerBits, Message } from './message.ts'
+import type { Message, QuantizedBits } from './message.ts'
 
 /**
  * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer,
@@ -8,10 +8,7 @@ import type { FewerBits, Message } from './message.ts'
  */
 export interface Vector {
   readonly size: number
-  /**
-   * Present if the vector is on a GPU, where reading it means waiting for everything that was
-   * recorded.
-   */
+  /** Present if the vector is on a GPU, where reading it means waiting for all queued work. */
   readonly gpu?: GpuMath
   /** v = a v */
   scale(a: number): this
@@ -49,15 +46,15 @@ export interface Vector {
    */
   sample(start: number, stride: number, count: number): Promise<Float32Array>
   /**
-   * Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending,
-   * or with null if there are more than `most`.
+   * Resolves with the nonzero entries whose magnitude is at least the threshold, by ascending
+   * position, or with null if there are more than `maxCount`.
    */
-  reaching(threshold: number, most: number): Promise<Entries | null>
+  findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null>
   /**
    * Present if the backend has kernels for the quantizer: resolves with the codes of all values
    * (base/codes.ts).
    */
-  codes?(bits: FewerBits): Promise<Uint8Array>
+  codes?(bits: QuantizedBits): Promise<Uint8Array>
   /**
    * Present if the backend has a kernel for base/sketch.ts: writes the sketch to another vector,
    * from `start` on.
@@ -69,8 +66,8 @@ export interface Vector {
 }
 
 /**
- * What a GPU does with a vector in place of code that reads it. Results differ from that code's by
- * rounding.
+ * Operations that a GPU does itself, so that a vector need not be read back. Their results differ
+ * from the CPU's by rounding.
  */
 export interface GpuMath {
   /** v = v min(1, maxNorm / |v|). A vector whose norm is not finite stays as it is. */
@@ -78,22 +75,22 @@ export interface GpuMath {
   /** sum = sum + v min(1, maxNorm / |v|), unless the norm is not finite. */
   addClippedTo(sum: Vector, maxNorm: number): void
   /** Scales each matrix to a Frobenius norm, unless it is zero. */
-  normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
+  normalize(matrices: readonly Matrix[], getNorm: (matrix: Matrix) => number): void
   /**
    * Replaces each matrix by a multiple of its orthogonal form (base/orthogonal.ts), and all other
    * values by zero.
    */
   orthogonalize(
     matrices: readonly Matrix[],
-    factorOf: (matrix: Matrix) => number,
+    getFactor: (matrix: Matrix) => number,
     iterations: number,
   ): void
   /**
-   * Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample,
-   * or of all, as the threshold.
+   * Like `Vector.findLargeEntries`. The threshold is the `rank`-th largest magnitude (from 1) of a
+   * sample, or of all entries.
    */
-  reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
-  /** Does the work of the compressor with this name. */
+  findEntriesByRank(rank: number, maxCount: number, sampling?: Sampling): Promise<Entries | null>
+  /** Computes the message of the compressor `byte` or `sign`. */
   quantize(kind: 'byte' | 'sign'): Promise<Message>
   /** Returns a new vector of the same size on the same device. */
   zerosLike(): Vector
@@ -125,24 +122,26 @@ export interface VectorSpace {
   readonly size: number
   zeros(): Vector
   /**
-   * Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Since version 7, they
-   * take the place of the next two.
+   * Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Runs with
+   * `trainerVersion` 7 or later use them instead of `products` and `newtonSchulz`.
    */
-  orthogonalize?(v: Vector, ...how: Parameters<GpuMath['orthogonalize']>): void
-  /** Present if this backend computes them faster than JavaScript. The bits are the same. */
+  orthogonalize?(v: Vector, ...options: Parameters<GpuMath['orthogonalize']>): void
+  /**
+   * Present if this backend multiplies matrices faster than JavaScript, with bitwise equal results.
+   */
   products?: Products
-  /** Present if this backend has a faster way, which rounds differently. */
+  /** Present if this backend has a faster Newton-Schulz iteration, which rounds differently. */
   newtonSchulz?: NewtonSchulz
 }
 
 /**
- * Scales a matrix by `before`, iterates as in base/orthogonal.ts, and scales it by `after`. Returns
- * false for a shape that it leaves alone.
+ * Scales a matrix by `before`, orthogonalizes it as in base/orthogonal.ts, and scales it by
+ * `after`. Returns false, and changes nothing, if it does not support the shape.
  */
 export type NewtonSchulz = (
   values: Float32Array,
   shape: { rows: number; columns: number },
-  how: {
+  options: {
     coefficients: readonly [number, number, number]
     iterations: number
     before: number
@@ -151,8 +150,8 @@ export type NewtonSchulz = (
 ) => boolean
 
 /**
- * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order.
- * If the result is known to be symmetric, about half of it is copied.
+ * Computes a b' [n, m] for a [n, length] and b [m, length], adding each sum in order. If the result
+ * is known to be symmetric, about half of it is copied.
  */
 export type Products = (
   a: Float64Array,

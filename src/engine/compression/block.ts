@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Message } from '../base/message.ts'
 import { randomStream } from '../base/random.ts'
-import { countOf, ratio } from './select.ts'
+import { countKeptEntries, ratio } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -25,50 +25,66 @@ export const block: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create({ ratio, perTensor }, { size, tensors = [size], seed }) {
     const sizes = perTensor ? tensors : [size]
-    return blocksFrom((step) => {
+    return createSegmentCompressor((step) => {
       const random = randomStream(seed, 'block', step)
-      return sizes.map((size) => ({ size, start: random.integer(size), k: countOf(ratio, size) }))
+      return sizes.map((size) => ({
+        size,
+        start: random.integer(size),
+        k: countKeptEntries(ratio, size),
+      }))
     })
   },
 }
 
-/** @param startAt returns the start of the block for a gradient step */
-export function blockFrom(k: number, startAt: (step: number) => number): Compressor {
-  return blocksFrom((step, size) => [{ size, start: startAt(step), k }])
+/**
+ * Creates a compressor that sends one block of k entries.
+ * @param getStart returns the start of the block for a gradient step
+ */
+export function createBlockCompressor(k: number, getStart: (step: number) => number): Compressor {
+  return createSegmentCompressor((step, size) => [{ size, start: getStart(step), k }])
 }
 
 /**
- * A part of the vector, of which k entries from `start` on are sent. `start` counts from the
- * beginning of the part.
+ * A segment of the vector, of which k entries from `start` on are sent. `start` counts from the
+ * beginning of the segment.
  */
-interface Stretch {
+interface Segment {
   size: number
   start: number
   k: number
 }
 
 /**
- * @param stretchesAt returns the parts for a gradient step, which lie side by side in the vector
+ * @param listSegments returns the segments for a gradient step, which lie side by side in the
+ * vector
  */
-function blocksFrom(stretchesAt: (step: number, size: number) => Stretch[]): Compressor {
+function createSegmentCompressor(
+  listSegments: (step: number, size: number) => Segment[],
+): Compressor {
   return {
     async compress(v, step): Promise<Message> {
-      const edges = edgesOf(stretchesAt(step, v.size))
+      const edges = listBlockEdges(listSegments(step, v.size))
       const source = v.gpu ?? (await v.read())
-      const partOf = (start: number, end: number) =>
+      const readPart = (start: number, end: number) =>
         'readPart' in source ? source.readPart(start, end) : source.subarray(start, end)
       const parts = await Promise.all(
-        Array.from({ length: edges.length / 2 }, (_, b) => partOf(edges[2 * b], edges[2 * b + 1])),
+        Array.from({ length: edges.length / 2 }, (_, b) =>
+          readPart(edges[2 * b], edges[2 * b + 1]),
+        ),
       )
       const values = new Float32Array(parts.reduce((count, { length }) => count + length, 0))
-      for (let b = 0, k = 0; b < parts.length; k += parts[b++].length) values.set(parts[b], k)
+      let offset = 0
+      for (const part of parts) {
+        values.set(part, offset)
+        offset += part.length
+      }
       return { kind: 'blocks', size: v.size, edges, values }
     },
   }
 }
 
-/** Returns the edges of all blocks. Blocks that touch are joined. */
-function edgesOf(stretches: readonly Stretch[]): Uint32Array {
+/** Returns the start and the end of each block, in one list. Blocks that touch are joined. */
+function listBlockEdges(segments: readonly Segment[]): Uint32Array {
   const edges: number[] = []
   const add = (from: number, to: number) => {
     if (from === to) return
@@ -77,10 +93,10 @@ function edgesOf(stretches: readonly Stretch[]): Uint32Array {
     edges.push(to)
   }
   let offset = 0
-  for (const { size, start, k } of stretches) {
-    const beyond = Math.max(0, start + k - size)
-    add(offset, offset + beyond)
-    add(offset + start, offset + start + k - beyond)
+  for (const { size, start, k } of segments) {
+    const wrappedCount = Math.max(0, start + k - size)
+    add(offset, offset + wrappedCount)
+    add(offset + start, offset + start + k - wrappedCount)
     offset += size
   }
   return Uint32Array.from(edges)

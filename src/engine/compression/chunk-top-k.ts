@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { countOf, largestMagnitudes, ratio, valuesAt } from './select.ts'
+import { countKeptEntries, gatherValues, largestMagnitudes, ratio } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -25,28 +25,33 @@ export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   source: 'Sarfi et al. (2025), SparseLoCo',
   hyperparameters,
   create({ ratio, chunkSize }, { size, tensors }) {
-    const chunks = (tensors ?? [size]).flatMap((tensor) => {
-      const count = Math.max(1, Math.floor(tensor / chunkSize))
+    const chunks = (tensors ?? [size]).flatMap((tensorSize) => {
+      const count = Math.max(1, Math.floor(tensorSize / chunkSize))
       return Array.from({ length: count }, (_, i) => {
-        const length = Math.floor(((i + 1) * tensor) / count) - Math.floor((i * tensor) / count)
+        const length =
+          Math.floor(((i + 1) * tensorSize) / count) - Math.floor((i * tensorSize) / count)
         return {
           length,
-          k: Math.min(length, countOf(ratio, tensors ? Math.max(length, chunkSize) : length)),
+          k: Math.min(
+            length,
+            countKeptEntries(ratio, tensors ? Math.max(length, chunkSize) : length),
+          ),
         }
       })
     })
     const total = chunks.reduce((sum, { k }) => sum + k, 0)
     return {
       async compress(v) {
-        const all = await v.read()
+        const values = await v.read()
         const indices = new Uint32Array(total)
-        let [start, found] = [0, 0]
+        let start = 0
+        let selectedCount = 0
         for (const { length, k } of chunks) {
-          for (const index of largestMagnitudes(all.subarray(start, start + length), k))
-            indices[found++] = start + index
+          for (const index of largestMagnitudes(values.subarray(start, start + length), k))
+            indices[selectedCount++] = start + index
           start += length
         }
-        return { kind: 'sparse', size, indices, values: valuesAt(all, indices) }
+        return { kind: 'sparse', size, indices, values: gatherValues(values, indices) }
       },
     }
   },

@@ -3,9 +3,9 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { openBackend } from '../backends/index.ts'
 import type { Backend } from '../backends/types.ts'
-import { decode, positionsIn, scalarCount } from '../base/message.ts'
+import { countScalars, decodeMessage, listBlockPositions } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import { blockFrom } from './block.ts'
+import { createBlockCompressor } from './block.ts'
 import { type CompressorConfig, compressorSchema, compressors, createCompressor } from './index.ts'
 import { kthLargest, largestMagnitudes } from './select.ts'
 import { exactTopK } from './top-k.ts'
@@ -95,7 +95,7 @@ describe.each(configs)('$id', (config) => {
         const v = vectorOf(values)
         const message = await createCompressor(config, place(values.length)).compress(v, step)
         expect(await v.read()).toEqual(values)
-        const sent = decode(message)
+        const sent = decodeMessage(message)
         const residual = await v.addMessage(-1, message).read()
         const exact = message.kind !== 'byte' && message.kind !== 'sign'
         values.forEach((value, i) => {
@@ -123,7 +123,7 @@ describe.each(configs)('$id', (config) => {
       vectorOf(new Float32Array(50)),
       0,
     )
-    expect(decode(message)).toEqual(new Float32Array(50))
+    expect(decodeMessage(message)).toEqual(new Float32Array(50))
   })
 })
 
@@ -138,7 +138,7 @@ describe('what is special', () => {
     await fc.assert(
       fc.asyncProperty(vectors, fc.nat(), async (values, n) => {
         const k = 1 + (n % values.length)
-        const sent = decode(await exactTopK(k).compress(vectorOf(values), 0))
+        const sent = decodeMessage(await exactTopK(k).compress(vectorOf(values), 0))
         const square = (list: Float32Array) => list.reduce((sum, value) => sum + value * value, 0)
         expect(square(values.map((value, i) => value - sent[i]))).toBeLessThanOrEqual(
           (1 - k / values.length) * square(values) * (1 + 1e-6),
@@ -192,15 +192,15 @@ describe('what is special', () => {
       ).compress(vectorOf(values), step)
     expect(await at(0, 3)).toEqual(await at(7, 3))
     expect(await at(0, 3)).not.toEqual(await at(0, 4))
-    const message = await blockFrom(3, () => 99).compress(vectorOf(values), 0)
+    const message = await createBlockCompressor(3, () => 99).compress(vectorOf(values), 0)
     expect(message).toEqual({
       kind: 'blocks',
       size: 100,
       edges: Uint32Array.of(0, 2, 99, 100),
       values: Float32Array.of(0, 1, 99),
     })
-    expect(decode(message)[99]).toBe(99)
-    expect(decode(message)[1]).toBe(1)
+    expect(decodeMessage(message)[99]).toBe(99)
+    expect(decodeMessage(message)[1]).toBe(1)
   })
 
   it('blocks per tensor: each tensor sends its share, at places of its own', async () => {
@@ -214,7 +214,7 @@ describe('what is special', () => {
     for (let step = 0; step < 40; step++) {
       const message = await compressor.compress(vectorOf(values), step)
       if (message.kind !== 'blocks') throw new Error('expected blocks')
-      const positions = [...positionsIn(message.edges)]
+      const positions = [...listBlockPositions(message.edges)]
       expect([...message.values]).toEqual(positions)
       const inTensor = (from: number, to: number) => positions.filter((at) => from <= at && at < to)
       expect(
@@ -228,7 +228,7 @@ describe('what is special', () => {
   it('counts floats as the GMC paper does', async () => {
     const v = vectorOf(Float32Array.from({ length: 320 }, (_, i) => i - 100.5))
     const count = async (config: CompressorConfig) =>
-      scalarCount(await createCompressor(config, place(320)).compress(v, 0))
+      countScalars(await createCompressor(config, place(320)).compress(v, 0))
     expect(await count({ id: 'top-k', ratio: 0.1 })).toBe(64)
     expect(await count({ id: 'block', ratio: 0.1, perTensor: false })).toBe(32)
     expect(await count({ id: 'identity' })).toBe(320)

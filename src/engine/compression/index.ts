@@ -3,10 +3,10 @@ import { block } from './block.ts'
 import { byte, sign } from './byte-and-sign.ts'
 import { chunkTopK } from './chunk-top-k.ts'
 import { identity } from './identity.ts'
-import { quantizer, quantizing, type ValueBits } from './quantizer.ts'
+import { createQuantizer, type ValueBits, withQuantizer } from './quantizer.ts'
 import { sampledTopK } from './sampled-top-k.ts'
 import { topK } from './top-k.ts'
-import type { Compressor, CompressorDefinition, CompressorPlace } from './types.ts'
+import type { Compressor, CompressorContext, CompressorDefinition } from './types.ts'
 
 /** Every compressor of the lab. */
 export const compressors = [topK, sampledTopK, chunkTopK, block, byte, sign, identity] as const
@@ -33,21 +33,21 @@ export const resetCompressorSchema = z.discriminatedUnion('id', [
   ...compressorSchema.options,
 ])
 
-interface ResettingRun {
+interface CompressionSettings {
   compressor: CompressorConfig
   resetCompressor: z.output<typeof resetCompressorSchema>
   algorithm: Readonly<Record<string, unknown>>
 }
 
 /**
- * With `matching`, the steps and the resets of CSER send equally much, as in its authors'
- * experiments (H = R_C2 / R_C1).
+ * Returns the compressor for CSER's error resets. With `matching`, its steps and its resets send
+ * equally much, as in its authors' experiments (H = R_C2 / R_C1).
  */
-export function resetCompressorOf({
+export function resolveResetCompressor({
   compressor,
   resetCompressor,
   algorithm: { resetInterval = 1 },
-}: ResettingRun): CompressorConfig {
+}: CompressionSettings): CompressorConfig {
   if (resetCompressor.id !== 'matching') return resetCompressor
   return 'ratio' in compressor
     ? { ...compressor, ratio: Math.min(1, compressor.ratio * Number(resetInterval)) }
@@ -56,7 +56,7 @@ export function resetCompressorOf({
 
 export function createCompressor(
   config: CompressorConfig,
-  place: CompressorPlace,
+  context: CompressorContext,
   bits: ValueBits = 32,
 ): Compressor {
   const definition = compressors.find(({ id }) => id === config.id) as
@@ -64,15 +64,15 @@ export function createCompressor(
     | undefined
   if (!definition) throw new RangeError(`no compressor ${config.id}`)
   return config.id === 'identity' && bits !== 32
-    ? quantizer(bits)
-    : quantizing(definition.create(config, place), bits)
+    ? createQuantizer(bits)
+    : withQuantizer(definition.create(config, context), bits)
 }
 
 /** Creates both compressors of a worker. */
-export const compressorsOf = (
-  run: ResettingRun & { valueBits: ValueBits },
-  place: CompressorPlace,
+export const createWorkerCompressors = (
+  run: CompressionSettings & { valueBits: ValueBits },
+  context: CompressorContext,
 ) => ({
-  compressor: createCompressor(run.compressor, place, run.valueBits),
-  resetCompressor: createCompressor(resetCompressorOf(run), place, run.valueBits),
+  compressor: createCompressor(run.compressor, context, run.valueBits),
+  resetCompressor: createCompressor(resolveResetCompressor(run), context, run.valueBits),
 })

@@ -1,21 +1,22 @@
 /*
- * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has
- * them (codes.ts). Each group of 64 values has its own scale, because layers differ widely in
- * magnitude. A group's error is never longer than the group, which error feedback relies on.
+ * The quantizer: rounds the values that a selector (a sparsifying compressor) has kept, and writes
+ * their codes in the wire format of base/codes.ts. Each group of 64 values has its own scale,
+ * because layers differ widely in magnitude. The norm of a group's error never exceeds that of the
+ * group, which error feedback relies on.
  *
- * For whole vectors, the SIMD backends have bitwise equal kernels, and WebGPU has some that
- * round in float32.
+ * For whole vectors, the SIMD backends have bitwise equal kernels, and WebGPU has some that round
+ * in float32.
  */
 
 import {
-  codedMessage,
+  CODE_GROUP_SIZE,
   codesStart,
-  GROUP,
+  countValueBytes,
+  createCodedMessage,
   headerBytes,
   largestCode,
-  valuesLength,
 } from '../base/codes.ts'
-import type { FewerBits, Message } from '../base/message.ts'
+import type { Message, QuantizedBits } from '../base/message.ts'
 import type { Compressor } from './types.ts'
 
 export const valueBitCounts = [32, 16, 8, 4, 2, 1] as const
@@ -23,31 +24,35 @@ export type ValueBits = (typeof valueBitCounts)[number]
 
 export const LLOYD_ITERATIONS = 2
 
-/** Puts the quantizer behind a selector. */
-export const quantizing = (selector: Compressor, bits: ValueBits): Compressor =>
+/** Returns a compressor that quantizes what the selector keeps. */
+export const withQuantizer = (selector: Compressor, bits: ValueBits): Compressor =>
   bits === 32
     ? selector
-    : { compress: async (v, step) => quantized(await selector.compress(v, step), bits) }
+    : { compress: async (v, step) => quantizeMessage(await selector.compress(v, step), bits) }
 
-/** The quantizer alone, where the vector is if that can be done. */
-export const quantizer = (bits: FewerBits): Compressor => ({
+/** Creates a compressor that quantizes all values, with the backend's kernel if it has one. */
+export const createQuantizer = (bits: QuantizedBits): Compressor => ({
   compress: async (v) =>
     v.codes
-      ? codedMessage(v.size, bits, await v.codes(bits))
-      : quantized({ kind: 'dense', size: v.size, values: await v.read() }, bits),
+      ? createCodedMessage(v.size, bits, await v.codes(bits))
+      : quantizeMessage({ kind: 'dense', size: v.size, values: await v.read() }, bits),
 })
 
-function quantized(selected: Message, bits: FewerBits): Message {
+function quantizeMessage(selected: Message, bits: QuantizedBits): Message {
   if (!('values' in selected)) return selected
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
-  const codes = new Uint8Array(valuesLength(values.length, bits))
+  const codes = new Uint8Array(countValueBytes(values.length, bits))
   const [headers, body] = [
     new DataView(codes.buffer),
     codes.subarray(codesStart(values.length, bits)),
   ]
-  for (let first = 0, at = 0; first < values.length; first += GROUP, at += headerBytes(bits)) {
-    const end = Math.min(first + GROUP, values.length)
+  for (
+    let first = 0, at = 0;
+    first < values.length;
+    first += CODE_GROUP_SIZE, at += headerBytes(bits)
+  ) {
+    const end = Math.min(first + CODE_GROUP_SIZE, values.length)
     if (bits > 2) headers.setFloat32(at, roundUniformly(values, first, end, bits, body), true)
     else {
       roundToLevels(values, first, end, bits, body)
@@ -58,7 +63,10 @@ function quantized(selected: Message, bits: FewerBits): Message {
   return { ...message, values, bits, codes }
 }
 
-/** With 1 or 2 bits, no level is zero, and weights that are not trained must stay as they are. */
+/**
+ * Drops the zeros of a sparse message. With 1 or 2 bits no level is zero, so they would otherwise
+ * change weights that are not trained.
+ */
 function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof message {
   const indices = new Uint32Array(message.indices.length)
   const values = new Float32Array(indices.length)
@@ -71,7 +79,7 @@ function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof mes
   return { ...message, indices: indices.slice(0, count), values: values.subarray(0, count) }
 }
 
-/** Rounds to equal steps up to the largest magnitude, and returns that. */
+/** Rounds a group to uniform steps up to its largest magnitude, and returns that magnitude. */
 function roundUniformly(
   values: Float32Array,
   first: number,
@@ -114,15 +122,15 @@ function roundToLevels(
   for (let iteration = 0; bits === 2 && iteration < LLOYD_ITERATIONS; iteration++) {
     threshold = (levels[0] + levels[1]) / 2
     let count = 0
-    let upper = 0
+    let upperSum = 0
     for (let k = first; k < end; k++) {
       const isAbove = Number(Math.abs(values[k]) > threshold)
       count += isAbove
-      upper += isAbove * Math.abs(values[k])
+      upperSum += isAbove * Math.abs(values[k])
     }
     if (count === 0 || count === end - first) break
-    levels[0] = Math.max(0, sum - upper) / (end - first - count)
-    levels[1] = upper / count
+    levels[0] = Math.max(0, sum - upperSum) / (end - first - count)
+    levels[1] = upperSum / count
   }
   levelBits[0] &= 0xffff0000
   levelBits[1] &= 0xffff0000

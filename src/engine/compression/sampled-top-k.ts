@@ -1,6 +1,12 @@
 import { z } from 'zod'
 import { randomStream } from '../base/random.ts'
-import { candidatesOf, countOf, kthMagnitude, largestOf, ratio } from './select.ts'
+import {
+  countKeptEntries,
+  kthMagnitude,
+  ratio,
+  requestGpuCandidates,
+  selectTopK,
+} from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -17,8 +23,8 @@ const hyperparameters = z.object({
  * If more than CAP * k entries reach the threshold, exactly the k largest are sent, as in the
  * official DGC code.
  */
-const CAP = 1.3
-const MIN_SAMPLE = 100
+const MAX_OVERSHOOT = 1.3
+const MIN_SAMPLE_SIZE = 100
 
 /**
  * Sends the entries that reach a threshold, which is estimated from a sample: the same share of the
@@ -31,26 +37,29 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   source: 'GMC paper (arXiv 1905.12948), section 5; Lin et al. (2018)',
   hyperparameters,
   create({ ratio, sampleShare }, { size, seed, worker }) {
-    const k = countOf(ratio, size)
+    const k = countKeptEntries(ratio, size)
     const sampleSize = Math.min(
       size,
-      Math.max(MIN_SAMPLE, Math.ceil(1 / ratio), Math.round(sampleShare * size)),
+      Math.max(MIN_SAMPLE_SIZE, Math.ceil(1 / ratio), Math.round(sampleShare * size)),
     )
     const rank = Math.max(1, Math.round((k / size) * sampleSize))
-    const most = Math.floor(CAP * k)
+    const maxCount = Math.floor(MAX_OVERSHOOT * k)
     return {
       async compress(v, step) {
         // The sample is spread evenly over the vector, and so over the layers, from a random start.
         const stride = Math.floor(size / sampleSize)
         const start = randomStream(seed, 'sample', worker, step).integer(size)
-        // A GPU sends the k largest along, because asking for them afterwards would mean waiting
-        // twice.
-        const candidates = candidatesOf(v, k)
-        const reaching = v.gpu
-          ? v.gpu.reachingRank(rank, most, { start, stride, count: sampleSize })
-          : v.reaching(kthMagnitude(await v.sample(start, stride, sampleSize), rank), most)
-        const [entries] = await Promise.all([reaching, candidates])
-        return { kind: 'sparse', size, ...(entries ?? (await largestOf(v, k, candidates))) }
+        // On a GPU, the candidates for exact top-k are requested at the same time, because
+        // requesting them afterwards would mean waiting twice.
+        const candidates = requestGpuCandidates(v, k)
+        const largeEntries = v.gpu
+          ? v.gpu.findEntriesByRank(rank, maxCount, { start, stride, count: sampleSize })
+          : v.findLargeEntries(
+              kthMagnitude(await v.sample(start, stride, sampleSize), rank),
+              maxCount,
+            )
+        const [entries] = await Promise.all([largeEntries, candidates])
+        return { kind: 'sparse', size, ...(entries ?? (await selectTopK(v, k, candidates))) }
       },
     }
   },

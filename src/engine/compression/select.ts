@@ -1,3 +1,7 @@
+/*
+ * Selects the k entries of largest magnitude in a vector, for the top-k compressors.
+ */
+
 import { z } from 'zod'
 import type { Entries, Vector } from '../base/vector.ts'
 
@@ -9,7 +13,7 @@ export const ratio = z
   .describe('Share k/d of the entries that are sent')
 
 /** Returns k for a vector of this length, which is at least 1. */
-export function countOf(ratio: number, size: number): number {
+export function countKeptEntries(ratio: number, size: number): number {
   return Math.max(1, Math.min(size, Math.round(ratio * size)))
 }
 
@@ -31,9 +35,9 @@ export function kthLargest(values: Float32Array, k: number): number {
       while (values[i] < pivot) i++
       while (values[j] > pivot) j--
       if (i > j) break
-      const kept = values[i]
+      const swapped = values[i]
       values[i++] = values[j]
-      values[j--] = kept
+      values[j--] = swapped
     }
     if (target <= j) high = j
     else if (target >= i) low = i
@@ -51,9 +55,9 @@ function medianOfThree(a: number, b: number, c: number): number {
  * are taken.
  */
 export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
-  const candidates = inTopBins(values, k)
+  const candidates = findCandidatesByHistogram(values, k)
   if (!candidates) return selectLargest(values, k)
-  const indices = selectLargest(valuesAt(values, candidates), k)
+  const indices = selectLargest(gatherValues(values, candidates), k)
   for (let i = 0; i < k; i++) indices[i] = candidates[indices[i]]
   return indices
 }
@@ -68,19 +72,20 @@ const bins = new Int32Array(1_024)
  * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as
  * fast as quickselect on all. Null for short vectors and for those that are not finite.
  */
-function inTopBins(values: Float32Array, k: number): Uint32Array | null {
+function findCandidatesByHistogram(values: Float32Array, k: number): Uint32Array | null {
   if (values.length < bins.length) return null
   const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
   bins.fill(0)
   for (let i = 0; i < bits.length; i++) bins[(bits[i] >> 21) & 1_023]++
   if (bins.subarray(-4).some(Boolean)) return null
-  let [lowest, count] = [bins.length, 0]
-  while (count < k && lowest > 0) count += bins[--lowest]
+  let lowestBin = bins.length
+  let count = 0
+  while (count < k && lowestBin > 0) count += bins[--lowestBin]
   const positions = new Uint32Array(count)
-  for (let i = 0, found = 0; found < count; i++) {
-    positions[found] = i
-    // This adds 1 from the lowest bin on, without a branch.
-    found += (lowest - 1 - ((bits[i] >> 21) & 1_023)) >>> 31
+  for (let i = 0, foundCount = 0; foundCount < count; i++) {
+    positions[foundCount] = i
+    // This adds 1 if the entry's bin is at least `lowestBin`, without a branch.
+    foundCount += (lowestBin - 1 - ((bits[i] >> 21) & 1_023)) >>> 31
   }
   return positions
 }
@@ -95,13 +100,13 @@ export function kthMagnitude(values: Float32Array, k: number): number {
 function selectLargest(values: Float32Array, k: number): Uint32Array {
   const threshold = kthMagnitude(values, k)
   const indices = new Uint32Array(k)
-  let above = 0
-  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) > threshold) above++
-  let equal = k - above
+  let aboveCount = 0
+  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) > threshold) aboveCount++
+  let tiesLeft = k - aboveCount
   let count = 0
   for (let i = 0; i < values.length && count < k; i++) {
     const magnitude = Math.abs(values[i])
-    if (magnitude > threshold || (!(magnitude < threshold) && equal-- > 0)) indices[count++] = i
+    if (magnitude > threshold || (!(magnitude < threshold) && tiesLeft-- > 0)) indices[count++] = i
   }
   return indices
 }
@@ -109,33 +114,34 @@ function selectLargest(values: Float32Array, k: number): Uint32Array {
 /** Returns the k entries of largest magnitude. */
 export function largestEntries(values: Float32Array, k: number): Entries {
   const indices = largestMagnitudes(values, k)
-  return { indices, values: valuesAt(values, indices) }
+  return { indices, values: gatherValues(values, indices) }
 }
 
-/** A GPU hands over this many entries more than k, for those that are as large as the k-th. */
+/** A GPU returns up to this many entries more than k, to include ties with the k-th. */
 const MAX_TIES = 256
 
 /** Asks a GPU for the entries among which the k largest are. */
-export const candidatesOf = (v: Vector, k: number) => v.gpu?.reachingRank(k, k + MAX_TIES)
+export const requestGpuCandidates = (v: Vector, k: number) =>
+  v.gpu?.findEntriesByRank(k, k + MAX_TIES)
 
 /**
- * Does `largestEntries` with a vector. One on a GPU is read as a whole only if it has more ties, or
- * fewer than k entries that are not zero.
+ * Returns the k largest entries of a backend's vector. A vector on a GPU is read as a whole only if
+ * it has more than MAX_TIES ties, or fewer than k entries that are not zero.
  */
-export async function largestOf(
+export async function selectTopK(
   v: Vector,
   k: number,
-  candidates = candidatesOf(v, k),
+  candidates = requestGpuCandidates(v, k),
 ): Promise<Entries> {
-  const reaching = await candidates
-  if (!reaching || reaching.values.length < k) return largestEntries(await v.read(), k)
-  const { indices, values } = largestEntries(reaching.values, k)
-  return { indices: indices.map((at) => reaching.indices[at]), values }
+  const gpuEntries = await candidates
+  if (!gpuEntries || gpuEntries.values.length < k) return largestEntries(await v.read(), k)
+  const { indices, values } = largestEntries(gpuEntries.values, k)
+  return { indices: indices.map((at) => gpuEntries.indices[at]), values }
 }
 
 /** Returns the values at these positions. */
-export function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
-  const found = new Float32Array(indices.length)
-  for (let k = 0; k < indices.length; k++) found[k] = values[indices[k]]
-  return found
+export function gatherValues(values: Float32Array, indices: Uint32Array): Float32Array {
+  const gathered = new Float32Array(indices.length)
+  for (let k = 0; k < indices.length; k++) gathered[k] = values[indices[k]]
+  return gathered
 }

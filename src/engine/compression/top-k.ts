@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { countOf, largestOf, ratio } from './select.ts'
+import { countKeptEntries, ratio, selectTopK } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({ ratio })
@@ -10,9 +10,9 @@ export const topK: CompressorDefinition<typeof hyperparameters.shape> = {
   title: 'Top-k (exact)',
   source: 'GMC paper (arXiv 1905.12948), section 2',
   hyperparameters,
-  create: ({ ratio }, { size }) => exactTopK(countOf(ratio, size)),
+  create: ({ ratio }, { size }) => exactTopK(countKeptEntries(ratio, size)),
 }
 
 export function exactTopK(k: number): Compressor {
-  return { compress: async (v) => ({ kind: 'sparse', size: v.size, ...(await largestOf(v, k)) }) }
+  return { compress: async (v) => ({ kind: 'sparse', size: v.size, ...(await selectTopK(v, k)) }) }
 }

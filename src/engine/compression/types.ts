@@ -15,7 +15,7 @@ export interface Compressor {
 }
 
 /** What a compressor may need to make its random choices. */
-export interface CompressorPlace {
+export interface CompressorContext {
   /** length of the vectors */
   size: number
   /** lengths of the model's tensors, which lie side by side in the vectors */
@@ -32,5 +32,5 @@ export interface CompressorDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   /** paper */
   source: string
   hyperparameters: z.ZodObject<H>
-  create(hyperparameters: z.infer<z.ZodObject<H>>, place: CompressorPlace): Compressor
+  create(hyperparameters: z.infer<z.ZodObject<H>>, context: CompressorContext): Compressor
 }

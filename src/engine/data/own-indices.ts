@@ -12,7 +12,7 @@
  */
 
 import { quoteValue } from '../base/errors.ts'
-import { remembering } from '../base/remembering.ts'
+import { memoizeByText } from '../base/memoize.ts'
 import { parseJsonText, TextError } from '../text/text-bytes.ts'
 
 /** More examples than any data set or folder has. */
@@ -44,7 +44,7 @@ export interface OwnIndices {
 }
 
 /** Returns the indices, or a string that says what is wrong with the text. */
-export const parseOwnIndices = remembering((text): OwnIndices | string => {
+export const parseOwnIndices = memoizeByText((text): OwnIndices | string => {
   if (text.length > MAX_INDICES_FILE_LENGTH)
     return `it has ${text.length} characters; allowed: ${MAX_INDICES_FILE_LENGTH}`
   try {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { meanOf } from '../base/sums.ts'
+import { computeMean } from '../base/sums.ts'
 import { computeEffectiveClasses, drawPartition, hasUnequalGroups } from './partition.ts'
 import { computePartitionsDigest, EXPECTED_DIGEST } from './partition-digest.fixture.ts'
 
@@ -228,7 +228,7 @@ it('with balanced groups, gives each of 2 to 64 workers a skewed shard', () => {
   const classesByWorker = (workers: number, balancesGroups: boolean) => {
     const deals = seeds.map((seed) => deal(workers, seed, balancesGroups))
     return deals[0].map((_, worker) =>
-      meanOf(deals.map((counts) => computeEffectiveClasses(counts[worker]))),
+      computeMean(deals.map((counts) => computeEffectiveClasses(counts[worker]))),
     )
   }
   expect(classesByWorker(11, false).at(-1)).toBeCloseTo(10, 0)

@@ -7,7 +7,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import { LabError } from '../base/errors.ts'
-import { gamma, type RandomSource, randomStream, shuffle } from '../base/random.ts'
+import { createGammaSampler, type RandomSource, randomStream, shuffle } from '../base/random.ts'
 import { sum } from '../base/sums.ts'
 
 /** Consecutive examples of one class: positions [start, start + count) among those of the class. */
@@ -236,7 +236,7 @@ function drawDirichletChunks(
   records: string,
 ): number[][] {
   const size = sum(counts)
-  const drawGamma = gamma(random, alpha)
+  const drawGamma = createGammaSampler(random, alpha)
   for (let attempt = 0; attempt < MAX_TRIES; attempt++) {
     const chunks = Array.from({ length: workers }, () => new Array<number>(counts.length).fill(0))
     const chunkSizes = new Array<number>(workers).fill(0)
@@ -299,7 +299,7 @@ function drawShardSizes(
   variesTinyShards = true,
 ): number[] {
   if (alpha === 0) return new Array<number>(workers).fill(shardSize)
-  const drawGamma = gamma(randomStream(seed, 'sizes'), alpha)
+  const drawGamma = createGammaSampler(randomStream(seed, 'sizes'), alpha)
   const weights = drawDirichletWeights(drawGamma, workers)
   const minSize = Math.min(
     MIN_SHARD_SIZE,
@@ -398,7 +398,7 @@ function drawUnevenDirichletCounts(
   random: RandomSource,
   records: string,
 ): number[][] {
-  const drawGamma = gamma(random, alpha)
+  const drawGamma = createGammaSampler(random, alpha)
   const minSize = Math.min(MIN_SHARD_SIZE, Math.floor(sum(classCounts) / workers / 2))
   const maxTries = Math.min(MAX_TRIES, MAX_DRAWS / (workers * classCounts.length))
   for (let attempt = 0; attempt < maxTries; attempt++) {

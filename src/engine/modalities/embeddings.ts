@@ -1,12 +1,12 @@
 import { rowModelNames } from '../models/rows.ts'
 import { images } from './images.ts'
-import type { ModalityOf } from './modality.ts'
+import type { ModalityDefinition } from './modality.ts'
 
 /**
- * Images behind the frozen backbone: users bring and see images, and the model learns from their
- * embeddings.
+ * The modality of images that pass through a frozen, pretrained backbone. Users add and see images,
+ * and the model learns from their embeddings.
  */
-export const embeddings: ModalityOf<'embeddings'> = {
+export const embeddings: ModalityDefinition<'embeddings'> = {
   ...images,
   id: 'embeddings',
   title: 'embeddings',

@@ -1,14 +1,14 @@
 import { isTextModel } from '../models/gpt.ts'
 import { modelNames } from '../models/index.ts'
-import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
+import { MIN_EXAMPLES, type ModalityDefinition } from './modality.ts'
 
-export const images: ModalityOf<'images'> = {
+export const images: ModalityDefinition<'images'> = {
   id: 'images',
   title: 'images',
   nouns: { example: 'image', examples: 'images', data: 'images', forPupils: 'pictures' },
   models: modelNames.filter((name) => !isTextModel(name) && name !== 'mlp-ple'),
   minClasses: 2,
-  taskOf: () => 'classification',
+  getTask: () => 'classification',
   needsBackbone: false,
   canStayOnDisk: true,
   isSlow: true,
@@ -18,10 +18,10 @@ export const images: ModalityOf<'images'> = {
   user: {
     dataset: 'own',
     prefix: 'folder:',
-    place: 'the path of their folder',
-    brought: 'pictures',
+    pathDescription: 'the path of their folder',
+    presenceField: 'pictures',
     settings: ['classNames', 'pictureSize'],
-    needed: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
+    requirement: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
     isSecureByDefault: false,
     isWeighted: false,
     staysWithOwners: false,
@@ -30,10 +30,10 @@ export const images: ModalityOf<'images'> = {
 }
 
 /**
- * Returns a sentence about the classes of which no worker has images, or null if there are none. Of
- * text, models learn no classes, so nothing is missing there.
+ * Returns a sentence about the classes of which no worker has images, or null if there are none. It
+ * applies only to the users' own images.
  */
-export function missingClass(
+export function describeMissingClasses(
   { dataset, classNames }: { dataset: string; classNames: readonly string[] },
   shards: readonly number[][],
 ): string | null {

@@ -1,6 +1,7 @@
 /*
- * The kinds of data that a run can learn from. Only this file finds out which one a run or a model
- * has; others read its definition.
+ * Modalities: the kinds of data that a run can learn from. Only this file determines which one a
+ * run or a model has; other code reads the modality's properties. The backbone is the pretrained
+ * network that turns images into embeddings.
  */
 
 import { getOwnIndices, type IndicesSettings } from '../data/own-indices.ts'
@@ -17,13 +18,13 @@ import { bitsPerCharacter, isText } from './text-runs.ts'
 export const modalities = { images, text, tabular, embeddings }
 export type Modality = (typeof modalities)[keyof typeof modalities]
 
-export function modalityOf({ dataset, startFrom }: DataChoice): Modality {
+export function getModality({ dataset, startFrom }: DataChoice): Modality {
   if (isText(dataset)) return text
   if (dataset === tabular.user.dataset) return tabular
   return startFrom === 'photos' ? embeddings : images
 }
 
-export function modalityOfModel({
+export function getModelModality({
   model,
   layout,
   rowsFrom,
@@ -44,21 +45,24 @@ export function modalityOfModel({
 export const usesBackbone = (
   choice: DataChoice & { model?: unknown; rowsFrom?: string },
 ): boolean =>
-  isPretrained(choice.model) || choice.rowsFrom !== undefined || modalityOf(choice).needsBackbone
+  isPretrained(choice.model) || choice.rowsFrom !== undefined || getModality(choice).needsBackbone
 
-export const taskOf = (choice: DataChoice): Task => modalityOf(choice).taskOf(choice)
+export const getTask = (choice: DataChoice): Task => getModality(choice).getTask(choice)
 
-export const nounsOf = (dataset: unknown): Nouns => modalityOf({ dataset }).nouns
+export const getDataNouns = (dataset: unknown): Nouns => getModality({ dataset }).nouns
 
-/** How the workers of a run bring their data; undefined for a data set that all have. */
-export function userDataOf(choice: DataChoice): UserData | undefined {
-  const { user } = modalityOf(choice)
+/**
+ * Describes the run's data if users supply it themselves. Returns undefined for a data set that all
+ * workers share.
+ */
+export function findUserData(choice: DataChoice): UserData | undefined {
+  const { user } = getModality(choice)
   return user.dataset === choice.dataset ? user : undefined
 }
 
 /**
- * The one figure by which models are compared. Stored results have it under `field`, which `factor`
- * turns into what is shown.
+ * The main metric of a task. Stored results have it under `field`, and it is multiplied by `factor`
+ * for display.
  */
 export interface Score {
   name: string
@@ -73,7 +77,7 @@ export interface Score {
   max: number
 }
 
-const inPercent = {
+const percentScore = {
   unit: '%',
   field: 'accuracy',
   averaged: 'averagedAccuracy',
@@ -82,8 +86,13 @@ const inPercent = {
 } as const
 
 export const scores: Readonly<Record<Task, Score>> = {
-  classification: { ...inPercent, name: 'accuracy', title: 'Test accuracy', loss: 'Cross-entropy' },
-  regression: { ...inPercent, name: 'R²', title: 'Test R²', loss: 'Squared error' },
+  classification: {
+    ...percentScore,
+    name: 'accuracy',
+    title: 'Test accuracy',
+    loss: 'Cross-entropy',
+  },
+  regression: { ...percentScore, name: 'R²', title: 'Test R²', loss: 'Squared error' },
   'language-modeling': {
     name: 'bits per character',
     title: 'Bits per character',
@@ -105,20 +114,23 @@ export const WHY_NO_QUEUE = 'other machines would need the data, which does not 
  * tables.
  */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: ShardSizeSettings): boolean =>
-  userDataOf({ dataset })?.isWeighted ??
+  findUserData({ dataset })?.isWeighted ??
   (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
 
 /**
- * How many training examples all workers have together. Of a common data set, those that are held
- * out are nobody's.
+ * Counts the training examples that are assigned to workers. Held-out examples of a shared data set
+ * belong to no worker.
  */
-export function dealtImages(
+export function countAssignedExamples(
   run: IndicesSettings & { dataset?: string; trainImages: number; heldOutImages: number },
 ): number {
-  const first = run.trainImages - run.heldOutImages
-  const own = userDataOf(run) ? null : getOwnIndices(run)
-  if (!own) return first
-  return own.end <= first
-    ? own.count
-    : own.shards.reduce((sum, shard) => sum + shard.filter((index) => index < first).length, 0)
+  const heldOutStart = run.trainImages - run.heldOutImages
+  const ownIndices = findUserData(run) ? null : getOwnIndices(run)
+  if (!ownIndices) return heldOutStart
+  return ownIndices.end <= heldOutStart
+    ? ownIndices.count
+    : ownIndices.shards.reduce(
+        (sum, shard) => sum + shard.filter((index) => index < heldOutStart).length,
+        0,
+      )
 }

@@ -1,3 +1,8 @@
+/*
+ * The definition of a modality: a kind of data, such as images, text or tables, with everything
+ * that follows from it.
+ */
+
 import type { ModelName } from '../models/index.ts'
 
 /** What a model is trained for, which decides its loss and its metrics. */
@@ -11,33 +16,34 @@ export interface DataChoice {
 }
 
 /**
- * What sentences call one example, several, all that somebody brings, and several in everyday
- * words.
+ * The words for messages: one example, several, a user's whole data, and examples in the everyday
+ * words of screens for pupils.
  */
 export type Nouns = Record<'example' | 'examples' | 'data' | 'forPupils', string>
 
 export type UserSetting = 'classNames' | 'table' | 'pictureSize' | 'testImages'
 
-/** How users bring data of a modality. */
+/** Describes how users supply their own data of a modality. */
 export interface UserData {
   /** the value of the setting `dataset` */
   dataset: 'own' | 'own-texts' | 'own-table'
-  /** what stands before a path in --dataset */
+  /** The prefix of a path in `--dataset`. */
   prefix: string
-  /** what that path is */
-  place: string
-  /** the field in which a tab tells its room what it has */
-  brought: 'pictures' | 'passages' | 'table'
-  /** which of these settings apply to it */
+  /** A phrase for messages that says what that path names. */
+  pathDescription: string
+  /** The field of a tab's presence message that says how much data it has. */
+  presenceField: 'pictures' | 'passages' | 'table'
+  /** The settings that describe such data. */
   settings: readonly UserSetting[]
-  /** what a tab needs to train, and where it is added */
-  needed: string
+  /** A phrase for messages: what a tab needs to train, and where the user adds it. */
+  requirement: string
   /** whether runs have secure aggregation unless somebody chooses otherwise */
   isSecureByDefault: boolean
   /** whether algorithms that weigh workers do so by the size of their shards */
   isWeighted: boolean
   /**
-   * whether its examples usually stay with their owners, instead of being dealt with a label skew
+   * Whether examples usually stay with their owners, instead of being partitioned with a label
+   * skew.
    */
   staysWithOwners: boolean
   /**
@@ -47,14 +53,17 @@ export interface UserData {
   isShown: boolean
 }
 
-/** What not every modality has. Each is null where it works, and otherwise says why it does not. */
-export type Limits = Record<
+/**
+ * Features that not every modality supports. Each is null where it is supported, and otherwise the
+ * reason why not.
+ */
+export type UnsupportedReasons = Record<
   'onnx' | 'labelFlip' | 'featureSkew' | 'backbone' | 'pixelSettings',
   string | null
 >
 
 /** Everything that follows from the kind of data. Each modality has a file beside this one. */
-export interface ModalityOf<Id extends string> {
+export interface ModalityDefinition<Id extends string> {
   id: Id
   title: string
   nouns: Nouns
@@ -62,23 +71,26 @@ export interface ModalityOf<Id extends string> {
   models: readonly ModelName[]
   /** the fewest classes of a run; those of a text are its authors */
   minClasses: number
-  taskOf(choice: DataChoice): Task
+  getTask(choice: DataChoice): Task
   /** whether the pretrained backbone sees every example before the model does */
   needsBackbone: boolean
   /**
-   * whether clients can read their examples when their round comes; the characters of texts are
-   * counted, and embeddings computed, before the first
+   * Whether simulated clients can read their examples from disk in their round. Text and embeddings
+   * cannot: they are processed as a whole before the first round.
    */
   canStayOnDisk: boolean
   /** whether a run takes long enough to be worth an estimate of its duration */
   isSlow: boolean
   /** whether its length is usually counted in epochs */
   countsEpochs: boolean
-  /** whether a page shows what each worker's local model makes, and so needs all of them */
+  /**
+   * Whether the dashboard shows the output of each worker's local model, and so needs all these
+   * models.
+   */
   showsEachModel: boolean
-  whyNot: Limits
+  whyNot: UnsupportedReasons
   user: UserData
 }
 
-/** The fewest examples that a worker must bring. Of text, that is about a page. */
+/** The fewest examples that a worker must have. Of text, that is about a page. */
 export const MIN_EXAMPLES = 5

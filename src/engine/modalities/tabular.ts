@@ -1,14 +1,14 @@
 import { isRegressionLayout, parseTableLayout } from '../data/layout.ts'
 import { rowModelNames } from '../models/rows.ts'
-import type { ModalityOf } from './modality.ts'
+import type { ModalityDefinition } from './modality.ts'
 
-export const tabular: ModalityOf<'tabular'> = {
+export const tabular: ModalityDefinition<'tabular'> = {
   id: 'tabular',
   title: 'tables',
   nouns: { example: 'row', examples: 'rows', data: 'tables', forPupils: 'rows' },
   models: [...rowModelNames, 'mlp-ple', 'own-layers'],
   minClasses: 2,
-  taskOf: ({ table = '' }) =>
+  getTask: ({ table = '' }) =>
     isRegressionLayout(parseTableLayout(String(table))) ? 'regression' : 'classification',
   needsBackbone: false,
   canStayOnDisk: false,
@@ -25,10 +25,10 @@ export const tabular: ModalityOf<'tabular'> = {
   user: {
     dataset: 'own-table',
     prefix: 'table:',
-    place: 'their paths, in the order of the workers and with commas between them,',
-    brought: 'table',
+    pathDescription: 'their paths, in the order of the workers and with commas between them,',
+    presenceField: 'table',
     settings: ['table'],
-    needed: 'a table with the columns of this run. Add one under “Learn from a table”',
+    requirement: 'a table with the columns of this run. Add one under “Learn from a table”',
     isSecureByDefault: true,
     isWeighted: true,
     staysWithOwners: true,

@@ -5,10 +5,10 @@ export const isText = (dataset: unknown): boolean =>
   dataset === speeches.name || dataset === 'own-texts'
 
 /**
- * Whether a made-up secret can stand in the texts. It must not replace what people have written
- * themselves.
+ * Whether a canary, which is a made-up secret that tests memorization, can be inserted into the
+ * texts. It must not replace what users have written themselves.
  */
 export const canHoldCanary = (dataset: unknown): boolean => dataset === speeches.name
 
-/** Converts a text's loss, which is that of a character in nats. */
+/** Converts a loss in nats per character to bits per character. */
 export const bitsPerCharacter = (loss: number): number => loss / Math.LN2

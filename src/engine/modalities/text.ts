@@ -1,13 +1,13 @@
 import { textModelNames } from '../models/gpt.ts'
-import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
+import { MIN_EXAMPLES, type ModalityDefinition } from './modality.ts'
 
-export const text: ModalityOf<'text'> = {
+export const text: ModalityDefinition<'text'> = {
   id: 'text',
   title: 'text',
   nouns: { example: 'passage', examples: 'passages', data: 'texts', forPupils: 'passages' },
   models: textModelNames,
   minClasses: 0,
-  taskOf: () => 'language-modeling',
+  getTask: () => 'language-modeling',
   needsBackbone: false,
   canStayOnDisk: false,
   isSlow: true,
@@ -23,10 +23,10 @@ export const text: ModalityOf<'text'> = {
   user: {
     dataset: 'own-texts',
     prefix: 'texts:',
-    place: 'the path of their folder',
-    brought: 'passages',
+    pathDescription: 'the path of their folder',
+    presenceField: 'passages',
     settings: ['classNames', 'testImages'],
-    needed: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
+    requirement: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
     isSecureByDefault: false,
     isWeighted: false,
     staysWithOwners: false,

@@ -1,6 +1,6 @@
 /*
- * The networks of the benchmarks of federated learning that people cite, so that published results
- * can be repeated. All are convolutions, each with a ReLU, and then dense layers. They have no
+ * The networks of well-known benchmarks of federated learning, so that published results can be
+ * reproduced. All have convolutions, each with a ReLU, and then dense layers. They have no
  * normalization.
  */
 
@@ -8,17 +8,17 @@ import { ModelBuilder } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
 interface Network {
-  /** `pooled`: a maximum over squares of 2 x 2 follows */
+  /** `pooled` says whether a 2 x 2 max pooling follows. */
   convolutions: { out: number; kernel: number; pad: number; pooled: boolean }[]
   /** widths of the dense layers before the last one, each with a ReLU */
   hidden: number[]
   /** rates of dropout, after the convolutions and after the hidden layers; absent: there is none */
   dropout?: [number, number]
   /**
-   * `usual`: weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them.
-   * `glorot`: weights as Glorot and Bengio (2010), biases 0
+   * The initialization. `pytorch`: weights and biases are uniform up to 1 / sqrt(fan-in). `glorot`:
+   * weights follow Glorot and Bengio (2010), and biases are 0.
    */
-  start: 'usual' | 'glorot'
+  start: 'pytorch' | 'glorot'
 }
 
 const networks = {
@@ -29,7 +29,7 @@ const networks = {
       { out: 16, kernel: 5, pad: 0, pooled: true },
     ],
     hidden: [120, 84],
-    start: 'usual',
+    start: 'pytorch',
   },
   /**
    * Reddi et al. 2021 ("Adaptive Federated Optimization") for EMNIST, and so FLUTE
@@ -71,42 +71,46 @@ const networks = {
 } satisfies Record<string, Network>
 
 /** @throws LabError `model` if the images are too small for its convolutions */
-export function benchmarkModel(
+export function buildBenchmarkModel(
   name: keyof typeof networks,
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
   const { convolutions, hidden, dropout, start }: Network = networks[name]
   const g = new ModelBuilder(imageShape, extras)
-  /**
-   * @param inputs number of values that an output is a sum of,
-   * @param outputs number of those that an input takes part in
-   */
-  const starting = (inputs: number, outputs: number): { weight: Init; bias: Init } => {
-    const bound = 1 / Math.sqrt(inputs)
-    if (start === 'usual')
+  const chooseInit = (fanIn: number, fanOut: number): { weight: Init; bias: Init } => {
+    const bound = 1 / Math.sqrt(fanIn)
+    if (start === 'pytorch')
       return { weight: { kind: 'uniform', bound }, bias: { kind: 'uniform', bound } }
     return {
-      weight: { kind: 'uniform', bound: Math.sqrt(6 / (inputs + outputs)) },
+      weight: { kind: 'uniform', bound: Math.sqrt(6 / (fanIn + fanOut)) },
       bias: { kind: 'constant', value: 0 },
     }
   }
   let x = g.input
   for (const [i, { out, kernel, pad, pooled }] of convolutions.entries()) {
     const area = kernel * kernel
-    const at = `conv${i + 1}`
-    x = g.conv(at, x, { out, kernel, pad, ...starting(area * g.shapeOf(x)[2], area * out) })
+    const layerName = `conv${i + 1}`
+    x = g.conv(layerName, x, {
+      out,
+      kernel,
+      pad,
+      ...chooseInit(area * g.shapeOf(x)[2], area * out),
+    })
     // Pooling first gives the same, and leaves fewer values for the ReLU.
-    if (pooled) x = g.maxPool(`${at}.pool`, x, 2)
-    x = g.relu(`${at}.relu`, x)
+    if (pooled) x = g.maxPool(`${layerName}.pool`, x, 2)
+    x = g.relu(`${layerName}.relu`, x)
   }
   if (dropout) x = g.dropout('dropout1', x, dropout[0])
   x = g.flatten('flatten', x)
   for (const [i, width] of hidden.entries()) {
-    const at = `dense${i + 1}`
-    x = g.relu(`${at}.relu`, g.dense(at, x, width, starting(g.shapeOf(x)[0], width)))
+    const layerName = `dense${i + 1}`
+    x = g.relu(
+      `${layerName}.relu`,
+      g.dense(layerName, x, width, chooseInit(g.shapeOf(x)[0], width)),
+    )
   }
   if (dropout) x = g.dropout('dropout2', x, dropout[1])
-  g.dense('head', x, classes, starting(g.shapeOf(x)[0], classes))
+  g.dense('head', x, classes, chooseInit(g.shapeOf(x)[0], classes))
   return g.build(name)
 }

@@ -1,6 +1,8 @@
 /*
- * Builds a model layer by layer. The builder computes the shapes, and lays out parameters in the
- * order in which layers are added.
+ * Builds a model's graph layer by layer. Each method adds a layer and returns its output. The
+ * builder computes the shapes, which have no batch axis, and lays out parameters in one flat vector
+ * in the order in which layers are added. State is what a model keeps beside its parameters, such
+ * as BatchNorm's running statistics.
  */
 
 import { LabError } from '../base/errors.ts'
@@ -17,7 +19,7 @@ import {
   type Parameter,
   type SlidingWindow,
   type StateSlot,
-  WHITENED,
+  WHITENING_SIDE,
 } from './types.ts'
 
 /** The index of a node in the graph, which other layers take as input. */
@@ -26,10 +28,10 @@ export type Wire = number
 /** added to the variance in every normalization */
 const EPSILON = 1e-5
 /**
- * How fast running statistics follow. What learns fast over large batches needs them to follow
- * closely: it tests 3 points better than with 0.1.
+ * The momentum of BatchNorm's running statistics, by what it normalizes over. Models that learn
+ * fast with large batches need a high one: they test 3 points better than with 0.1.
  */
-const FOLLOW = { batch: 0.1, parts: 0.4 }
+const STATISTICS_MOMENTUM = { batch: 0.1, parts: 0.4 }
 const zero: Init = { kind: 'constant', value: 0 }
 const one: Init = { kind: 'constant', value: 1 }
 
@@ -39,12 +41,12 @@ type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & {
 }
 
 const product = (shape: readonly number[]) => shape.reduce((a, b) => a * b, 1)
-const areWhole = (numbers: readonly number[], least: number) =>
-  numbers.every((number) => Number.isInteger(number) && number >= least)
+const areIntegersFrom = (numbers: readonly number[], minimum: number) =>
+  numbers.every((number) => Number.isInteger(number) && number >= minimum)
 
 /** @throws LabError `model` that names the layer */
-function check(name: string, holds: boolean, otherwise: string): void {
-  if (!holds) throw new LabError('model', `${name}: ${otherwise}`)
+function check(name: string, condition: boolean, message: string): void {
+  if (!condition) throw new LabError('model', `${name}: ${message}`)
 }
 
 export class ModelBuilder {
@@ -53,13 +55,13 @@ export class ModelBuilder {
   private size = 0
   private readonly state: StateSlot[] = []
   private stateSize = 0
-  private dropouts = 0
+  private dropoutCount = 0
   private normalizes?: Model['normalizes']
   /**
-   * The names of the next tensors, in place of the layer's own. A parameter whose name is taken is
-   * tied to the earlier one.
+   * Names for the next tensors that are created, which replace their default names. A parameter
+   * whose name is taken is tied to the earlier one.
    */
-  names: string[] = []
+  nameOverrides: string[] = []
   readonly input: Wire
 
   constructor(
@@ -85,11 +87,11 @@ export class ModelBuilder {
     options: WindowOptions & { out: number; groups?: number; weight?: Init; bias?: Init },
   ): Wire {
     const { out, groups = 1, bias } = options
-    const { window, sides, channels } = this.slide(name, x, options)
+    const { window, sides: outputSides, channels } = this.resolveWindow(name, x, options)
     const inputs = channels / groups
     check(
       name,
-      areWhole([groups, inputs, out / groups], 1),
+      areIntegersFrom([groups, inputs, out / groups], 1),
       `${channels} to ${out} channels do not divide into ${groups} groups`,
     )
     const taps = product(window.kernel)
@@ -98,12 +100,12 @@ export class ModelBuilder {
         ? { kind: 'identity', bound: 1 / Math.sqrt(taps * channels) }
         : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (taps * out)) })
     const weight = this.parameter(`${name}.weight`, [...window.kernel, inputs, out], init)
-    const added = bias ? this.parameter(`${name}.bias`, [out], bias) : null
+    const biasParameter = bias ? this.parameter(`${name}.bias`, [out], bias) : null
     return this.node(
       name,
-      { op: 'conv', weight, bias: added, groups, ...window },
+      { op: 'conv', weight, bias: biasParameter, groups, ...window },
       [x],
-      [...sides, out],
+      [...outputSides, out],
     )
   }
 
@@ -117,7 +119,7 @@ export class ModelBuilder {
     op: 'group-norm' | 'evo-norm' = 'group-norm',
     epsilon = EPSILON,
   ): Wire {
-    const shape = this.spatial(name, x)
+    const shape = this.requireImageShape(name, x)
     const channels = shape[2]
     check(name, channels % groups === 0, `${channels} channels do not divide into ${groups} groups`)
     return this.node(name, { op, groups, epsilon, ...this.affine(name, channels) }, [x], shape)
@@ -125,22 +127,22 @@ export class ModelBuilder {
 
   /**
    * Batch normalization of every channel, with scale and bias. The running statistics are state.
-   * Over parts of a batch, the scale stays 1: weight decay would shrink it, and the model would
-   * learn less.
-   * @param over as in `Model.normalizes`
+   * @param over `batch` takes statistics over the whole batch, and `parts` over the part that each
+   * thread computes. With `parts` the scale stays 1, since weight decay would shrink it, and the
+   * model would learn less.
    */
   batchNorm(
     name: string,
     x: Wire,
     over: 'batch' | 'parts' = 'batch',
-    { epsilon = EPSILON, follow = FOLLOW[over] } = {},
+    { epsilon = EPSILON, follow = STATISTICS_MOMENTUM[over] } = {},
   ): Wire {
     check(name, follow >= 0 && follow <= 1, `the momentum is ${follow}; allowed: 0 to 1`)
     if (follow > 0) this.normalizes = over
     const channels = this.width(x)
     const affine = this.affine(name, channels, over === 'parts' ? 0 : 1)
-    const mean = this.slot(`${name}.mean`, channels, 0)
-    const variance = this.slot(`${name}.variance`, channels, 1)
+    const mean = this.addStateSlot(`${name}.mean`, channels, 0)
+    const variance = this.addStateSlot(`${name}.variance`, channels, 1)
     return this.node(
       name,
       { op: 'batch-norm', epsilon, follow, ...affine, mean, variance },
@@ -192,7 +194,7 @@ export class ModelBuilder {
     const period = { value: product(this.shapeOf(x)), channel: this.width(x), example: 1 }[per]
     return this.node(
       name,
-      { op: 'dropout', rate, index: this.dropouts++, period },
+      { op: 'dropout', rate, index: this.dropoutCount++, period },
       [x],
       this.shapeOf(x),
     )
@@ -208,20 +210,20 @@ export class ModelBuilder {
       ...options
     }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean },
   ): Wire {
-    const { window, sides, channels } = this.slide(name, x, options)
+    const { window, sides: outputSides, channels } = this.resolveWindow(name, x, options)
     const { kernel, stride, pad } = window
     const reachesImage = (side: number, k: number) =>
       pad[k] < kernel[k] && (side - 1) * stride[k] - pad[k] < this.shapeOf(x)[k]
     check(
       name,
-      sides.every(reachesImage),
+      outputSides.every(reachesImage),
       `with padding ${pad}, a window has no pixel of the image`,
     )
     return this.node(
       name,
       { op: 'pool', kind, countsPadding, ...window },
       [x],
-      [...sides, channels],
+      [...outputSides, channels],
     )
   }
 
@@ -232,7 +234,7 @@ export class ModelBuilder {
 
   /** Mean over all positions of an image, or over all tokens. */
   meanPool(name: string, x: Wire): Wire {
-    if (this.shapeOf(x).length !== 2) this.spatial(name, x)
+    if (this.shapeOf(x).length !== 2) this.requireImageShape(name, x)
     return this.node(name, { op: 'mean-pool' }, [x], [this.width(x)])
   }
 
@@ -243,7 +245,7 @@ export class ModelBuilder {
     return this.node(name, { op: 'add' }, [a, b], this.shapeOf(a))
   }
 
-  /** Takes shapes like `add`. */
+  /** Multiplies element-wise. `b` has the shape of `a`, or one value for each of its channels. */
   multiply(name: string, a: Wire, b: Wire): Wire {
     return this.broadcast(name, 'multiply', a, b)
   }
@@ -279,13 +281,13 @@ export class ModelBuilder {
     { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>,
   ): Wire {
     const axes = this.shapeOf(x).length
-    const fits =
+    const isValid =
       [from, step, shape].every(({ length }) => length === axes) &&
       from.every(Number.isInteger) &&
-      areWhole([...step, ...shape], 1)
+      areIntegersFrom([...step, ...shape], 1)
     check(
       name,
-      fits && axes <= 4,
+      isValid && axes <= 4,
       `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`,
     )
     return this.node(name, { op: 'crop', from, step }, [x], shape)
@@ -294,10 +296,10 @@ export class ModelBuilder {
   /** Axis i of the result is axis order[i] of x. */
   transpose(name: string, x: Wire, order: number[]): Wire {
     const shape = this.shapeOf(x)
-    const fits = order.length === shape.length && shape.every((_, axis) => order.includes(axis))
+    const isValid = order.length === shape.length && shape.every((_, axis) => order.includes(axis))
     check(
       name,
-      fits && order.length <= 4,
+      isValid && order.length <= 4,
       `cannot order shape ${shape} as ${order}; allowed: each of up to 4 axes once`,
     )
     const transposed = order.map((axis) => shape[axis])
@@ -306,12 +308,16 @@ export class ModelBuilder {
 
   /** The same memory in another shape. */
   reshape(name: string, x: Wire, shape: number[]): Wire {
-    const fits =
-      shape.length > 0 && areWhole(shape, 1) && product(shape) === product(this.shapeOf(x))
-    check(name, fits, `cannot reshape ${this.shapeOf(x)} to ${shape}`)
+    const isValid =
+      shape.length > 0 && areIntegersFrom(shape, 1) && product(shape) === product(this.shapeOf(x))
+    check(name, isValid, `cannot reshape ${this.shapeOf(x)} to ${shape}`)
     return this.node(name, { op: 'reshape' }, [x], shape)
   }
 
+  /**
+   * Adds `narrow`, times a factor, to the columns of `wide` from `first` on. LoRA adds its updates
+   * this way.
+   */
   addColumns(
     name: string,
     wide: Wire,
@@ -321,6 +327,10 @@ export class ModelBuilder {
     return this.node(name, { op: 'add-columns', ...where }, [wide, narrow], this.shapeOf(wide))
   }
 
+  /**
+   * Resizes an image to a square with three channels, and applies a factor and an offset to each
+   * channel.
+   */
   resize(name: string, x: Wire, to: { side: number; factors: number[]; offsets: number[] }): Wire {
     return this.node(name, { op: 'resize', ...to }, [x], [to.side, to.side, 3])
   }
@@ -359,7 +369,7 @@ export class ModelBuilder {
    * contains the square of four shifted copies of the image.
    */
   patches(name: string, x: Wire, { size, shift }: { size: number; shift: number }): Wire {
-    const [height, width, channels] = this.spatial(name, x)
+    const [height, width, channels] = this.requireImageShape(name, x)
     check(
       name,
       height % size === 0 && width % size === 0,
@@ -383,7 +393,7 @@ export class ModelBuilder {
     x: Wire,
     { vocabulary, width, std }: { vocabulary: number; width: number; std: number },
   ): Wire {
-    const [height, context, channels] = this.spatial(name, x)
+    const [height, context, channels] = this.requireImageShape(name, x)
     check(
       name,
       height === 1 && channels === 1,
@@ -399,7 +409,7 @@ export class ModelBuilder {
    * standard normal.
    */
   tokens(name: string, x: Wire): Wire {
-    const [count, width] = this.sequence(name, x)
+    const [count, width] = this.requireTokenShape(name, x)
     const classToken = this.parameter('token.class', [width], { kind: 'normal', std: 1 })
     const position = this.parameter('token.position', [count + 1, width], {
       kind: 'normal',
@@ -421,25 +431,26 @@ export class ModelBuilder {
       mask,
     }: { heads: number; temperature: string | null; mask: AttentionMask },
   ): Wire {
-    const [count, columns] = this.sequence(name, qkv)
+    const [count, columns] = this.requireTokenShape(name, qkv)
     const width = columns / 3
     check(
       name,
       columns % (3 * heads) === 0,
       `${columns} columns do not divide into q, k and v of ${heads} heads`,
     )
-    const usual: Init = { kind: 'constant', value: 1 / Math.sqrt(width / heads) }
+    const initialTemperature: Init = { kind: 'constant', value: 1 / Math.sqrt(width / heads) }
     const layer: Layer = {
       op: 'attention',
       heads,
-      temperature: temperature === null ? null : this.parameter(temperature, [heads], usual),
+      temperature:
+        temperature === null ? null : this.parameter(temperature, [heads], initialTemperature),
       mask,
     }
     return this.node(name, layer, [qkv], [count, width])
   }
 
   firstToken(name: string, x: Wire): Wire {
-    return this.node(name, { op: 'first-token' }, [x], [this.sequence(name, x)[1]])
+    return this.node(name, { op: 'first-token' }, [x], [this.requireTokenShape(name, x)[1]])
   }
 
   /** Returns the finished model. Its last node computes the logits. */
@@ -463,60 +474,63 @@ export class ModelBuilder {
     }
   }
 
-  /** Returns a window over x, and the height and width of its result. */
-  private slide(name: string, x: Wire, options: WindowOptions) {
-    const [height, width, channels] = this.spatial(name, x)
-    const listOf = (given: number | readonly number[], count: number) =>
-      typeof given === 'number' ? Array(count).fill(given) : given
+  /** Validates a sliding window over x, and returns it with the height and width of its output. */
+  private resolveWindow(name: string, x: Wire, options: WindowOptions) {
+    const [height, width, channels] = this.requireImageShape(name, x)
+    const toList = (value: number | readonly number[], count: number) =>
+      typeof value === 'number' ? Array(count).fill(value) : value
     const window = {
-      kernel: listOf(options.kernel, 2),
-      stride: listOf(options.stride ?? 1, 2),
-      pad: listOf(options.pad, 4),
+      kernel: toList(options.kernel, 2),
+      stride: toList(options.stride ?? 1, 2),
+      pad: toList(options.pad, 4),
     } as SlidingWindow
     const { kernel, stride, pad } = window
-    const sides = [height, width].map(
+    const outputSides = [height, width].map(
       (side, k) => Math.floor((side + pad[k] + pad[k + 2] - kernel[k]) / stride[k]) + 1,
     )
     check(
       name,
-      areWhole([...kernel, ...stride], 1) && areWhole(pad, 0),
+      areIntegersFrom([...kernel, ...stride], 1) && areIntegersFrom(pad, 0),
       `no window has size ${kernel}, stride ${stride} and padding ${pad}`,
     )
     const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
     check(
       name,
-      areWhole(sides, 1),
+      areIntegersFrom(outputSides, 1),
       `${height} x ${width} pixels are fewer than ${size}; take larger images`,
     )
-    return { window, sides, channels }
+    return { window, sides: outputSides, channels }
   }
 
   private broadcast(name: string, kind: 'multiply' | 'add', a: Wire, b: Wire | Parameter): Wire {
-    const [inputs, parameter, other] =
-      typeof b === 'number' ? [[a, b], null, this.shapeOf(b)] : [[a], b, b.shape]
+    const isWire = typeof b === 'number'
+    const inputs = isWire ? [a, b] : [a]
+    const parameter = isWire ? null : b
+    const otherShape = isWire ? this.shapeOf(b) : b.shape
     const shape = this.shapeOf(a)
     // Leading axes of size 1 change nothing, as in the gates [1, 1, channels] that a convolution
     // computes.
-    const fits =
-      other.length <= shape.length &&
-      other.every(
-        (size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1,
+    const isValid =
+      otherShape.length <= shape.length &&
+      otherShape.every(
+        (size, k) =>
+          size === shape.at(k - otherShape.length) || product(otherShape.slice(0, k + 1)) === 1,
       )
     check(
       name,
-      fits && other.at(-1) === shape.at(-1),
-      `cannot ${kind} shapes ${shape} and ${other}`,
+      isValid && otherShape.at(-1) === shape.at(-1),
+      `cannot ${kind} shapes ${shape} and ${otherShape}`,
     )
     return this.node(name, { op: 'broadcast', kind, parameter }, inputs, shape)
   }
 
-  private spatial(name: string, x: Wire): [number, number, number] {
+  private requireImageShape(name: string, x: Wire): [number, number, number] {
     const shape = this.shapeOf(x)
     check(name, shape.length === 3, `takes [height, width, channels], got shape ${shape}`)
     return shape as [number, number, number]
   }
 
-  private sequence(name: string, x: Wire): [number, number] {
+  private requireTokenShape(name: string, x: Wire): [number, number] {
     const shape = this.shapeOf(x)
     check(name, shape.length === 2, `takes [tokens, width], got shape ${shape}`)
     return shape as [number, number]
@@ -535,26 +549,29 @@ export class ModelBuilder {
   }
 
   private whiten(name: string, x: Wire): Wire {
-    const [height, width, channels] = this.spatial(name, x)
-    const out = 2 * WHITENED * WHITENED * channels
-    const filters = this.slot(`${name}.filters`, WHITENED * WHITENED * channels * out, 0)
+    const [height, width, channels] = this.requireImageShape(name, x)
+    const out = 2 * WHITENING_SIDE * WHITENING_SIDE * channels
+    const filters = this.addStateSlot(
+      `${name}.filters`,
+      WHITENING_SIDE * WHITENING_SIDE * channels * out,
+      0,
+    )
     return this.node(name, { op: 'whiten', filters }, [x], [height, width, out])
   }
 
-  private slot(usual: string, size: number, value: number): StateSlot {
-    const name = this.names.shift() ?? usual
+  private addStateSlot(defaultName: string, size: number, value: number): StateSlot {
+    const name = this.nameOverrides.shift() ?? defaultName
     const slot = { name, offset: this.stateSize, size, value }
     this.state.push(slot)
     this.stateSize += size
     return slot
   }
 
-  parameter(usual: string, shape: number[], init: Init = zero, rate = 1): Parameter {
-    const given = this.names.shift()
-    const [name, tied] = [
-      given ?? usual,
-      given && this.parameters.find(({ name }) => name === given),
-    ]
+  parameter(defaultName: string, shape: number[], init: Init = zero, rate = 1): Parameter {
+    const nameOverride = this.nameOverrides.shift()
+    const name = nameOverride ?? defaultName
+    const tied =
+      nameOverride && this.parameters.find((parameter) => parameter.name === nameOverride)
     if (tied) {
       check(
         name,

@@ -6,7 +6,7 @@
 
 import { backbone } from '../data/backbone.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
-import { regrouped } from './groups.ts'
+import { layOutByGroups } from './groups.ts'
 import type { DataShape, Init, Lora, Model, ModelExtras } from './types.ts'
 
 const WIDTH = backbone.width
@@ -32,29 +32,34 @@ export const DEFAULT_LORA: Lora = {
 
 export const isPretrained = (model: unknown): boolean => model === backbone.name
 
-export const targetsIn = (loraTargets: string): string[] =>
+export const parseLoraTargets = (loraTargets: string): string[] =>
   loraTargets.split(',').map((name) => name.trim())
 
-/** Picks these settings from those of a run or a trained model. */
-export const loraOf = (given: Partial<Lora>): Lora =>
+/** Picks the LoRA settings from those of a run or a trained model, with their defaults. */
+export const pickLoraSettings = (settings: Partial<Lora>): Lora =>
   Object.fromEntries(
-    Object.entries(DEFAULT_LORA).map(([name, usual]) => [name, given[name as keyof Lora] ?? usual]),
+    Object.entries(DEFAULT_LORA).map(([name, defaultValue]) => [
+      name,
+      settings[name as keyof Lora] ?? defaultValue,
+    ]),
   ) as Lora
 
 const zero: Init = { kind: 'constant', value: 0 }
-/** Has variance 1 / inputs. */
-const random = (inputs: number): Init => ({ kind: 'uniform', bound: Math.sqrt(3 / inputs) })
+/** A uniform initialization with variance 1 / inputs. */
+const uniformInit = (inputs: number): Init => ({ kind: 'uniform', bound: Math.sqrt(3 / inputs) })
 
 export function dinov2({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const { lora = DEFAULT_LORA, pixels = backbone.input } = extras
   const g = new ModelBuilder(imageShape, { ...extras, whitening: false })
   // Images come normalized for their data set, and the backbone expects ImageNet's normalization.
   const { mean, std } = backbone.input
-  const factors = std.map((wanted, c) => (pixels.std[c] ?? pixels.std[0]) / wanted)
-  const offsets = mean.map((wanted, c) => ((pixels.mean[c] ?? pixels.mean[0]) - wanted) / std[c])
+  const factors = std.map((backboneValue, c) => (pixels.std[c] ?? pixels.std[0]) / backboneValue)
+  const offsets = mean.map(
+    (backboneValue, c) => ((pixels.mean[c] ?? pixels.mean[0]) - backboneValue) / std[c],
+  )
   const images = g.resize('resized', g.input, { side: lora.inputSize, factors, offsets })
-  g.dense('head', classToken(g, images, lora), classes, { weight: zero, bias: zero })
-  return regrouped(g.build(backbone.name), (name) =>
+  g.dense('head', addBackbone(g, images, lora), classes, { weight: zero, bias: zero })
+  return layOutByGroups(g.build(backbone.name), (name) =>
     /^head\.|\.lora_/.test(name) ? undefined : 'frozen',
   )
 }
@@ -62,8 +67,8 @@ export function dinov2({ imageShape, classes }: DataShape, extras: ModelExtras):
 /** The backbone alone, whose output is the embedding of an image. */
 export function embeddingModel(): Model {
   const g = new ModelBuilder(backbone.input.imageShape)
-  classToken(g, g.input, { ...DEFAULT_LORA, loraRank: 0 })
-  return regrouped(g.build(backbone.name), () => 'frozen')
+  addBackbone(g, g.input, { ...DEFAULT_LORA, loraRank: 0 })
+  return layOutByGroups(g.build(backbone.name), () => 'frozen')
 }
 
 /** Gives a model the backbone's weights. @param packed the file of `packBackbone` */
@@ -72,26 +77,39 @@ export const withBackbone = (model: Model, packed: Uint8Array): Model => ({
   base: model.base && { ...model.base, packed },
 })
 
-function classToken(
+/** Adds the transformer with its adapters to the graph, and returns its normalized class token. */
+function addBackbone(
   g: ModelBuilder,
   images: Wire,
   { loraRank, loraAlpha, loraTargets, loraBlocks }: Lora,
 ): Wire {
   const dense = (name: string, x: Wire, out: number) =>
-    g.dense(name, x, out, { weight: random(g.shapeOf(x)[1]), bias: zero })
-  /** A dense layer that computes these targets side by side. */
-  function adapted(block: number, name: string, x: Wire, targets: string[], each: number): Wire {
-    let y = dense(`${block}.${name}`, x, targets.length * each)
+    g.dense(name, x, out, { weight: uniformInit(g.shapeOf(x)[1]), bias: zero })
+  /**
+   * Adds a dense layer that computes several targets side by side, such as query, key and value,
+   * with an adapter for each target that is chosen.
+   */
+  function addAdaptedDense(
+    block: number,
+    name: string,
+    x: Wire,
+    targets: string[],
+    targetWidth: number,
+  ): Wire {
+    let y = dense(`${block}.${name}`, x, targets.length * targetWidth)
     if (loraRank === 0 || block < BLOCKS - loraBlocks) return y
     for (const [i, target] of targets.entries()) {
-      if (!targetsIn(loraTargets).includes(target)) continue
-      const low = g.dense(`${block}.${target}.lora_A`, x, loraRank, {
-        weight: random(WIDTH),
+      if (!parseLoraTargets(loraTargets).includes(target)) continue
+      const lowRank = g.dense(`${block}.${target}.lora_A`, x, loraRank, {
+        weight: uniformInit(WIDTH),
         bias: null,
       })
-      const update = g.dense(`${block}.${target}.lora_B`, low, each, { weight: zero, bias: null })
+      const update = g.dense(`${block}.${target}.lora_B`, lowRank, targetWidth, {
+        weight: zero,
+        bias: null,
+      })
       y = g.addColumns(`${block}.${target}.adapted`, y, update, {
-        first: i * each,
+        first: i * targetWidth,
         factor: loraAlpha / loraRank,
       })
     }
@@ -102,7 +120,7 @@ function classToken(
     dense('patch', g.patches('patches', images, { size: PATCH, shift: 0 }), WIDTH),
   )
   for (let i = 0; i < BLOCKS; i++) {
-    const qkv = adapted(
+    const qkv = addAdaptedDense(
       i,
       'qkv',
       g.layerNorm(`${i}.norm1`, x, EPSILON),
@@ -111,11 +129,17 @@ function classToken(
     )
     const heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
     x = g.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
-    const wide = adapted(i, 'fc1', g.layerNorm(`${i}.norm2`, x, EPSILON), ['fc1'], 4 * WIDTH)
-    x = g.add(`${i}.mlp`, x, dense(`${i}.fc2`, g.gelu(`${i}.gelu`, wide), WIDTH))
+    const hidden = addAdaptedDense(
+      i,
+      'fc1',
+      g.layerNorm(`${i}.norm2`, x, EPSILON),
+      ['fc1'],
+      4 * WIDTH,
+    )
+    x = g.add(`${i}.mlp`, x, dense(`${i}.fc2`, g.gelu(`${i}.gelu`, hidden), WIDTH))
   }
   return g.layerNorm('norm', g.firstToken('class', x), EPSILON)
 }
 
 export const hasAdapters = (trained: { model: string; loraRank?: number }): boolean =>
-  isPretrained(trained.model) && loraOf(trained).loraRank > 0
+  isPretrained(trained.model) && pickLoraSettings(trained).loraRank > 0

@@ -1,9 +1,8 @@
 /*
- * Dropout (Srivastava et al. 2014) sets some values to 0 in each training step, so that a network
- * does not depend on single ones. Which values these are follows from whole numbers alone: from the
- * seed that a batch has for each image (`Batch`), from the layer, and from the value's place. So
- * all engines choose the same ones, on any number of threads, and a gradient can be computed again.
- * The kernels repeat what is written here.
+ * Dropout (Srivastava et al. 2014). Its mask is a hash of integers: the seed that a batch has for
+ * each image, the layer's index, and the value's position modulo `period`. So all backends choose
+ * the same mask, on any number of threads, and the backward pass can compute it again. This file is
+ * the reference for the kernels.
  */
 
 import { mixBits } from '../base/random.ts'
@@ -12,10 +11,10 @@ import type { Layer } from './types.ts'
 export type Dropout = Omit<Extract<Layer, { op: 'dropout' }>, 'op'>
 
 /**
- * What the kernels need to know of a rate: values whose 32 bits are below `threshold` become 0, and
+ * Converts a rate for the kernels: values whose 32 random bits are below `threshold` become 0, and
  * the others are multiplied by `factor`.
  */
-export const dropoutOf = (rate: number) => ({
+export const toDropoutConstants = (rate: number) => ({
   threshold: Math.round(rate * 2 ** 32),
   factor: Math.fround(1 / (1 - rate)),
 })
@@ -29,9 +28,9 @@ export function dropoutFactors(
   size: number,
   { rate, index, period }: Dropout,
 ): Float32Array {
-  const { threshold, factor } = dropoutOf(rate)
+  const { threshold, factor } = toDropoutConstants(rate)
   return Float32Array.from({ length: seeds.length * size }, (_, i) => {
-    const ofImage = mixBits(seeds[Math.floor(i / size)] + index)
-    return mixBits(ofImage + (i % period)) >>> 0 < threshold ? 0 : factor
+    const imageHash = mixBits(seeds[Math.floor(i / size)] + index)
+    return mixBits(imageHash + (i % period)) >>> 0 < threshold ? 0 : factor
   })
 }

@@ -2,10 +2,10 @@ import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
 /**
- * The logits are divided by this. With larger ones, the first steps would already be sure of their
- * answers.
+ * The logits are divided by this. With larger ones, the model would be overconfident in its first
+ * steps.
  */
-const DAMPING = 9
+const LOGIT_DIVISOR = 9
 const GROUPS = 4
 
 /**
@@ -14,7 +14,7 @@ const GROUPS = 4
  * GELU, and a maximum over 2 x 2 pixels after the first. Sides and channels are multiples of 4, for
  * which the CPU has faster convolutions.
  */
-export function fast(
+export function buildFastCnn(
   name: string,
   channels: readonly [number, number, number],
   normalization: 'group' | 'batch',
@@ -22,28 +22,28 @@ export function fast(
   extras: ModelExtras,
 ): Model {
   const g = new ModelBuilder(imageShape, extras)
-  const normalized = (at: string, x: Wire) =>
+  const addNormAndGelu = (layerName: string, x: Wire) =>
     g.gelu(
-      `${at}.gelu`,
+      `${layerName}.gelu`,
       normalization === 'group'
-        ? g.groupNorm(`${at}.norm`, x, GROUPS)
-        : g.batchNorm(`${at}.norm`, x, 'parts'),
+        ? g.groupNorm(`${layerName}.norm`, x, GROUPS)
+        : g.batchNorm(`${layerName}.norm`, x, 'parts'),
     )
   let x = g.input
   for (const [i, out] of channels.entries()) {
     const group = `group${i + 1}`
     x = g.maxPool(`${group}.pool`, g.conv(`${group}.conv1`, x, { out, kernel: 3, pad: 1 }), 2)
-    x = normalized(`${group}.first`, x)
-    x = normalized(`${group}.second`, g.conv(`${group}.conv2`, x, { out, kernel: 3, pad: 1 }))
+    x = addNormAndGelu(`${group}.first`, x)
+    x = addNormAndGelu(`${group}.second`, g.conv(`${group}.conv2`, x, { out, kernel: 3, pad: 1 }))
   }
   const [height] = g.shapeOf(x)
   x = g.flatten('flatten', g.maxPool('pool', x, height))
-  const bound = 1 / Math.sqrt(g.shapeOf(x)[0]) / DAMPING
+  const bound = 1 / Math.sqrt(g.shapeOf(x)[0]) / LOGIT_DIVISOR
   // Weights that are smaller by a factor also take smaller steps, by its square.
   g.dense('head', x, classes, {
     weight: { kind: 'uniform', bound },
     bias: null,
-    rate: 1 / (DAMPING * DAMPING),
+    rate: 1 / (LOGIT_DIVISOR * LOGIT_DIVISOR),
   })
   return g.build(name)
 }

@@ -14,7 +14,10 @@ import { sum } from '../base/sums.ts'
 import { hasFixedTensors } from './imported.ts'
 import type { Group, Layer, Model, Node, Parameter, StateSlot } from './types.ts'
 
-/** Each is `none`, or presets and patterns with commas between them. */
+/**
+ * The settings that choose personal and frozen tensors. Each is `none`, or a comma-separated list
+ * of presets and name patterns.
+ */
 export type GroupChoice = Record<Group, string> & { layers?: string }
 
 export const hasFrozen = ({ frozen, layers }: GroupChoice): boolean =>
@@ -24,7 +27,7 @@ export const hasGroups = (choice: GroupChoice): boolean =>
   choice.personal !== 'none' || hasFrozen(choice)
 
 /** The tensors of a layer, or of an operation of a plan. */
-export const parametersIn = (layer: object): Parameter[] =>
+export const listLayerParameters = (layer: object): Parameter[] =>
   Object.values(layer).filter((value) => value instanceof Object && 'init' in value)
 
 export const isTrained = ({ group }: Parameter): boolean => group !== 'frozen'
@@ -49,10 +52,10 @@ const presets = new Map<string, Preset>(
 )
 
 /**
- * `*` stands for any text. This is no regular expression, which a pattern in a link could keep busy
- * for hours.
+ * Matches a name against a pattern in which `*` stands for any text. It uses no regular expression,
+ * because a malicious pattern in a shared link could make that backtrack for hours.
  */
-function matches(name: string, pattern: string): boolean {
+function matchesPattern(name: string, pattern: string): boolean {
   const [first, ...parts] = pattern.split('*')
   const last = parts.pop()
   if (last === undefined) return name === first
@@ -69,80 +72,92 @@ function matches(name: string, pattern: string): boolean {
  * Returns the names of the tensors that presets and patterns choose.
  * @throws LabError `model` if one of them chooses none
  */
-export function tensorsChosenBy(
+export function selectTensorNames(
   { name: title, nodes, parameters }: Model,
   choice: string,
 ): Set<string> {
   if (choice === 'none') return new Set()
-  const last = nodes.findLast(({ layer }) => parametersIn(layer).some(({ rate }) => rate !== 0))
-  const chosenBy = (pattern: string) => {
+  const headNode = nodes.findLast(({ layer }) =>
+    listLayerParameters(layer).some(({ rate }) => rate !== 0),
+  )
+  const selectByPattern = (pattern: string) => {
     const preset = presets.get(pattern)
-    const found = preset
+    const selected = preset
       ? nodes
-          .flatMap((node) => (preset(node, node === last) ? parametersIn(node.layer) : []))
+          .flatMap((node) =>
+            preset(node, node === headNode) ? listLayerParameters(node.layer) : [],
+          )
           .filter(isTrained)
-      : parameters.filter(({ name }) => matches(name, pattern) || matches(name, `${pattern}.*`))
-    if (found.length > 0) return found.map(({ name }) => name)
+      : parameters.filter(
+          ({ name }) => matchesPattern(name, pattern) || matchesPattern(name, `${pattern}.*`),
+        )
+    if (selected.length > 0) return selected.map(({ name }) => name)
     throw new LabError(
       'model',
       `${JSON.stringify(pattern)} matches no trained tensor of ${title}; allowed: none, a preset (${[...presets.keys()].join(', ')}), or patterns with * over ${parameters.map(({ name }) => name).join(', ')}`,
     )
   }
-  return new Set(choice.split(',').flatMap((pattern) => chosenBy(pattern.trim())))
+  return new Set(choice.split(',').flatMap((pattern) => selectByPattern(pattern.trim())))
 }
 
-const known = new WeakMap<Model, Map<string, Model>>()
+const groupedModels = new WeakMap<Model, Map<string, Model>>()
 
-/** As with `buildModel`, the result is always the same object. @throws LabError `model` */
+/**
+ * Returns the model laid out by groups. Equal arguments give the same object, as with `buildModel`.
+ * @throws LabError `model`
+ */
 export function withGroups(model: Model, choice: GroupChoice): Model {
   if (!hasGroups(choice)) return model
-  const [personal, frozen] = [
-    tensorsChosenBy(model, choice.personal),
-    tensorsChosenBy(model, choice.frozen),
-  ]
+  const personal = selectTensorNames(model, choice.personal)
+  const frozen = selectTensorNames(model, choice.frozen)
   for (const name of model.fixed ?? []) frozen.add(name)
   const key = JSON.stringify([choice.personal, choice.frozen])
-  const byChoice = known.get(model) ?? new Map<string, Model>()
+  const byChoice = groupedModels.get(model) ?? new Map<string, Model>()
   const grouped =
     byChoice.get(key) ??
-    regrouped(model, (name) =>
+    layOutByGroups(model, (name) =>
       frozen.has(name) ? 'frozen' : personal.has(name) ? 'personal' : undefined,
     )
-  known.set(model, byChoice.set(key, grouped))
+  groupedModels.set(model, byChoice.set(key, grouped))
   return grouped
 }
 
 /** Layers whose kernels can pass a gradient on without computing one for their tensors. */
-const skippingOps: readonly Layer['op'][] = ['conv', 'dense', 'layer-norm']
+const OPS_WITH_OPTIONAL_GRADIENT: readonly Layer['op'][] = ['conv', 'dense', 'layer-norm']
 
 /**
  * Lays a model out by groups. Running statistics are personal if the bias of their layer is.
  * Tensors that no layer uses are left out.
  */
-export function regrouped(model: Model, groupOf: (tensor: string) => Group | undefined): Model {
-  const [base, parameters, state]: [Parameter[], Parameter[], StateSlot[]] = [[], [], []]
-  let isBehindTrained = false
+export function layOutByGroups(
+  model: Model,
+  getGroup: (tensor: string) => Group | undefined,
+): Model {
+  const base: Parameter[] = []
+  const parameters: Parameter[] = []
+  const state: StateSlot[] = []
+  let followsTrainedLayer = false
   const layers = structuredClone(model.nodes.map(({ layer }) => layer))
   const nodes = model.nodes.map((node, i): Node => {
-    if (parametersIn(node.layer).some(({ isBase }) => isBase)) return node
+    if (listLayerParameters(node.layer).some(({ isBase }) => isBase)) return node
     const layer = layers[i]
-    const own = parametersIn(layer)
-    for (const tensor of own) tensor.group = groupOf(tensor.name)
-    isBehindTrained ||= own.some(isTrained)
-    const canSkip = skippingOps.includes(layer.op) || (layer.op === 'tokens' && !isBehindTrained)
-    if (!canSkip || own.some((tensor) => isTrained(tensor) || tensor.isTied))
-      parameters.push(...own.filter((tensor) => !parameters.includes(tensor)))
-    else base.push(...own.map((tensor) => Object.assign(tensor, { isBase: true })))
+    const layerParameters = listLayerParameters(layer)
+    for (const tensor of layerParameters) tensor.group = getGroup(tensor.name)
+    followsTrainedLayer ||= layerParameters.some(isTrained)
+    const canBeInBase =
+      OPS_WITH_OPTIONAL_GRADIENT.includes(layer.op) ||
+      (layer.op === 'tokens' && !followsTrainedLayer)
+    if (!canBeInBase || layerParameters.some((tensor) => isTrained(tensor) || tensor.isTied))
+      parameters.push(...layerParameters.filter((tensor) => !parameters.includes(tensor)))
+    else base.push(...layerParameters.map((tensor) => Object.assign(tensor, { isBase: true })))
     if (layer.op === 'whiten') state.push(layer.filters)
     if (layer.op === 'batch-norm')
-      for (const slot of [layer.mean, layer.variance])
-        state.push(
-          Object.assign(
-            slot,
-            layer.bias.group === 'personal' && { group: 'personal' },
-            layer.follow === 0 && { group: 'frozen' },
-          ),
-        )
+      for (const slot of [layer.mean, layer.variance]) {
+        if (layer.bias.group === 'personal') slot.group = 'personal'
+        // With a momentum of 0, the statistics never change.
+        if (layer.follow === 0) slot.group = 'frozen'
+        state.push(slot)
+      }
     return { ...node, layer }
   })
   const baseSize = layOut(base, model.base?.size)
@@ -185,12 +200,10 @@ export function copyToLayout(
   return into
 }
 
-/** What an algorithm sees of a model. */
-export function sharedPart(model: Model): Model {
-  const [parameters, state] = [
-    model.parameters.filter(({ group }) => !group),
-    model.state.filter(({ group }) => !group),
-  ]
+/** Returns the model with only its shared tensors, which is what an algorithm sees. */
+export function getSharedPart(model: Model): Model {
+  const parameters = model.parameters.filter(({ group }) => !group)
+  const state = model.state.filter(({ group }) => !group)
   return {
     ...model,
     parameters,

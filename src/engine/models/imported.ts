@@ -1,21 +1,22 @@
 /*
  * A network that was read from a PyTorch model's ONNX file (extras/models/import). Its graph is a
- * list of calls of the builder, as JSON in the setting `layers`, so tabs, checkpoints and model
- * files have the architecture without the file. The weights travel like those of any trained model.
+ * list of steps, each of which is a call of `ModelBuilder`. It is stored as JSON in the setting
+ * `layers`, so tabs, checkpoints and model files have the architecture without the ONNX file. The
+ * weights are sent like those of any trained model.
  *
  *     { "file": "m.onnx", "input": [32, 32, 3], "normalization": "dataset", "steps": [{ "op": "relu", "from": [0] }, …] }
  */
 
 import { z } from 'zod'
 import { LabError, quoteValue } from '../base/errors.ts'
-import { productOf } from '../base/sums.ts'
+import { computeProduct } from '../base/sums.ts'
 import { imagenetNormalization } from '../data/dataset.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
 /**
- * `values` are those that all layers compute for one image. MobileNetV2 has 20 million at 224 x 224
- * pixels.
+ * The largest graph that can be imported. `values` counts the activations of all layers for one
+ * image. MobileNetV2 has 20 million at 224 x 224 pixels.
  */
 export const IMPORT_LIMITS = {
   parameters: 32_000_000,
@@ -24,25 +25,28 @@ export const IMPORT_LIMITS = {
   characters: 200_000,
 }
 
-const whole = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
-const count = whole.min(1)
+const integer = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
+const count = integer.min(1)
 const counts = z.array(count).max(8)
 const epsilon = z.number().positive()
 const pair = z.array(count.max(256)).length(2)
-const window = { kernel: pair, stride: pair, pad: z.array(whole.min(0).max(256)).length(4) }
+const window = { kernel: pair, stride: pair, pad: z.array(integer.min(0).max(256)).length(4) }
 
 const tensorName = z.string().min(1).max(200)
 /**
  * A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its
  * axes, if that is another.
  */
-const tensor = z.tuple([tensorName, counts, z.array(whole.min(0).max(7)).max(8).optional()])
-const step = <const Ops extends readonly string[], Own extends z.ZodRawShape>(ops: Ops, own: Own) =>
+const tensor = z.tuple([tensorName, counts, z.array(integer.min(0).max(7)).max(8).optional()])
+const step = <const Ops extends readonly string[], Fields extends z.ZodRawShape>(
+  ops: Ops,
+  fields: Fields,
+) =>
   z.strictObject({
     op: z.literal(ops),
-    from: z.array(whole.min(0)).min(1),
+    from: z.array(integer.min(0)).min(1),
     tensors: z.array(tensor).max(4).optional(),
-    ...own,
+    ...fields,
   })
 
 const stepSchema = z.discriminatedUnion('op', [
@@ -70,8 +74,8 @@ const stepSchema = z.discriminatedUnion('op', [
   step(['linear'], { factor: z.number(), offset: z.number() }),
   step(['dropout'], { rate: z.number(), per: z.enum(['value', 'channel', 'example']) }),
   step(['attention'], { heads: count }),
-  step(['crop'], { start: z.array(whole).max(8), step: counts, shape: counts }),
-  step(['transpose'], { order: z.array(whole).max(8) }),
+  step(['crop'], { start: z.array(integer).max(8), step: counts, shape: counts }),
+  step(['transpose'], { order: z.array(integer).max(8) }),
   step(['reshape', 'scale', 'shift'], { shape: counts }),
   step(['relu', 'gelu', 'mean-pool', 'first-token', 'tokens', 'concat', 'add', 'multiply'], {}),
 ])
@@ -84,7 +88,7 @@ const graphSchema = z.strictObject({
   normalization: z.literal('dataset').or(
     z.strictObject({
       mean: perChannel,
-      std: perChannel.refine((std) => std.every((one) => one > 0)),
+      std: perChannel.refine((std) => std.every((value) => value > 0)),
     }),
   ),
   steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
@@ -93,14 +97,19 @@ const graphSchema = z.strictObject({
    * `requires_grad`
    */
   frozen: z.array(tensorName).optional(),
-  /** tensors of the state_dict that no step has, and which only return to it */
+  /**
+   * Tensors of the state_dict that no step uses. They are kept so that an export has them again.
+   */
   kept: z.array(tensor).optional(),
   /** further names of a tensor in the state_dict, each with the name that it has here */
   aliases: z.array(z.tuple([tensorName, tensorName])).optional(),
 })
 
-/** The inputs of a step are numbers of earlier ones, counted from 1. The images are 0. */
-export type Step = z.output<typeof stepSchema>
+/**
+ * A layer of the graph. `from` lists its inputs as numbers of earlier steps, counted from 1. The
+ * images are 0.
+ */
+export type GraphStep = z.output<typeof stepSchema>
 export type LayerGraph = z.output<typeof graphSchema>
 export type OriginalTensor = z.output<typeof tensor>
 
@@ -110,43 +119,54 @@ export const normalizations: Record<string, LayerGraph['normalization']> = {
   none: { mean: [0], std: [1] },
 }
 
-/** Layers that people write themselves are a list. */
+/**
+ * Whether a model is imported. `layers` then holds a JSON object, while layers that users write by
+ * hand are a JSON array.
+ */
 export const isImported = ({ model, layers }: { model?: string; layers?: string }): boolean =>
   model === 'own-layers' && layers?.startsWith('{') === true
 
-/** Quotation marks in names are escaped, so this needs no parsing. */
+/**
+ * Whether a graph has tensors that are never trained. Quotation marks in names are escaped, so this
+ * needs no parsing.
+ */
 export const hasFixedTensors = (layers = ''): boolean => /"(frozen|kept)"\s*:/.test(layers)
 
 /** Whether what somebody has given as the model is the path of such a file. */
 export const isOnnxFile = (model: unknown): model is string =>
   typeof model === 'string' && /\.onnx$/i.test(model)
 
-const refusal = (message: string) => new LabError('model', message)
+const createModelError = (message: string) => new LabError('model', message)
 
 /** @throws LabError `model` */
 export function readLayerGraph(json = ''): LayerGraph {
-  let written: unknown
+  let parsed: unknown
   try {
-    written = JSON.parse(json)
+    parsed = JSON.parse(json)
   } catch {
     // It is refused like any other value that is no graph.
   }
-  const { data, error } = graphSchema.safeParse(written)
+  const { data, error } = graphSchema.safeParse(parsed)
   if (data) return data
-  const { file, steps } = (written ?? {}) as Partial<LayerGraph>
+  const { file, steps } = (parsed ?? {}) as Partial<LayerGraph>
   if (typeof file === 'string' && !steps)
-    throw refusal(`a link does not contain the imported model; open ${quoteValue(file)} again`)
+    throw createModelError(
+      `a link does not contain the imported model; open ${quoteValue(file)} again`,
+    )
   const [{ path, message }] = error.issues
-  throw refusal(
+  throw createModelError(
     `allowed: a list of layers, or what the lab has written for an ONNX file (${[...path, message].join(': ')})`,
   )
 }
 
-/** Only the name of the file, with which a graph begins. */
-export const withoutSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
+/**
+ * Cuts a graph's JSON down to its first fields, the file's name and the input shape, which fit into
+ * a link.
+ */
+export const stripGraphSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
 
-/** Each tensor once, in the order in which their values travel. */
-export const tensorsOfGraph = ({
+/** Lists each tensor once, in the order in which their values are stored and sent. */
+export const listGraphTensors = ({
   steps,
   kept = [],
 }: Pick<LayerGraph, 'steps' | 'kept'>): OriginalTensor[] => [
@@ -155,100 +175,107 @@ export const tensorsOfGraph = ({
   ).values(),
 ]
 
-type Head = Extract<Step, { out: number }>
+type Head = Extract<GraphStep, { out: number }>
 
-/** The step that gives the classes: the last Linear or Conv2d. */
-export const headOfGraph = ({ steps }: Pick<LayerGraph, 'steps'>): Head | undefined =>
+/** Finds the head, which computes the logits: the last Linear or Conv2d. */
+export const findGraphHead = ({ steps }: Pick<LayerGraph, 'steps'>): Head | undefined =>
   steps.findLast((step) => 'out' in step)
 
 /** A single logit z stands for the two logits 0 and z, whose cross-entropy is the binary one. */
-export const classesOfHead = ({ out }: Head): number => Math.max(2, out)
+export const countHeadClasses = ({ out }: Head): number => Math.max(2, out)
 
-/** The head gets an output for each class of the data. @throws LabError `model` */
-export function importedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
+/**
+ * Builds the model of an imported graph. Its head gets an output for each class of the data.
+ * @throws LabError `model`
+ */
+export function buildImportedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const graph = readLayerGraph(extras.layers)
   const { file, frozen = [], kept = [] } = graph
   const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
-  const wires = [fittedImages(g, graph, extras.pixels)]
-  for (const step of withClasses(graph, classes)) {
-    g.names = (step.tensors ?? []).map(([name]) => name)
-    wires.push(addStep(g, step, wires))
+  const wires = [adaptInput(g, graph, extras.pixels)]
+  for (const step of resizeHead(graph, classes)) {
+    g.nameOverrides = (step.tensors ?? []).map(([name]) => name)
+    wires.push(addGraphStep(g, step, wires))
   }
   let logits = wires[wires.length - 1]
   if (String(g.shapeOf(logits)) === '1')
     logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
   if (String(g.shapeOf(logits)) !== String(classes))
-    throw refusal(
+    throw createModelError(
       `${file} gives ${g.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
     )
-  for (const [name, shape] of kept) g.parameter(name, [productOf(shape)])
+  for (const [name, shape] of kept) g.parameter(name, [computeProduct(shape)])
   const fixed = [...frozen, ...kept.map(([name]) => name)]
   const model = { ...g.build('own-layers'), extras, fixed }
   checkSize(model)
-  const names = new Set(tensorsOfGraph(graph).map(([name]) => name))
-  if (
-    ![...model.parameters, ...model.state].every(({ name }) => names.delete(name)) ||
-    names.size > 0
+  const names = new Set(listGraphTensors(graph).map(([name]) => name))
+  const isEachNamedOnce = [...model.parameters, ...model.state].every(({ name }) =>
+    names.delete(name),
   )
-    throw refusal(
+  if (!isEachNamedOnce || names.size > 0)
+    throw createModelError(
       'its steps do not name each of their tensors, or several share running statistics',
     )
   if (model.parameters.every(({ name }) => fixed.includes(name)))
-    throw refusal('none of its tensors has requires_grad')
+    throw createModelError('none of its tensors has requires_grad')
   return model
 }
 
-function withClasses({ file, steps, frozen = [] }: LayerGraph, classes: number): Step[] {
-  const head = headOfGraph({ steps })
-  if (!head || classesOfHead(head) === classes) return steps
-  const place = steps.indexOf(head)
+/** Returns the steps with a head that has as many outputs as the data has classes. */
+function resizeHead({ file, steps, frozen = [] }: LayerGraph, classes: number): GraphStep[] {
+  const head = findGraphHead({ steps })
+  if (!head || countHeadClasses(head) === classes) return steps
+  const headIndex = steps.indexOf(head)
   if (
     head.tensors?.some(([name]) => frozen.includes(name)) ||
-    steps.slice(place + 1).some(({ tensors }) => tensors)
+    steps.slice(headIndex + 1).some(({ tensors }) => tensors)
   )
-    throw refusal(
-      `${file} has ${classesOfHead(head)} classes and the data ${classes}; a head can only start fresh if it is trained and comes last`,
+    throw createModelError(
+      `${file} has ${countHeadClasses(head)} classes and the data ${classes}; a head can only start fresh if it is trained and comes last`,
     )
   return steps.map((step, i) => {
     if (step === head) return { ...head, out: classes }
-    return i > place && step.op === 'reshape' && step.shape.length > 0
+    return i > headIndex && step.op === 'reshape' && step.shape.length > 0
       ? { ...step, shape: step.shape.with(-1, classes) }
       : step
   })
 }
 
-/** Nothing has been allocated so far: a model is only a description. */
+/**
+ * Refuses a model beyond the limits. Nothing has been allocated so far, since a model is only a
+ * description.
+ */
 function checkSize({ size, nodes }: Model): void {
   const values = nodes.reduce(
-    (all, { layer, shape }) => all + (layer.op === 'reshape' ? 0 : productOf(shape)),
+    (total, { layer, shape }) => total + (layer.op === 'reshape' ? 0 : computeProduct(shape)),
     0,
   )
-  const { parameters, values: allowed } = IMPORT_LIMITS
-  if (size > parameters) throw refusal(`it has ${size} parameters; allowed: ${parameters}`)
-  if (values > allowed)
-    throw refusal(
-      `it computes ${values} values for an image; allowed: ${allowed}. Export it for smaller images`,
+  const { parameters, values: maxValues } = IMPORT_LIMITS
+  if (size > parameters) throw createModelError(`it has ${size} parameters; allowed: ${parameters}`)
+  if (values > maxValues)
+    throw createModelError(
+      `it computes ${values} values for an image; allowed: ${maxValues}. Export it for smaller images`,
     )
 }
 
-/** Images come in their data set's size and normalization. */
-function fittedImages(
+/** Converts images from their data set's size and normalization to those that the graph expects. */
+function adaptInput(
   g: ModelBuilder,
   { file, input, normalization }: LayerGraph,
   pixels?: ModelExtras['pixels'],
 ): Wire {
-  const given = g.shapeOf(g.input)
+  const dataShape = g.shapeOf(g.input)
   const [height, width, channels] = input
-  if (String(given) === String(input) && normalization === 'dataset') return g.input
-  if (height !== width || given[2] > channels || !pixels)
-    throw refusal(
-      `${file} takes images of ${input.join(' x ')}, and the data has ${given.join(' x ')}; images are only scaled to squares, and colors are not removed`,
+  if (String(dataShape) === String(input) && normalization === 'dataset') return g.input
+  if (height !== width || dataShape[2] > channels || !pixels)
+    throw createModelError(
+      `${file} takes images of ${input.join(' x ')}, and the data has ${dataShape.join(' x ')}; images are only scaled to squares, and colors are not removed`,
     )
-  const wanted = normalization === 'dataset' ? pixels : normalization
-  const at = (values: readonly number[], channel: number) => values[channel] ?? values[0]
-  const factors = [0, 1, 2].map((c) => at(pixels.std, c) / at(wanted.std, c))
+  const target = normalization === 'dataset' ? pixels : normalization
+  const forChannel = (values: readonly number[], channel: number) => values[channel] ?? values[0]
+  const factors = [0, 1, 2].map((c) => forChannel(pixels.std, c) / forChannel(target.std, c))
   const offsets = [0, 1, 2].map(
-    (c) => (at(pixels.mean, c) - at(wanted.mean, c)) / at(wanted.std, c),
+    (c) => (forChannel(pixels.mean, c) - forChannel(target.mean, c)) / forChannel(target.std, c),
   )
   const colored = g.resize('resized', g.input, { side: height, factors, offsets })
   return channels === 3
@@ -256,16 +283,21 @@ function fittedImages(
     : g.crop('gray', colored, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
 }
 
-/** @param wires those of the images and of all earlier steps @throws LabError `model` */
-export function addStep(g: ModelBuilder, step: Step, wires: readonly Wire[]): Wire {
+/**
+ * Adds a step to the model, and returns its output.
+ * @param wires the images, and the outputs of all earlier steps
+ * @throws LabError `model`
+ */
+export function addGraphStep(g: ModelBuilder, step: GraphStep, wires: readonly Wire[]): Wire {
   const { op, from, tensors = [] } = step
   const name = tensors[0]?.[0].replace(/\.[^.]*$/, '') ?? `${op} ${wires.length}`
-  const inputs = op === 'concat' ? from.length : op === 'add' || op === 'multiply' ? 2 : 1
-  if (from.length !== inputs || from.some((input) => input >= wires.length))
-    throw refusal(`${name}: takes ${inputs} of the steps before it`)
+  const fixedArity = op === 'add' || op === 'multiply' ? 2 : 1
+  const inputCount = op === 'concat' ? from.length : fixedArity
+  if (from.length !== inputCount || from.some((input) => input >= wires.length))
+    throw createModelError(`${name}: takes ${inputCount} of the steps before it`)
   const [x, y] = from.map((input) => wires[input])
   /** PyTorch's default, for a fresh head */
-  const fresh = (fanIn: number) => {
+  const createDefaultInit = (fanIn: number) => {
     const weight: Init = { kind: 'uniform', bound: 1 / Math.sqrt(fanIn) }
     return { weight, bias: tensors.length > 1 ? weight : undefined }
   }
@@ -274,12 +306,12 @@ export function addStep(g: ModelBuilder, step: Step, wires: readonly Wire[]): Wi
     case 'conv':
       return g.conv(name, x, {
         ...step,
-        ...fresh((productOf(step.kernel) * channels) / step.groups),
+        ...createDefaultInit((computeProduct(step.kernel) * channels) / step.groups),
       })
     case 'dense':
       return g.dense(name, x, step.out, {
-        weight: fresh(channels).weight,
-        bias: fresh(channels).bias ?? null,
+        weight: createDefaultInit(channels).weight,
+        bias: createDefaultInit(channels).bias ?? null,
       })
     case 'pool':
       return g.pool(name, x, step)

@@ -1,33 +1,34 @@
-import { normal, type RandomSource, randomStream } from '../base/random.ts'
+import { createNormalSampler, type RandomSource, randomStream } from '../base/random.ts'
 import type { Model, Parameter } from './types.ts'
 
-const drawn = new WeakMap<Model, { seed: number; values: Float32Array }>()
+const initialCache = new WeakMap<Model, { seed: number; values: Float32Array }>()
 
 /** Returns the initial parameters for a seed, which are the same on every peer. */
 export const initialParameters = (model: Model, seed: number): Float32Array =>
-  commonParameters(model, seed).slice()
+  getSharedInitialParameters(model, seed).slice()
 
 /**
- * Returns them without a copy. Simulated workers have them in common, so they must not be changed.
+ * Returns the initial parameters without copying them. Simulated workers share the array, so it
+ * must not be changed.
  */
-export function commonParameters(model: Model, seed: number): Float32Array {
-  const known = drawn.get(model)
+export function getSharedInitialParameters(model: Model, seed: number): Float32Array {
+  const cached = initialCache.get(model)
   const values =
-    known?.seed === seed
-      ? known.values
-      : drawInto(new Float32Array(model.size), model.parameters, seed)
-  drawn.set(model, { seed, values })
+    cached?.seed === seed
+      ? cached.values
+      : drawInitialValues(new Float32Array(model.size), model.parameters, seed)
+  initialCache.set(model, { seed, values })
   return values
 }
 
-export function drawInto(
+export function drawInitialValues(
   values: Float32Array,
   parameters: readonly Parameter[],
   seed: number,
 ): Float32Array {
   const random = randomStream(seed, 'init')
   for (const { offset, size, shape, init } of parameters) {
-    const draw = drawerOf(init, random)
+    const draw = createInitSampler(init, random)
     for (let i = offset; i < offset + size; i++) values[i] = draw(i - offset)
     if (init.kind === 'identity') beginAsIdentity(values.subarray(offset, offset + size), shape)
   }
@@ -50,17 +51,20 @@ export function initialState(model: Model): Float32Array {
   return values
 }
 
-function drawerOf(init: Parameter['init'], random: RandomSource): (place: number) => number {
+function createInitSampler(
+  init: Parameter['init'],
+  random: RandomSource,
+): (index: number) => number {
   switch (init.kind) {
     case 'normal':
-      return normal(random, init.std)
+      return createNormalSampler(random, init.std)
     case 'uniform':
     case 'identity':
       return () => random.uniform() * 2 * init.bound - init.bound
     case 'constant':
       return () => init.value
     case 'given':
-      return (place) => init.values[place]
+      return (index) => init.values[index]
     default:
       init satisfies never
       throw new Error('unreachable')

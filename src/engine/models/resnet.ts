@@ -15,29 +15,29 @@ export function resnet(
 ): Model {
   const g = new ModelBuilder(imageShape, extras)
   const norm = {
-    group: (at: string, x: Wire) => g.groupNorm(at, x, 2),
-    batch: (at: string, x: Wire) => g.batchNorm(at, x),
-    evo: (at: string, x: Wire) => g.groupNorm(at, x, 8, 'evo-norm'),
+    group: (layerName: string, x: Wire) => g.groupNorm(layerName, x, 2),
+    batch: (layerName: string, x: Wire) => g.batchNorm(layerName, x),
+    evo: (layerName: string, x: Wire) => g.groupNorm(layerName, x, 8, 'evo-norm'),
   }[normalization]
   // EvoNorm is its own activation.
-  const relu = (at: string, x: Wire) => (normalization === 'evo' ? x : g.relu(at, x))
+  const relu = (layerName: string, x: Wire) => (normalization === 'evo' ? x : g.relu(layerName, x))
   let x = g.conv('stem.conv', g.input, { out: 16, kernel: 3, pad: 1 })
   x = relu('stem', norm('stem.norm', x))
   for (const [i, channels] of [16, 32, 64].entries())
     for (let b = 0; b < blocksPerStage; b++) {
       const block = `stage${i + 1}.block${b}`
-      const shrinks = i > 0 && b === 0
-      const stride = shrinks ? 2 : 1
+      const downsamples = i > 0 && b === 0
+      const stride = downsamples ? 2 : 1
       let h = g.conv(`${block}.conv1`, x, { out: channels, kernel: 3, stride, pad: 1 })
       h = relu(`${block}.relu1`, norm(`${block}.norm1`, h))
       h = norm(`${block}.norm2`, g.conv(`${block}.conv2`, h, { out: channels, kernel: 3, pad: 1 }))
-      const r = shrinks
+      const shortcut = downsamples
         ? norm(
             `${block}.shortcut.norm`,
             g.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }),
           )
         : x
-      x = relu(block, g.add(`${block}.add`, h, r))
+      x = relu(block, g.add(`${block}.add`, h, shortcut))
     }
   x = g.meanPool('pool', x)
   g.dense('head', x, classes, {

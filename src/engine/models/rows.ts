@@ -1,48 +1,49 @@
 /* The small models for rows of numbers: a linear one, and two MLPs. */
 
 import { ModelBuilder, type Wire } from './builder.ts'
-import { bell } from './stepped-head.ts'
+import { steppedHeadInit } from './stepped-head.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
 export const rowModelNames = ['logistic', 'mlp'] as const
 
-const HIDDEN = 64
+const HIDDEN_WIDTH = 64
 
-/** Both also take images, as one long row. */
-export function rowModel(
+/** Builds the linear model or the MLP. Both also take images, as one long row. */
+export function buildRowModel(
   name: (typeof rowModelNames)[number],
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
   const g = new ModelBuilder(imageShape, extras)
   const row = g.flatten('flatten', g.input)
-  withHead(
+  addHead(
     g,
-    name === 'mlp' ? g.relu('dense1.relu', denseAsUsual(g, 'dense1', row, HIDDEN)) : row,
+    name === 'mlp' ? g.relu('dense1.relu', addDefaultDense(g, 'dense1', row, HIDDEN_WIDTH)) : row,
     classes,
     extras,
   )
   return g.build(name)
 }
 
-/**
- * A dense layer whose weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts
- * them.
- */
-export function denseAsUsual(g: ModelBuilder, at: string, x: Wire, out: number): Wire {
+/** Adds a dense layer with PyTorch's default initialization: uniform up to 1 / sqrt(inputs). */
+export function addDefaultDense(g: ModelBuilder, name: string, x: Wire, out: number): Wire {
   const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(g.shapeOf(x)[0]) }
-  return g.dense(at, x, out, { weight: init, bias: init })
+  return g.dense(name, x, out, { weight: init, bias: init })
 }
 
-/** Adds what gives the logits of the classes, or the output of a regression. */
-export function withHead(
+/**
+ * Adds the head, which computes the logits of the classes, or the output of a regression. `number`
+ * marks the older form of regression, whose output becomes logits over steps of the target
+ * (stepped-head.ts).
+ */
+export function addHead(
   g: ModelBuilder,
   x: Wire,
   classes: number,
   { number, regression }: ModelExtras,
 ): void {
-  const head = denseAsUsual(g, 'head', x, number || regression ? 1 : classes)
-  if (number) g.dense('steps', head, classes, { ...bell, rate: 0, biasRate: 0 })
+  const head = addDefaultDense(g, 'head', x, number || regression ? 1 : classes)
+  if (number) g.dense('steps', head, classes, { ...steppedHeadInit, rate: 0, biasRate: 0 })
 }
 
 /**
@@ -56,8 +57,8 @@ const KNOTS = [-2.5, -1.15, -0.67, -0.32, 0, 0.32, 0.67, 1.15, 2.5]
  * becomes one ramp for each interval between two knots, from -1/2 to 1/2. A ramp is the difference
  * of two ReLUs, so two frozen layers compute it, and a stored row keeps one byte for each feature.
  */
-function piecewiseLinear(g: ModelBuilder): Wire {
-  const frozen = (name: string, x: Wire, weight: number[], bias: number[]) =>
+function addPiecewiseLinearEncoding(g: ModelBuilder): Wire {
+  const addFrozenDense = (name: string, x: Wire, weight: number[], bias: number[]) =>
     g.dense(name, x, bias.length, {
       weight: { kind: 'given', values: weight },
       bias: { kind: 'given', values: bias },
@@ -68,7 +69,7 @@ function piecewiseLinear(g: ModelBuilder): Wire {
   const features = g.patches('features', g.input, { size: 1, shift: 0 })
   const hinges = g.relu(
     'knots.relu',
-    frozen(
+    addFrozenDense(
       'knots',
       features,
       KNOTS.map(() => 1),
@@ -80,7 +81,7 @@ function piecewiseLinear(g: ModelBuilder): Wire {
   )
   return g.flatten(
     'encoded',
-    frozen(
+    addFrozenDense(
       'ramps',
       hinges,
       differences,
@@ -90,17 +91,22 @@ function piecewiseLinear(g: ModelBuilder): Wire {
 }
 
 /**
- * Two hidden layers for tables. The first also sees the features themselves, which go on beyond the
- * outer knots.
+ * Builds an MLP for tables, with two hidden layers. The first sees the encoded features and also
+ * the raw ones, which still vary beyond the outer knots.
  */
-export function encodingMlp({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
+export function buildEncodingMlp({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const g = new ModelBuilder(imageShape, extras)
-  const plain = denseAsUsual(g, 'dense1', g.flatten('flatten', g.input), HIDDEN)
-  const encoded = g.dense('dense1.encoded', piecewiseLinear(g), HIDDEN, {
+  const raw = addDefaultDense(g, 'dense1', g.flatten('flatten', g.input), HIDDEN_WIDTH)
+  const encoded = g.dense('dense1.encoded', addPiecewiseLinearEncoding(g), HIDDEN_WIDTH, {
     weight: { kind: 'constant', value: 0 },
     bias: null,
   })
-  const hidden = g.relu('dense1.relu', g.add('dense1.sum', plain, encoded))
-  withHead(g, g.relu('dense2.relu', denseAsUsual(g, 'dense2', hidden, HIDDEN)), classes, extras)
+  const hidden = g.relu('dense1.relu', g.add('dense1.sum', raw, encoded))
+  addHead(
+    g,
+    g.relu('dense2.relu', addDefaultDense(g, 'dense2', hidden, HIDDEN_WIDTH)),
+    classes,
+    extras,
+  )
   return g.build('mlp-ple')
 }

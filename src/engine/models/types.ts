@@ -1,5 +1,6 @@
 /*
- * What a model is to the lab: a list of layers as plain data. Each engine reads it in its own way.
+ * A model as plain data: a graph of layers over flat vectors of parameters and state. Each backend
+ * compiles it in its own way.
  */
 
 import type { ImageShape } from '../data/dataset.ts'
@@ -28,10 +29,7 @@ export interface Parameter {
   offset: number
   size: number
   init: Init
-  /**
-   * how many times as fast as others it learns: its gradient is multiplied by this; 0: it never
-   * changes; absent: 1
-   */
+  /** A factor on its gradient, and so on its learning rate. With 0 it never changes. Default 1. */
   rate?: number
   group?: Group
   /** whether several layers use it */
@@ -46,15 +44,15 @@ export interface Parameter {
 }
 
 /**
- * Frozen layers, in a flat vector of their own. Values that are not given are made up, which will
- * do to test and time a device.
+ * The frozen layers, in a separate flat vector. Values that are not given are random, which
+ * suffices to test and time a device.
  */
 export interface Base {
   parameters: Parameter[]
   size: number
-  /** the file with the pretrained ones, which come first (backbone-file.ts) */
+  /** The packed file of the pretrained parameters, which come first (backbone-file.ts). */
   packed?: Uint8Array
-  /** the values of those that a run has frozen */
+  /** The values of the parameters that a run has frozen. */
   own?: Float32Array
 }
 
@@ -72,8 +70,8 @@ export interface StateSlot {
   group?: Group
 }
 
-/** side of the squares of pixels that are whitened */
-export const WHITENED = 2
+/** The side of the square patches of pixels that are whitened. */
+export const WHITENING_SIDE = 2
 
 /**
  * Batch normalization uses the batch's statistics in training, and the running ones in all other
@@ -233,21 +231,21 @@ export interface Model {
   nodes: Node[]
 }
 
-/** What every network of images can have in addition to its own layers. */
+/** Options that every network for images can have in addition to its own layers. */
 export interface ModelExtras {
   /** whether its first layer whitens the images */
   whitening?: boolean
   /** whether 3x3 convolutions begin as identity */
   identity?: boolean
-  /** how many times as fast the biases of normalizations learn */
+  /** A factor on the learning rate of the biases of normalization layers. */
   biasRate?: number
   /** the share of each label that is divided among all classes */
   labelSmoothing?: number
   /** for models of rows: whether they have a single output, trained with the squared error */
   regression?: boolean
   /**
-   * the same in layouts of version 1, whose classes are the steps of a number
-   * (models/stepped-head.ts)
+   * For tables whose layout has version 1: whether the target is a number that is divided into
+   * steps, which count as classes (stepped-head.ts).
    */
   number?: boolean
   /** for `own-layers`: the layers, as JSON */
@@ -258,7 +256,7 @@ export interface ModelExtras {
   pixels?: { mean: readonly number[]; std: readonly number[] }
 }
 
-/** As the settings of these names. */
+/** The settings of LoRA fine-tuning, under the names that they have in a run. */
 export type Lora = {
   loraRank: number
   loraAlpha: number

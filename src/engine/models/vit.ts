@@ -24,9 +24,9 @@ export function vit(
   const g = new ModelBuilder(imageShape, extras)
   const zero: Init = { kind: 'constant', value: 0 }
   /** Weights are normal with std sqrt(2 / (in + out)) (Glorot), as in the authors' code. */
-  const dense = (at: string, x: Wire, out: number, bias: Init | null = zero) => {
+  const dense = (layerName: string, x: Wire, out: number, bias: Init | null = zero) => {
     const width = g.shapeOf(x).at(-1) as number
-    return g.dense(at, x, out, {
+    return g.dense(layerName, x, out, {
       weight: { kind: 'normal', std: Math.sqrt(2 / (width + out)) },
       bias,
     })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { randomStream } from '../base/random.ts'
 import { buildNormalizationTable } from '../data/stored-images.ts'
-import { filtersFrom, productsOf } from './whitening.ts'
+import { computePatchMoments, computeWhiteningFilters } from './whitening.ts'
 
 it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', async () => {
   const random = randomStream(1, 'whitening')
@@ -14,8 +14,12 @@ it('finds filters that turn neighboring pixels into independent numbers of the s
     for (let c = 0; c < 3; c++) bytes[i + c] = Math.min(255, value + random.integer(4))
   }
   const table = buildNormalizationTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] })
-  const products = productsOf({ bytes, crops: new Int8Array(count * 3), table }, [side, side, 3])
-  const filters = await filtersFrom(products)
+  const products = computePatchMoments({ bytes, crops: new Int8Array(count * 3), table }, [
+    side,
+    side,
+    3,
+  ])
+  const filters = await computeWhiteningFilters(products)
   const filter = (at: number) => Array.from({ length: 12 }, (_, i) => filters[i * 24 + at])
   /** the mean product of what two filters make of a square */
   const together = (a: number[], b: number[]) =>

@@ -1,29 +1,37 @@
 /*
- * The filters of the layer that whitens images. In photos, neighboring pixels are nearly equal, so
- * a network sees mostly the same few numbers. Whitening turns each square of pixels into numbers
- * that are independent of each other and equally large. Networks then learn faster.
+ * Computes the filters of the layer that whitens images (PCA whitening of small square patches). In
+ * photos, neighboring pixels are strongly correlated. Whitening turns each patch into uncorrelated
+ * components of equal variance, from which networks learn faster.
  */
 
 import { normalizeImages, type StoredImages } from '../data/stored-images.ts'
 import type { Model } from './types.ts'
-import { WHITENED } from './types.ts'
+import { WHITENING_SIDE } from './types.ts'
 
 /** Added to each variance, so that components without any are not blown up. */
 const MIN_VARIANCE = 5e-4
 
 /**
- * Returns the mean products of all pairs of values in a square of pixels, over all squares of these
- * images: [values, values].
+ * Returns the second moments [values, values] of the square patches of these images: the mean
+ * product of each pair of values in a patch.
  */
-export function productsOf(images: StoredImages, imageShape: Model['imageShape']): Float32Array {
+export function computePatchMoments(
+  images: StoredImages,
+  imageShape: Model['imageShape'],
+): Float32Array {
   const [height, width, channels] = imageShape
   const pixels = normalizeImages(images, imageShape)
-  const values = WHITENED * WHITENED * channels
+  const values = WHITENING_SIDE * WHITENING_SIDE * channels
   const sums = new Float64Array(values * values)
   const rowLength = width * channels
-  const corners = listOffsets(height - WHITENED + 1, rowLength, width - WHITENED + 1, channels)
-  const offsetsInSquare = listOffsets(WHITENED, rowLength, WHITENED * channels, 1)
-  let squares = 0
+  const corners = listOffsets(
+    height - WHITENING_SIDE + 1,
+    rowLength,
+    width - WHITENING_SIDE + 1,
+    channels,
+  )
+  const offsetsInSquare = listOffsets(WHITENING_SIDE, rowLength, WHITENING_SIDE * channels, 1)
+  let patchCount = 0
   for (let image = 0; image < pixels.length; image += height * rowLength) {
     for (let i = 0; i < values; i++)
       for (let j = 0; j <= i; j++) {
@@ -31,11 +39,11 @@ export function productsOf(images: StoredImages, imageShape: Model['imageShape']
         const second = image + offsetsInSquare[j]
         sums[i * values + j] = addProducts(sums[i * values + j], pixels, corners, first, second)
       }
-    squares += corners.length
+    patchCount += corners.length
   }
   return Float32Array.from(sums, (_, k) => {
     const [i, j] = [Math.floor(k / values), k % values]
-    return sums[Math.max(i, j) * values + Math.min(i, j)] / squares
+    return sums[Math.max(i, j) * values + Math.min(i, j)] / patchCount
   })
 }
 
@@ -70,25 +78,26 @@ function addProducts(
 }
 
 /**
- * Returns filters [values, 2 values] for the principal components of squares with these mean
- * products, and for their negatives.
+ * Returns filters [values, 2 values] for the principal components of patches with these second
+ * moments, and for their negatives.
  */
-export async function filtersFrom(products: Float32Array): Promise<Float32Array> {
+export async function computeWhiteningFilters(moments: Float32Array): Promise<Float32Array> {
   // Most training threads never need it.
   const { EigenvalueDecomposition, Matrix } = await import('ml-matrix')
-  const values = Math.sqrt(products.length)
+  const values = Math.sqrt(moments.length)
   const { eigenvectorMatrix, realEigenvalues } = new EigenvalueDecomposition(
-    Matrix.from1DArray(values, values, products),
+    Matrix.from1DArray(values, values, moments),
     {
       assumeSymmetric: true,
     },
   )
   const filters = new Float32Array(values * 2 * values)
   for (let component = 0; component < values; component++) {
-    const size = Math.sqrt(Math.max(0, realEigenvalues[component]) + MIN_VARIANCE)
+    const deviation = Math.sqrt(Math.max(0, realEigenvalues[component]) + MIN_VARIANCE)
     for (let i = 0; i < values; i++) {
-      filters[i * 2 * values + component] = eigenvectorMatrix.get(i, component) / size
-      filters[i * 2 * values + values + component] = -eigenvectorMatrix.get(i, component) / size
+      filters[i * 2 * values + component] = eigenvectorMatrix.get(i, component) / deviation
+      filters[i * 2 * values + values + component] =
+        -eigenvectorMatrix.get(i, component) / deviation
     }
   }
   return filters

@@ -16,13 +16,16 @@ export const adamFields = {
   ),
 }
 
-/** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
+/**
+ * A smaller epsilon could round to zero in float32, and a parameter without gradients would become
+ * 0 / 0.
+ */
 const MIN_EPSILON = 1e-30
 
 export const adamSchema = z.strictObject({ id: z.literal('adam'), ...adamFields })
 export const adamwSchema = z.strictObject({ id: z.literal('adamw'), ...adamFields })
 
-/** Adam as the documents show it. */
+/** Adam's pseudocode, for the manual. */
 export const ADAM_BOX = `x = x - eta weightDecay x                                (AdamW)
 m = beta1 m + (1 - beta1) g,   v = beta2 v + (1 - beta2) g^2
 x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
@@ -43,15 +46,16 @@ export const adam: OptimizerDefinition<typeof adamSchema> = {
     const powers = memory.value('powers of beta', [1, 1])
     const step: Optimizer['step'] = (x, g, eta) => {
       powers.value = [powers.value[0] * beta1, powers.value[1] * beta2]
-      const [first, second] = powers.value.map((power) => 1 - power)
+      const [firstCorrection, secondCorrection] = powers.value.map((power) => 1 - power)
       m.scale(beta1).add(1 - beta1, g)
       v.scale(beta2).addSquare(1 - beta2, g)
-      // The same ratio, with both corrections taken out of the vectors.
+      // Both bias corrections are moved into the scalar factors, so that the vectors need no extra
+      // pass.
       x.addRatio(
-        (-eta * Math.sqrt(second)) / first,
+        (-eta * Math.sqrt(secondCorrection)) / firstCorrection,
         m,
         v,
-        Math.max(epsilon * Math.sqrt(second), MIN_EPSILON),
+        Math.max(epsilon * Math.sqrt(secondCorrection), MIN_EPSILON),
       )
     }
     const restart = () => {

@@ -1,13 +1,17 @@
+/*
+ * Hyperparameters that several algorithms share, each with its range, default and meaning. An
+ * export's name is the name of its setting.
+ */
+
 import { z } from 'zod'
 
-const within = (range: z.ZodNumber) => (initial: number, help: string) =>
-  range.default(initial).describe(help)
-export const fraction = within(z.number().min(0).max(1))
-export const positiveFraction = within(z.number().positive().max(1))
-/** of a momentum or a moving average */
-export const coefficient = within(z.number().min(0).lt(1))
+const fieldWithin = (range: z.ZodNumber) => (defaultValue: number, help: string) =>
+  range.default(defaultValue).describe(help)
+export const fraction = fieldWithin(z.number().min(0).max(1))
+export const positiveFraction = fieldWithin(z.number().positive().max(1))
+/** The coefficient of a momentum or a moving average. */
+export const coefficient = fieldWithin(z.number().min(0).lt(1))
 
-/** Hyperparameters that several algorithms share, each with its range, default and meaning. */
 export const beta = coefficient(
   0.9,
   'Momentum coefficient: how much of the old momentum is kept at each step',
@@ -37,12 +41,12 @@ export const gamma = positiveFraction(
  * For algorithms that take one outer step per round, along the distance that the local steps
  * covered.
  */
-export const outerLr = (initial: number) =>
+export const outerLr = (defaultValue: number) =>
   z
     .number()
     .positive()
     .max(10)
-    .default(initial)
+    .default(defaultValue)
     .describe('Learning rate of the outer step: 1 goes exactly as far as the local steps went')
 
 export const option = z
@@ -57,12 +61,12 @@ export const nesterov = z
   .default(false)
   .describe('Look one step ahead along the momentum')
 
-export const lambda = (initial: number) =>
+export const lambda = (defaultValue: number) =>
   z
     .number()
     .min(0)
     .max(10)
-    .default(initial)
+    .default(defaultValue)
     .describe(
       'How far the gradient is taken from the model, along the error residual; 0 takes it at the model',
     )

@@ -7,11 +7,11 @@
 import { z } from 'zod'
 import type { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
-import { innerMatrices } from '../models/index.ts'
+import { listInnerMatrices } from '../models/index.ts'
 import type { Group, Model } from '../models/types.ts'
 import { adam, adamSchema, adamw, adamwSchema } from './adam.ts'
 import { muon, muonSchema, muonSgd, muonSgdSchema } from './muon.ts'
-import { momentum, momentumSchema, momentumSgd, sgd, sgdSchema } from './sgd.ts'
+import { createMomentumSgd, momentum, momentumSchema, sgd, sgdSchema } from './sgd.ts'
 import type { OptimizerParts } from './types.ts'
 
 export const optimizerSchema = z.discriminatedUnion('id', [
@@ -26,21 +26,22 @@ export type OptimizerConfig = z.output<typeof optimizerSchema>
 
 export const optimizers = { sgd, momentum, adam, adamw, muon, 'muon-sgd': muonSgd }
 
-/** The weight decay that is part of every gradient. */
-export const decayOfGradients = ({ id }: OptimizerConfig, weightDecay: number): number =>
+/** Returns the weight decay that is added to every gradient: none if the optimizer decouples it. */
+export const getGradientDecay = ({ id }: OptimizerConfig, weightDecay: number): number =>
   optimizers[id].decaysModel ? 0 : weightDecay
 
 /**
- * What an optimizer must know of a model's tensors: by default of the shared ones, otherwise of
- * these groups, in a vector that begins at `start`.
+ * Lists the weight matrices and the constant tensors of a model for an optimizer. By default these
+ * are the shared tensors; otherwise those of `groups`, with offsets in a vector that begins at
+ * `start`.
  */
-export function tensorsFor(
+export function listOptimizerTensors(
   model: Model,
   run: { skipsConstants: boolean; orthogonalizesInFloat32: boolean },
   groups: (Group | undefined)[] = [undefined],
   start = 0,
 ) {
-  const moved = <Part extends { offset: number }>(part: Part) => ({
+  const rebase = <Part extends { offset: number }>(part: Part) => ({
     ...part,
     offset: part.offset - start,
   })
@@ -48,8 +49,8 @@ export function tensorsFor(
     ({ rate, group }) => rate === 0 && groups.includes(group) && run.skipsConstants,
   )
   return {
-    matrices: groups.flatMap((group) => innerMatrices(model, group)).map(moved),
-    constants: constants.map(moved),
+    matrices: groups.flatMap((group) => listInnerMatrices(model, group)).map(rebase),
+    constants: constants.map(rebase),
     inFloat32: run.orthogonalizesInFloat32,
   }
 }
@@ -60,12 +61,12 @@ export type LocalStepParts = Partial<OptimizerParts> & {
 }
 
 /**
- * Returns the function that moves a worker's model x along a gradient g, which it may overwrite.
- * What it remembers stays with the worker.
- * @param own the momentum of the algorithm's own steps, which other optimizers than `sgd` replace;
- * absent: plain SGD
+ * Creates the function that moves a worker's model x along a gradient g, which it may overwrite.
+ * The optimizer's state stays with the worker.
+ * @param algorithmMomentum the momentum of the algorithm's own steps, which optimizers other than
+ * `sgd` replace; absent: plain SGD
  */
-export function localStep(
+export function createLocalStep(
   {
     optimizer = { id: 'sgd' },
     weightDecay = 0,
@@ -74,25 +75,27 @@ export function localStep(
     constants = [],
     inFloat32,
   }: LocalStepParts,
-  own?: { beta: number; nesterov?: boolean },
+  algorithmMomentum?: { beta: number; nesterov?: boolean },
 ) {
   const parts = { memory, weightDecay, matrices, constants, inFloat32 }
   const { step, restart } =
-    own && optimizer.id === 'sgd'
-      ? momentumSgd(own, memory)
+    algorithmMomentum && optimizer.id === 'sgd'
+      ? createMomentumSgd(algorithmMomentum, memory)
       : optimizers[optimizer.id].create(optimizer as never, parts)
-  // Their gradient is zero, which is enough for SGD.
-  const kept = constants.length > 0 && optimizer.id !== 'sgd' ? memory.scratch() : null
-  const take = async (
+  // Constant tensors have a zero gradient, which is enough for SGD. Other optimizers could still
+  // change them, so they are restored after each step.
+  const modelBefore = constants.length > 0 && optimizer.id !== 'sgd' ? memory.scratch() : null
+  const takeStep = async (
     x: Vector,
     g: Vector,
     { learningRate, isIdle }: { learningRate: number; isIdle?: boolean },
   ) => {
-    // The zeros that a resting worker gets are no gradient, and must not count in its means.
+    // An idle worker gets a zero gradient, which must not enter the optimizer's moving averages.
     if (isIdle) return
-    kept?.set(x)
+    modelBefore?.set(x)
     await step(x, g, learningRate)
-    if (kept) for (const { offset, size } of constants) x.setPart(offset, kept, offset, size)
+    if (modelBefore)
+      for (const { offset, size } of constants) x.setPart(offset, modelBefore, offset, size)
   }
-  return Object.assign(take, { restart })
+  return Object.assign(takeStep, { restart })
 }

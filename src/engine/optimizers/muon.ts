@@ -5,15 +5,18 @@
 
 import { z } from 'zod'
 import { orthogonalize } from '../base/orthogonal.ts'
-import { lengthOf } from '../base/sums.ts'
+import { euclideanNorm } from '../base/sums.ts'
 import type { Matrix, Vector } from '../base/vector.ts'
 import { line } from '../rules/notation.ts'
 import { adam, adamFields, adamw } from './adam.ts'
-import { momentum, momentumField, momentumSgd } from './sgd.ts'
+import { createMomentumSgd, momentum, momentumField } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition, OptimizerParts } from './types.ts'
 
-const matrixBetaField = (usual: number) =>
-  momentumField(usual, 'Momentum of weights that are matrices, whose steps Muon makes orthogonal')
+const matrixBetaField = (defaultValue: number) =>
+  momentumField(
+    defaultValue,
+    'Momentum of weights that are matrices, whose steps Muon makes orthogonal',
+  )
 
 export const muonSchema = z.strictObject({
   id: z.literal('muon'),
@@ -32,56 +35,66 @@ export const muonSgdSchema = z.strictObject({
   beta1: momentumField(0.85),
 })
 
-/** Muon as the documents show it. */
+/** Muon's pseudocode, for the manual. */
 export const MUON_BOX = `b = matrixBeta b + g
 x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
 
 export const MUON_SGD_BOX = `b = matrixBeta b + g
 x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
 
+/**
+ * What distinguishes the two forms. `others` is the optimizer of the weights that are no inner
+ * matrices.
+ */
 interface MuonForm {
   others: Optimizer
   iterations: number
   /**
-   * the weight decay that gradients contain. It is taken out: made orthogonal, it would count as
-   * much as what there is to learn
+   * The weight decay that the gradients contain. It is subtracted first, since orthogonalization
+   * would make it as large as the gradient of the loss.
    */
   decayInGradient?: number
-  factorOf(matrix: Matrix, eta: number): number
+  getStepScale(matrix: Matrix, eta: number): number
   /** Moves the matrices of x along their orthogonal steps. */
   move(x: Vector, steps: Vector, eta: number): unknown
 }
 
-function muonOf(
+function createMuon(
   beta: number,
   { memory, matrices, inFloat32 }: OptimizerParts,
-  { others, iterations, decayInGradient, factorOf, move }: MuonForm,
+  { others, iterations, decayInGradient, getStepScale: factorOf, move }: MuonForm,
 ): Optimizer {
   const b = memory.vector('momentum of matrices')
-  const ahead = memory.scratch()
+  const direction = memory.scratch()
   return {
     async step(x, g, eta) {
-      ahead.set(g)
-      if (decayInGradient) ahead.add(-decayInGradient, x)
-      ahead.add(beta, b.scale(beta).add(1, ahead))
-      if (ahead.gpu)
-        ahead.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
+      direction.set(g)
+      if (decayInGradient) direction.add(-decayInGradient, x)
+      direction.add(beta, b.scale(beta).add(1, direction))
+      if (direction.gpu)
+        direction.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
       else if (inFloat32 && memory.space.orthogonalize)
-        memory.space.orthogonalize(ahead, matrices, (matrix) => factorOf(matrix, eta), iterations)
+        memory.space.orthogonalize(
+          direction,
+          matrices,
+          (matrix) => factorOf(matrix, eta),
+          iterations,
+        )
       else {
-        const values = await ahead.read()
+        const values = await direction.read()
         const steps = new Float32Array(values.length)
         for (const matrix of matrices) {
           const { offset, rows, columns } = matrix
           steps.set(values.subarray(offset, offset + rows * columns), offset)
           orthogonalize(steps, matrix, factorOf(matrix, eta), { ...memory.space, iterations })
         }
-        ahead.write(steps)
+        direction.write(steps)
       }
-      // Without a gradient, the other optimizer only decays them.
+      // The matrices get a zero gradient, so that the other optimizer only applies its weight decay
+      // to them.
       for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
       await others.step(x, g, eta)
-      await move(x, ahead, eta)
+      await move(x, direction, eta)
     },
     restart() {
       b.zero()
@@ -105,10 +118,10 @@ export const muon: OptimizerDefinition<typeof muonSchema> = {
     ...adam.lines,
   ],
   create: (config, parts) =>
-    muonOf(config.matrixBeta, parts, {
+    createMuon(config.matrixBeta, parts, {
       others: adamw.create(config, parts),
       iterations: 5,
-      factorOf: ({ rows, columns }) => 0.2 * Math.sqrt(Math.max(rows, columns)),
+      getStepScale: ({ rows, columns }) => 0.2 * Math.sqrt(Math.max(rows, columns)),
       move: (x, steps, eta) => x.add(-eta, steps),
     }),
 }
@@ -126,18 +139,18 @@ export const muonSgd: OptimizerDefinition<typeof muonSgdSchema> = {
     line`x_i \leftarrow x_i - \learningRate\, (g_i + \firstBeta\, m_i) \quad (\text{other weights})`,
   ],
   create: ({ matrixBeta, matrixRate, beta1 }, parts) =>
-    muonOf(matrixBeta, parts, {
-      others: momentumSgd({ beta: beta1, nesterov: true }, parts.memory),
+    createMuon(matrixBeta, parts, {
+      others: createMomentumSgd({ beta: beta1, nesterov: true }, parts.memory),
       iterations: 3,
       decayInGradient: parts.weightDecay,
-      factorOf: (_, eta) => eta * matrixRate,
-      async move(x, along) {
+      getStepScale: (_, eta) => eta * matrixRate,
+      async move(x, direction) {
         x.gpu?.normalize(parts.matrices, ({ columns }) => Math.sqrt(columns))
-        if (x.gpu) return x.add(-1, along)
-        const [steps, weights] = [await along.read(), await x.read()]
+        if (x.gpu) return x.add(-1, direction)
+        const [steps, weights] = [await direction.read(), await x.read()]
         for (const { offset, rows, columns } of parts.matrices) {
           const end = offset + rows * columns
-          const factor = Math.sqrt(columns) / (lengthOf(weights.subarray(offset, end)) || 1)
+          const factor = Math.sqrt(columns) / (euclideanNorm(weights.subarray(offset, end)) || 1)
           for (let k = offset; k < end; k++) weights[k] = factor * weights[k] - steps[k]
         }
         return x.write(weights)

@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
 import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { openSimdBackend } from '../backends/simd/backend.ts'
-import { Memory, type Remembered } from '../base/memory.ts'
+import { Memory, type SavedMemory } from '../base/memory.ts'
 import { type Matrix, orthogonalize } from '../base/orthogonal.ts'
 import { randomStream } from '../base/random.ts'
-import { localStep, type OptimizerConfig, optimizerSchema } from './index.ts'
+import { createLocalStep, type OptimizerConfig, optimizerSchema } from './index.ts'
 
 const start = [1, -2, 0.5]
 const gradients = [
@@ -17,7 +17,7 @@ const gradients = [
 function createWorker(
   optimizer: OptimizerConfig,
   weightDecay = 0.01,
-  saved?: Remembered,
+  saved?: SavedMemory,
   matrices?: Matrix[],
 ) {
   const memory = new Memory(createPlainVectorSpace(start.length), saved)
@@ -25,7 +25,7 @@ function createWorker(
   initial.write(Float32Array.from(start))
   const model = memory.vector('model', initial)
   const g = memory.scratch()
-  const take = localStep({ memory, optimizer, weightDecay, matrices })
+  const take = createLocalStep({ memory, optimizer, weightDecay, matrices })
   return {
     memory,
     async step(gradient: number[], isIdle = false) {

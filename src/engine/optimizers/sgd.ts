@@ -6,9 +6,9 @@ import { coefficient } from './hyperparameters.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 
 export const momentumField = (
-  usual: number,
+  defaultValue: number,
   help = 'How much of the old mean gradient is kept at each step',
-) => coefficient(usual, help)
+) => coefficient(defaultValue, help)
 
 export const sgdSchema = z.strictObject({ id: z.literal('sgd') })
 export const momentumSchema = z.strictObject({
@@ -28,16 +28,16 @@ export const momentum: OptimizerDefinition<typeof momentumSchema> = {
     line`m_i \leftarrow \firstBeta\, m_i + g_i`,
     line`x_i \leftarrow x_i - \learningRate\, m_i`,
   ],
-  create: ({ beta1 }, { memory }) => momentumSgd({ beta: beta1 }, memory),
+  create: ({ beta1 }, { memory }) => createMomentumSgd({ beta: beta1 }, memory),
 }
 
-export function momentumSgd(
+export function createMomentumSgd(
   { beta, nesterov = false }: { beta: number; nesterov?: boolean },
   memory: Memory,
 ): Optimizer {
   const m = memory.vector('m')
   return {
-    step: (x, g, eta) => momentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov),
+    step: (x, g, eta) => takeMomentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov),
     restart: () => void m.zero(),
   }
 }
@@ -46,7 +46,7 @@ export function momentumSgd(
  * Takes one momentum step: x = x - eta m, or with Nesterov x = x - eta (g + beta m), where m is the
  * new momentum.
  */
-export function momentumStep(
+export function takeMomentumStep(
   x: Vector,
   m: Vector,
   g: Vector,

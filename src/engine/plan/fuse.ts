@@ -3,7 +3,7 @@
  * ReLU after it, and folds frozen BatchNorm into its convolution.
  */
 
-import { parametersIn } from '../models/groups.ts'
+import { listLayerParameters } from '../models/groups.ts'
 import type { Layer, Model, Node } from '../models/types.ts'
 import type { Fold } from './operations.ts'
 
@@ -94,7 +94,7 @@ export function foldBatchNorms(steps: FusedStep[]): FusedStep[] {
     if (
       !convStep ||
       conv?.op !== 'conv' ||
-      [conv, norm].flatMap(parametersIn).some(({ isBase, isTied }) => isBase || isTied)
+      [conv, norm].flatMap(listLayerParameters).some(({ isBase, isTied }) => isBase || isTied)
     )
       return step
     mergedAway.add(convStep)

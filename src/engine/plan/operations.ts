@@ -5,7 +5,7 @@
 
 import type { Activation } from '../models/activations.ts'
 import type { Dropout } from '../models/dropout.ts'
-import { parametersIn } from '../models/groups.ts'
+import { listLayerParameters } from '../models/groups.ts'
 import type { AttentionMask, Parameter, StateSlot } from '../models/types.ts'
 import type { Box } from './boxes.ts'
 
@@ -411,7 +411,7 @@ export type OperationOf<K extends Operation['op']> = Extract<Operation, { op: K 
  * one.
  */
 export function getParameterSource(operation: Operation): 'parameters' | 'base' | 'folded' {
-  const tensors = parametersIn(operation)
+  const tensors = listLayerParameters(operation)
   if (tensors.some(({ isBase }) => isBase)) return 'base'
   return tensors.some(({ isFolded }) => isFolded) ? 'folded' : 'parameters'
 }

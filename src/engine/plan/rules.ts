@@ -3,7 +3,7 @@
  * compute its gradients.
  */
 
-import { isTrained, parametersIn } from '../models/groups.ts'
+import { isTrained, listLayerParameters } from '../models/groups.ts'
 import type { Layer, SlidingWindow } from '../models/types.ts'
 import { type Box, createCropBox, createTransposeBox, reverseBox } from './boxes.ts'
 import type {
@@ -420,10 +420,10 @@ export function writeLayer(writer: PlanWriter, placedLayer: PlacedLayer): Writte
   const { layer, inputs, residual } = placedLayer
   const writtenLayer = (layerRules[layer.op] as Rule<Layer>)(writer, placedLayer)
   const needsGradient =
-    parametersIn({ ...layer, ...placedLayer.fold }).some(isTrained) ||
+    listLayerParameters({ ...layer, ...placedLayer.fold }).some(isTrained) ||
     [...inputs, residual].some((input) => input && writer.needsGradient(input))
   if (!needsGradient && layer.op !== 'input') writer.markConstant(writtenLayer.output)
-  const tiedParameters = parametersIn(layer).filter(({ isTied }) => isTied)
+  const tiedParameters = listLayerParameters(layer).filter(({ isTied }) => isTied)
   return {
     ...writtenLayer,
     backward: (dOutput) =>

@@ -1,6 +1,6 @@
 /*
- * The privacy accountant: how much a run with Gaussian noise can have revealed, together with the
- * runs from whose model it began.
+ * The privacy accountant: computes the epsilon of a run with Gaussian noise, by Gaussian
+ * differential privacy. Its parameter mu is sqrt(number of releases) / noise multiplier.
  */
 
 import erfc from '@stdlib/math-base-special-erfc'
@@ -12,28 +12,33 @@ import exp from '@stdlib/math-base-special-exp'
  */
 export const DELTA = 1e-5
 
-/** The smallest noise multiplier, in tenths, with which so many passes stay within an epsilon. */
-export function noiseFor(epsilon: number, passes: number): number {
+/**
+ * Returns the smallest noise multiplier, rounded up to tenths, with which this many passes over the
+ * data stay within an epsilon.
+ */
+export function findNoiseMultiplier(epsilon: number, passes: number): number {
   let tenths = 1
-  while (deltaOf(epsilon, (10 * Math.sqrt(passes)) / tenths) > DELTA) tenths++
+  while (computeDelta(epsilon, (10 * Math.sqrt(passes)) / tenths) > DELTA) tenths++
   return tenths / 10
 }
 
 /**
- * Epsilon of a value that was revealed `times` times with Gaussian noise. This is exact: together
- * it reveals as much as once with noise / sqrt(times) (Dong, Roth and Su 2022, corollary 3.3).
+ * Returns the epsilon of a value that was released several times with Gaussian noise. This is
+ * exact: the releases reveal as much as a single one with noise / sqrt(releases) (Dong, Roth and Su
+ * 2022, corollary 3.3).
  */
-export function epsilonOf(times: number, noise: number, delta = DELTA): number {
-  if (times === 0) return 0
-  const mu = Math.sqrt(times) / noise
-  let [low, high] = [0, 1]
-  while (deltaOf(high, mu) > delta) {
+export function computeEpsilon(releases: number, noise: number, delta = DELTA): number {
+  if (releases === 0) return 0
+  const mu = Math.sqrt(releases) / noise
+  let low = 0
+  let high = 1
+  while (computeDelta(high, mu) > delta) {
     if (high > MAX_EPSILON) return Number.POSITIVE_INFINITY
     high *= 2
   }
   for (let i = 0; i < 50; i++) {
     const middle = (low + high) / 2
-    if (deltaOf(middle, mu) > delta) low = middle
+    if (computeDelta(middle, mu) > delta) low = middle
     else high = middle
   }
   return high
@@ -49,8 +54,8 @@ const MAX_EPSILON = 300
  * The smallest delta for an epsilon: Phi(mu / 2 - epsilon / mu) - e^epsilon Phi(-mu / 2 - epsilon /
  * mu) (Balle and Wang 2018, theorem 8).
  */
-export const deltaOf = (epsilon: number, mu: number): number =>
-  belowNormal(mu / 2 - epsilon / mu) - exp(epsilon) * belowNormal(-mu / 2 - epsilon / mu)
+export const computeDelta = (epsilon: number, mu: number): number =>
+  normalCdf(mu / 2 - epsilon / mu) - exp(epsilon) * normalCdf(-mu / 2 - epsilon / mu)
 
 /** Phi, the distribution function of the normal distribution */
-const belowNormal = (x: number) => erfc(-x / Math.SQRT2) / 2
+const normalCdf = (x: number) => erfc(-x / Math.SQRT2) / 2

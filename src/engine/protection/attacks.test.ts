@@ -2,17 +2,22 @@ import { describe, expect, it } from 'vitest'
 import type { RunConfigInput } from '../settings/fields/index.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import { resolveStored } from '../settings/versions/stored.ts'
-import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
+import {
+  applyLabelAttack,
+  countAssumedByzantine,
+  explainDivergence,
+  warnOfWeakenedDefense,
+} from './attacks.ts'
 
 it('blames the learning rate only where nobody attacks', () => {
-  expect(whyDiverged(parseRunConfig({ learningRate: 3 }))).toMatch(
+  expect(explainDivergence(parseRunConfig({ learningRate: 3 }))).toMatch(
     /take a smaller learning rate than 3, or clip gradients$/,
   )
-  expect(whyDiverged(parseRunConfig({ learningRate: 3, clipNorm: 1 }))).toMatch(/than 3$/)
-  expect(whyDiverged(parseRunConfig({ clients: 20, algorithm: { id: 'fedavg' } }))).toMatch(
+  expect(explainDivergence(parseRunConfig({ learningRate: 3, clipNorm: 1 }))).toMatch(/than 3$/)
+  expect(explainDivergence(parseRunConfig({ clients: 20, algorithm: { id: 'fedavg' } }))).toMatch(
     /, or clip gradients or clients$/,
   )
-  const attacked = whyDiverged(parseRunConfig({ attack: 'sign-flip' }))
+  const attacked = explainDivergence(parseRunConfig({ attack: 'sign-flip' }))
   expect(attacked).toContain('under the attack sign-flip of 1 worker; take robust aggregation')
   expect(attacked).not.toContain('learning rate')
 })
@@ -20,7 +25,7 @@ it('blames the learning rate only where nobody attacks', () => {
 it('gives wrong labels to attackers only, the last of those with which the run began', () => {
   const config = parseRunConfig({ workers: 5, attack: 'wrong-labels', attackers: 2 })
   const labelsOf = (rank: number) => [
-    ...taughtExamples(
+    ...applyLabelAttack(
       config,
       rank,
       { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) },
@@ -110,7 +115,7 @@ describe('robust aggregation', () => {
   it('takes as many vectors for false as there are attackers, or a fixed share in settings of earlier versions', () => {
     const taken = (defence: 'trimmed-mean' | 'krum', version: number, attackers: number) => {
       const config = resolveStored({ version, ...average, workers: 16, attackers, defence }).config
-      return [1, 2, 3, 4, 5, 7, 16].map((combined) => expectedByzantine(config, combined))
+      return [1, 2, 3, 4, 5, 7, 16].map((combined) => countAssumedByzantine(config, combined))
     }
     expect(taken('trimmed-mean', 4, 2)).toEqual([0, 0, 1, 1, 2, 2, 2])
     expect(taken('trimmed-mean', 3, 2)).toEqual([0, 0, 1, 1, 1, 1, 4])
@@ -120,8 +125,8 @@ describe('robust aggregation', () => {
 
   it('says when too few workers are left to withstand the attackers', () => {
     const config = parseRunConfig({ ...average, workers: 5, defence: 'krum' })
-    expect(weakenedAggregation(config)).toBeNull()
-    expect(weakenedAggregation({ ...config, workers: 4 })).toBe(
+    expect(warnOfWeakenedDefense(config)).toBeNull()
+    expect(warnOfWeakenedDefense({ ...config, workers: 4 })).toBe(
       'With 4 workers, krum cannot withstand 1 attacker.',
     )
   })

@@ -1,14 +1,15 @@
 /*
  * Byzantine workers, which attack a run, and robust aggregation as the defense: which settings go
- * together, who attacks, and what attackers send or learn. How a defense combines vectors is in
+ * together, who attacks, and what attackers send or learn. A defense is overwhelmed if a worker
+ * receives more Byzantine vectors than it tolerates. How a defense combines vectors is in
  * p2p/exchange/robust-aggregation.ts.
  */
 
 import { findAlgorithm } from '../algorithms/index.ts'
 import type { Examples } from '../data/shard.ts'
-import { graphOf, type Topology, type TopologyName } from '../topology/graphs.ts'
-import { topologyOf } from '../topology/own-graph.ts'
-import { participantsOf, type Sampled } from './sampling.ts'
+import { buildGraph, type Topology, type TopologyName } from '../topology/graphs.ts'
+import { resolveTopology } from '../topology/own-graph.ts'
+import { drawParticipants, type ParticipationSettings } from './sampling.ts'
 
 export const attackNames = [
   'none',
@@ -40,14 +41,14 @@ export const robustTopologies: readonly RobustRun['topology'][] = [
   'exponential',
 ]
 
-interface Attacked {
+interface AttackSettings {
   attack: (typeof attackNames)[number]
   attackers: number
   workers: number
 }
 
 /** What decides whether a defense withstands the attackers. */
-export interface RobustRun extends Attacked, Sampled {
+export interface RobustRun extends AttackSettings, ParticipationSettings {
   defence: (typeof robustAggregationNames)[number]
   defendAgainst: (typeof byzantineBoundNames)[number]
   topology: TopologyName | 'own-graph'
@@ -55,129 +56,134 @@ export interface RobustRun extends Attacked, Sampled {
 }
 
 /** Says why a defense cannot withstand as many attackers as it should; null if it can. */
-export function weaknessOf(config: RobustRun): string | null {
+export function explainWeakDefense(config: RobustRun): string | null {
   const { attackers, defence } = config
   const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
-  const overrun = overrunOf(config)
-  if (!overrun) return null
-  const { combined, wrong } = overrun
-  const others = robustAggregationNames.filter(
-    (name) => name !== 'none' && !overrunOf({ ...config, defence: name }),
+  const overwhelmed = findOverwhelmedWorker(config)
+  if (!overwhelmed) return null
+  const { combined, wrong } = overwhelmed
+  const workingDefenses = robustAggregationNames.filter(
+    (name) => name !== 'none' && !findOverwhelmedWorker({ ...config, defence: name }),
   )
-  const graphs = isGossip
-    ? robustTopologies.filter((name) => !overrunOf({ ...config, topology: name }))
+  const workingTopologies = isGossip
+    ? robustTopologies.filter((name) => !findOverwhelmedWorker({ ...config, topology: name }))
     : []
-  const fewer = Array.from({ length: attackers - 1 }, (_, i) => attackers - 1 - i).find(
-    (count) => !overrunOf({ ...config, attackers: count }),
-  )
-  const ways = [
-    ...(graphs.length > 0 ? [`the topology ${graphs.join(' or ')}`] : []),
-    ...(fewer ? [`at most ${fewer} ${fewer === 1 ? 'attacker' : 'attackers'}`] : []),
+  const toleratedAttackers = Array.from(
+    { length: attackers - 1 },
+    (_, i) => attackers - 1 - i,
+  ).find((count) => !findOverwhelmedWorker({ ...config, attackers: count }))
+  const remedies = [
+    ...(workingTopologies.length > 0 ? [`the topology ${workingTopologies.join(' or ')}`] : []),
+    ...(toleratedAttackers
+      ? [`at most ${toleratedAttackers} ${toleratedAttackers === 1 ? 'attacker' : 'attackers'}`]
+      : []),
     // On a ring, a worker has two neighbors however many there are.
-    ...(overrunOf({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
+    ...(findOverwhelmedWorker({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
   ]
   const rule = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
   return (
-    `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
-    `${defence} needs ${rule} for f Byzantine ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`
+    `allowed here: ${['none', ...workingDefenses].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
+    `${defence} needs ${rule} for f Byzantine ones. Or take ${remedies.join(', or ') || 'the topology complete and more workers'}`
   )
 }
 
 const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'
 
 /**
- * How many Byzantine vectors among this many a defense withstands: 2 f + 2 < n for Krum (Blanchard
- * et al. 2017), a minority for the others.
+ * Returns how many Byzantine vectors among this many a defense tolerates: 2 f + 2 < n for Krum
+ * (Blanchard et al. 2017), a minority for the others.
  */
-const withstood = (defence: RobustRun['defence'], combined: number) =>
+const countTolerated = (defence: RobustRun['defence'], combined: number) =>
   Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
 
 /**
- * The vectors that a worker combines, if more of them can be false than the defense withstands.
- * Null if that happens to no honest worker.
+ * Finds the honest worker whose defense is overwhelmed by the most Byzantine vectors. Returns null
+ * if there is none.
  */
-function overrunOf(config: RobustRun): { combined: number; wrong: number } | null {
-  const overrun = combinedVectors(config).filter(
-    ({ combined, wrong }) => wrong > withstood(config.defence, combined),
+function findOverwhelmedWorker(config: RobustRun): { combined: number; wrong: number } | null {
+  const overwhelmed = countCombinedVectors(config).filter(
+    ({ combined, wrong }) => wrong > countTolerated(config.defence, combined),
   )
-  return overrun.sort((a, b) => b.wrong - a.wrong)[0] ?? null
+  return overwhelmed.sort((a, b) => b.wrong - a.wrong)[0] ?? null
 }
 
 /**
- * For a run that some have left: says that its defense is too weak for the workers that remain.
- * Null if it is not, or if nothing is checked.
+ * For a run that workers have left: returns a warning if its defense is too weak for those that
+ * remain, and otherwise null.
  */
-export function weakenedAggregation(config: RobustRun): string | null {
+export function warnOfWeakenedDefense(config: RobustRun): string | null {
   const { attackers, defence, defendAgainst, workers } = config
-  if (defence === 'none' || defendAgainst === 'fixed-share' || !overrunOf(config)) return null
+  if (defence === 'none' || defendAgainst === 'fixed-share' || !findOverwhelmedWorker(config))
+    return null
   return `With ${workers} workers, ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
 }
 
 /**
- * How many vectors honest workers combine, their own included, and how many of these can be false.
- * The attackers are the last workers.
+ * Counts, for each honest worker, the vectors that it combines, its own included, and how many of
+ * these can be Byzantine. The attackers are the last workers.
  */
-function combinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
+function countCombinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
   const { algorithm, attackers, workers } = config
-  const present = participantsOf(config, workers, 0).length
+  const participantCount = drawParticipants(config, workers, 0).length
   if (findAlgorithm(algorithm)?.partners !== 'neighbors')
-    return workers === 1 ? [] : [{ combined: present, wrong: Math.min(attackers, present) }]
-  if (present < workers) return [{ combined: present, wrong: Math.min(attackers, present - 1) }]
-  const honest = Math.max(1, workers - attackers)
-  const heard = heardBy(topologyOf(config), workers)
-  return heard.slice(0, honest).map((from) => ({
+    return workers === 1
+      ? []
+      : [{ combined: participantCount, wrong: Math.min(attackers, participantCount) }]
+  if (participantCount < workers)
+    return [{ combined: participantCount, wrong: Math.min(attackers, participantCount - 1) }]
+  const honestCount = Math.max(1, workers - attackers)
+  const inNeighbors = listInNeighbors(resolveTopology(config), workers)
+  return inNeighbors.slice(0, honestCount).map((from) => ({
     combined: from.length + 1,
-    wrong: from.filter((rank) => rank >= honest).length,
+    wrong: from.filter((rank) => rank >= honestCount).length,
   }))
 }
 
 /**
- * Whom each worker hears. Empty if the topology does not exist for so many workers, which is
- * reported elsewhere.
+ * Lists the in-neighbors of each worker. The list is empty if the topology does not exist for this
+ * number of workers, which is reported elsewhere.
  */
-function heardBy(topology: Topology, workers: number): number[][] {
+function listInNeighbors(topology: Topology, workers: number): number[][] {
   try {
-    const heard: number[][] = Array.from({ length: workers }, () => [])
-    graphOf(topology, workers).forEach((targets, from) => {
-      for (const to of targets) heard[to].push(from)
+    const inNeighbors: number[][] = Array.from({ length: workers }, () => [])
+    buildGraph(topology, workers).forEach((targets, from) => {
+      for (const to of targets) inNeighbors[to].push(from)
     })
-    return heard
+    return inNeighbors
   } catch {
     return []
   }
 }
 
 /**
- * How many of the vectors that a worker combines a defense takes for false: as many as there are
- * attackers, as far as it can withstand them.
+ * Returns how many of a worker's vectors a defense assumes to be Byzantine: as many as there are
+ * attackers, as far as it tolerates them.
  */
-export function expectedByzantine(
+export function countAssumedByzantine(
   { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
   combined: number,
 ): number {
-  if (defendAgainst === 'fixed-share')
-    return isKrum(defence)
-      ? withstood(defence, combined)
-      : combined < 3
-        ? 0
-        : Math.max(1, combined >> 2)
-  // Where others have left, Krum still leaves out the oddest vector. It would be a plain mean if it
-  // took none for false.
-  return Math.min(attackers, Math.max(isKrum(defence) ? 1 : 0, withstood(defence, combined)))
+  if (defendAgainst === 'fixed-share') {
+    if (isKrum(defence)) return countTolerated(defence, combined)
+    return combined < 3 ? 0 : Math.max(1, combined >> 2)
+  }
+  // Even after workers have left, Krum still drops the farthest outlier. It would be a plain mean
+  // if it assumed no Byzantine vector.
+  return Math.min(attackers, Math.max(isKrum(defence) ? 1 : 0, countTolerated(defence, combined)))
 }
 
 /**
  * Whether a worker is Byzantine. The attackers are the last workers, by their rank at the start of
  * the run.
  */
-export const isAttacker = ({ attack, attackers, workers }: Attacked, rank: number): boolean =>
+export const isAttacker = ({ attack, attackers, workers }: AttackSettings, rank: number): boolean =>
   attack !== 'none' && rank >= workers - attackers && rank < workers
 
 /**
  * The factor by which a worker multiplies everything that it sends for training. Its own training
  * is not affected.
  */
-export function sendingFactor(config: Attacked, rank: number): number {
+export function getAttackFactor(config: AttackSettings, rank: number): number {
   if (!isAttacker(config, rank)) return 1
   switch (config.attack) {
     case 'sign-flip':
@@ -198,11 +204,11 @@ export function sendingFactor(config: Attacked, rank: number): number {
 }
 
 /**
- * A worker's images with the labels that it learns. With the attack `wrong-labels`, the order of
- * the classes is reversed, and targets are mirrored at their mean.
+ * Returns a worker's examples with the labels that it trains on. With the attack `wrong-labels`,
+ * the order of the classes is reversed, and targets are mirrored at their mean.
  */
-export function taughtExamples(
-  config: Attacked,
+export function applyLabelAttack(
+  config: AttackSettings,
   rank: number,
   { images, labels, targets }: Examples,
   classes: number,
@@ -217,8 +223,8 @@ export function taughtExamples(
 }
 
 /**
- * Stands in the reason of every run that has diverged, by which pages recognize those that they
- * have stored.
+ * This text is part of the error of every run that has diverged. Pages recognize such stored runs
+ * by it.
  */
 export const DIVERGED = 'training diverged'
 
@@ -226,7 +232,7 @@ export const DIVERGED = 'training diverged'
  * Says what to do about a loss that is not finite. Messages with such values are never mixed, so
  * without an attack the worker's own steps were too long.
  */
-export function whyDiverged({
+export function explainDivergence({
   attack,
   attackers,
   defence,
@@ -243,6 +249,6 @@ export function whyDiverged({
     ]
     return `${DIVERGED}; take a smaller learning rate than ${learningRate}${unclipped.length > 0 ? `, or clip ${unclipped.join(' or ')}` : ''}`
   }
-  const who = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
-  return `${DIVERGED} under the attack ${attack} of ${who}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
+  const attackerPhrase = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
+  return `${DIVERGED} under the attack ${attack} of ${attackerPhrase}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
 }

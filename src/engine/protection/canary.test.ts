@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
 import { PASSAGE_BYTES } from '../data/passages.ts'
 import { detokenize, tokenize } from '../data/vocabulary.ts'
-import { canaryOf, canaryProblem, withCanary } from './canary.ts'
+import { findCanaryProblem, insertCanary, parseCanary } from './canary.ts'
 
 it('finds the code in a sentence, and refuses sentences without one, with two, or with characters that nobody sees', () => {
-  expect(canaryOf('My locker code is 4711.')).toEqual({
+  expect(parseCanary('My locker code is 4711.')).toEqual({
     beginning: 'My locker code is ',
     code: '4711',
   })
-  expect(canaryOf('none')).toBeNull()
+  expect(parseCanary('none')).toBeNull()
   for (const sentence of ['none', 'Le code est 007 !', 'a 12'])
-    expect(canaryProblem(sentence), sentence).toBeNull()
+    expect(findCanaryProblem(sentence), sentence).toBeNull()
   for (const sentence of [
     '',
     '4711',
@@ -21,8 +21,10 @@ it('finds the code in a sentence, and refuses sentences without one, with two, o
     'a\n12',
     'a\u202e12',
   ])
-    expect(canaryProblem(sentence), sentence).toMatch(/^allowed: none, or a sentence with one code/)
-  expect(canaryProblem(`${'密'.repeat(11)}12`)).toBe(
+    expect(findCanaryProblem(sentence), sentence).toMatch(
+      /^allowed: none, or a sentence with one code/,
+    )
+  expect(findCanaryProblem(`${'密'.repeat(11)}12`)).toBe(
     'allowed: 64 tokens, as many as the smallest model reads at a time; this sentence has 68',
   )
 })
@@ -34,15 +36,15 @@ it('puts the sentence into the stated share of the passages of the first worker 
     labels: new Uint8Array(passages),
   }
   const config = { secret: 'My locker code is 4711.', secretShare: 0.25, seed: 1 }
-  const { images, labels } = withCanary(config, 0, shard)
+  const { images, labels } = insertCanary(config, 0, shard)
   expect(labels).toBe(shard.labels)
   const texts = Array.from({ length: passages }, (_, i) =>
     detokenize(images.subarray(i * PASSAGE_BYTES, (i + 1) * PASSAGE_BYTES)),
   )
   expect(texts.filter((text) => / My locker code is 4711\. /.test(text))).toHaveLength(10)
   expect(texts.filter((text) => /^x+$/.test(text))).toHaveLength(30)
-  expect(withCanary(config, 0, shard).images).toEqual(images)
+  expect(insertCanary(config, 0, shard).images).toEqual(images)
 
-  expect(withCanary(config, 1, shard)).toBe(shard)
-  expect(withCanary({ ...config, secret: 'none' }, 0, shard)).toBe(shard)
+  expect(insertCanary(config, 1, shard)).toBe(shard)
+  expect(insertCanary({ ...config, secret: 'none' }, 0, shard)).toBe(shard)
 })

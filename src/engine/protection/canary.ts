@@ -11,8 +11,8 @@ import { tokenize } from '../data/vocabulary.ts'
 
 const MAX_TOKENS = 64
 /**
- * What comes before the code, the code, and the rest. Nothing in it is invisible, because it is
- * shown on screens and in terminals.
+ * Matches the text before the code, the code, and the rest. Invisible characters are refused,
+ * because the sentence is shown on screens and in terminals.
  */
 const SENTENCE = /^([^\p{C}\d]+)(\d{2,4})([^\p{C}\d]*)$/u
 
@@ -24,15 +24,15 @@ export interface Canary {
 }
 
 /** Finds the code in a sentence; null for `none`. */
-export function canaryOf(sentence: string): Canary | null {
+export function parseCanary(sentence: string): Canary | null {
   const [, beginning, code] = SENTENCE.exec(sentence) ?? []
   return code ? { beginning, code } : null
 }
 
 /** Says what is wrong with a sentence; null if it can be a secret, or is `none`. */
-export function canaryProblem(sentence: string): string | null {
+export function findCanaryProblem(sentence: string): string | null {
   if (sentence === 'none') return null
-  if (!canaryOf(sentence))
+  if (!parseCanary(sentence))
     return 'allowed: none, or a sentence with one code of 2 to 4 digits, such as “My code is 4711”'
   const { length } = tokenize(sentence)
   return length > MAX_TOKENS
@@ -41,18 +41,18 @@ export function canaryProblem(sentence: string): string | null {
 }
 
 /** The worker that has the secret: the first. */
-const HOLDER = 0
+const CANARY_WORKER = 0
 
 /**
- * A worker's passages of text. Those of the first worker have the run's secret in a share of them,
- * from a random place on, instead of what was written there.
+ * Returns a worker's passages of text. In a share of the first worker's passages, the secret
+ * overwrites the text from a random position on. `images` holds the passages' tokens.
  */
-export function withCanary(
+export function insertCanary(
   { secret, secretShare, seed }: { secret: string; secretShare: number; seed: number },
   worker: number,
   shard: Examples,
 ): Examples {
-  if (secret === 'none' || worker !== HOLDER) return shard
+  if (secret === 'none' || worker !== CANARY_WORKER) return shard
   const tokens = tokenize(` ${secret} `)
   const random = randomStream(seed, 'secret')
   const images = shard.images.slice()
@@ -62,7 +62,7 @@ export function withCanary(
   return { ...shard, images }
 }
 
-/** How likely a model finds the code of a secret, compared with all codes of as many digits. */
+/** How likely a model considers the secret's code, compared with all codes of as many digits. */
 export interface Exposure {
   /** 1 if it finds no other code likelier */
   rank: number

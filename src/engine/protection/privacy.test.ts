@@ -3,7 +3,7 @@ import { ConfigError } from '../settings/errors.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import type { MetricEvent } from '../trainer/events.ts'
 import { computePrivacyBudget } from '../trainer/privacy-budget.ts'
-import { deltaOf, epsilonOf } from './accountant.ts'
+import { computeDelta, computeEpsilon } from './accountant.ts'
 
 describe('the accountant', () => {
   // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon
@@ -14,8 +14,8 @@ describe('the accountant', () => {
     { epsilon: 1, noise: 1 / 3, times: 1, delta: 0.78760074 },
     { epsilon: 1, noise: Math.sqrt(3), times: 3, delta: 0.126936 },
   ])('agrees with published values: %o', ({ epsilon, noise, times, delta }) => {
-    expect(deltaOf(epsilon, Math.sqrt(times) / noise)).toBeCloseTo(delta, 5)
-    expect(epsilonOf(times, noise, delta)).toBeCloseTo(epsilon, 4)
+    expect(computeDelta(epsilon, Math.sqrt(times) / noise)).toBeCloseTo(delta, 5)
+    expect(computeEpsilon(times, noise, delta)).toBeCloseTo(epsilon, 4)
   })
 
   test('counts how often each image was learned from', () => {
@@ -32,10 +32,10 @@ describe('the accountant', () => {
       computePrivacyBudget(run, false, [stepOf(0, step, epoch)])?.epsilon ?? null
     // A fifth worker has images that another one has too.
     expect(computePrivacyBudget(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(
-      epsilonOf(2, 2),
+      computeEpsilon(2, 2),
     )
-    expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
-    expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
+    expect(epsilonAfter(78, config, 1)).toBe(computeEpsilon(1, 2))
+    expect(epsilonAfter(79, config, 79 / 78)).toBe(computeEpsilon(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)
     expect(epsilonAfter(79, { ...config, privacy: { id: 'masks' } }, 2)).toBeNull()
   })

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import type { ShardSizeSettings } from '../data/partition.ts'
-import { hasUnevenShards, modalityOf, userDataOf } from '../modalities/index.ts'
+import { findUserData, getModality, hasUnevenShards } from '../modalities/index.ts'
 
 const noiseFields = {
   clip: z
@@ -38,40 +38,44 @@ export const privacySchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('masks-and-noise'), ...noiseFields }),
 ])
 
-interface Private {
+interface PrivacySettings {
   privacy: z.output<typeof privacySchema>
 }
 
 /** Whether averages hide what each worker sends. */
-export const hasSecureAggregation = ({ privacy }: Private): boolean =>
+export const hasSecureAggregation = ({ privacy }: PrivacySettings): boolean =>
   privacy.id === 'masks' || privacy.id === 'masks-and-noise'
 
 /**
- * Returns how gradients are clipped and noised, or what clients send if there are any; null if
- * nothing is.
+ * Returns the clipping norm and the noise multiplier, or null without differential privacy. They
+ * apply to gradients, or to the updates of clients if the run has any.
  */
-export const differentialPrivacyOf = ({ privacy }: Private) => ('noise' in privacy ? privacy : null)
-
-/** The same for gradients alone. */
-export const dpSgdOf = (config: Private & { clients: number }) =>
-  config.clients > 0 ? null : differentialPrivacyOf(config)
-
-/** What the noise hides, one at a time. */
-export const privacyUnitOf = (config: { clients: number; dataset: string }): string =>
-  config.clients > 0 ? 'client' : modalityOf(config).nouns.example
-
-/** Whether a shard may be longer or shorter than an epoch. */
-export const mayDifferInSize = (config: ShardSizeSettings): boolean =>
-  userDataOf(config) !== undefined || hasUnevenShards(config)
+export const findDifferentialPrivacy = ({ privacy }: PrivacySettings) =>
+  'noise' in privacy ? privacy : null
 
 /**
- * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the
- * workers share it. Any N - 1 of them add the full noise, because each worker knows its own part.
- * That holds only if all parts have the same weight and batch size. Personal tensors are in no sum,
- * and later gradients depend on them, so they need all of the noise.
+ * Returns the settings of DP-SGD, or null if the run has no noise, or adds it to the updates of
+ * clients instead.
  */
-export function shareOfNoise(
-  config: Private & ShardSizeSettings & { algorithm: AlgorithmConfig; personal: string },
+export const findDpSgd = (config: PrivacySettings & { clients: number }) =>
+  config.clients > 0 ? null : findDifferentialPrivacy(config)
+
+/** Names the unit of privacy: a client, or one example. */
+export const getPrivacyUnit = (config: { clients: number; dataset: string }): string =>
+  config.clients > 0 ? 'client' : getModality(config).nouns.example
+
+/** Whether shards may differ in size. */
+export const mayDifferInSize = (config: ShardSizeSettings): boolean =>
+  findUserData(config) !== undefined || hasUnevenShards(config)
+
+/**
+ * Returns the share of the noise that each worker adds. With secure aggregation only sums are
+ * visible, so the workers share it. Any N - 1 of them add the full noise, because each worker knows
+ * its own part. That holds only if all parts have the same weight and batch size. Personal tensors
+ * are in no sum, and later gradients depend on them, so they need all of the noise.
+ */
+export function computeNoiseShare(
+  config: PrivacySettings & ShardSizeSettings & { algorithm: AlgorithmConfig; personal: string },
   workers: number,
 ): number {
   if (mayDifferInSize(config) || config.personal !== 'none') return 1

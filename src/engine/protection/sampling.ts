@@ -8,7 +8,7 @@ import {
 } from './privacy.ts'
 
 /** What decides who takes part in a round. */
-export interface Sampled {
+export interface ParticipationSettings {
   participation: number
   seed: number
   algorithm: AlgorithmConfig
@@ -20,19 +20,15 @@ export interface Sampled {
  * from the run's seed. At least one takes part, and in gossip two, because nobody can gossip alone.
  * A secure sum needs three.
  */
-export function participantsOf(
-  { participation, seed, algorithm, privacy }: Sampled,
+export function drawParticipants(
+  { participation, seed, algorithm, privacy }: ParticipationSettings,
   size: number,
   round: number,
 ): number[] {
   const ranks = Array.from({ length: size }, (_, rank) => rank)
-  const least =
-    privacy && hasSecureAggregation({ privacy })
-      ? MIN_SECURE_AGGREGATION_WORKERS
-      : findAlgorithm(algorithm)?.partners === 'neighbors'
-        ? 2
-        : 1
-  const count = Math.min(size, Math.max(least, Math.round(participation * size)))
+  let minCount = findAlgorithm(algorithm)?.partners === 'neighbors' ? 2 : 1
+  if (privacy && hasSecureAggregation({ privacy })) minCount = MIN_SECURE_AGGREGATION_WORKERS
+  const count = Math.min(size, Math.max(minCount, Math.round(participation * size)))
   return count === size
     ? ranks
     : shuffle(ranks, randomStream(seed, 'participation', round))

@@ -8,9 +8,10 @@ import type { Equation } from './typeset.ts'
 type Template = [TemplateStringsArray, ...string[]]
 
 export const line = (...template: Template): Equation => ({ tex: String.raw(...template) })
+/** A line that needs what other workers have sent. */
 export const exchange = (...template: Template): Equation => ({ ...line(...template), sends: true })
-/** The exact mean of an expression for worker j. */
-export const meanOf = (...template: Template) =>
+/** Returns TeX for the mean of an expression over all workers j. */
+export const meanOverWorkers = (...template: Template) =>
   String.raw`\tfrac{1}{\workers} \textstyle\sum_j ${String.raw(...template)}`
 
 export const gradientStep = line`x_i \leftarrow x_i - \learningRate\, g_i`

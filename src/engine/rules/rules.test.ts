@@ -6,16 +6,16 @@ import {
   listRuleNumbers as numbersIn,
   setRuleNumber,
 } from '../../library/index.ts'
-import { ruleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
+import { createRuleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { createPlainVectorSpace } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
-import { ruleOf } from './read.ts'
-import { type Expression, readRule } from './syntax.ts'
+import { compileRule } from './compile.ts'
+import { type Expression, parseRule } from './syntax.ts'
 
 const problemsOf = (text: string) => {
-  const found = ruleOf(text)
+  const found = compileRule(text)
   return 'problems' in found ? found.problems.map(({ line, message }) => `${line}: ${message}`) : []
 }
 
@@ -135,8 +135,8 @@ c_i^{r+1} = \sum_j W_{ij} \left( c_j^r - u_j^{r+1} \right) + u_i^{r+1}`,
 ]
 
 it.each(printed)('reads %j', (text, meant) => {
-  expect(readRule(text)).toEqual(readRule(meant))
-  expect(readRule(text).problems).toEqual([])
+  expect(parseRule(text)).toEqual(parseRule(meant))
+  expect(parseRule(text).problems).toEqual([])
 })
 
 const HEAVY_BALL = 'm = 0.9 m + g\nx = x - eta m'
@@ -220,7 +220,7 @@ it.each([
   ],
 ])('reads %s', (_, text, meant) => {
   expect(problemsOf(text)).toEqual([])
-  expect(readRule(text)).toEqual(readRule(meant))
+  expect(parseRule(text)).toEqual(parseRule(meant))
 })
 
 it.each([
@@ -261,7 +261,7 @@ it('refuses at once what is too long or too deep', () => {
 
 describe('its operations', () => {
   const programOf = (text: string) => {
-    const found = ruleOf(text)
+    const found = compileRule(text)
     return 'rule' in found ? found.rule.program : expect.fail(JSON.stringify(found.problems))
   }
   const rounds = ({ step }: ReturnType<typeof programOf>) =>
@@ -299,10 +299,10 @@ it.each([
     const memory = new Memory(space)
     const model = memory.vector('model')
     model.write(Float32Array.of(1, 2))
-    const found = ruleOf(text)
+    const found = compileRule(text)
     const { program } = 'rule' in found ? found.rule : expect.fail()
     const compressor = { compress: () => expect.fail() }
-    const worker = ruleAlgorithm(program, {
+    const worker = createRuleAlgorithm(program, {
       model,
       memory,
       compressor,
@@ -331,7 +331,7 @@ it.each([
 )
 
 it('keeps vectors of any name beside the model, also after an interruption', async () => {
-  const found = ruleOf('model = 0.5 model + g, constructor = model, x = x - constructor')
+  const found = compileRule('model = 0.5 model + g, constructor = model, x = x - constructor')
   const { program } = 'rule' in found ? found.rule : expect.fail()
   const compressor = { compress: () => expect.fail() }
   const space = createPlainVectorSpace(1)
@@ -347,9 +347,12 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
   for (const expected of [-1, -2.5]) {
     const memory = new Memory(space, saved)
     const model = memory.vector('model')
-    await ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }).step(
-      context,
-    )
+    await createRuleAlgorithm(program, {
+      model,
+      memory,
+      compressor,
+      resetCompressor: compressor,
+    }).step(context)
     saved = await memory.save()
     expect([...saved.vectors.model]).toEqual([expected])
   }
@@ -373,7 +376,7 @@ it('takes no longer when everything follows from what came before, twice', async
 
 const size = 3
 const trialOf = (text: string, steps: number) => {
-  const found = ruleOf(text)
+  const found = compileRule(text)
   if ('problems' in found) return expect.fail(JSON.stringify(found.problems))
   return tryRule(found.rule, { ...trial, steps, learningRate: new Array<number>(steps).fill(0.1) })
 }
@@ -396,7 +399,7 @@ const trial = {
  * for each worker.
  */
 function plainly(text: string, steps: number): number[] {
-  const { rule } = readRule(text)
+  const { rule } = parseRule(text)
   const [W] = trial.matrices
   const values = new Map([['x', new Array<number>(size).fill(3)]])
   const current = (name: string) => values.get(name) ?? new Array<number>(size).fill(0)
@@ -479,7 +482,7 @@ it('does what its lines say one after the other, whatever they are', { tags: 'lo
         (line) => `  ${line}`,
       ),
     ].join('\n')
-    if ('problems' in ruleOf(text)) continue
+    if ('problems' in compileRule(text)) continue
     tried++
     const expected = plainly(text, 8)
     const actual = (await trialOf(text, 8)).at(-1)?.x.flat() ?? []

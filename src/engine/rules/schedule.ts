@@ -1,20 +1,24 @@
 /*
- * Turns what a rule means into operations on as few vectors as possible. Everything that can travel
- * together is sent in one round, and a vector is changed in place where nobody needs its old value.
- * So a typed rule takes the time and the memory of a built-in one.
+ * Turns a rule's dataflow graph (analyze.ts) into operations on as few vectors as possible, as a
+ * compiler allocates registers. Everything that can be sent together is sent in one round, and a
+ * vector is changed in place if its old value is not needed. So a typed rule takes the time and the
+ * memory of a built-in one.
+ *
+ * Vectors are numbered. The first are the slots, which are kept from step to step, and the others
+ * are temporary. A value's home is the slot in which it must end up.
  */
 
 import {
+  type AnalyzedRule,
   type Block,
   beginsAsModel,
+  evaluateFactor,
   type Factor,
-  inputsOf,
-  type Meaning,
-  MODEL,
+  listInputs,
+  MODEL_SLOT,
   type Node,
-  numberAt,
   type Term,
-} from './meaning.ts'
+} from './analyze.ts'
 import { RuleError } from './syntax.ts'
 
 /**
@@ -33,7 +37,10 @@ export type Operation =
       terms: readonly { factor: Factor; of: Source }[]
     }
   | { kind: 'compress'; of: number; into: number }
-  /** replaces vectors, and makes new messages of others */
+  /**
+   * Mixes or averages `vectors` in place, and `messages` into new messages. `model` is the vector
+   * that is the model, if any.
+   */
   | {
       kind: 'exchange'
       how: 'mix' | 'average'
@@ -60,20 +67,20 @@ export interface Program {
 }
 
 /** Vectors that travel in one round: the model, and one of each other kind. */
-const MAX_TOGETHER = 5
+const MAX_VECTORS_PER_ROUND = 5
 const MAX_VECTORS = 24
 /** Rounds in one step: vectors that are mixed, mixed again, and so on. */
 const MAX_ROUNDS = 4
 
-export function scheduled(meaning: Meaning): Program {
+export function scheduleRule(meaning: AnalyzedRule): Program {
   const { step, round, stepsPerRound } = meaning
   const slots = [
     ...new Set([
-      MODEL,
+      MODEL_SLOT,
       ...step.results.keys(),
       ...(round?.results.keys() ?? []),
-      ...keptIn(step),
-      ...(round ? keptIn(round) : []),
+      ...listReadSlots(step),
+      ...(round ? listReadSlots(round) : []),
     ]),
   ]
   const vectors = { count: slots.length }
@@ -94,15 +101,15 @@ export function scheduled(meaning: Meaning): Program {
   return program
 }
 
-const keptIn = (block: Block) =>
-  inOrder(block).flatMap((node) => (node.kind === 'kept' ? [node.slot] : []))
+const listReadSlots = (block: Block) =>
+  sortTopologically(block).flatMap((node) => (node.kind === 'kept' ? [node.slot] : []))
 
-/** Everything that the results follow from, each after what it follows from itself. */
-function inOrder({ results }: Block): Node[] {
+/** Lists all nodes that the results depend on, each after its inputs. */
+function sortTopologically({ results }: Block): Node[] {
   const nodes = new Set<Node>()
   const visit = (node: Node) => {
     if (nodes.has(node)) return
-    for (const input of inputsOf(node)) visit(input)
+    for (const input of listInputs(node)) visit(input)
     nodes.add(node)
   }
   for (const result of results.values()) visit(result)
@@ -112,10 +119,11 @@ function inOrder({ results }: Block): Node[] {
 class Schedule {
   readonly operations: Operation[] = []
   private readonly sources = new Map<Node, Source>()
-  /** the vectors in use; a value that has to stay until the end is used once more */
-  private readonly taken = new Set<number>()
+  /** The vectors that hold a live value. */
+  private readonly liveVectors = new Set<number>()
+  /** The remaining uses of each value. One that must last until the end has one more. */
   private readonly uses = new Map<Node, number>()
-  private readonly wanted: Map<string, Node>
+  private readonly pendingResults: Map<string, Node>
   private messages = 0
 
   constructor(
@@ -124,36 +132,37 @@ class Schedule {
     private readonly vectors: { count: number },
     private readonly stepsPerRound: number,
   ) {
-    const nodes = inOrder(block)
-    this.wanted = new Map(block.results)
-    for (const node of [...nodes.flatMap(inputsOf), ...block.results.values()])
+    const nodes = sortTopologically(block)
+    this.pendingResults = new Map(block.results)
+    for (const node of [...nodes.flatMap(listInputs), ...block.results.values()])
       this.uses.set(node, (this.uses.get(node) ?? 0) + 1)
     slots.forEach((slot, at) => {
       const kept = nodes.find((node) => node.kind === 'kept' && node.slot === slot)
       if (kept) this.sources.set(kept, { in: 'vector', at })
-      const stays = !block.results.has(slot)
-      if (kept && stays) this.uses.set(kept, (this.uses.get(kept) ?? 0) + 1)
-      if (kept || stays) this.taken.add(at)
+      const isUnchanged = !block.results.has(slot)
+      if (kept && isUnchanged) this.uses.set(kept, (this.uses.get(kept) ?? 0) + 1)
+      if (kept || isUnchanged) this.liveVectors.add(at)
     })
+    // A node's level is the number of exchanges that must come before it is known.
     const levels = new Map<Node, number>()
     for (const node of nodes)
       levels.set(
         node,
-        Math.max(0, ...inputsOf(node).map((input) => levels.get(input) ?? 0)) +
+        Math.max(0, ...listInputs(node).map((input) => levels.get(input) ?? 0)) +
           (node.kind === 'exchanged' ? 1 : 0),
       )
-    const last = Math.max(0, ...levels.values())
-    if (last > MAX_ROUNDS)
+    const maxLevel = Math.max(0, ...levels.values())
+    if (maxLevel > MAX_ROUNDS)
       throw new RuleError(
         nodes.find((node) => (levels.get(node) ?? 0) > MAX_ROUNDS)?.line ?? 1,
-        `a step can exchange ${MAX_ROUNDS} times, one after the other; here it is ${last} times`,
+        `a step can exchange ${MAX_ROUNDS} times, one after the other; here it is ${maxLevel} times`,
       )
-    for (let level = 0; level <= last; level++) {
-      const isNow = (node: Node) => levels.get(node) === level
-      this.exchange(nodes.filter((node) => node.kind === 'exchanged').filter(isNow))
-      for (const node of nodes.filter(isNow)) this.compute(node)
+    for (let level = 0; level <= maxLevel; level++) {
+      const isAtLevel = (node: Node) => levels.get(node) === level
+      this.exchange(nodes.filter((node) => node.kind === 'exchanged').filter(isAtLevel))
+      for (const node of nodes.filter(isAtLevel)) this.compute(node)
     }
-    this.untangle()
+    this.breakCycles()
   }
 
   private compute(node: Node): void {
@@ -167,49 +176,56 @@ class Schedule {
       this.sources.set(node, { in: 'message', at: into })
       this.release(node.of)
     } else if (node.kind === 'combination') this.combine(node, node.terms)
-    this.settle()
+    this.moveResultsHome()
   }
 
   /**
-   * Uses a value as a vector. What is a message, or the gradient, becomes one for as long as that
-   * takes.
+   * Calls `use` with a vector that holds the value. A message or the gradient is first copied to a
+   * temporary vector.
    */
   private withVector(node: Node, use: (at: number) => void): void {
-    const source = this.sourceOf(node)
+    const source = this.getSource(node)
     if (source.in === 'vector') return use(source.at)
-    const at = this.copied(node, undefined)
+    const at = this.copyToVector(node, undefined)
     use(at)
-    this.taken.delete(at)
+    this.liveVectors.delete(at)
   }
 
   private combine(node: Node, terms: readonly Term[]): void {
-    const home = this.homeOf(node)
-    /** A vector that nobody needs afterwards can become the sum. */
+    const home = this.findHome(node)
+    /** An input that is not needed afterwards can be overwritten by the sum. */
     const inPlace = terms.filter(
-      ({ of }) => this.uses.get(of) === 1 && this.sourceOf(of).in === 'vector',
+      ({ of }) => this.uses.get(of) === 1 && this.getSource(of).in === 'vector',
     )
-    const vectorOf = ({ of }: Term) => (this.sourceOf(of) as { at: number }).at
-    const isFree = home !== undefined && !this.taken.has(home)
-    const own =
-      inPlace.find((term) => vectorOf(term) === home) ??
-      (isFree ? undefined : inPlace.find((term) => vectorOf(term) >= this.slots.length))
-    const into = own ? vectorOf(own) : isFree ? home : this.spare()
-    const others = terms
-      .filter((term) => term !== own)
-      .map(({ factor, of }) => ({ factor, of: this.sourceOf(of) }))
-    this.operations.push({ kind: 'combine', into, ...(own && { own: own.factor }), terms: others })
+    const getVectorIndex = ({ of }: Term) => (this.getSource(of) as { at: number }).at
+    const isFree = home !== undefined && !this.liveVectors.has(home)
+    const overwrittenTerm =
+      inPlace.find((term) => getVectorIndex(term) === home) ??
+      (isFree ? undefined : inPlace.find((term) => getVectorIndex(term) >= this.slots.length))
+    let into: number
+    if (overwrittenTerm) into = getVectorIndex(overwrittenTerm)
+    else into = isFree ? home : this.allocateTemporary()
+    const addedTerms = terms
+      .filter((term) => term !== overwrittenTerm)
+      .map(({ factor, of }) => ({ factor, of: this.getSource(of) }))
+    this.operations.push({
+      kind: 'combine',
+      into,
+      ...(overwrittenTerm && { own: overwrittenTerm.factor }),
+      terms: addedTerms,
+    })
     for (const { of } of terms) this.release(of)
     this.place(node, into)
   }
 
-  /** Sends everything that is ready, together. */
+  /** Emits one exchange for all these nodes. */
   private exchange(nodes: readonly Extract<Node, { kind: 'exchanged' }>[]): void {
     if (nodes.length === 0) return
     const vectors: number[] = []
     const messages: Transfer[] = []
     let model: number | null = null
     for (const node of nodes) {
-      const source = this.sourceOf(node.of)
+      const source = this.getSource(node.of)
       if (source.in === 'message') {
         const into = this.messages++
         messages.push({ of: source.at, into, overSenders: node.overSenders })
@@ -217,113 +233,121 @@ class Schedule {
         this.sources.set(node, { in: 'message', at: into })
         continue
       }
-      const isLast = this.uses.get(node.of) === 1 && source.in === 'vector'
-      const at = isLast ? source.at : this.copied(node.of, this.homeOf(node))
+      const isLastUse = this.uses.get(node.of) === 1 && source.in === 'vector'
+      const at = isLastUse ? source.at : this.copyToVector(node.of, this.findHome(node))
       this.release(node.of)
       this.place(node, at)
       vectors.push(at)
       if (model === null && isModel(node.of, this.stepsPerRound)) model = at
     }
-    if (vectors.length > (model === null ? MAX_TOGETHER - 1 : MAX_TOGETHER))
+    if (vectors.length > (model === null ? MAX_VECTORS_PER_ROUND - 1 : MAX_VECTORS_PER_ROUND))
       throw new RuleError(
         nodes[0].line,
-        `at most ${MAX_TOGETHER} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
+        `at most ${MAX_VECTORS_PER_ROUND} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
       )
     this.operations.push({ kind: 'exchange', how: nodes[0].how, vectors, model, messages })
-    this.settle()
+    this.moveResultsHome()
   }
 
-  /** Copies a value to where it can be changed. */
-  private copied(node: Node, home: number | undefined): number {
-    const into = home !== undefined && !this.taken.has(home) ? home : this.spare()
-    this.taken.add(into)
-    this.operations.push({ kind: 'combine', into, terms: [{ factor: 1, of: this.sourceOf(node) }] })
+  /** Copies a value to its home if that is free, and otherwise to a temporary vector. */
+  private copyToVector(node: Node, home: number | undefined): number {
+    const into = home !== undefined && !this.liveVectors.has(home) ? home : this.allocateTemporary()
+    this.liveVectors.add(into)
+    this.operations.push({
+      kind: 'combine',
+      into,
+      terms: [{ factor: 1, of: this.getSource(node) }],
+    })
     return into
   }
 
-  /** Puts results where they are kept, as soon as the old values there are not needed any more. */
-  private settle(): void {
-    for (const [slot, node] of this.wanted) {
+  /** Moves each computed result to its home, as soon as the old value there is no longer needed. */
+  private moveResultsHome(): void {
+    for (const [slot, node] of this.pendingResults) {
       const source = this.sources.get(node)
       if (!source) continue
       const home = this.slots.indexOf(slot)
-      if (source.in === 'vector' && source.at === home) this.wanted.delete(slot)
-      else if (!this.taken.has(home)) {
-        this.copied(node, home)
-        this.wanted.delete(slot)
+      if (source.in === 'vector' && source.at === home) this.pendingResults.delete(slot)
+      else if (!this.liveVectors.has(home)) {
+        this.copyToVector(node, home)
+        this.pendingResults.delete(slot)
         this.release(node)
         // Another result may have waited for the place that is free now.
-        this.settle()
+        this.moveResultsHome()
         return
       }
     }
   }
 
-  /** Results can stand in each other's places. Then one of them has to step aside. */
-  private untangle(): void {
-    for (const [, node] of this.wanted) {
-      const { at } = this.sourceOf(node) as { at: number }
-      this.sources.set(node, { in: 'vector', at: this.copied(node, undefined) })
-      this.taken.delete(at)
-      this.settle()
+  /**
+   * Results can occupy each other's homes. Moving one to a temporary vector breaks such a cycle.
+   */
+  private breakCycles(): void {
+    for (const [, node] of this.pendingResults) {
+      const { at } = this.getSource(node) as { at: number }
+      this.sources.set(node, { in: 'vector', at: this.copyToVector(node, undefined) })
+      this.liveVectors.delete(at)
+      this.moveResultsHome()
     }
   }
 
-  private sourceOf(node: Node): Source {
+  private getSource(node: Node): Source {
     const source = this.sources.get(node)
     if (!source) throw new Error('a rule needs a vector before it is computed')
     return source
   }
 
   private release(node: Node): void {
-    const left = (this.uses.get(node) ?? 0) - 1
-    this.uses.set(node, left)
-    const source = this.sourceOf(node)
-    if (left === 0 && source.in === 'vector') this.taken.delete(source.at)
+    const remainingUses = (this.uses.get(node) ?? 0) - 1
+    this.uses.set(node, remainingUses)
+    const source = this.getSource(node)
+    if (remainingUses === 0 && source.in === 'vector') this.liveVectors.delete(source.at)
   }
 
   private place(node: Node, at: number): void {
-    this.taken.add(at)
+    this.liveVectors.add(at)
     this.sources.set(node, { in: 'vector', at })
   }
 
-  /** Where the value will be kept, or a later one of the same name. */
-  private homeOf(node: Node): number | undefined {
+  /** Returns the slot of this value, or of a later value with the same name. */
+  private findHome(node: Node): number | undefined {
     const [slot = node.name] =
-      [...this.wanted].find(
+      [...this.pendingResults].find(
         ([, result]) => result === node || (result.kind === 'exchanged' && result.of === node),
       ) ?? []
     const home = slot === undefined ? -1 : this.slots.indexOf(slot)
     return home < 0 ? undefined : home
   }
 
-  private spare(): number {
+  private allocateTemporary(): number {
     for (let at = this.slots.length; at < this.vectors.count; at++)
-      if (!this.taken.has(at)) return at
+      if (!this.liveVectors.has(at)) return at
     return this.vectors.count++
   }
 }
 
 /**
- * Whether a vector is a model: a sum of models whose factors add up to 1. What belongs to a model
- * beside its parameters, such as running statistics, travels with it.
+ * Whether a vector is a model: a combination of models whose factors add up to 1. BatchNorm's
+ * running statistics are sent along with such a vector.
  */
 function isModel(node: Node, stepsPerRound: number): boolean {
-  const now = { eta: 0.1, etaBefore: 0.1, etaMean: 0.1, size: 4 }
-  const known = new Map<Node, number>()
-  // Each vector is asked once: in a long rule, each can follow from the last two, which makes very
-  // many ways back to the model.
-  const share = (of: Node): number => {
-    const value = known.get(of) ?? shareOf(of)
-    known.set(of, value)
+  const sampleScalars = { eta: 0.1, etaBefore: 0.1, etaMean: 0.1, size: 4 }
+  const sharesByNode = new Map<Node, number>()
+  // The shares are memoized, because the number of paths back to the model can grow exponentially.
+  const getModelShare = (of: Node): number => {
+    const value = sharesByNode.get(of) ?? computeModelShare(of)
+    sharesByNode.set(of, value)
     return value
   }
-  const shareOf = (of: Node): number => {
-    if (of.kind === 'kept')
-      return of.slot === `${MODEL} sum` ? stepsPerRound : beginsAsModel(of.slot) ? 1 : 0
+  const computeModelShare = (of: Node): number => {
+    if (of.kind === 'kept' && of.slot === `${MODEL_SLOT} sum`) return stepsPerRound
+    if (of.kind === 'kept') return beginsAsModel(of.slot) ? 1 : 0
     if (of.kind === 'combination')
-      return of.terms.reduce((sum, term) => sum + numberAt(term.factor, now) * share(term.of), 0)
-    return of.kind === 'gradient' ? 0 : share(of.of)
+      return of.terms.reduce(
+        (sum, term) => sum + evaluateFactor(term.factor, sampleScalars) * getModelShare(term.of),
+        0,
+      )
+    return of.kind === 'gradient' ? 0 : getModelShare(of.of)
   }
-  return Math.abs(share(node) - 1) < 1e-6
+  return Math.abs(getModelShare(node) - 1) < 1e-6
 }

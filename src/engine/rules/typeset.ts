@@ -1,5 +1,10 @@
-import { greek } from './signs.ts'
-import { type Assignment, type Expression, type RuleText, readRule } from './syntax.ts'
+/*
+ * Typesets an update rule (syntax.ts) as equations in TeX. Vectors that differ between workers get
+ * the index i.
+ */
+
+import { type Assignment, type Expression, type ParsedRule, parseRule } from './syntax.ts'
+import { greekLetterNames } from './unicode.ts'
 
 /** One line of an algorithm, in TeX. */
 export interface Equation {
@@ -26,40 +31,39 @@ export interface Equations {
   round?: readonly Equation[]
 }
 
-export interface Style {
-  /** how a number is drawn */
-  letterOf: (name: string) => string
+export interface TypesetStyle {
+  /** Returns the TeX for a named number. */
+  typesetNumber: (name: string) => string
   /** whether averages weigh workers by their images */
   isWeighted?: boolean
 }
 
 /**
- * A name as a letter, with what is above and below it: `m_hat`, `beta_1`. Longer names are written
- * out.
+ * Returns the TeX for a name, with its accent and index, as in `m_hat` or `beta_1`. Longer names
+ * are set as text.
  */
-export function letter(name: string): string {
+export function typesetName(name: string): string {
   const [, base = name, accent, index] =
     /^([A-Za-z]+)(?:_(hat|tilde|bar))?(?:_(\d+))?$/.exec(name) ?? []
-  const plain = greek.includes(base)
+  const plain = greekLetterNames.includes(base)
     ? `\\${base}`
     : base.length === 1
       ? base
       : String.raw`\text{${base.replace(/_/g, ' ')}}`
-  const drawn = accent ? `\\${accent}{${plain}}` : plain
-  return index ? `{${drawn}_{${index}}}` : drawn
+  const typesetText = accent ? `\\${accent}{${plain}}` : plain
+  return index ? `{${typesetText}_{${index}}}` : typesetText
 }
 
-/** A line of a rule, drawn, with the name that it sets. */
-interface DrawnLine extends Equation {
+/** A typeset line, with the name that it assigns. */
+interface TypesetLine extends Equation {
   name: string
 }
 
-/** Draws a rule as equations. */
 export function typeset(
   text: string,
-  style: Style,
-): Equations & { step: DrawnLine[]; round: DrawnLine[] } {
-  const { rule } = readRule(text)
+  style: TypesetStyle,
+): Equations & { step: TypesetLine[]; round: TypesetLine[] } {
+  const { rule } = parseRule(text)
   const typesetter = new Typesetter(rule, style)
   const isVector = ({ name }: Assignment) => typesetter.vectors.has(name)
   const steps = rule.steps.filter(isVector)
@@ -70,7 +74,7 @@ export function typeset(
     gradient?.value.kind === 'call' ? gradient.value.of : { kind: 'name', name: 'x' }
   const before = gradient ? steps.slice(0, steps.indexOf(gradient)) : []
   return {
-    point: typesetter.draw(point, 'i'),
+    point: typesetter.typesetExpression(point, 'i'),
     ...(mentions(point, new Set(before.map(({ name }) => name)), () => null) && {
       linesBefore: before.length,
     }),
@@ -88,39 +92,36 @@ class Typesetter {
   private readonly common: ReadonlySet<string>
 
   constructor(
-    { steps, round }: RuleText,
-    private readonly style: Style,
+    { steps, round }: ParsedRule,
+    private readonly style: TypesetStyle,
   ) {
     const lines = [...steps, ...(round?.lines ?? [])]
     const vectors = new Set(['x', 'g'])
-    const own = new Set(['g'])
-    for (let before = -1; before !== vectors.size + own.size; ) {
-      before = vectors.size + own.size
+    const perWorkerNames = new Set(['g'])
+    for (let before = -1; before !== vectors.size + perWorkerNames.size; ) {
+      before = vectors.size + perWorkerNames.size
       for (const { name, value } of lines) {
         if (mentions(value, vectors, () => true)) vectors.add(name)
-        // What has been averaged is the same for all, whatever it was.
-        if (
-          mentions(value, own, (call) =>
-            call === 'average' ? false : call === 'mix' || call === 'grad' ? true : null,
-          )
-        )
-          own.add(name)
+        // An average is the same on all workers, while gossip and gradients differ. Compression
+        // depends on its argument.
+        const differsByWorker = (call: string) => (call === 'compress' ? null : call !== 'average')
+        if (mentions(value, perWorkerNames, differsByWorker)) perWorkerNames.add(name)
       }
     }
     this.vectors = vectors
-    this.common = new Set([...vectors].filter((name) => !own.has(name)))
+    this.common = new Set([...vectors].filter((name) => !perWorkerNames.has(name)))
   }
 
-  line({ name, value }: Assignment): DrawnLine {
+  line({ name, value }: Assignment): TypesetLine {
     return {
       name,
-      tex: String.raw`${this.name(name, undefined, 'i')} \leftarrow ${this.draw(value, 'i')}`,
-      ...(sends(value) && { sends: true }),
+      tex: String.raw`${this.name(name, undefined, 'i')} \leftarrow ${this.typesetExpression(value, 'i')}`,
+      ...(hasExchange(value) && { sends: true }),
     }
   }
 
   /** @param index of the worker whose vectors are meant */
-  draw(expression: Expression, index: string): string {
+  typesetExpression(expression: Expression, index: string): string {
     switch (expression.kind) {
       case 'number':
         return String(expression.value)
@@ -128,9 +129,13 @@ class Typesetter {
         return this.name(expression.name, expression.moment, index)
       case 'call': {
         const { name, of } = expression
-        if (name === 'compress') return `C(${this.draw(of, index)})`
-        if (name === 'grad') return String.raw`\nabla F_${index}(${this.draw(of, index)})`
-        const inner = of.kind === 'sum' ? `(${this.draw(of, 'j')})` : this.draw(of, 'j')
+        if (name === 'compress') return `C(${this.typesetExpression(of, index)})`
+        if (name === 'grad')
+          return String.raw`\nabla F_${index}(${this.typesetExpression(of, index)})`
+        const inner =
+          of.kind === 'sum'
+            ? `(${this.typesetExpression(of, 'j')})`
+            : this.typesetExpression(of, 'j')
         if (name === 'mix') return String.raw`\textstyle\sum_j W_{${index}j}\, ${inner}`
         if (expression.overSenders)
           return String.raw`\tfrac{1}{\text{senders}} \textstyle\sum_j ${inner}`
@@ -140,49 +145,53 @@ class Typesetter {
       }
       case 'sum':
         return expression.parts
-          .map(
-            ({ sign, of }, i) =>
-              `${sign < 0 ? (i > 0 ? ' - ' : '-') : i > 0 ? ' + ' : ''}${of.kind === 'sum' ? `(${this.draw(of, index)})` : this.draw(of, index)}`,
-          )
+          .map(({ sign, of }, i) => {
+            const term =
+              of.kind === 'sum'
+                ? `(${this.typesetExpression(of, index)})`
+                : this.typesetExpression(of, index)
+            if (i === 0) return sign < 0 ? `-${term}` : term
+            return `${sign < 0 ? ' - ' : ' + '}${term}`
+          })
           .join('')
       case 'product':
         return expression.parts.reduce((tex, { of, isDivisor }, i) => {
           // A sum over workers reaches to the end of its line, unless brackets end it.
-          const isOpen =
+          const needsBrackets =
             of.kind === 'sum' ||
             (of.kind === 'product' && isDivisor) ||
-            (sends(of) && of.kind === 'call' && i < expression.parts.length - 1)
-          const drawn = isOpen ? `(${this.draw(of, index)})` : this.draw(of, index)
-          if (i === 0) return drawn
-          return isDivisor ? `${tex} / ${drawn}` : String.raw`${tex}\, ${drawn}`
+            (hasExchange(of) && of.kind === 'call' && i < expression.parts.length - 1)
+          const typesetText = needsBrackets
+            ? `(${this.typesetExpression(of, index)})`
+            : this.typesetExpression(of, index)
+          if (i === 0) return typesetText
+          return isDivisor ? `${tex} / ${typesetText}` : String.raw`${tex}\, ${typesetText}`
         }, '')
     }
   }
 
   private name(name: string, moment: string | undefined, index: string): string {
-    if (name === 'eta')
-      return moment === 'before'
-        ? String.raw`\learningRate_{\text{before}}`
-        : moment === 'mean'
-          ? String.raw`\bar{\learningRate}`
-          : String.raw`\learningRate`
+    if (name === 'eta' && moment === 'before') return String.raw`\learningRate_{\text{before}}`
+    if (name === 'eta' && moment === 'mean') return String.raw`\bar{\learningRate}`
+    if (name === 'eta') return String.raw`\learningRate`
     if (name === 'N') return String.raw`\workers`
-    if (!this.vectors.has(name)) return this.style.letterOf(name)
+    if (!this.vectors.has(name)) return this.style.typesetNumber(name)
     const [, plain, primes] = /^(.*?)('*)$/.exec(name) as unknown as [string, string, string]
-    const below = this.common.has(name) ? '' : `_${index}`
-    if (moment === 'mean') return String.raw`\bar{${letter(plain)}${primes}}${below}`
-    return `${letter(plain)}${primes}${below}${moment ? String.raw`^{\text{${moment}}}` : ''}`
+    const subscript = this.common.has(name) ? '' : `_${index}`
+    if (moment === 'mean') return String.raw`\bar{${typesetName(plain)}${primes}}${subscript}`
+    return `${typesetName(plain)}${primes}${subscript}${moment ? String.raw`^{\text{${moment}}}` : ''}`
   }
 }
 
-const sends = (expression: Expression): boolean => {
+const hasExchange = (expression: Expression): boolean => {
   if (expression.kind === 'call')
-    return expression.name === 'mix' || expression.name === 'average' || sends(expression.of)
-  return 'parts' in expression && expression.parts.some(({ of }) => sends(of))
+    return expression.name === 'mix' || expression.name === 'average' || hasExchange(expression.of)
+  return 'parts' in expression && expression.parts.some(({ of }) => hasExchange(of))
 }
 
 /**
- * Whether an expression has one of these names. `decide` can answer for a call, whatever is in it.
+ * Whether an expression contains one of these names. `decide` can answer for a whole call, or
+ * return null to look inside it.
  */
 function mentions(
   expression: Expression,

@@ -6,7 +6,7 @@
 import type { Backend, BackendChoice, SelfTest } from '../backends/types.ts'
 import type { Gpu } from '../backends/wgsl/backend.ts'
 import type { KernelVariants } from '../backends/wgsl/tiles.ts'
-import { messageOf } from '../base/errors.ts'
+import { getErrorMessage } from '../base/errors.ts'
 import { measureGpuStepMs, timeAwaitedStep, type Workload } from './workload.ts'
 
 /** Keeps one device, with its compiled shaders, from run to run. */
@@ -34,7 +34,7 @@ export class GpuCache {
 }
 
 export const describeGpuProblem = (error: unknown): string =>
-  messageOf(error)
+  getErrorMessage(error)
     .replace(/^backend: /, '')
     .slice(0, 400)
 

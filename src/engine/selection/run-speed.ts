@@ -3,16 +3,16 @@
  * it starts.
  */
 
-import { optimizerOf } from '../algorithms/index.ts'
+import { getEffectiveOptimizer } from '../algorithms/index.ts'
 import { isOnGpu } from '../backends/choose.ts'
 import type { Backend } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
 import { resolveInputFormat } from '../data/input-format.ts'
-import { loraOf } from '../models/dinov2.ts'
-import { innerMatrices } from '../models/index.ts'
-import { commonParameters } from '../models/initialize.ts'
+import { pickLoraSettings } from '../models/dinov2.ts'
+import { listInnerMatrices } from '../models/index.ts'
+import { getSharedInitialParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
-import { localStep } from '../optimizers/index.ts'
+import { createLocalStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
@@ -38,9 +38,9 @@ export function getSpeedKey(config: RunConfig): string {
     whitening,
     batchSize,
     backend,
-    optimizerOf(config).id,
+    getEffectiveOptimizer(config).id,
     resolveInputFormat(config).imageShape,
-    loraOf(config),
+    pickLoraSettings(config),
     config.frozen,
   ])
 }
@@ -80,18 +80,18 @@ async function measureUpdateSeconds(
   backend: Backend,
   model: Model,
 ): Promise<number> {
-  const optimizer = optimizerOf(config)
+  const optimizer = getEffectiveOptimizer(config)
   if (!('matrixBeta' in optimizer)) return 0
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
-  const takeStep = localStep({
+  const takeStep = createLocalStep({
     memory,
     optimizer,
-    matrices: innerMatrices(model),
+    matrices: listInnerMatrices(model),
     inFloat32: getRunBehavior(config).orthogonalizesInFloat32,
   })
   return measureFastestSeconds(async () => {
-    gradient.write(commonParameters(model, loopSettings.seed))
+    gradient.write(getSharedInitialParameters(model, loopSettings.seed))
     await takeStep(x, gradient, config)
     await x.gpu?.readPart(0, 1)
   }).finally(() => memory.dispose())

@@ -6,7 +6,7 @@ import type { Backend, SelfTest } from '../backends/types.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Batch } from '../data/stored-images.ts'
-import { commonParameters } from '../models/initialize.ts'
+import { getSharedInitialParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
 /**
@@ -48,7 +48,7 @@ export async function createTrainingLoop(
       throw error
     })
   const [x, momentum, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
-  x.write(commonParameters(model, loopSettings.seed))
+  x.write(getSharedInitialParameters(model, loopSettings.seed))
   const submitStep = async () => {
     await runner.gradient(x, batch, gradient)
     momentum.scale(loopSettings.momentum).add(1, gradient)

@@ -5,7 +5,7 @@ import type { Backend } from '../backends/types.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
 import { withGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
-import { dpSgdOf } from '../protection/privacy.ts'
+import { findDpSgd } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
@@ -31,7 +31,7 @@ export interface Workload {
 export function getWorkload(config: RunConfig, workers = 1): Workload {
   const model = withGroups(buildBaseModel(config), config)
   // DP-SGD needs the gradient of each example.
-  const batch = dpSgdOf(config) ? 1 : config.batchSize
+  const batch = findDpSgd(config) ? 1 : config.batchSize
   const gradients = hasClients(config)
     ? Number.POSITIVE_INFINITY
     : (config.steps * config.batchSize) / batch

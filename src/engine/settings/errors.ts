@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import { quoteValue } from '../base/errors.ts'
-import { allowedNames } from '../text/near-names.ts'
+import { describeAllowedNames } from '../text/near-names.ts'
 import { toStandardValue } from './versions/aliases.ts'
 
 /** One mistake in a configuration. */
@@ -38,5 +38,5 @@ export const createConfigIssue = (field: string, value: unknown, reason: string)
 export function toConfigIssue(field: string, issue: z.core.$ZodIssue): ConfigIssue {
   if (issue.code !== 'invalid_value') return createConfigIssue(field, issue.input, issue.message)
   const names = issue.values.map((name) => toStandardValue(field, String(name)))
-  return createConfigIssue(field, issue.input, allowedNames(issue.input, names))
+  return createConfigIssue(field, issue.input, describeAllowedNames(issue.input, names))
 }

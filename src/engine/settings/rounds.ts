@@ -9,7 +9,7 @@ import { findAlgorithm, findPartnerKind, stepsPerRound } from '../algorithms/ind
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
-import { topologyOf } from '../topology/own-graph.ts'
+import { resolveTopology } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
 import { getRunBehavior } from './versions/behavior.ts'
 
@@ -141,7 +141,7 @@ export function findExchangeGraph({
   }): Topology | null {
   const partners = findPartnerKind({ algorithm })
   if (partners === 'nobody') return null
-  if (partners === 'neighbors') return topologyOf({ topology, graph })
+  if (partners === 'neighbors') return resolveTopology({ topology, graph })
   if (aggregation === 'server') return 'star'
   const isDense =
     !usesCompressor({ algorithm, compressUpdates }) ||

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig } from '../settings/resolve.ts'
-import { byName, joinNames, MAX_CLASSES, splitNames } from './class-names.ts'
+import { compareNames, joinNames, MAX_CLASSES, splitNames } from './class-names.ts'
 
 describe('the names of classes as one text', () => {
   it('have quotes only where a comma or a quote could be misread', () => {
@@ -65,8 +65,8 @@ describe('names are sorted', () => {
       'Dog',
       'eel',
     ]
-    expect([...sorted].reverse().sort(byName)).toEqual(sorted)
-    expect(['cat', 'Cat', '01', '1', 'e\u0301', 'é'].sort(byName)).toEqual([
+    expect([...sorted].reverse().sort(compareNames)).toEqual(sorted)
+    expect(['cat', 'Cat', '01', '1', 'e\u0301', 'é'].sort(compareNames)).toEqual([
       '01',
       '1',
       'Cat',
@@ -84,7 +84,7 @@ describe('names are sorted', () => {
           ...names.slice(seed % (names.length + 1)),
           ...names.slice(0, seed % (names.length + 1)),
         ]
-        expect(turned.reverse().sort(byName)).toEqual([...names].sort(byName))
+        expect(turned.reverse().sort(compareNames)).toEqual([...names].sort(compareNames))
       }),
     )
   })

@@ -1,3 +1,7 @@
+/*
+ * The names of classes: how they are joined into one text, compared and sorted.
+ */
+
 /** The largest number of classes for models of own images, because a label is one byte. */
 export const MAX_CLASSES = 256
 /** The largest number of characters in the name of a class. All other places take it from here. */
@@ -11,8 +15,8 @@ const ITEM = /\s*(?:"((?:[^"]|"")*)"|([^\s",][^,]*|))\s*(?:,|$)/y
  * If that would be ambiguous, names are quoted as in CSV: `"cat, tabby", dog`.
  */
 export function joinNames(names: readonly string[], separator = ', '): string {
-  const plain = names.join(separator)
-  if (JSON.stringify(splitNames(plain)) === JSON.stringify(names)) return plain
+  const unquoted = names.join(separator)
+  if (JSON.stringify(splitNames(unquoted)) === JSON.stringify(names)) return unquoted
   return names
     .map((name) => (/[",]/.test(name) ? `"${name.replaceAll('"', '""')}"` : name))
     .join(separator)
@@ -23,56 +27,56 @@ export function joinNames(names: readonly string[], separator = ', '): string {
  * quote, so `"a", "b"` are names with quotes.
  */
 export function splitNames(text: string): string[] {
-  return (quotedNames(text) ?? text.split(',')).map((name) => name.trim())
+  return (splitQuotedNames(text) ?? text.split(',')).map((name) => name.trim())
 }
 
-function quotedNames(text: string): string[] | null {
+function splitQuotedNames(text: string): string[] | null {
   if (!text.includes('"')) return null
   const names: string[] = []
-  let isNeeded = false
+  let areQuotesNeeded = false
   ITEM.lastIndex = 0
   while (ITEM.lastIndex < text.length) {
     const item = ITEM.exec(text)
     if (!item) return null
     const [, quoted, plain] = item
-    isNeeded ||= quoted !== undefined && /,|""/.test(quoted)
+    areQuotesNeeded ||= quoted !== undefined && /,|""/.test(quoted)
     names.push(quoted?.replaceAll('""', '"') ?? plain)
   }
-  return isNeeded ? names : null
+  return areQuotesNeeded ? names : null
 }
 
 /**
  * Returns the same text for names that people would consider equal: those that differ only in
  * letter case, or in how Unicode writes accents.
  */
-export const foldedName = (name: string): string => name.normalize('NFC').toLowerCase()
+export const foldName = (name: string): string => name.normalize('NFC').toLowerCase()
 
 /**
  * Compares two names as people sort them: 1, 2, 10, and cat, Dog, eel. `Intl.Collator` would do it
  * by the rules of the language that is set, which also change between versions of browsers, and
  * models number their classes by this order.
  */
-export function byName(a: string, b: string): number {
-  const [left, right] = [partsOf(a), partsOf(b)]
+export function compareNames(a: string, b: string): number {
+  const [left, right] = [splitForSorting(a), splitForSorting(b)]
   for (const [i, part] of left.entries()) {
-    const order = i < right.length ? byPart(part, right[i]) : 1
+    const order = i < right.length ? compareParts(part, right[i]) : 1
     if (order !== 0) return order
   }
-  return left.length - right.length || byText(a, b)
+  return left.length - right.length || compareCodeUnits(a, b)
 }
 
 /** Splits a name into numbers and what is between them, without letter case and accents. */
-const partsOf = (name: string) =>
-  foldedName(name)
+const splitForSorting = (name: string) =>
+  foldName(name)
     .normalize('NFD')
     .replace(/[\u0300-\u036f]/g, '')
     .match(/\d+|\D+/g) ?? []
 
-function byPart(a: string, b: string): number {
-  if (!/^\d/.test(a) || !/^\d/.test(b)) return byText(a, b)
-  // A number may be too long for a computer's, but the one with more digits is larger.
+function compareParts(a: string, b: string): number {
+  if (!/^\d/.test(a) || !/^\d/.test(b)) return compareCodeUnits(a, b)
+  // Numbers are compared by their digits, since they may be too long for a float.
   const [left, right] = [a, b].map((digits) => digits.replace(/^0+/, ''))
-  return left.length - right.length || byText(left, right)
+  return left.length - right.length || compareCodeUnits(left, right)
 }
 
-const byText = (a: string, b: string) => (a < b ? -1 : Number(a > b))
+const compareCodeUnits = (a: string, b: string) => (a < b ? -1 : Number(a > b))

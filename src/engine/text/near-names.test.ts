@@ -4,7 +4,7 @@ import { algorithms } from '../algorithms/index.ts'
 import { backendNames } from '../backends/types.ts'
 import { modelNames } from '../models/index.ts'
 import { topologyNames } from '../topology/graphs.ts'
-import { allowedNames, didYouMean } from './near-names.ts'
+import { describeAllowedNames, didYouMean } from './near-names.ts'
 
 const algorithmIds = algorithms.map(({ id }) => id)
 
@@ -53,6 +53,8 @@ describe('didYouMean', () => {
 })
 
 it('what is allowed comes before what was meant', () => {
-  expect(allowedNames('start', ['ring', 'star'])).toBe('allowed: ring, star. Did you mean star?')
-  expect(allowedNames('x', ['ring', 'star'])).toBe('allowed: ring, star')
+  expect(describeAllowedNames('start', ['ring', 'star'])).toBe(
+    'allowed: ring, star. Did you mean star?',
+  )
+  expect(describeAllowedNames('x', ['ring', 'star'])).toBe('allowed: ring, star')
 })

@@ -1,51 +1,53 @@
+/*
+ * Suggests the names that a user probably meant by a misspelled one.
+ */
+
 const MAX_SUGGESTIONS = 3
 /** Longer words are not compared, because nobody means a name by them. */
 const MAX_LETTERS = 40
 /** A part of a name must have at least this many letters to count as a match. */
-const MIN_PART = 3
+const MIN_PART_LENGTH = 3
 /** allowed typing errors for each letter of the longer word */
-const NEAR = 0.4
+const MAX_EDITS_PER_LETTER = 0.4
 
 /**
  * Lists the allowed names, and suggests those that were probably meant:
  * `allowed: ring, star. Did you mean ring?`
  */
-export function allowedNames(given: unknown, names: readonly string[]): string {
-  return `allowed: ${names.join(', ')}${didYouMean(given, names)}`
+export function describeAllowedNames(typed: unknown, names: readonly string[]): string {
+  return `allowed: ${names.join(', ')}${didYouMean(typed, names)}`
 }
 
 /**
  * Returns `. Did you mean ring?`, to be added to an error, or an empty text if no name is similar.
  */
-export function didYouMean(given: unknown, names: readonly string[]): string {
-  const near = nearNames(given, names)
-  return near.length > 0 ? `. Did you mean ${near.join(' or ')}?` : ''
+export function didYouMean(typed: unknown, names: readonly string[]): string {
+  const suggestions = findSimilarNames(typed, names)
+  return suggestions.length > 0 ? `. Did you mean ${suggestions.join(' or ')}?` : ''
 }
 
 /**
  * Returns the names that begin with the given word. If there are none, returns those in which a
  * word begins or ends with it, and otherwise those with the fewest typing errors.
  */
-function nearNames(given: unknown, names: readonly string[]): string[] {
-  const word = typeof given === 'string' ? plain(given) : ''
+function findSimilarNames(typed: unknown, names: readonly string[]): string[] {
+  const word = typeof typed === 'string' ? simplifyName(typed) : ''
   if (word === '' || word.length > MAX_LETTERS) return []
-  if (word.length >= MIN_PART) {
-    const whole = names.filter((name) => hasPart(name, word))
-    const [same, begun] = [
-      whole.filter((name) => plain(name) === word),
-      whole.filter((name) => plain(name).startsWith(word)),
-    ]
-    const best = [same, begun, whole].find(({ length }) => length > 0)
+  if (word.length >= MIN_PART_LENGTH) {
+    const partMatches = names.filter((name) => hasPart(name, word))
+    const exactMatches = partMatches.filter((name) => simplifyName(name) === word)
+    const prefixMatches = partMatches.filter((name) => simplifyName(name).startsWith(word))
+    const best = [exactMatches, prefixMatches, partMatches].find(({ length }) => length > 0)
     if (best) return best.slice(0, MAX_SUGGESTIONS)
   }
   const edits = names.map((name) => {
-    const most = Math.max(word.length, plain(name).length)
-    const count = editDistance(word, plain(name))
-    return count <= NEAR * most ? count : Number.POSITIVE_INFINITY
+    const longerLength = Math.max(word.length, simplifyName(name).length)
+    const count = editDistance(word, simplifyName(name))
+    return count <= MAX_EDITS_PER_LETTER * longerLength ? count : Number.POSITIVE_INFINITY
   })
-  const fewest = Math.min(...edits)
+  const minEdits = Math.min(...edits)
   return names
-    .filter((_, i) => Number.isFinite(fewest) && edits[i] === fewest)
+    .filter((_, i) => Number.isFinite(minEdits) && edits[i] === minEdits)
     .slice(0, MAX_SUGGESTIONS)
 }
 
@@ -54,13 +56,13 @@ function hasPart(name: string, part: string): boolean {
   const words = name.split('-')
   return words.some(
     (_, i) =>
-      plain(words.slice(i).join('')).startsWith(part) ||
-      plain(words.slice(0, i + 1).join('')).endsWith(part),
+      simplifyName(words.slice(i).join('')).startsWith(part) ||
+      simplifyName(words.slice(0, i + 1).join('')).endsWith(part),
   )
 }
 
 /** Removes differences that do not distinguish names: upper case, hyphens and spaces. */
-const plain = (name: string) => name.toLowerCase().replace(/[-_ ]/g, '')
+const simplifyName = (name: string) => name.toLowerCase().replace(/[-_ ]/g, '')
 
 /**
  * Counts the letters to insert, delete, replace or swap with the next one to get from a to b

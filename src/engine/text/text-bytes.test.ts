@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decodeText, parseJsonText, textStream } from './text-bytes.ts'
+import { createTextStream, decodeText, parseJsonText } from './text-bytes.ts'
 
 const text = 'Zoë: 中文\n{"a": 1}\n'
 const utf8 = Buffer.from(text)
@@ -16,7 +16,7 @@ async function streamed(bytes: Uint8Array, size: number): Promise<string> {
     },
   })
   let read = ''
-  for await (const piece of pieces.pipeThrough(textStream())) read += piece
+  for await (const piece of pieces.pipeThrough(createTextStream())) read += piece
   return read
 }
 

@@ -14,10 +14,10 @@ export class TextError extends Error {
 const START_BYTES = 4_096
 
 /**
- * Finds the encoding that an editor or spreadsheet has used: by the byte-order mark, or else by
- * NULs. Text has none, but in UTF-16 every space and line end has one, always in the same half.
+ * Detects the encoding by the byte-order mark, or else by NUL bytes. UTF-8 text has none, but in
+ * UTF-16 every space and line end has one, always at even or always at odd positions.
  */
-function unicodeIn(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+function detectUnicodeEncoding(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return 'utf-16le'
   if (first === 0xfe && second === 0xff) return 'utf-16be'
@@ -28,13 +28,15 @@ function unicodeIn(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
     if (byte === 0) nulls[i % 2]++
     if (byte < 32 && byte !== 10 && byte !== 13) controls++
   }
-  const most = Math.max(...nulls)
-  // A few NULs, or some in both halves, come from damage or are no text at all.
-  if (most === 0 || 100 * most < start.length || 20 * Math.min(...nulls) > most) return 'utf-8'
-  // In most scripts, every character has a half that would be a control character. In Chinese and
-  // Japanese, hardly any text would be valid UTF-8.
+  const maxNulls = Math.max(...nulls)
+  // A few NULs, or some at both even and odd positions, come from damage or from a file that is no
+  // text.
+  if (maxNulls === 0 || 100 * maxNulls < start.length || 20 * Math.min(...nulls) > maxNulls)
+    return 'utf-8'
+  // In UTF-16, most scripts have a byte in every character that would be a control character in
+  // UTF-8. Chinese and Japanese do not, but would hardly ever be valid UTF-8.
   if (5 * controls < start.length && isUtf8(start)) return 'utf-8'
-  return nulls[1] === most ? 'utf-16le' : 'utf-16be'
+  return nulls[1] === maxNulls ? 'utf-16le' : 'utf-16be'
 }
 
 function isUtf8(start: Uint8Array): boolean {
@@ -53,12 +55,12 @@ function isUtf8(start: Uint8Array): boolean {
  * no text
  */
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = unicodeIn(bytes)
+  const encoding = detectUnicodeEncoding(bytes)
   let text: string
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
-    throw otherEncoding(encoding, bytes)
+    throw createEncodingError(encoding, bytes)
   }
   if (text.includes('\0')) throw new TextError('is no text file, because it has NUL characters')
   return text.replace(/\r\n?/g, '\n')
@@ -68,62 +70,67 @@ export function decodeText(bytes: Uint8Array): string {
  * Does the same as decodeText for files that are too long to be read at once. The text comes in
  * pieces, as the bytes do. The stream fails with a TextError. A character that is cut off at the
  * end becomes \ufffd, and NULs stay, because a power cut can leave some at the end of a file.
- * @param known the encoding, if it is neither UTF-8 nor UTF-16
+ * @param encoding the encoding, if it is neither UTF-8 nor UTF-16
  */
-export function textStream(known?: string): TransformStream<Uint8Array<ArrayBuffer>, string> {
-  let decoder = known === undefined ? null : new TextDecoder(known, { fatal: true })
-  /** what came before the encoding was clear */
+export function createTextStream(
+  encoding?: string,
+): TransformStream<Uint8Array<ArrayBuffer>, string> {
+  let decoder = encoding === undefined ? null : new TextDecoder(encoding, { fatal: true })
+  /** The bytes that have arrived before the encoding was detected. */
   let start = new Uint8Array()
   // The \n after a \r may be in the next piece.
-  let held = ''
+  let pendingReturn = ''
   let lines = 0
   const write = (
     bytes: Uint8Array<ArrayBuffer>,
-    to: TextDecoder,
-    out: TransformStreamDefaultController<string>,
+    textDecoder: TextDecoder,
+    controller: TransformStreamDefaultController<string>,
   ) => {
     let text: string
     try {
-      text = held + decodedWith(to, bytes)
+      text = pendingReturn + decodeChunk(textDecoder, bytes)
     } catch {
-      throw otherEncoding(to.encoding, bytes, lines)
+      throw createEncodingError(textDecoder.encoding, bytes, lines)
     }
-    held = text.endsWith('\r') ? '\r' : ''
-    text = text.slice(0, text.length - held.length).replace(/\r\n?/g, '\n')
+    pendingReturn = text.endsWith('\r') ? '\r' : ''
+    text = text.slice(0, text.length - pendingReturn.length).replace(/\r\n?/g, '\n')
     for (let end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', end + 1)) lines++
-    if (text !== '') out.enqueue(text)
+    if (text !== '') controller.enqueue(text)
   }
-  const begin = (out: TransformStreamDefaultController<string>): TextDecoder => {
-    decoder = new TextDecoder(unicodeIn(start), { fatal: true })
-    write(start, decoder, out)
+  const begin = (controller: TransformStreamDefaultController<string>): TextDecoder => {
+    decoder = new TextDecoder(detectUnicodeEncoding(start), { fatal: true })
+    write(start, decoder, controller)
     return decoder
   }
   return new TransformStream({
-    transform(piece, out) {
-      if (decoder) return write(piece, decoder, out)
+    transform(piece, controller) {
+      if (decoder) return write(piece, decoder, controller)
       start = concatBytes(start, piece)
-      if (start.length >= START_BYTES) begin(out)
+      if (start.length >= START_BYTES) begin(controller)
     },
-    flush(out) {
-      const last = decoder ?? begin(out)
-      if (held) out.enqueue('\n')
+    flush(controller) {
+      const last = decoder ?? begin(controller)
+      if (pendingReturn) controller.enqueue('\n')
       try {
-        out.enqueue(last.decode())
+        controller.enqueue(last.decode())
       } catch {
-        out.enqueue('\ufffd')
+        controller.enqueue('\ufffd')
       }
     },
   })
 }
 
 /** What windows-1252 has in place of the control characters 0x80 to 0x9f. */
-const WESTERN = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
+const WINDOWS_1252_EXTRAS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
 
-function decodedWith(decoder: TextDecoder, bytes: Uint8Array): string {
+function decodeChunk(decoder: TextDecoder, bytes: Uint8Array): string {
   const text = decoder.decode(bytes, { stream: true })
   if (decoder.encoding !== 'windows-1252') return text
   // Some versions of Node take windows-1252 for Latin-1, and leave the control characters.
-  return text.replace(/[\x80-\x9f]/g, (character) => WESTERN[character.charCodeAt(0) - 0x80])
+  return text.replace(
+    /[\x80-\x9f]/g,
+    (character) => WINDOWS_1252_EXTRAS[character.charCodeAt(0) - 0x80],
+  )
 }
 
 /**
@@ -131,14 +138,14 @@ function decodedWith(decoder: TextDecoder, bytes: Uint8Array): string {
  * @throws TypeError if they are in another one, RangeError if there is no such encoding here
  */
 export const decodeAs = (encoding: string, bytes: Uint8Array): string =>
-  decodedWith(new TextDecoder(encoding, { fatal: true }), bytes)
+  decodeChunk(new TextDecoder(encoding, { fatal: true }), bytes)
 
 /** Creates an error that names the first line with an unreadable character. */
-function otherEncoding(encoding: string, bytes: Uint8Array, linesBefore = 0): TextError {
+function createEncodingError(encoding: string, bytes: Uint8Array, linesBefore = 0): TextError {
   const lines = new TextDecoder(encoding).decode(bytes).split(/\r\n?|\n/)
   const number = lines.findIndex((line) => line.includes('\ufffd'))
-  const place = lines[number].indexOf('\ufffd')
-  const excerpt = lines[number].slice(Math.max(0, place - 20), place + 20).trim()
+  const location = lines[number].indexOf('\ufffd')
+  const excerpt = lines[number].slice(Math.max(0, location - 20), location + 20).trim()
   return new TextError(
     `is not in UTF-8 (line ${linesBefore + number + 1}: “${excerpt}”). Save it again with the encoding UTF-8; in Excel, as “CSV UTF-8”`,
   )
@@ -151,22 +158,24 @@ const DECIMAL_COMMA = /:\s*(-?\d+),(\d+)\s*[,}\n]/
  * as they are.
  */
 const COMMENT = /("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[\s\S]*?\*\//g
-const LAST_COMMA = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
+const TRAILING_COMMA = /("[^"\\]*(?:\\.[^"\\]*)*")|,(?=\s*[}\]])/g
 
 /** Parses JSON that people may have edited. @throws TextError that names the wrong line */
 export function parseJsonText(text: string): unknown {
-  const plain = text.replace(COMMENT, '$1').replace(LAST_COMMA, '$1')
+  const strictJson = text.replace(COMMENT, '$1').replace(TRAILING_COMMA, '$1')
   try {
-    return JSON.parse(plain)
+    return JSON.parse(strictJson)
   } catch (error) {
-    if (plain.trim() === '') throw new TextError('is empty')
+    if (strictJson.trim() === '') throw new TextError('is empty')
     const message = (error as Error).message.replace(/\s+/g, ' ')
-    const [, whole, decimals] = DECIMAL_COMMA.exec(plain) ?? []
+    const [, whole, decimals] = DECIMAL_COMMA.exec(strictJson) ?? []
     if (decimals)
       throw new TextError(`is no JSON: write ${whole}.${decimals} instead of ${whole},${decimals}`)
     const [, position] = / in JSON at position (\d+)/.exec(message) ?? []
-    const place =
-      position === undefined ? '' : `line ${plain.slice(0, Number(position)).split('\n').length}: `
-    throw new TextError(`is no JSON: ${place}${message.replace(/ in JSON at position.*/, '')}`)
+    const location =
+      position === undefined
+        ? ''
+        : `line ${strictJson.slice(0, Number(position)).split('\n').length}: `
+    throw new TextError(`is no JSON: ${location}${message.replace(/ in JSON at position.*/, '')}`)
   }
 }

@@ -39,33 +39,34 @@ const isWithin = (value: number, { integer, min, max, above, below }: NumberRang
  * is allowed.
  */
 export function describeRange({ min, max, above, below }: NumberRange): string {
-  const text = (value: number) => value.toLocaleString('en-US')
-  if (min !== undefined && max !== undefined) return `${text(min)} to ${text(max)}`
-  const low =
-    min !== undefined ? `at least ${text(min)}` : above !== undefined ? `above ${text(above)}` : ''
-  const high =
-    max !== undefined ? `at most ${text(max)}` : below !== undefined ? `below ${text(below)}` : ''
-  return [low, high].filter(Boolean).join(', ')
+  const format = (value: number) => value.toLocaleString('en-US')
+  if (min !== undefined && max !== undefined) return `${format(min)} to ${format(max)}`
+  const bounds: string[] = []
+  if (min !== undefined) bounds.push(`at least ${format(min)}`)
+  else if (above !== undefined) bounds.push(`above ${format(above)}`)
+  if (max !== undefined) bounds.push(`at most ${format(max)}`)
+  else if (below !== undefined) bounds.push(`below ${format(below)}`)
+  return bounds.join(', ')
 }
 
 /** Names the allowed numbers: "whole numbers, 10 to 50,000" */
-export const numbersIn = (allowed: NumberRange): string =>
+export const describeAllowedNumbers = (allowed: NumberRange): string =>
   [allowed.integer ? 'whole numbers' : 'numbers', describeRange(allowed)].filter(Boolean).join(', ')
 
 /**
- * Reads a number that must be allowed. `said` is what the user should know: why it is refused, or
- * which of two meanings was taken.
+ * Reads a number and checks its range. `message` tells the user why it is refused, or which of two
+ * meanings was taken.
  */
-export function readAllowed(
+export function readNumberInRange(
   typed: string,
   allowed: NumberRange,
-): { value: number | null; said: string | null } {
+): { value: number | null; message: string | null } {
   const { value, note } = readNumber(typed, allowed)
   if (value !== null && isWithin(value, allowed))
-    return { value, said: note && `got ${quoteValue(typed)}, ${note}` }
+    return { value, message: note && `got ${quoteValue(typed)}, ${note}` }
   return {
     value: null,
-    said: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${numbersIn(allowed)}`}`,
+    message: `got ${quoteValue(typed)}; ${value === null && note ? note : `allowed: ${describeAllowedNumbers(allowed)}`}`,
   }
 }
 
@@ -76,12 +77,12 @@ export function readAllowed(
 const GROUPED = /^[+-]?\d{1,3}(?:[\s'’_]\d{3})+(?=[.,]|$)/
 const NUMBER = /^([+-]?)([\d.,]+)(e[+-]?\d+)?$/i
 /**
- * Matches `1.234.567,8`, `1,234.5` and `12,34,567`: one sign between groups, and possibly the other
- * one before decimals.
+ * Matches `1.234.567,8`, `1,234.5` and `12,34,567`: one separator between groups, and possibly the
+ * other one before decimals.
  */
-const TWO_SIGNS = /^\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}(?:(?!\1)[.,]\d*)?$/
-/** Matches a number with one sign that can separate either decimals or groups. */
-const EITHER = /^[1-9]\d{0,2}[.,]\d{3}$/
+const WITH_GROUP_SEPARATORS = /^\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}(?:(?!\1)[.,]\d*)?$/
+/** Matches a number with one comma or point that can separate either decimals or thousands. */
+const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/
 
 /**
  * Reads a number as people type it: with a decimal comma or point, with groups of three digits, in
@@ -91,54 +92,65 @@ const EITHER = /^[1-9]\d{0,2}[.,]\d{3}$/
  * allowed.
  */
 export function readNumber(typed: string, allowed: NumberRange = {}): TypedNumber {
-  const text = inLatin(typed).trim()
-  if (text.endsWith('%')) return { value: null, note: withoutPercent(text.slice(0, -1), allowed) }
+  const text = toAsciiDigits(typed).trim()
+  if (text.endsWith('%'))
+    return { value: null, note: advisePlainNumber(text.slice(0, -1), allowed) }
   const grouped = GROUPED.exec(text)?.[0]
   // Groups are separated by another sign, so a point or comma can only separate decimals.
   if (grouped)
-    return number(grouped.replace(/[\s'’_]/g, '') + text.slice(grouped.length).replace(',', '.'))
+    return toTypedNumber(
+      grouped.replace(/[\s'’_]/g, '') + text.slice(grouped.length).replace(',', '.'),
+    )
   const [, sign, digits, exponent = ''] = NUMBER.exec(text) ?? []
   // This accepts other forms that programs write, such as 0xff and Infinity.
-  if (digits === undefined) return number(text)
-  const signs = digits.match(/[.,]/g) ?? []
-  if (signs.length > 1) {
-    const [, between] = TWO_SIGNS.exec(digits) ?? []
-    return between
-      ? number(sign + digits.replaceAll(between, '').replace(',', '.') + exponent)
-      : number('')
+  if (digits === undefined) return toTypedNumber(text)
+  const separators = digits.match(/[.,]/g) ?? []
+  if (separators.length > 1) {
+    const [, groupSeparator] = WITH_GROUP_SEPARATORS.exec(digits) ?? []
+    return groupSeparator
+      ? toTypedNumber(sign + digits.replaceAll(groupSeparator, '').replace(',', '.') + exponent)
+      : toTypedNumber('')
   }
-  const decimal = number(sign + digits.replace(',', '.') + exponent)
-  if (!EITHER.test(digits) || exponent || decimal.value === null) return decimal
-  return ofTwo(text, allowed, decimal.value, Number(sign + digits.replace(/[.,]/, '')))
+  const decimal = toTypedNumber(sign + digits.replace(',', '.') + exponent)
+  if (!AMBIGUOUS.test(digits) || exponent || decimal.value === null) return decimal
+  return resolveAmbiguousNumber(
+    text,
+    allowed,
+    decimal.value,
+    Number(sign + digits.replace(/[.,]/, '')),
+  )
 }
 
 /** Decides what a text such as `1,000` or `1.000` means. */
-function ofTwo(
+function resolveAmbiguousNumber(
   text: string,
   allowed: NumberRange,
   decimal: number,
   thousands: number,
 ): TypedNumber {
-  const taken = (value: number, other: number) =>
+  const noteOtherMeaning = (value: number, other: number) =>
     isWithin(other, allowed) ? `taken as ${value}; if you mean ${other}, write ${other}` : null
   if (text.includes('.')) {
     if (allowed.integer && !Number.isInteger(decimal))
       return { value: null, note: `for a whole number, write ${thousands}` }
     // Numbers as the lab writes them need no note.
-    return { value: decimal, note: text === String(decimal) ? null : taken(decimal, thousands) }
+    return {
+      value: decimal,
+      note: text === String(decimal) ? null : noteOtherMeaning(decimal, thousands),
+    }
   }
-  if (allowed.integer) return { value: thousands, note: taken(thousands, decimal) }
+  if (allowed.integer) return { value: thousands, note: noteOtherMeaning(thousands, decimal) }
   return { value: null, note: `it can mean ${decimal} or ${thousands}, so write one of these` }
 }
 
-function withoutPercent(text: string, { integer }: NumberRange): string {
+function advisePlainNumber(text: string, { integer }: NumberRange): string {
   const { value } = readNumber(text)
   return value === null || integer
     ? 'expected a number without %'
     : `write ${Number((value / 100).toPrecision(12))} for ${value} %`
 }
 
-function number(text: string): TypedNumber {
+function toTypedNumber(text: string): TypedNumber {
   const value = text === '' ? Number.NaN : Number(text)
   return { value: Number.isNaN(value) ? null : value, note: null }
 }
@@ -147,7 +159,7 @@ function number(text: string): TypedNumber {
  * Converts digits and signs to ASCII, and removes invisible characters that were copied from a
  * page.
  */
-export function inLatin(text: string): string {
+export function toAsciiDigits(text: string): string {
   if (!/[^ -~]/.test(text)) return text
   return text
     .replace(/\p{Cf}/gu, '')
@@ -155,13 +167,13 @@ export function inLatin(text: string): string {
     .replace(/[\u2010-\u2015\u2212]/g, '-')
     .replace(/\u066b/g, '.')
     .replace(/\u066c/g, "'")
-    .replace(/\p{Nd}/gu, digitOf)
+    .replace(/\p{Nd}/gu, toAsciiDigit)
 }
 
 /** In Unicode the digits of each script follow each other, starting with zero. */
-function digitOf(digit: string): string {
-  const place = digit.codePointAt(0) ?? 0
-  let before = 0
-  while (/\p{Nd}/u.test(String.fromCodePoint(place - before - 1))) before++
-  return String(before % 10)
+function toAsciiDigit(digit: string): string {
+  const codePoint = digit.codePointAt(0) ?? 0
+  let precedingDigits = 0
+  while (/\p{Nd}/u.test(String.fromCodePoint(codePoint - precedingDigits - 1))) precedingDigits++
+  return String(precedingDigits % 10)
 }

@@ -26,59 +26,66 @@
 export type Pair = readonly [a: number, b: number, weight: number]
 
 /** Number of rounds after which all n workers have the exact mean: at most 2 log2(n) + 1. */
-export function base2Length(n: number): number {
+export function countBase2Rounds(n: number): number {
   if (n < 2) return 0
   const size = oddPart(n)
-  return roundsOfOdd(size) + exponentOf(n / size)
+  return countOddGroupRounds(size) + floorLog2(n / size)
 }
 
 /** Returns the pairs of a round. After the last round of the sequence, it begins again. */
-export function base2Pairs(n: number, round: number): Pair[] {
+export function listBase2Pairs(n: number, round: number): Pair[] {
   if (n < 2) return []
   const size = oddPart(n)
-  const turn = round % base2Length(n)
-  const betweenGroups = turn - roundsOfOdd(size)
+  const turn = round % countBase2Rounds(n)
+  const betweenGroups = turn - countOddGroupRounds(size)
   if (betweenGroups >= 0) return pairsAtDistance(0, n, size * 2 ** betweenGroups)
-  const pairs = pairsOfOdd(size, turn)
-  return upTo(n / size).flatMap((group) =>
+  const pairs = listOddGroupPairs(size, turn)
+  return range(n / size).flatMap((group) =>
     pairs.map(([a, b, weight]): Pair => [group * size + a, group * size + b, weight]),
   )
 }
 
-const roundsOfOdd = (n: number) => (n === 1 ? 0 : 2 * exponentOf(n) + 1)
+const countOddGroupRounds = (n: number) => (n === 1 ? 0 : 2 * floorLog2(n) + 1)
 
-function pairsOfOdd(n: number, round: number): Pair[] {
-  const blocks = blocksOf(n)
-  /** the block whose turn it is to share; negative until all have found their means */
-  const sharing = round - exponentOf(blocks[0].size)
+function listOddGroupPairs(n: number, round: number): Pair[] {
+  const blocks = splitIntoPowersOfTwo(n)
+  /**
+   * The index of the block that shares in this round; negative until all have found their means.
+   */
+  const sharingBlock = round - floorLog2(blocks[0].size)
   return blocks.flatMap(({ start, size }, i) => {
-    if (sharing >= 0 && i > sharing) return []
-    if (i !== sharing)
-      return pairsAtDistance(start, size, distanceIn(size, sharing < 0 ? round : sharing - i - 1))
-    const [end, after] = [start + size, n - start - size]
+    if (sharingBlock >= 0 && i > sharingBlock) return []
+    if (i !== sharingBlock)
+      return pairsAtDistance(
+        start,
+        size,
+        getPairDistance(size, sharingBlock < 0 ? round : sharingBlock - i - 1),
+      )
+    const end = start + size
+    const laterWorkers = n - end
     return [
-      ...upTo(after).map((k): Pair => [start + k, end + k, size / (size + after)]),
+      ...range(laterWorkers).map((k): Pair => [start + k, end + k, size / (size + laterWorkers)]),
       // The rest of the block has nobody to share with. Their vectors are equal unless they have
       // trained meanwhile.
-      ...pairsAtDistance(start, size, 1).filter(([first]) => first >= start + after),
+      ...pairsAtDistance(start, size, 1).filter(([first]) => first >= start + laterWorkers),
     ]
   })
 }
 
 /** Pairs the workers of a block that are this far apart. Each pair takes its mean. */
 const pairsAtDistance = (start: number, size: number, distance: number): Pair[] =>
-  upTo(size)
+  range(size)
     .filter((k) => Math.floor(k / distance) % 2 === 0 && k + distance < size)
     .map((k): Pair => [start + k, start + k + distance, 1 / 2])
 
-/** 1, 2, 4, ... in turn, below the size of a block. */
-const distanceIn = (size: number, round: number) => 2 ** (round % Math.max(1, exponentOf(size)))
+/** Returns the distance of the pairs within a block: 1, 2, 4, ... in turn, below its size. */
+const getPairDistance = (size: number, round: number) => 2 ** (round % Math.max(1, floorLog2(size)))
 
 /** The powers of two whose sum is n, the largest first. */
-function blocksOf(n: number): { start: number; size: number }[] {
+function splitIntoPowersOfTwo(n: number): { start: number; size: number }[] {
   const blocks: { start: number; size: number }[] = []
   for (let start = 0; start < n; start += blocks[blocks.length - 1].size)
-    blocks.push({ start, size: 2 ** exponentOf(n - start) })
+    blocks.push({ start, size: 2 ** floorLog2(n - start) })
   return blocks
 }
 
@@ -86,8 +93,8 @@ function blocksOf(n: number): { start: number; size: number }[] {
  * The exponent of the largest power of two up to n. All workers get the same one, which `Math.log2`
  * does not promise.
  */
-const exponentOf = (n: number) => 31 - Math.clz32(n)
+const floorLog2 = (n: number) => 31 - Math.clz32(n)
 
 const oddPart = (n: number): number => (n % 2 === 0 ? oddPart(n / 2) : n)
 
-const upTo = (n: number) => Array.from({ length: n }, (_, i) => i)
+const range = (n: number) => Array.from({ length: n }, (_, i) => i)

@@ -1,15 +1,15 @@
 /*
- * The little that mixing matrices need of linear algebra. A library would add 12 kB to the first
- * page, and not promise bitwise equal results in all browsers.
+ * The few routines of linear algebra that mixing matrices need. A library would add 12 kB to the
+ * start page, and not promise bitwise equal results in all browsers.
  */
 
-type Square = readonly (readonly number[])[]
+type SquareMatrix = readonly (readonly number[])[]
 
 /**
- * Whether (A + A^T) / 2 has only eigenvalues above `floor`: then Gaussian elimination of it, less
- * floor times I, has only positive pivots.
+ * Whether all eigenvalues of S = (A + A^T) / 2 are above `floor`. That holds if Gaussian
+ * elimination of S - floor I has only positive pivots.
  */
-export function hasEigenvaluesAbove(A: Square, floor: number): boolean {
+export function hasEigenvaluesAbove(A: SquareMatrix, floor: number): boolean {
   const upper = A.map((row, i) =>
     Float64Array.from(row).map((a, j) => (i === j ? a - floor : (a + A[j][i]) / 2)),
   )
@@ -26,7 +26,7 @@ export function hasEigenvaluesAbove(A: Square, floor: number): boolean {
  * The largest absolute eigenvalue of a symmetric matrix, if that is at most 1, by bisection to 13
  * digits.
  */
-export function spectralRadius(A: Square): number {
+export function spectralRadius(A: SquareMatrix): number {
   const negated = A.map((row) => row.map((a) => -a))
   let low = 0
   for (let step = 0.5; step > 1e-14; step /= 2)
@@ -35,7 +35,8 @@ export function spectralRadius(A: Square): number {
   return Number(low.toFixed(13))
 }
 
-export const transposed = (A: Square): number[][] => A.map((_, j) => A.map((row) => row[j]))
+export const transposeMatrix = (A: SquareMatrix): number[][] =>
+  A.map((_, j) => A.map((row) => row[j]))
 
-export const product = (A: Square, B: Square): number[][] =>
+export const multiplyMatrices = (A: SquareMatrix, B: SquareMatrix): number[][] =>
   A.map((row) => row.map((_, j) => row.reduce((sum, a, k) => sum + a * B[k][j], 0)))

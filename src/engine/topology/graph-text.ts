@@ -1,8 +1,11 @@
 /*
- * The forms in which NumPy, pandas, networkx and decentralizepy write a graph. Settings have a
- * short form in one line, with semicolons: `0 1;1 2` for undirected edges, `0>1;1>0` for directed
- * ones, or the rows of a mixing matrix. Nothing is guessed in such a line, so stored graphs keep
- * their meaning.
+ * Parses a graph in the forms that NumPy, pandas, networkx and decentralizepy write: an edge list,
+ * an adjacency list, an adjacency matrix or a mixing matrix. The form of a file is guessed from its
+ * contents.
+ *
+ * Settings have a short form in one line, with semicolons: `0 1;1 2` for undirected edges,
+ * `0>1;1>0` for directed ones, or the rows of a mixing matrix. Nothing is guessed in such a line,
+ * so stored graphs keep their meaning.
  */
 
 import { quoteValue } from '../base/errors.ts'
@@ -12,9 +15,9 @@ import { TextError } from '../text/text-bytes.ts'
 const MAX_NODES = 128
 
 const isNumber = (cell: string) => /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i.test(cell)
-const isRank = (cell = '') => /^\d+$/.test(cell)
+const isNodeNumber = (cell = '') => /^\d+$/.test(cell)
 
-/** from, to, and a weight other than 1 */
+/** An edge as [from, to], or as [from, to, weight] if its weight is not 1. */
 export type Edge = number[]
 
 export type WrittenGraph =
@@ -29,46 +32,50 @@ interface Line {
 }
 
 /** @throws TextError */
-export function writtenGraphIn(whole: string): WrittenGraph {
-  const isFile = whole.trim().includes('\n')
-  const all = whole.split(isFile ? '\n' : ';').flatMap((line, i): Line[] => {
+export function parseGraphText(source: string): WrittenGraph {
+  const isFile = source.trim().includes('\n')
+  const allLines = source.split(isFile ? '\n' : ';').flatMap((line, i): Line[] => {
     // A dict of an edge's data can have a color such as '#f00'.
     const comment = line.indexOf('#', line.trim().startsWith('#') ? 0 : line.indexOf('}') + 1)
     const text = (comment < 0 ? line : line.slice(0, comment)).trim()
     return text === '' ? [] : [{ number: i + 1, text, cells: text.split(/[\s,;>]+/) }]
   })
-  if (all.length === 0)
+  if (allLines.length === 0)
     throw new TextError(
       'it is empty; allowed: edges such as 0 1;1 2, or the rows of a mixing matrix',
     )
-  const namedEdges = isFile && all.length > 1 ? readNamedColumns(all) : null
-  const lines = namedEdges ?? (isFile && all.length > 1 ? withoutHeader(all) : all)
-  const { neighbors, ambiguity } = isFile && !namedEdges ? readNeighbors(lines, whole) : {}
+  const namedEdges = isFile && allLines.length > 1 ? readNamedColumns(allLines) : null
+  const lines = namedEdges ?? (isFile && allLines.length > 1 ? stripHeader(allLines) : allLines)
+  const { neighbors, ambiguity } = isFile && !namedEdges ? readNeighbors(lines, source) : {}
   const isMatrix =
     !namedEdges &&
     lines[0].cells.every(isNumber) &&
     lines.some(
       ({ cells }) =>
-        cells.every(isNumber) && (cells.length > 3 || !isRank(cells[0]) || !isRank(cells[1])),
+        cells.every(isNumber) &&
+        (cells.length > 3 || !isNodeNumber(cells[0]) || !isNodeNumber(cells[1])),
     )
-  if (!neighbors && isMatrix) return { rows: rowsIn(lines) }
-  const edges = neighbors || lines.map(edgeIn)
-  const arrows = lines.filter(({ text }) => /^\d+ *>/.test(text)).length
-  if (arrows % lines.length > 0)
-    throw new TextError(`${arrows} of its ${lines.length} edges have a >; allowed: all or none`)
-  const said = /^# *(un)?directed\s*$/im.exec(whole)
-  const { oneWay, bothWays, isConnected } = directionsOf(edges)
+  if (!neighbors && isMatrix) return { rows: parseMatrixRows(lines) }
+  const edges = neighbors || lines.map(parseEdge)
+  const arrowCount = lines.filter(({ text }) => /^\d+ *>/.test(text)).length
+  if (arrowCount % lines.length > 0)
+    throw new TextError(`${arrowCount} of its ${lines.length} edges have a >; allowed: all or none`)
+  const directionComment = /^# *(un)?directed\s*$/im.exec(source)
+  const { oneWay, bothWays, isConnected } = analyzeDirections(edges)
   const seemsDirected = isFile && oneWay && isConnected && (bothWays || Boolean(neighbors))
-  return { edges, isDirected: arrows > 0 || (said ? !said[1] : seemsDirected), ambiguity }
+  const isDirected =
+    arrowCount > 0 || (directionComment ? directionComment[1] === undefined : seemsDirected)
+  return { edges, isDirected, ambiguity }
 }
 
 /**
- * networkx writes each undirected edge from the earlier of its nodes, so that its lists are never
- * connected in their directions.
+ * Finds out whether some edges lack their reverse, whether some have it, and whether the graph is
+ * strongly connected. networkx writes each undirected edge from the earlier of its nodes, so its
+ * lists are never strongly connected.
  */
-export function directionsOf(edges: readonly Edge[]) {
+export function analyzeDirections(edges: readonly Edge[]) {
   const pairs = new Set(edges.map(([i, j]) => `${i} ${j}`))
-  const haveBack = edges.flatMap(([i, j]) => (i === j ? [] : [pairs.has(`${j} ${i}`)]))
+  const hasReverse = edges.flatMap(([i, j]) => (i === j ? [] : [pairs.has(`${j} ${i}`)]))
   const nodes = new Set(edges.flatMap((edge) => edge.slice(0, 2)))
   const reachesAll = (isBackwards: boolean) => {
     const reached = new Set([0])
@@ -77,8 +84,8 @@ export function directionsOf(edges: readonly Edge[]) {
     return reached.size === nodes.size
   }
   return {
-    oneWay: haveBack.includes(false),
-    bothWays: haveBack.includes(true),
+    oneWay: hasReverse.includes(false),
+    bothWays: hasReverse.includes(true),
     isConnected: reachesAll(false) && reachesAll(true),
   }
 }
@@ -91,7 +98,7 @@ function readNamedColumns([header, ...rows]: Line[]): Line[] | null {
   const names = header.cells
     .map((name) => name.replaceAll(/\W/g, '').toLowerCase())
     .filter((name, column) => name !== '' || column === 0)
-  const findColumn = (...wanted: string[]) => names.findIndex((name) => wanted.includes(name))
+  const findColumn = (...titles: string[]) => names.findIndex((name) => titles.includes(name))
   const source = findColumn('source', 'from')
   const target = findColumn('target', 'to')
   if (source < 0 || target < 0) return null
@@ -102,23 +109,26 @@ function readNamedColumns([header, ...rows]: Line[]): Line[] | null {
   }))
 }
 
-/** The line `0 1 2` is an edge with the weight 2, or a node with two neighbors. */
+/**
+ * Reads a file as an adjacency matrix or list, if it is one. A line such as `0 1 2` is ambiguous:
+ * an edge with the weight 2, or a node with two neighbors.
+ */
 function readNeighbors(
   lines: Line[],
-  whole: string,
+  source: string,
 ): { neighbors?: Edge[] | false; ambiguity?: string } {
-  const declared = /^# *(edge|adjacency) list\s*$/im.exec(whole)?.[1].toLowerCase()
+  const declared = /^# *(edge|adjacency) list\s*$/im.exec(source)?.[1].toLowerCase()
   if (declared === 'edge') return {}
-  const ofMatrix = !declared && ofAdjacencyMatrix(lines)
-  if (ofMatrix) return { neighbors: ofMatrix }
-  const neighbors = ofAdjacencyList(lines)
+  const matrixEdges = !declared && parseAdjacencyMatrix(lines)
+  if (matrixEdges) return { neighbors: matrixEdges }
+  const neighbors = parseAdjacencyList(lines)
   const isAmbiguous = neighbors && !declared && lines.every(({ cells }) => cells.length === 3)
   if (!isAmbiguous) return { neighbors }
 
   const hasZeroWeight = lines.some(({ cells }) => cells[2] === '0')
-  const isSymmetric = !directionsOf(neighbors).oneWay
+  const isSymmetric = !analyzeDirections(neighbors).oneWay
   // networkx writes the time into an adjacency list, but not into an edge list.
-  const hasNetworkxHeader = /^# GMT/m.test(whole)
+  const hasNetworkxHeader = /^# GMT/m.test(source)
   if (hasZeroWeight || isSymmetric || hasNetworkxHeader)
     return {
       neighbors,
@@ -132,13 +142,13 @@ function readNeighbors(
 }
 
 /**
- * pandas writes the names of the columns, and by default an index. decentralizepy writes the number
- * of nodes.
+ * Removes a header and an index. pandas writes the names of the columns, and by default an index.
+ * decentralizepy writes the number of nodes.
  */
-function withoutHeader(lines: Line[]): Line[] {
+function stripHeader(lines: Line[]): Line[] {
   const [{ cells: names, text }, ...rest] = lines
   if (names[0] === '') return rest.map((line) => ({ ...line, cells: line.cells.slice(1) }))
-  if (isRank(text) && text !== '0' && rest.every(({ cells }) => cells.length === 2)) {
+  if (isNodeNumber(text) && text !== '0' && rest.every(({ cells }) => cells.length === 2)) {
     const { size } = new Set(rest.flatMap(({ cells }) => cells))
     if (size !== Number(text))
       throw new TextError(
@@ -156,10 +166,11 @@ function withoutHeader(lines: Line[]): Line[] {
 }
 
 /**
- * Row i, column j is an edge from i to j, as in networkx. Weights above 1 tell a weighted one from
- * a mixing matrix.
+ * Returns the edges of an adjacency matrix, or false if the lines are none. Row i, column j is an
+ * edge from i to j, as in networkx. Weights above 1 distinguish a weighted one from a mixing
+ * matrix.
  */
-function ofAdjacencyMatrix(lines: Line[]): Edge[] | false {
+function parseAdjacencyMatrix(lines: Line[]): Edge[] | false {
   const size = lines.length
   if (
     size < 3 ||
@@ -180,11 +191,14 @@ function ofAdjacencyMatrix(lines: Line[]): Edge[] | false {
   )
 }
 
-/** Each node has one line, which goes on with its neighbors. */
-function ofAdjacencyList(lines: Line[]): Edge[] | false {
+/**
+ * Returns the edges of an adjacency list, or false if the lines are none. Each line has a node,
+ * followed by its neighbors.
+ */
+function parseAdjacencyList(lines: Line[]): Edge[] | false {
   const areNodes = ({ cells }: Line) =>
     new Set(cells).size === cells.length &&
-    cells.every((cell) => isRank(cell) && Number(cell) < lines.length)
+    cells.every((cell) => isNodeNumber(cell) && Number(cell) < lines.length)
   const isList =
     lines.length <= MAX_NODES &&
     lines.every(areNodes) &&
@@ -195,14 +209,11 @@ function ofAdjacencyList(lines: Line[]): Edge[] | false {
   )
 }
 
-function edgeIn({ number, text, cells: [from, to, ...data] }: Line): Edge {
-  const dict = /^\{[^{}]*\}$/.test(data.join(' '))
+function parseEdge({ number, text, cells: [from, to, ...data] }: Line): Edge {
+  const hasDict = /^\{[^{}]*\}$/.test(data.join(' '))
   // More numbers would be further edges whose line ends were lost.
-  if (
-    !isRank(from) ||
-    !isRank(to) ||
-    !(dict || (data.filter(isNumber).length < 2 && !text.includes('{')))
-  )
+  const hasPlainData = data.filter(isNumber).length < 2 && !text.includes('{')
+  if (!isNodeNumber(from) || !isNodeNumber(to) || !(hasDict || hasPlainData))
     throw new TextError(
       `line ${number} is ${quoteValue(text)}; allowed: two nodes, numbered from 0, and the data of their edge; or a row of a matrix`,
     )
@@ -212,12 +223,12 @@ function edgeIn({ number, text, cells: [from, to, ...data] }: Line): Edge {
       `line ${number} has the node ${Math.max(i, j)}; allowed: 0 to ${MAX_NODES - 1}`,
     )
   const weight = Number(
-    dict ? /'weight': (?:np\.\w+\()?([-+\d.e]+)/.exec(text)?.[1] : data.find(isNumber),
+    hasDict ? /'weight': (?:np\.\w+\()?([-+\d.e]+)/.exec(text)?.[1] : data.find(isNumber),
   )
   return [i, j, ...(Number.isFinite(weight) && weight !== 1 ? [weight] : [])]
 }
 
-function rowsIn(lines: readonly Line[]): number[][] {
+function parseMatrixRows(lines: readonly Line[]): number[][] {
   const size = lines.length
   if (size > MAX_NODES) throw new TextError(`it has ${size} rows; allowed: at most ${MAX_NODES}`)
   return lines.map(({ cells }, i) => {
@@ -225,12 +236,12 @@ function rowsIn(lines: readonly Line[]): number[][] {
       throw new TextError(
         `row ${i} has ${cells.length} entries; allowed: ${size}, as many as there are rows`,
       )
-    const wrong = cells.findIndex(
+    const badColumn = cells.findIndex(
       (cell) => !(isNumber(cell) && Number(cell) >= 0 && Number(cell) <= 1),
     )
-    if (wrong >= 0)
+    if (badColumn >= 0)
       throw new TextError(
-        `row ${i} has ${quoteValue(cells[wrong])} in column ${wrong}; allowed: weights from 0 to 1`,
+        `row ${i} has ${quoteValue(cells[badColumn])} in column ${badColumn}; allowed: weights from 0 to 1`,
       )
     return cells.map(Number)
   })

@@ -1,11 +1,11 @@
 /*
- * The shapes of networks in which workers exchange with a few others: rings, grids, random pairs
- * and so on, and their mixing matrices.
+ * Topologies: the graphs over which workers gossip, such as rings, tori and random pairs, and their
+ * mixing matrices.
  */
 
 import { LabError } from '../base/errors.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { base2Length, base2Pairs } from './base-2.ts'
+import { countBase2Rounds, listBase2Pairs } from './base-2.ts'
 
 /** The workers that each worker sends to. This is symmetric except in graphs with one-way links. */
 export type Graph = number[][]
@@ -36,14 +36,14 @@ interface TopologyDefinition {
   weights?(n: number, at: GossipRound): MixingMatrix
 }
 
-const definitions = {
-  ring: { graph: (n) => build(n, (i) => [i + 1, i - 1]) },
-  complete: { graph: (n) => build(n, () => upTo(n)) },
+const topologyDefinitions = {
+  ring: { graph: (n) => buildFromNeighbors(n, (i) => [i + 1, i - 1]) },
+  complete: { graph: (n) => buildFromNeighbors(n, () => range(n)) },
   /** The number of workers must be rows x columns, with both at least 2. */
   torus: {
     graph(n) {
       const [rows, columns] = torusShape(n)
-      return build(n, (i) => {
+      return buildFromNeighbors(n, (i) => {
         const [r, c] = [Math.floor(i / columns), i % columns]
         const at = (row: number, column: number) =>
           ((row + rows) % rows) * columns + ((column + columns) % columns)
@@ -53,45 +53,49 @@ const definitions = {
   },
   /** i sends to i + 1, i + 2, i + 4, ... mod n. */
   exponential: {
-    graph: (n) => build(n, (i) => hops(n).map((hop) => i + hop)),
+    graph: (n) => buildFromNeighbors(n, (i) => listHopDistances(n).map((hop) => i + hop)),
     hasOneWayLinks: true,
   },
-  chain: { graph: (n) => build(n, (i) => [i - 1, i + 1].filter((j) => j >= 0 && j < n)) },
-  star: { graph: (n) => build(n, (i) => (i === 0 ? upTo(n) : [0])) },
+  chain: {
+    graph: (n) => buildFromNeighbors(n, (i) => [i - 1, i + 1].filter((j) => j >= 0 && j < n)),
+  },
+  star: { graph: (n) => buildFromNeighbors(n, (i) => (i === 0 ? range(n) : [0])) },
   /**
    * i sends to one of those in the exponential graph, in turn (Assran et al. 2019; Ying et al.
    * 2021).
    */
   'one-peer-exponential': {
     graph: (n, { round }) =>
-      build(n, (i) => (n === 1 ? [] : [i + hops(n)[round % hops(n).length]])),
-    period: (n) => hops(n).length,
+      buildFromNeighbors(n, (i) =>
+        n === 1 ? [] : [i + listHopDistances(n)[round % listHopDistances(n).length]],
+      ),
+    period: (n) => listHopDistances(n).length,
     hasOneWayLinks: true,
   },
   /** Pairs are drawn anew for each round. Of an odd number of workers one is left over. */
   'random-matching': {
     graph(n, { seed, round }) {
-      const order = shuffle(upTo(n), randomStream(seed, 'matching', round))
+      const order = shuffle(range(n), randomStream(seed, 'matching', round))
       // Positions 0 and 1 are a pair, 2 and 3 the next, and so on. With an odd number, the last one
       // stays alone.
-      return build(n, (i) => [order[order.indexOf(i) ^ 1] ?? i])
+      return buildFromNeighbors(n, (i) => [order[order.indexOf(i) ^ 1] ?? i])
     },
     period: () => Number.POSITIVE_INFINITY,
   },
   /** Pairs in a sequence after which all have the exact mean (Takezawa et al. 2023). */
   'base-2': {
     graph(n, { round }) {
-      const graph: Graph = upTo(n).map(() => [])
-      for (const [a, b] of base2Pairs(n, round)) {
+      const graph: Graph = range(n).map(() => [])
+      for (const [a, b] of listBase2Pairs(n, round)) {
         graph[a] = [b]
         graph[b] = [a]
       }
       return graph
     },
-    period: base2Length,
+    period: countBase2Rounds,
     weights(n, { round }) {
       const W = zeros(n)
-      for (const [a, b, weight] of base2Pairs(n, round)) W[a][b] = W[b][a] = weight
+      for (const [a, b, weight] of listBase2Pairs(n, round)) W[a][b] = W[b][a] = weight
       return W
     },
   },
@@ -101,18 +105,19 @@ const definitions = {
    * gap is at least 1/2 for every n.
    */
   kautz: {
-    graph: (n) => build(n, (j) => upTo(n).filter((i) => kautzSources(n, i).includes(j))),
+    graph: (n) =>
+      buildFromNeighbors(n, (j) => range(n).filter((i) => kautzSources(n, i).includes(j))),
     weights: (n) =>
-      upTo(n).map((i) =>
-        upTo(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0)),
+      range(n).map((i) =>
+        range(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0)),
       ),
     hasOneWayLinks: true,
   },
 } satisfies Record<string, TopologyDefinition>
 
-export type TopologyName = keyof typeof definitions
-export const topologyNames = Object.keys(definitions) as [TopologyName, ...TopologyName[]]
-const topologies: Record<TopologyName, TopologyDefinition> = definitions
+export type TopologyName = keyof typeof topologyDefinitions
+export const topologyNames = Object.keys(topologyDefinitions) as [TopologyName, ...TopologyName[]]
+const topologies: Record<TopologyName, TopologyDefinition> = topologyDefinitions
 
 /** A fixed graph that the user has brought: see own-graph.ts. */
 export interface OwnGraph {
@@ -120,17 +125,17 @@ export interface OwnGraph {
   text: string
   links: Graph
   matrix: MixingMatrix
-  /** how it was understood, where that may surprise */
+  /** Notes on how its text was understood, where that may surprise the user. */
   remarks: string[]
   isSymmetric: boolean
-  /** the highest of a few bounds below which the matrix has no eigenvalue */
+  /** A lower bound on the matrix's eigenvalues: the highest of -1/3, -0.7 and -1 that holds. */
   eigenvalueFloor: number
 }
 
 export type Topology = TopologyName | OwnGraph
 
 /** Whether workers have other neighbors in each round. */
-export const isChanging = (topology: Topology | 'own-graph'): boolean =>
+export const isTimeVarying = (topology: Topology | 'own-graph'): boolean =>
   typeof topology === 'string' &&
   topology !== 'own-graph' &&
   topologies[topology].period !== undefined
@@ -142,7 +147,7 @@ export const twoWayTopologies = topologyNames.filter((name) => !topologies[name]
  * Number of rounds after which the graph of n workers begins again: 1 if it never changes, Infinity
  * if it is drawn at random.
  */
-export const periodOf = (topology: Topology, n: number): number =>
+export const getTopologyPeriod = (topology: Topology, n: number): number =>
   typeof topology === 'string' ? Math.max(1, topologies[topology].period?.(n) ?? 1) : 1
 
 /**
@@ -150,33 +155,35 @@ export const periodOf = (topology: Topology, n: number): number =>
  * worker itself.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export const graphOf = (
+export const buildGraph = (
   topology: Topology,
   n: number,
   at: GossipRound = { seed: 0, round: 0 },
 ): Graph =>
-  typeof topology === 'string' ? topologies[topology].graph(n, at) : ofSize(topology, n).links
+  typeof topology === 'string'
+    ? topologies[topology].graph(n, at)
+    : requireNodeCount(topology, n).links
 
-function ofSize(own: OwnGraph, n: number): OwnGraph {
-  if (own.links.length === n) return own
+function requireNodeCount(ownGraph: OwnGraph, n: number): OwnGraph {
+  if (ownGraph.links.length === n) return ownGraph
   throw new LabError(
     'topology',
-    `topology: got a graph of ${own.links.length} nodes with ${n} workers; it needs one worker for each node`,
+    `topology: got a graph of ${ownGraph.links.length} nodes with ${n} workers; it needs one worker for each node`,
   )
 }
 
 /** Returns the graph of all links that a topology uses in any round. */
-export function everyLink(topology: Topology, n: number): Graph {
-  const period = periodOf(topology, n)
-  if (period === Number.POSITIVE_INFINITY) return graphOf('complete', n)
+export function buildUnionGraph(topology: Topology, n: number): Graph {
+  const period = getTopologyPeriod(topology, n)
+  if (period === Number.POSITIVE_INFINITY) return buildGraph('complete', n)
   const rounds = Array.from({ length: period }, (_, round) =>
-    graphOf(topology, n, { seed: 0, round }),
+    buildGraph(topology, n, { seed: 0, round }),
   )
-  return build(n, (i) => rounds.flatMap((graph) => graph[i]))
+  return buildFromNeighbors(n, (i) => rounds.flatMap((graph) => graph[i]))
 }
 
 /** Returns 1, 2, 4, ... below n. */
-function hops(n: number): number[] {
+function listHopDistances(n: number): number[] {
   const distances: number[] = []
   for (let hop = 1; hop < n; hop *= 2) distances.push(hop)
   return distances
@@ -184,10 +191,10 @@ function hops(n: number): number[] {
 
 const kautzSources = (n: number, i: number) => [0, 1, 2].map((k) => n - 1 - ((3 * i + k) % n))
 
-const upTo = (n: number) => Array.from({ length: n }, (_, i) => i)
+const range = (n: number) => Array.from({ length: n }, (_, i) => i)
 
-function build(n: number, neighbors: (i: number) => number[]): Graph {
-  return upTo(n).map((i) => {
+function buildFromNeighbors(n: number, neighbors: (i: number) => number[]): Graph {
+  return range(n).map((i) => {
     const wrapped = neighbors(i).map((j) => ((j % n) + n) % n)
     return [...new Set(wrapped)].filter((j) => j !== i).sort((a, b) => a - b)
   })
@@ -219,7 +226,7 @@ export function mixingMatrix(
   n: number,
   at: GossipRound = { seed: 0, round: 0 },
 ): MixingMatrix {
-  if (typeof topology !== 'string') return ofSize(topology, n).matrix
+  if (typeof topology !== 'string') return requireNodeCount(topology, n).matrix
   const { graph, weights } = topologies[topology]
   return weights ? withDiagonal(weights(n, at)) : metropolisMatrix(graph(n, at))
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
-import { pullOf } from '../algorithms/pull.ts'
+import { choosePull } from '../algorithms/pull.ts'
 import { parseChoices } from '../settings/paths.ts'
 import { listNoteTexts, resolveConfig, tryResolveConfig } from '../settings/resolve.ts'
 import { getRunIdentity, toStoredConfig } from '../settings/versions/stored.ts'
@@ -233,7 +233,7 @@ describe('in the settings', () => {
 
   it('quasi-global momentum takes up less where it would swing', () => {
     const pulls = [barbell, bipartite(3), directed].map((graph) =>
-      pullOf(resolveConfig(own(graph, { algorithm: 'qg-dsum' })).config),
+      choosePull(resolveConfig(own(graph, { algorithm: 'qg-dsum' })).config),
     )
     expect(pulls).toEqual([1, 0.25, 0.15])
   })

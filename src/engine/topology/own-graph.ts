@@ -5,11 +5,11 @@
  *     readGraph('0 1 {}\n1 2 {}\n')   // { text: '0 1;1 2', matrix: [[2/3, 1/3, 0], ...], ... }
  */
 
-import { remembering } from '../base/remembering.ts'
+import { memoizeByText } from '../base/memoize.ts'
 import { sum } from '../base/sums.ts'
 import { TextError } from '../text/text-bytes.ts'
 import { hasEigenvaluesAbove } from './eigenvalues.ts'
-import { directionsOf, type Edge, writtenGraphIn } from './graph-text.ts'
+import { analyzeDirections, type Edge, parseGraphText } from './graph-text.ts'
 import {
   type Graph,
   type MixingMatrix,
@@ -26,32 +26,34 @@ const MAX_GRAPH_LENGTH = 100_000
 /** NumPy writes 25 characters for each entry of a matrix. */
 export const MAX_GRAPH_FILE_LENGTH = 1_000_000
 /**
- * Weights that were written with six digits are used as they are, and those with two are scaled.
+ * How far the rows and columns of a matrix may be from summing to 1. Weights with six digits are
+ * used as they are, and those with two are rescaled.
  */
-const [TOLERANCE, ROUGH_TOLERANCE] = [1e-5, 0.021]
+const TOLERANCE = 1e-5
+const ROUGH_TOLERANCE = 0.021
 const MAX_SCALINGS = 10_000
 
 /**
- * Returns the graph, or what is wrong with the text. Each of a run's many checks asks for it, so it
- * is remembered.
+ * Returns the graph, or an error message. Validating a run asks for it many times, so it is
+ * memoized.
  */
-export const readGraph = remembering((text): OwnGraph | string => {
+export const readGraph = memoizeByText((text): OwnGraph | string => {
   try {
-    return parsed(text)
+    return parseOwnGraph(text)
   } catch (error) {
     if (error instanceof TextError) return error.message
     throw error
   }
 })
 
-function parsed(whole: string): OwnGraph {
-  if (whole.length > MAX_GRAPH_FILE_LENGTH)
-    throw new TextError(`it has ${whole.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
-  const written = writtenGraphIn(whole)
+function parseOwnGraph(source: string): OwnGraph {
+  if (source.length > MAX_GRAPH_FILE_LENGTH)
+    throw new TextError(`it has ${source.length} characters; allowed: ${MAX_GRAPH_FILE_LENGTH}`)
+  const written = parseGraphText(source)
   const { matrix, text, remarks } =
     'rows' in written
-      ? fromRows(written.rows)
-      : fromEdges(written.edges, written.isDirected, written.ambiguity)
+      ? buildFromRows(written.rows)
+      : buildFromEdges(written.edges, written.isDirected, written.ambiguity)
   if (text.length > MAX_GRAPH_LENGTH)
     throw new TextError(
       `its numbers take ${text.length} characters; allowed: ${MAX_GRAPH_LENGTH}. Write fewer digits`,
@@ -74,29 +76,31 @@ function parsed(whole: string): OwnGraph {
   }
 }
 
-function fromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
+function buildFromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
   const senders = Array.from(
-    { length: 1 + edges.reduce((most, [i, j]) => Math.max(most, i, j), 0) },
+    { length: 1 + edges.reduce((maxNode, [i, j]) => Math.max(maxNode, i, j), 0) },
     () => new Set<number>(),
   )
   for (const [i, j] of edges.filter(([i, j]) => i !== j)) {
     if (!isDirected) senders[i].add(j)
     senders[j].add(i)
   }
-  const { oneWay, bothWays, isConnected } = directionsOf(edges)
+  const { oneWay, bothWays, isConnected } = analyzeDirections(edges)
   if (isDirected && !isConnected)
     throw new TextError('some node cannot reach another; allowed: a strongly connected graph')
-  const alone = senders.length > 1 ? senders.findIndex(({ size }) => size === 0) : -1
-  if (alone >= 0)
+  const isolatedNode = senders.length > 1 ? senders.findIndex(({ size }) => size === 0) : -1
+  if (isolatedNode >= 0)
     throw new TextError(
-      `node ${alone} has no neighbor; allowed: a connected graph whose nodes are numbered from 0`,
+      `node ${isolatedNode} has no neighbor; allowed: a connected graph whose nodes are numbered from 0`,
     )
   return {
     matrix: isDirected
-      ? doublyStochastic(
-          senders.map((own, i) => senders.map((_, j) => Number(i === j || own.has(j)))),
+      ? makeDoublyStochastic(
+          senders.map((nodeSenders, i) =>
+            senders.map((_, j) => Number(i === j || nodeSenders.has(j))),
+          ),
         )
-      : metropolisMatrix(senders.map((own) => [...own])),
+      : metropolisMatrix(senders.map((nodeSenders) => [...nodeSenders])),
     text: edges
       .map(([from, ...rest]) => `${from}${isDirected ? '>' : ' '}${rest.join(' ')}`)
       .join(';'),
@@ -116,10 +120,10 @@ function fromEdges(edges: Edge[], isDirected: boolean, ambiguity?: string) {
 
 const columnSums = (rows: number[][]) => rows.map((_, j) => sum(rows.map((row) => row[j])))
 
-function fromRows(rows: number[][]) {
+function buildFromRows(rows: number[][]) {
   const sums = { row: rows.map(sum), column: columnSums(rows) }
-  for (const [kind, all] of Object.entries(sums))
-    for (const [i, total] of all.entries())
+  for (const [kind, totals] of Object.entries(sums))
+    for (const [i, total] of totals.entries())
       if (Math.abs(total - 1) > ROUGH_TOLERANCE)
         throw new TextError(
           `${kind} ${i} sums to ${Number(total.toPrecision(7))}; allowed: a doubly stochastic matrix, whose rows and columns sum to 1, or an adjacency matrix`,
@@ -127,7 +131,7 @@ function fromRows(rows: number[][]) {
   const isRough = [...sums.row, ...sums.column].some((total) => Math.abs(total - 1) > TOLERANCE)
   return {
     // Rows that sum to nearly 1 would scale the models in every round.
-    matrix: isRough ? doublyStochastic(rows) : withDiagonal(rows),
+    matrix: isRough ? makeDoublyStochastic(rows) : withDiagonal(rows),
     // The decimal point keeps a matrix of whole numbers from being read as edges.
     text: rows.map((row) => row.map((w) => (w === 1 ? '1.0' : w)).join()).join(';'),
     remarks: [
@@ -137,14 +141,14 @@ function fromRows(rows: number[][]) {
 }
 
 /** Scales rows and columns in turn (Sinkhorn and Knopp 1967), which keeps the zeros. */
-function doublyStochastic(weights: number[][]): MixingMatrix {
+function makeDoublyStochastic(weights: number[][]): MixingMatrix {
   let rows = weights
   for (let turn = 0; turn < MAX_SCALINGS; turn++) {
-    const ofRows = rows.map(sum)
-    rows = rows.map((row, i) => row.map((w) => w / ofRows[i]))
-    const ofColumns = columnSums(rows)
-    if (ofColumns.every((total) => Math.abs(total - 1) < 1e-9)) return withDiagonal(rows)
-    rows = rows.map((row) => row.map((w, j) => w / ofColumns[j]))
+    const rowTotals = rows.map(sum)
+    rows = rows.map((row, i) => row.map((w) => w / rowTotals[i]))
+    const columnTotals = columnSums(rows)
+    if (columnTotals.every((total) => Math.abs(total - 1) < 1e-9)) return withDiagonal(rows)
+    rows = rows.map((row) => row.map((w, j) => w / columnTotals[j]))
   }
   throw new TextError(
     'no weights were found under which its rows and columns sum to 1; allowed: a mixing matrix that has them',
@@ -152,8 +156,8 @@ function doublyStochastic(weights: number[][]): MixingMatrix {
 }
 
 /**
- * Gossip leads to consensus if all workers can be reached, and the lengths of the cycles have no
- * common divisor.
+ * Refuses a matrix with which gossip does not lead to consensus. Its graph must be connected and
+ * aperiodic: the lengths of its cycles have no common divisor.
  */
 function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
   const depths = new Map([[0, 0]])
@@ -164,9 +168,11 @@ function refuseWithoutConsensus(matrix: MixingMatrix, links: Graph): void {
       period = gcd(period, depth + 1 - (depths.get(to) ?? 0))
     }
   // In a doubly stochastic matrix, whatever can be reached also leads back.
-  const apart = links.findIndex((_, node) => !depths.has(node))
-  if (apart >= 0)
-    throw new TextError(`no path leads from node 0 to node ${apart}; allowed: a connected graph`)
+  const unreachableNode = links.findIndex((_, node) => !depths.has(node))
+  if (unreachableNode >= 0)
+    throw new TextError(
+      `no path leads from node 0 to node ${unreachableNode}; allowed: a connected graph`,
+    )
   if (period > 1)
     throw new TextError(
       `its vectors go round in a cycle of ${period} and never agree; allowed: a weight above 0 on the diagonal of some row`,
@@ -178,7 +184,7 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 /** Quasi-global momentum and GUT are stable down to the first, GT-DSUM down to the second. */
 const eigenvalueFloors = [-1 / 3, -0.7]
 
-/** Stands in for a graph that is missing or wrong, as while it is typed. */
+/** A placeholder for a graph that is missing or invalid, for example while it is being typed. */
 const noGraph: OwnGraph = {
   text: '',
   matrix: [],
@@ -189,7 +195,7 @@ const noGraph: OwnGraph = {
 }
 
 /** The topology of a run: its name, or the user's own graph. */
-export function topologyOf<Name extends string>({
+export function resolveTopology<Name extends string>({
   topology,
   graph = '',
 }: {
@@ -197,12 +203,12 @@ export function topologyOf<Name extends string>({
   graph?: string
 }): Exclude<Name, 'own-graph'> | OwnGraph {
   if (topology !== 'own-graph') return topology as Exclude<Name, 'own-graph'>
-  const own = readGraph(graph)
-  return typeof own === 'string' ? noGraph : own
+  const parsedGraph = readGraph(graph)
+  return typeof parsedGraph === 'string' ? noGraph : parsedGraph
 }
 
-/** Null if the run has a named topology. */
-export function ownGraphOf(run: { topology: string; graph?: string }): OwnGraph | null {
-  const topology = topologyOf(run)
+/** Returns the user's own graph, or null if the run has a named topology. */
+export function findOwnGraph(run: { topology: string; graph?: string }): OwnGraph | null {
+  const topology = resolveTopology(run)
   return typeof topology === 'string' ? null : topology
 }

@@ -1,11 +1,11 @@
 import { LabError } from '../base/errors.ts'
-import { remembering } from '../base/remembering.ts'
-import { product, spectralRadius, transposed } from './eigenvalues.ts'
-import { type MixingMatrix, mixingMatrix, periodOf, type Topology } from './graphs.ts'
-import { topologyOf } from './own-graph.ts'
+import { memoizeByText } from '../base/memoize.ts'
+import { multiplyMatrices, spectralRadius, transposeMatrix } from './eigenvalues.ts'
+import { getTopologyPeriod, type MixingMatrix, mixingMatrix, type Topology } from './graphs.ts'
+import { resolveTopology } from './own-graph.ts'
 
-// Workers need not agree on the last bits of these numbers, so the functions of Math are good
-// enough.
+// The spectral gap of topologies: how fast gossip leads to consensus. Workers need not agree on the
+// last bits of these numbers, so the functions of Math are good enough.
 
 /**
  * Returns 1 - max(|lambda_2|, |lambda_N|) of a doubly stochastic matrix that is symmetric or
@@ -20,7 +20,7 @@ export function spectralGap(W: MixingMatrix): number {
     1 -
     (symmetric
       ? spectralRadius(W.map((row) => row.map((w) => w - 1 / n)))
-      : Math.max(...circulantSizes(W[0])))
+      : Math.max(...circulantEigenvalueMagnitudes(W[0])))
   )
 }
 
@@ -28,7 +28,7 @@ export function spectralGap(W: MixingMatrix): number {
  * The eigenvalues of a circulant matrix are the discrete Fourier transform of its first row. The
  * first one, which belongs to the all-ones vector, is left out.
  */
-function circulantSizes(row: number[]): number[] {
+function circulantEigenvalueMagnitudes(row: number[]): number[] {
   return row.slice(1).map((_, j) => {
     const angles = row.map((_, k) => (2 * Math.PI * (j + 1) * k) / row.length)
     const re = row.reduce((sum, w, k) => sum + w * Math.cos(angles[k]), 0)
@@ -51,12 +51,12 @@ function circulantSizes(row: number[]): number[] {
 export function gapPerRound(topology: Topology, n: number): number {
   if (n === 1 || topology === 'base-2') return 1
   if (topology === 'one-peer-exponential') {
-    const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) =>
+    const rounds = Array.from({ length: getTopologyPeriod(topology, n) }, (_, round) =>
       mixingMatrix(topology, n, { seed: 0, round }),
     )
-    const whole = rounds.reduce((before, W) => product(W, before))
+    const periodProduct = rounds.reduce((before, W) => multiplyMatrices(W, before))
     // These matrices are circulant, so the norm is the largest size of an eigenvalue.
-    return 1 - Math.max(0, 1 - spectralGap(whole)) ** (1 / rounds.length)
+    return 1 - Math.max(0, 1 - spectralGap(periodProduct)) ** (1 / rounds.length)
   }
   if (topology === 'random-matching') {
     // W is a projection, so W^T W = W. Each pair meets with probability 1 / m and then has weights
@@ -67,7 +67,7 @@ export function gapPerRound(topology: Topology, n: number): number {
   if (topology === 'kautz') return kautzGap(n)
   if (typeof topology === 'string') return spectralGap(mixingMatrix(topology, n))
   const W = mixingMatrix(topology, n)
-  return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(product(transposed(W), W))))
+  return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(multiplyMatrices(transposeMatrix(W), W))))
 }
 
 /**
@@ -85,20 +85,20 @@ function kautzGap(n: number): number {
 }
 
 /**
- * `gapPerRound` of a run; null if its topology does not exist for its workers. It takes up to 0.2 s
- * for 128 of them, so it is remembered.
+ * Returns `gapPerRound` for a run, or null if its topology does not exist for its number of
+ * workers. It takes up to 0.2 s for 128 workers, so it is memoized.
  */
-export const knownGapOf = ({
+export const getRunSpectralGap = ({
   topology,
   graph,
   workers,
-}: Parameters<typeof topologyOf>[0] & { workers: number }): number | null =>
-  gapOfText(JSON.stringify({ topology, graph, workers }))
+}: Parameters<typeof resolveTopology>[0] & { workers: number }): number | null =>
+  getGapForJson(JSON.stringify({ topology, graph, workers }))
 
-const gapOfText = remembering((text) => {
+const getGapForJson = memoizeByText((text) => {
   const run = JSON.parse(text)
   try {
-    return gapPerRound(topologyOf(run), run.workers)
+    return gapPerRound(resolveTopology(run), run.workers)
   } catch (error) {
     if (error instanceof LabError) return null
     throw error

@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
 import {
-  everyLink,
-  graphOf,
+  buildGraph,
+  buildUnionGraph,
+  getTopologyPeriod,
   mixingMatrix,
-  periodOf,
   type TopologyName,
   topologyNames,
 } from './graphs.ts'
@@ -34,8 +34,8 @@ describe('mixing matrices', () => {
     fc.assert(
       fc.property(anyTopology, ({ topology, n, seed, round }) => {
         const W = mixingMatrix(topology, n, { seed, round })
-        const graph = graphOf(topology, n, { seed, round })
-        const links = everyLink(topology, n)
+        const graph = buildGraph(topology, n, { seed, round })
+        const links = buildUnionGraph(topology, n)
         for (let i = 0; i < n; i++) {
           expect(sum(W[i])).toBeCloseTo(1, 12)
           expect(sum(W.map((row) => row[i]))).toBeCloseTo(1, 12)
@@ -69,7 +69,7 @@ describe('mixing matrices', () => {
         1 - Math.max(...realEigenvalues.map((real, i) => Math.hypot(real, imaginaryEigenvalues[i])))
       expect(gap, `${n} workers`).toBeGreaterThan(0.5 - 1e-9)
       expect(gapPerRound('kautz', n), `${n} workers`).toBeCloseTo(gap, 2)
-      expect(Math.max(...graphOf('kautz', n).map(({ length }) => length))).toBeLessThanOrEqual(3)
+      expect(Math.max(...buildGraph('kautz', n).map(({ length }) => length))).toBeLessThanOrEqual(3)
     }
   })
 
@@ -86,7 +86,7 @@ describe('mixing matrices', () => {
 
   it('one-peer exponential: hops of 1, 2, 4, ... in turn, from which 2^p workers have the exact mean after p rounds', () => {
     const sends = (n: number, round: number) =>
-      graphOf('one-peer-exponential', n, { seed: 5, round })[0]
+      buildGraph('one-peer-exponential', n, { seed: 5, round })[0]
     expect([0, 1, 2, 3].map((round) => sends(8, round))).toEqual([[1], [2], [4], [1]])
     // There are ceil(log2 n) hops, even if n is not a power of two.
     expect([0, 1, 2, 3].map((round) => sends(5, round))).toEqual([[1], [2], [4], [1]])
@@ -99,7 +99,7 @@ describe('mixing matrices', () => {
 
   it('random matching: other pairs every round and seed, and one worker alone where their number is odd', () => {
     const pairs = (n: number, seed: number, round: number) =>
-      graphOf('random-matching', n, { seed, round })
+      buildGraph('random-matching', n, { seed, round })
     // These pairs are written out, because all peers must draw the same ones.
     expect(pairs(6, 42, 0)).toEqual([[1], [0], [4], [5], [2], [3]])
     for (const [n, alone] of [
@@ -121,7 +121,7 @@ describe('mixing matrices', () => {
 
   it('Base-2 graph: any number of workers has the exact mean after one sequence, with one partner at a time', () => {
     for (let n = 2; n <= 64; n++) {
-      const length = periodOf('base-2', n)
+      const length = getTopologyPeriod('base-2', n)
       expect(length).toBeLessThanOrEqual(2 * Math.log2(n) + 1)
       const rounds = Array.from({ length }, (_, round) =>
         mixingMatrix('base-2', n, { seed: 5, round }),
@@ -140,7 +140,7 @@ describe('mixing matrices', () => {
     // These rounds are written out, because all peers must have the same ones: 5 workers are a
     // block of 4 and one more. Then it begins again.
     const partners = Array.from({ length: 6 }, (_, round) =>
-      graphOf('base-2', 5, { seed: 5, round })
+      buildGraph('base-2', 5, { seed: 5, round })
         .map(([partner]) => partner ?? '-')
         .join(''),
     )
@@ -180,7 +180,7 @@ describe('mixing matrices', () => {
   )
 
   it('have no links before anybody has come', () => {
-    for (const topology of topologyNames) expect(everyLink(topology, 0), topology).toEqual([])
+    for (const topology of topologyNames) expect(buildUnionGraph(topology, 0), topology).toEqual([])
   })
 
   it('refuses a torus over a prime number of workers, with advice', () => {
@@ -188,6 +188,8 @@ describe('mixing matrices', () => {
   })
 
   it('gives the torus of 16 four neighbors each', () => {
-    expect(graphOf('torus', 16).map((neighbors) => neighbors.length)).toEqual(new Array(16).fill(4))
+    expect(buildGraph('torus', 16).map((neighbors) => neighbors.length)).toEqual(
+      new Array(16).fill(4),
+    )
   })
 })

@@ -3,7 +3,7 @@
 import { stepsPerRound } from '../algorithms/index.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
-import { dpSgdOf, shareOfNoise } from '../protection/privacy.ts'
+import { computeNoiseShare, findDpSgd } from '../protection/privacy.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
 import { computeNoisyGradient } from './dp-sgd.ts'
 import { applyClippingAndDecay } from './gradient.ts'
@@ -58,8 +58,8 @@ export class BatchGradients {
   ): Promise<void> {
     const { config, communicator, randomness, batches } = this.options
     const batch = batches.take()
-    const dpSgd = dpSgdOf(config)
-    const noiseShare = dpSgd ? shareOfNoise(config, communicator.size) : 1
+    const dpSgd = findDpSgd(config)
+    const noiseShare = dpSgd ? computeNoiseShare(config, communicator.size) : 1
     if (dpSgd) {
       await computeNoisyGradient(runner, parameters, batch, gradient, {
         clip: dpSgd.clip,

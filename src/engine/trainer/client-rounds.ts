@@ -9,15 +9,15 @@
  * Sums are in fixed point, so the model is bitwise equal for any number of workers.
  */
 
-import type { Exchanged, StepContext } from '../algorithms/types.ts'
-import { scalarCount, type VectorKind } from '../base/message.ts'
-import { normal } from '../base/random.ts'
-import { meanOf, squaredDistance } from '../base/sums.ts'
+import type { ExchangedVectors, StepContext } from '../algorithms/types.ts'
+import { countScalars, type VectorKind } from '../base/message.ts'
+import { createNormalSampler } from '../base/random.ts'
+import { computeMean, squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { createCompressor } from '../compression/index.ts'
 import { assignClientsToWorker, type SampledClient } from '../data/clients.ts'
-import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { LAST_STEP, takeTurn } from './client-turn.ts'
 import { averageWithNumbers, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
@@ -37,7 +37,7 @@ type ClientStates = Record<string, Float32Array>
 interface Round {
   number: number
   context: StepContext
-  privacy: ReturnType<typeof differentialPrivacyOf>
+  privacy: ReturnType<typeof findDifferentialPrivacy>
   /** The share of a client in the sums. */
   getShare(turn: SampledClient): number
   /**
@@ -94,14 +94,14 @@ export class ClientRounds {
       config.candidates > 0
         ? await this.chooseByHighestLoss(batches.sampleCandidates(number, config.candidates))
         : batches.sampleParticipants(number)
-    if (drawn.length === 0 && !differentialPrivacyOf(config)) return { loss: null }
+    if (drawn.length === 0 && !findDifferentialPrivacy(config)) return { loss: null }
 
     const stored = this.getClientStates(memory)
-    memory.mark()
+    memory.setRestorePoint()
     const state = runner.state && (await runner.state.read())
     const round = await this.beginRound(number, context, drawn, state)
     const restoreGlobalModel = () => {
-      memory.back()
+      memory.rollBack()
       if (state) runner.state?.write(state)
     }
     const turns = assignClientsToWorker(drawn, communicator, { keepWorkers: kept.length > 0 })
@@ -124,7 +124,7 @@ export class ClientRounds {
     const losses = round.clipping
       ? (await Promise.all(round.losses)).filter(Number.isFinite)
       : round.losses
-    return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
+    return { loss: losses.length === 0 ? null : Promise.all(losses).then(computeMean) }
   }
 
   private async beginRound(
@@ -135,7 +135,7 @@ export class ClientRounds {
   ): Promise<Round> {
     const { config } = this.parts.options
     const { algorithm, memory } = this.parts.device.current
-    const privacy = differentialPrivacyOf(config)
+    const privacy = findDifferentialPrivacy(config)
     // With differential privacy, no client may count more than others, and one without images
     // counts as one that has learned nothing.
     const getWeight = ({ images }: SampledClient) =>
@@ -173,8 +173,8 @@ export class ClientRounds {
     const { algorithm, memory } = this.parts.device.current
     const kept = this.clients.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
     for (const { name, key } of kept)
-      if (stored[key]) memory.known(name)?.write(stored[key])
-      else memory.known(name)?.zero()
+      if (stored[key]) memory.findVector(name)?.write(stored[key])
+      else memory.findVector(name)?.zero()
     const gradient: StepContext['gradient'] = async (at) => {
       const g = await round.context.gradient(at)
       round.losses.push(this.parts.losses.readLastLoss())
@@ -189,7 +189,7 @@ export class ClientRounds {
       onStep: (done) => onProgress(done / steps),
     })
     for (const { name, key } of kept) {
-      const own = await memory.known(name)?.read()
+      const own = await memory.findVector(name)?.read()
       if (own) round.kept[key] = scaleUpdate(own, stored[key], clippingFactor)
     }
   }
@@ -201,7 +201,7 @@ export class ClientRounds {
   private async addUpdate(
     round: Round,
     turn: SampledClient,
-    vectors: Exchanged,
+    vectors: ExchangedVectors,
     numbers?: Float32Array,
   ): Promise<number> {
     const { privacy, common, clipping } = round
@@ -228,7 +228,7 @@ export class ClientRounds {
     return clippingFactor
   }
 
-  private async readBack(exchanged: Exchanged): Promise<RoundArray[]> {
+  private async readBack(exchanged: ExchangedVectors): Promise<RoundArray[]> {
     const vectors = Object.entries(this.parts.modelState.attachTo(exchanged)) as [
       VectorKind,
       Vector,
@@ -254,7 +254,7 @@ export class ClientRounds {
     const { config, communicator } = this.parts.options
     // One worker adds the noise for all, and the unchanged model for each client without images.
     if (privacy && clipping && communicator.rank === 0) {
-      const draw = normal(
+      const draw = createNormalSampler(
         this.parts.options.randomness(number),
         (privacy.noise * privacy.clip) / config.clientsPerRound,
       )
@@ -316,7 +316,7 @@ export class ClientRounds {
       'values' in sent && sent.codes
         ? sent.codes.length / 4 - (sent.values.length * valueBits) / 32
         : 0
-    return Math.floor(x.size - scalarCount(sent) - scales)
+    return Math.floor(x.size - countScalars(sent) - scales)
   }
 
   /**

@@ -4,7 +4,7 @@
  * that a round has two steps, and gets the first number until the client's last batch.
  */
 
-import type { Algorithm, Exchanged, StepContext } from '../algorithms/types.ts'
+import type { Algorithm, ExchangedVectors, StepContext } from '../algorithms/types.ts'
 
 /** The `localSteps` with which an algorithm is created for clients. */
 export const STEPS_IN_TURN = 2
@@ -27,7 +27,7 @@ export async function takeTurn(
     send,
     onStep,
   }: {
-    send(vectors: Exchanged, numbers?: Float32Array): Promise<void>
+    send(vectors: ExchangedVectors, numbers?: Float32Array): Promise<void>
     onStep(done: number): void
   },
 ): Promise<void> {

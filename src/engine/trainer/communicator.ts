@@ -3,8 +3,8 @@
  * trains in the same way over a network and in memory.
  */
 
-import type { Counted, Exchanged } from '../algorithms/types.ts'
-import type { Averaging, Message, VectorKind } from '../base/message.ts'
+import type { CountedSum, ExchangedVectors } from '../algorithms/types.ts'
+import type { AveragingOptions, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { PayloadByKind } from './events.ts'
 
@@ -104,7 +104,7 @@ export interface Communicator {
   averageMessage(
     kind: VectorKind,
     message: Message,
-    how?: Averaging & { of?: readonly number[] },
+    how?: AveragingOptions & { of?: readonly number[] },
   ): Promise<Message>
   /**
    * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are
@@ -176,7 +176,7 @@ export class RosterChanged extends Error {
  * round is rejected, the vectors keep their values.
  */
 export async function exchangeVectors(
-  vectors: Exchanged,
+  vectors: ExchangedVectors,
   round: (arrays: RoundArray[]) => Promise<void>,
 ): Promise<void> {
   const end = await beginExchange(vectors, async (arrays) => () => round(arrays))
@@ -185,7 +185,7 @@ export async function exchangeVectors(
 
 /** Does `exchangeVectors` in two halves, as in Communicator.beginMix. */
 export async function beginExchange(
-  vectors: Exchanged,
+  vectors: ExchangedVectors,
   begin: (arrays: RoundArray[]) => Promise<() => Promise<void>>,
 ): Promise<() => Promise<void>> {
   const entries = Object.entries(vectors) as [VectorKind, Vector][]
@@ -220,8 +220,8 @@ export async function averageWithNumbers(
  */
 export async function tradeModelSums(
   communicator: Communicator,
-  messages: ReadonlyMap<number, Counted>,
-): Promise<Map<number, Counted>> {
+  messages: ReadonlyMap<number, CountedSum>,
+): Promise<Map<number, CountedSum>> {
   const arrays = [...messages].map(([rank, { sum, count }]): [number, RoundArray[]] => [
     rank,
     [

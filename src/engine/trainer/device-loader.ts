@@ -1,21 +1,21 @@
-import { pullOf } from '../algorithms/pull.ts'
+import { choosePull } from '../algorithms/pull.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
 import { Memory } from '../base/memory.ts'
-import { compressorsOf } from '../compression/index.ts'
+import { createWorkerCompressors } from '../compression/index.ts'
 import { loadClientSample } from '../data/clients.ts'
 import { selectExamples } from '../data/shard.ts'
 import { hasGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
-import { tensorsFor } from '../optimizers/index.ts'
-import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
+import { listOptimizerTensors } from '../optimizers/index.ts'
+import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getMaxSplitExamples } from '../settings/rounds.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { findFrozenMode } from '../settings/versions/versions.ts'
-import { isChanging } from '../topology/graphs.ts'
+import { isTimeVarying } from '../topology/graphs.ts'
 import { type CalibrationParts, calibrate } from './calibration.ts'
 import { STEPS_IN_TURN } from './client-turn.ts'
 import { Evaluator } from './evaluation.ts'
@@ -91,11 +91,14 @@ export class DeviceLoader {
     const { config, definition, worker, data, previewIndices, start, distanceOrigin, weightsOf } =
       this.options
     const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : getWorkerBatchSize(config, worker), {
-      evaluated: config.testImages,
-      frozenMode: findFrozenMode(config),
-      onProgress,
-    })
+    const selfTest = await whole.prepare(
+      findDpSgd(config) ? 1 : getWorkerBatchSize(config, worker),
+      {
+        evaluated: config.testImages,
+        frozenMode: findFrozenMode(config),
+        onProgress,
+      },
+    )
     // A worker that begins again from a shared model keeps its personal tensors.
     const personal = hasGroups(config)
       ? new PersonalTensors(
@@ -123,12 +126,12 @@ export class DeviceLoader {
       {
         model: memory.vector(MODEL),
         memory,
-        ...compressorsOf(config, layout),
+        ...createWorkerCompressors(config, layout),
         optimizer: config.optimizer,
         weightDecay: config.weightDecay,
-        ...tensorsFor(model, getRunBehavior(config)),
-        isGraphChanging: isChanging(config.topology) || config.participation < 1,
-        pull: pullOf(config),
+        ...listOptimizerTensors(model, getRunBehavior(config)),
+        isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
+        pull: choosePull(config),
         steps: config.steps,
       },
     )
@@ -148,7 +151,7 @@ export class DeviceLoader {
       samplesInvariants: getRunBehavior(config).evaluatesCheaply,
       // With differential privacy, the accuracy on training images must stay unknown.
       clients:
-        data.clients && !differentialPrivacyOf(config)
+        data.clients && !findDifferentialPrivacy(config)
           ? await loadClientSample(data.clients, config.seed)
           : undefined,
       start: distanceOrigin,

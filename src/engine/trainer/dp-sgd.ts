@@ -1,7 +1,7 @@
 import { sliceBatch } from '../backends/parts.ts'
 import { countExamples } from '../backends/plans.ts'
 import type { ModelRunner } from '../backends/types.ts'
-import { normal, type RandomSource } from '../base/random.ts'
+import { createNormalSampler, type RandomSource } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Batch } from '../data/stored-images.ts'
 
@@ -52,7 +52,7 @@ export async function computeNoisyGradient(
     const factor = Number.isFinite(length) ? Math.min(1, clip / length) : 0
     if (factor > 0) for (let k = 0; k < sum.length; k++) sum[k] += factor * gradient[k]
   }
-  const draw = normal(random, deviation)
+  const draw = createNormalSampler(random, deviation)
   for (let k = 0; k < sum.length; k++) sum[k] = (sum[k] + draw()) / count
   into.write(sum)
   if (sumOnGpu) into.add(1 / count, sumOnGpu)

@@ -6,7 +6,7 @@
 import type { Algorithm } from '../algorithms/types.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import { LARGE_MODEL_SIZE } from '../base/memory.ts'
-import { lengthOf, relativeTo, squaredDistance, squaredNorm } from '../base/sums.ts'
+import { divideOrZero, euclideanNorm, squaredDistance, squaredNorm } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Examples } from '../data/shard.ts'
 import type { RoundArray } from './communicator.ts'
@@ -70,7 +70,8 @@ export async function readEvaluatedVectors(
   const correction = algorithm.correction
     ? await writeAndRead((into) => algorithm.correction?.(into), readSample)
     : null
-  const pull = algorithm.pullOfCopies && (await writeAndRead(algorithm.pullOfCopies, readSample))
+  const pull =
+    algorithm.writeCopiesPull && (await writeAndRead(algorithm.writeCopiesPull, readSample))
   return {
     own: {
       ...own,
@@ -121,12 +122,12 @@ export function measureConsensus(
       own.state &&
       mean.state &&
       Math.sqrt(
-        relativeTo(squaredDistance(own.state, mean.state.values), squaredNorm(mean.state.values)),
+        divideOrZero(squaredDistance(own.state, mean.state.values), squaredNorm(mean.state.values)),
       ),
     trackerError:
       mean.correction &&
-      relativeTo(lengthOf(mean.correction.values), Math.sqrt(means.squaredCorrection[0])),
-    copiesError: pull.length > 0 ? relativeTo(lengthOf(pull), pullSize) : null,
+      divideOrZero(euclideanNorm(mean.correction.values), Math.sqrt(means.squaredCorrection[0])),
+    copiesError: pull.length > 0 ? divideOrZero(euclideanNorm(pull), pullSize) : null,
   }
 }
 

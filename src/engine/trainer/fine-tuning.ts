@@ -7,7 +7,7 @@ import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { BatchSource } from '../data/batches.ts'
 import { sizeOfGroup } from '../models/groups.ts'
-import { tensorsFor } from '../optimizers/index.ts'
+import { listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { applyClippingAndDecay } from './gradient.ts'
@@ -44,7 +44,7 @@ export const createFineTuning =
       const takeStep = createLocalOptimizer(
         config,
         memory,
-        tensorsFor(model, getRunBehavior(config), [SHARED_GROUP, 'personal']),
+        listOptimizerTensors(model, getRunBehavior(config), [SHARED_GROUP, 'personal']),
       )
       const trainableCount = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {

@@ -1,10 +1,10 @@
 /* What happens to a gradient before an optimizer gets it. */
 
-import { optimizerOf } from '../algorithms/index.ts'
-import { lengthOf } from '../base/sums.ts'
+import { getEffectiveOptimizer } from '../algorithms/index.ts'
+import { euclideanNorm } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Model } from '../models/types.ts'
-import { decayOfGradients } from '../optimizers/index.ts'
+import { getGradientDecay } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 
 /**
@@ -20,7 +20,7 @@ export async function applyClippingAndDecay(
   if (config.clipNorm > 0) await clip(gradient, config.clipNorm)
   const parts = model.parameters.filter(({ rate }) => rate !== undefined)
   for (const { rate = 1, offset, size } of parts) gradient.scalePart(rate, offset, size)
-  const decay = decayOfGradients(optimizerOf(config), config.weightDecay)
+  const decay = getGradientDecay(getEffectiveOptimizer(config), config.weightDecay)
   if (decay > 0) gradient.add(decay, at)
   for (const { rate, offset, size } of parts) if (rate === 0) gradient.scalePart(0, offset, size)
 }
@@ -28,6 +28,6 @@ export async function applyClippingAndDecay(
 /** g <- g min(1, maxNorm / ||g||) (Pascanu et al. 2013) */
 async function clip(gradient: Vector, maxNorm: number): Promise<void> {
   if (gradient.gpu) return gradient.gpu.clip(maxNorm)
-  const length = lengthOf(await gradient.read())
+  const length = euclideanNorm(await gradient.read())
   if (length > maxNorm) gradient.scale(maxNorm / length)
 }

@@ -1,12 +1,12 @@
 /* The metrics of classification and regression, from sums that workers can add up. */
 
-import { meanOf, sum } from '../base/sums.ts'
+import { computeMean, sum } from '../base/sums.ts'
 
 /** The mean recall of the classes that have test examples. */
 export const computeBalancedAccuracy = (
   recalls: readonly number[],
   support: readonly number[],
-): number => meanOf(recalls.filter((_, label) => support[label] > 0))
+): number => computeMean(recalls.filter((_, label) => support[label] > 0))
 
 /**
  * The accuracy if classes were as frequent as in a shard. Null if none of its classes has test

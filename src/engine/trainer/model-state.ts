@@ -4,12 +4,12 @@
  * sent and frozen.
  */
 
-import { findAlgorithm, findPartnerKind, optimizerOf } from '../algorithms/index.ts'
-import type { Exchanged, StepContext } from '../algorithms/types.ts'
+import { findAlgorithm, findPartnerKind, getEffectiveOptimizer } from '../algorithms/index.ts'
+import type { ExchangedVectors, StepContext } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import type { FrozenMode } from '../data/stored-images.ts'
-import { filtersFrom } from '../models/whitening.ts'
+import { computeWhiteningFilters } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { freezesBatchNorm } from '../settings/versions/versions.ts'
@@ -55,7 +55,7 @@ export class ModelState {
   ) {}
 
   /** Adds the state to a round that exchanges the model. */
-  attachTo(vectors: Exchanged): Exchanged {
+  attachTo(vectors: ExchangedVectors): ExchangedVectors {
     const { state } = this.device.current.runner
     return state && vectors.model ? { ...vectors, state } : vectors
   }
@@ -104,7 +104,7 @@ export class ModelState {
    */
   async afterStep(context: StepContext): Promise<void> {
     const { config } = this.options
-    if (findAlgorithm(config.algorithm)?.commonModel && optimizerOf(config).id !== 'sgd')
+    if (findAlgorithm(config.algorithm)?.commonModel && getEffectiveOptimizer(config).id !== 'sgd')
       await context.averageSideData?.()
   }
 
@@ -164,7 +164,7 @@ export class ModelState {
  * Gives a model that whitens its images the filters for them: those for the mean products of pixel
  * values over all workers. A model that has learned before keeps its own. All workers must call
  * this before their first step.
- * @param products what `productsOf` returns for this worker's images
+ * @param products what `computePatchMoments` returns for this worker's images
  * @returns the model's state
  */
 async function whitenTogether(
@@ -180,7 +180,7 @@ async function whitenTogether(
   const { offset, size } = layer.filters
   const values = await state.read()
   if (values.subarray(offset, offset + size).every((value) => value === 0)) {
-    values.set(await filtersFrom(mean), offset)
+    values.set(await computeWhiteningFilters(mean), offset)
     state.write(values)
   }
   return values

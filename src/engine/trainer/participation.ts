@@ -1,6 +1,6 @@
 import { findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { participantsOf, type Sampled } from '../protection/sampling.ts'
+import { drawParticipants, type ParticipationSettings } from '../protection/sampling.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 
 /** Who takes part in a round, as one worker sees it. */
@@ -16,12 +16,12 @@ export interface Participation {
  * only the mixing matrix leaves some out.
  */
 export function findParticipation(
-  config: Sampled,
+  config: ParticipationSettings,
   { rank, size }: { rank: number; size: number },
   step: number,
 ): Participation | undefined {
   if (config.participation === 1 || findPartnerKind(config) !== 'everybody') return undefined
-  const ranks = participantsOf(config, size, Math.floor(step / stepsPerRound(config)))
+  const ranks = drawParticipants(config, size, Math.floor(step / stepsPerRound(config)))
   return { share: ranks.length / size, own: ranks.includes(rank), ranks }
 }
 
@@ -72,7 +72,7 @@ export function isIdleAt(
 export function computeActiveShare(config: RunConfig, size: number, worker: number): number {
   if (findPartnerKind(config) !== 'everybody') return 1
   return (
-    ((participantsOf(config, size, 0).length / size) * countLocalSteps(config, worker)) /
+    ((drawParticipants(config, size, 0).length / size) * countLocalSteps(config, worker)) /
     stepsPerRound(config)
   )
 }

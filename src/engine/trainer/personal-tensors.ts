@@ -4,12 +4,12 @@
  * else.
  */
 
-import { findAlgorithm, optimizerOf } from '../algorithms/index.ts'
+import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
-import { Memory, type Remembered } from '../base/memory.ts'
+import { Memory, type SavedMemory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
-import { sharedPart, sizeOfGroup } from '../models/groups.ts'
-import { localStep, tensorsFor } from '../optimizers/index.ts'
+import { getSharedPart, sizeOfGroup } from '../models/groups.ts'
+import { createLocalStep, listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { SNAPSHOT_INTERVAL_MS } from './recoverable-device.ts'
@@ -18,7 +18,7 @@ import type { Snapshot } from './worker-state.ts'
 /** As plain data. */
 export interface PersonalState {
   /** the personal tensors and their optimizer; absent before the first step */
-  memory?: Remembered
+  memory?: SavedMemory
   /** all of the model's state */
   state: Float32Array | null
 }
@@ -30,11 +30,16 @@ export interface PersonalState {
 export function createLocalOptimizer(
   config: RunConfig,
   memory: Memory,
-  tensors: ReturnType<typeof tensorsFor>,
+  tensors: ReturnType<typeof listOptimizerTensors>,
 ) {
   const { beta } = config.algorithm
-  const take = localStep(
-    { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, ...tensors },
+  const take = createLocalStep(
+    {
+      weightDecay: config.weightDecay,
+      optimizer: getEffectiveOptimizer(config),
+      memory,
+      ...tensors,
+    },
     typeof beta === 'number' ? { beta } : undefined,
   )
   // An algorithm's recipe may multiply the learning rate, because it averages its iterates. These
@@ -74,7 +79,7 @@ export class PersonalTensors {
     private lastSaved?: PersonalState,
   ) {
     const { model, space } = runner
-    const part = sharedPart(model)
+    const part = getSharedPart(model)
     const personal = sizeOfGroup(model.parameters, 'personal')
     const frozen = sizeOfGroup(model.parameters, 'frozen')
     this.joined = space.zeros()
@@ -84,7 +89,7 @@ export class PersonalTensors {
     if (personal > 0) {
       const memory = new Memory(backend.vectors(personal), lastSaved?.memory)
       const g = memory.scratch().setPart(0, this.joined, part.size, personal)
-      const tensors = tensorsFor(model, getRunBehavior(config), ['personal'], part.size)
+      const tensors = listOptimizerTensors(model, getRunBehavior(config), ['personal'], part.size)
       this.personal = {
         memory,
         x: memory.vector('model', g),

@@ -3,9 +3,9 @@
 import { sum } from '../base/sums.ts'
 import { sampleClients } from '../data/clients.ts'
 import { parseProvenance } from '../data/provenance.ts'
-import { userDataOf } from '../modalities/index.ts'
-import { epsilonOf } from '../protection/accountant.ts'
-import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { findUserData } from '../modalities/index.ts'
+import { computeEpsilon } from '../protection/accountant.ts'
+import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { MetricEvent } from './events.ts'
@@ -26,7 +26,7 @@ export interface PrivacyBudget {
 
 /** Simulations can be repeated, unless the noise is there to protect somebody's data. */
 export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean =>
-  isSimulated && (config.repeatableNoise || !userDataOf(config))
+  isSimulated && (config.repeatableNoise || !findUserData(config))
 
 /**
  * A limit for what a run has revealed about any example; null without noise.
@@ -42,13 +42,13 @@ export function computePrivacyBudget(
   isSimulated: boolean,
   events: readonly MetricEvent[],
 ): PrivacyBudget | null {
-  const { noise } = differentialPrivacyOf(config) ?? {}
+  const { noise } = findDifferentialPrivacy(config) ?? {}
   if (!noise) return null
   const before = parseProvenance(config.parent)?.privacy
   const rho = (before?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
   return {
     rho,
-    epsilon: epsilonOf(2 * rho, 1),
+    epsilon: computeEpsilon(2 * rho, 1),
     isPublic: hasPublicNoise(config, isSimulated) || Boolean(before?.isPublic),
   }
 }
@@ -64,7 +64,7 @@ function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number
   // top.
   const passesByPartition = new Map<number, number>()
   for (const event of events) {
-    const partition = userDataOf(config) ? 0 : Math.floor(event.rank / config.workers)
+    const partition = findUserData(config) ? 0 : Math.floor(event.rank / config.workers)
     if (event.type === 'step')
       passesByPartition.set(
         partition,

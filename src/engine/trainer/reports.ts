@@ -1,8 +1,8 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { computeEffectiveClasses, findMainClasses } from '../data/partition.ts'
-import { userDataOf } from '../modalities/index.ts'
-import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
+import { findUserData } from '../modalities/index.ts'
+import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { Counters } from './counters.ts'
 import type { JointEvaluation } from './evaluation.ts'
@@ -38,16 +38,16 @@ export class MetricReporter {
   ): (loss: number, stepMs: number) => void {
     const { worker, config, batches, datasetCopy, communicator, onEvent } = this.options
     // A worker that has trained on alone has used more batches than the run has steps.
-    const taken = Math.max(step + 1, dpSgdOf(config) ? (batches.takenCount ?? 0) : 0)
+    const taken = Math.max(step + 1, findDpSgd(config) ? (batches.takenCount ?? 0) : 0)
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
       onEvent({
         type: 'step',
         rank: worker,
         step: step + 1,
-        epoch: taken / ((dpSgdOf(config) && batches.batchesPerPass) || batches.batchesPerEpoch),
+        epoch: taken / ((findDpSgd(config) && batches.batchesPerPass) || batches.batchesPerEpoch),
         // The loss is computed from the images that differential privacy protects.
-        loss: differentialPrivacyOf(config) ? Number.NaN : loss / batches.charactersPerLabel,
+        loss: findDifferentialPrivacy(config) ? Number.NaN : loss / batches.charactersPerLabel,
         learningRate: computeLearningRate(config, step, batches.batchesPerEpoch),
         computeMs: stepMs - exchangeMs,
         exchangeMs,
@@ -103,7 +103,7 @@ export class MetricReporter {
         .map(([rank, ms]) => ({ rank, ms }))
         .sort((a, b) => b.ms - a.ms),
       ...(classCounts && { effectiveClasses: computeEffectiveClasses(classCounts) }),
-      ...(classCounts && !userDataOf(config) && { mainClasses: findMainClasses(classCounts) }),
+      ...(classCounts && !findUserData(config) && { mainClasses: findMainClasses(classCounts) }),
       ...(datasetCopy && { datasetCopy }),
       imagesPerSecond:
         (steps * share * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),

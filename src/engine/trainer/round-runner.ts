@@ -3,7 +3,7 @@
  * model is stopped before it is sent, and the time is measured.
  */
 
-import type { Exchanged } from '../algorithms/types.ts'
+import type { ExchangedVectors } from '../algorithms/types.ts'
 import type { VectorKind } from '../base/message.ts'
 import { exchangeVectors, type RoundArray } from './communicator.ts'
 import type { PendingLosses } from './losses.ts'
@@ -33,7 +33,7 @@ export class RoundRunner {
   }
 
   /** Reads vectors from the device, runs the round on their values, and writes the results back. */
-  runOnVectors(step: number, vectors: Exchanged, round: ArrayRound): Promise<void> {
+  runOnVectors(step: number, vectors: ExchangedVectors, round: ArrayRound): Promise<void> {
     const exchanging = exchangeVectors(vectors, async (arrays) => {
       await this.run(step, () => {
         this.refuseDivergedModel(step, arrays)

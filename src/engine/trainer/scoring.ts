@@ -1,7 +1,7 @@
 /* Tests one model on a range of examples. */
 
 import type { ModelRunner } from '../backends/types.ts'
-import { relativeTo, sum } from '../base/sums.ts'
+import { divideOrZero, sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { buildAllWindowsBatch, countWindowsPerPassage } from '../data/passages.ts'
@@ -189,7 +189,7 @@ export function computeMetrics(
   const rows = splitRows(confusion, classes)
   const support = countSupport(confusion, classes)
   const correct = rows.map((row, label) => row[model.positions > 1 ? RIGHT : label])
-  const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
+  const classAccuracy = correct.map((count, label) => divideOrZero(count, support[label]))
   const accuracy = model.extras.number
     ? computeExplainedVariance(rows)
     : sum(correct) / sum(confusion)

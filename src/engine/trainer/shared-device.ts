@@ -4,7 +4,7 @@
  * out commands in the order of their recording, so nobody waits for it, and nothing is read back.
  */
 
-import type { Exchanged } from '../algorithms/types.ts'
+import type { ExchangedVectors } from '../algorithms/types.ts'
 import type { VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { DryRounds, VectorShape } from './communicator.ts'
@@ -28,7 +28,7 @@ export class SharedDevice {
   private freeVectors: Vector[] = []
 
   /** Does `Communicator.mix` with vectors on the GPU. */
-  mix(rounds: DryRounds, exchanged: Exchanged): Promise<void> {
+  mix(rounds: DryRounds, exchanged: ExchangedVectors): Promise<void> {
     return this.runRound(rounds, exchanged, 1, async (vectors, posts) => {
       const terms = await rounds.dryMix(listShapes(exchanged))
       writeWeightedSums(
@@ -41,7 +41,7 @@ export class SharedDevice {
   /** Does `averageWeighted` with vectors on the GPU. */
   average(
     rounds: DryRounds,
-    exchanged: Exchanged,
+    exchanged: ExchangedVectors,
     weight?: number,
     ranks?: readonly number[],
   ): Promise<void> {
@@ -74,7 +74,7 @@ export class SharedDevice {
 
   private async runRound(
     { round, rank, size }: DryRounds,
-    exchanged: Exchanged,
+    exchanged: ExchangedVectors,
     weight: number,
     work: (vectors: Vector[], posts: Posts) => Promise<void>,
   ): Promise<void> {
@@ -96,7 +96,7 @@ export class SharedDevice {
   }
 }
 
-const listShapes = (exchanged: Exchanged): VectorShape[] =>
+const listShapes = (exchanged: ExchangedVectors): VectorShape[] =>
   Object.entries(exchanged).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
 
 const listVectors = ({ byRank, means = [] }: Posts) =>

@@ -4,14 +4,19 @@
  */
 
 import type { Algorithm, StepContext } from '../algorithms/types.ts'
-import { directionOf, type Mark, marks, watchedStep } from '../algorithms/watch.ts'
+import {
+  computeUpdateDirection,
+  STEP_MARKS,
+  type StepMark,
+  takeObservedStep,
+} from '../algorithms/watch.ts'
 import type { Backend } from '../backends/types.ts'
 import { logIgnored } from '../base/debug-log.ts'
 import type { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { SKETCH_SIZE } from '../base/sketch.ts'
 import type { Vector } from '../base/vector.ts'
-import { userDataOf } from '../modalities/index.ts'
+import { findUserData } from '../modalities/index.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
@@ -24,7 +29,7 @@ const REPORTS = { ofAllWorkers: 600, min: 20, max: 150, valuesForEach: 200_000 }
 export function findReasonAgainstSketches(run: RunConfig): string | null {
   if (run.privacy.id !== 'none')
     return 'Protected runs send no sketches, since these would reveal what the protection hides.'
-  if (userDataOf(run))
+  if (findUserData(run))
     return 'Runs on your own data send no sketches, since every tab of the room would see them.'
   if (hasClients(run)) return 'Clients keep no model between rounds, so they have no sketches.'
   return run.workers === 1 ? 'A single worker has nobody to disagree with.' : null
@@ -75,7 +80,7 @@ export class Sketcher {
     this.recent = memory.value('recent sketches', new Float32Array())
     this.reportSteps = listSketchedSteps(parts.config, algorithm.model.size)
     this.seed = randomStream(parts.config.seed, 'sketches').bits()
-    const space = backend.vectors(marks.length * SKETCH_SIZE)
+    const space = backend.vectors(STEP_MARKS.length * SKETCH_SIZE)
     this.buffers = [space.zeros(), space.zeros()]
   }
 
@@ -92,8 +97,8 @@ export class Sketcher {
     if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW_STEPS))
       return this.algorithm.step(context)
     const [buffer] = this.buffers.reverse()
-    await watchedStep(this.algorithm, context, (mark, vector) =>
-      vector.sketchInto?.(buffer, marks.indexOf(mark) * SKETCH_SIZE, this.seed),
+    await takeObservedStep(this.algorithm, context, (mark, vector) =>
+      vector.sketchInto?.(buffer, STEP_MARKS.indexOf(mark) * SKETCH_SIZE, this.seed),
     )
     // If the device is lost, the trainer hears of it from the loss.
     this.unread = () =>
@@ -118,17 +123,17 @@ export class Sketcher {
   }
 
   private recordSketches(step: number, values: Float32Array, learningRate: number): void {
-    const entries = marks.map((mark, k) => [
+    const entries = STEP_MARKS.map((mark, k) => [
       mark,
       values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE),
     ])
-    const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
+    const sketches: Record<StepMark, Float32Array> = Object.fromEntries(entries)
     const floatsPerStep = 2 * SKETCH_SIZE
     const olderSketches = this.recent.value.slice(0, (WINDOW_STEPS - 1) * floatsPerStep)
     const recent = new Float32Array(floatsPerStep + olderSketches.length)
     for (const [k, part] of [
       sketches.gradient,
-      directionOf(sketches, learningRate),
+      computeUpdateDirection(sketches, learningRate),
       olderSketches,
     ].entries())
       recent.set(part, k * SKETCH_SIZE)

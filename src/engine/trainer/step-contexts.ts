@@ -7,8 +7,13 @@
  * whitening filters. This file sends it along whenever they exchange the model.
  */
 
-import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
-import { type Averaging, type Message, scalarCount, type VectorKind } from '../base/message.ts'
+import type { ExchangedVectors, SettlingContext, StepContext } from '../algorithms/types.ts'
+import {
+  type AveragingOptions,
+  countScalars,
+  type Message,
+  type VectorKind,
+} from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchGradients } from './batch-gradients.ts'
 import {
@@ -118,7 +123,7 @@ export class StepContexts {
 
   // --- gossip ---
 
-  private mix(step: number, algorithmVectors: Exchanged): Promise<void> {
+  private mix(step: number, algorithmVectors: ExchangedVectors): Promise<void> {
     const { options, modelState, rounds } = this.parts
     const vectors = modelState.attachTo(algorithmVectors)
     const sharedGpu = this.findSharedGpu()
@@ -130,7 +135,7 @@ export class StepContexts {
    * Overlaps communication with computing: sends now, and returns the function that receives and
    * mixes.
    */
-  private async beginMix(step: number, vectors: Exchanged): Promise<() => Promise<void>> {
+  private async beginMix(step: number, vectors: ExchangedVectors): Promise<() => Promise<void>> {
     const { options, device, rounds } = this.parts
     const receiveAndWriteBack = await beginExchange(vectors, async (arrays) => {
       const receive = await rounds.run(step, () => {
@@ -166,7 +171,7 @@ export class StepContexts {
   private average(
     step: number,
     contributors: Contributors,
-    algorithmVectors: Exchanged,
+    algorithmVectors: ExchangedVectors,
     numbers?: Float32Array,
   ): Promise<void> {
     const { options, modelState, rounds } = this.parts
@@ -191,14 +196,14 @@ export class StepContexts {
     step: number,
     { ranks, includesSelf }: Contributors,
     message: Message,
-    { kind = 'gradient', ...averaging }: Averaging & { kind?: VectorKind } = {},
+    { kind = 'gradient', ...averaging }: AveragingOptions & { kind?: VectorKind } = {},
   ): Promise<Message> {
     const { options, rounds, counters } = this.parts
     const mean = await rounds.run(step, () =>
       options.communicator.averageMessage(kind, message, { ...averaging, of: ranks }),
     )
-    const uploaded = includesSelf ? scalarCount(message) : 0
-    const downloaded = options.denseDown ? message.size : scalarCount(mean)
+    const uploaded = includesSelf ? countScalars(message) : 0
+    const downloaded = options.denseDown ? message.size : countScalars(mean)
     counters.countServerScalars(uploaded, downloaded)
     return mean
   }
@@ -228,7 +233,7 @@ export class StepContexts {
   /**
    * Counts what a parameter server would receive and send, which is how papers state their cost.
    */
-  private countServerTraffic(vectors: Exchanged, { includesSelf }: Contributors): void {
+  private countServerTraffic(vectors: ExchangedVectors, { includesSelf }: Contributors): void {
     const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
     this.parts.counters.countServerScalars(includesSelf ? scalars : 0, scalars)
   }

@@ -2,14 +2,14 @@
  * A trained model as files store it, and how a new run begins from one.
  */
 
-import { LabError, shortened } from '../base/errors.ts'
+import { LabError, truncateText } from '../base/errors.ts'
 import { backbone } from '../data/backbone.ts'
 import { type ImageShape, ownImageSizes } from '../data/dataset.ts'
 import { type RunInputFormat, resolveInputFormat } from '../data/input-format.ts'
 import { getHeadOptions, type TableLayout } from '../data/layout.ts'
 import type { Provenance } from '../data/provenance.ts'
-import { userDataOf } from '../modalities/index.ts'
-import { isPretrained, loraOf } from '../models/dinov2.ts'
+import { findUserData } from '../modalities/index.ts'
+import { isPretrained, pickLoraSettings } from '../models/dinov2.ts'
 import { isTextModel } from '../models/gpt.ts'
 import { isImported } from '../models/imported.ts'
 import { buildModel } from '../models/index.ts'
@@ -61,7 +61,7 @@ export const buildTrainedModel = ({
       ...getHeadOptions(layout),
       ...(whitening && { whitening }),
       ...(model === 'own-layers' && { layers }),
-      ...(isPretrained(model) && { lora: loraOf(others) }),
+      ...(isPretrained(model) && { lora: pickLoraSettings(others) }),
       ...((isPretrained(model) || isImported({ model, layers })) && { pixels: { mean, std } }),
     },
   )
@@ -110,7 +110,7 @@ const listInputs = (layout?: TableLayout) =>
 
 const describeInputs = (layout?: TableLayout) =>
   layout
-    ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}`
+    ? `predicts ${layout.label.name} from ${truncateText(layout.columns.map(({ name }) => name).join(', '))}`
     : 'takes no table'
 
 /** Names the setting that scales own pictures for this model, if there is one. */
@@ -119,7 +119,7 @@ function suggestImageSize(
   { dataset }: RunConfig,
 ): string {
   const size = ownImageSizes.find((size) => size === height && size === width)
-  return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3
+  return findUserData({ dataset })?.settings.includes('pictureSize') && size && channels === 3
     ? `; take pictureSize ${size}`
     : ''
 }

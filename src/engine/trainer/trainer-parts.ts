@@ -1,8 +1,8 @@
 /* The objects with which a `Trainer` works, and that it shares with the files that assist it. */
 
 import { LabError } from '../base/errors.ts'
-import { whyDiverged } from '../protection/attacks.ts'
-import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { explainDivergence } from '../protection/attacks.ts'
+import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { getProgressUnit } from '../settings/fields/clients.ts'
 import { BatchGradients } from './batch-gradients.ts'
 import { ClientRounds } from './client-rounds.ts'
@@ -93,7 +93,7 @@ function createPendingLosses(
     async readLoss() {
       const loss = await device.current.runner.loss()
       // With differential privacy, nobody may learn a loss, not even that it has ended the run.
-      return differentialPrivacyOf(config) ? 0 : loss
+      return findDifferentialPrivacy(config) ? 0 : loss
     },
     createDivergenceError(step, loss) {
       const symptom =
@@ -102,7 +102,7 @@ function createPendingLosses(
           : `the loss of worker ${worker} is ${loss}`
       return new LabError(
         'diverged',
-        `${symptom} at ${getProgressUnit(config)} ${step}: ${whyDiverged(config)}`,
+        `${symptom} at ${getProgressUnit(config)} ${step}: ${explainDivergence(config)}`,
       )
     },
   })

@@ -8,12 +8,12 @@ import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { BatchStream } from '../data/batches.ts'
 import { ClientBatches } from '../data/clients.ts'
 import { type Examples, selectExamples } from '../data/shard.ts'
-import { hasUnevenShards, modalityOf } from '../modalities/index.ts'
+import { getModality, hasUnevenShards } from '../modalities/index.ts'
 import type { Model } from '../models/types.ts'
-import { productsOf } from '../models/whitening.ts'
-import { taughtExamples } from '../protection/attacks.ts'
-import { withCanary } from '../protection/canary.ts'
-import { dpSgdOf, mayDifferInSize } from '../protection/privacy.ts'
+import { computePatchMoments } from '../models/whitening.ts'
+import { applyLabelAttack } from '../protection/attacks.ts'
+import { insertCanary } from '../protection/canary.ts'
+import { findDpSgd, mayDifferInSize } from '../protection/privacy.ts'
 import { getWorkerBatchSize } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { buildBaseModel } from '../settings/fields/model.ts'
@@ -54,10 +54,10 @@ export class WorkerBatches {
     private readonly data: WorkerData,
   ) {
     const { positions } = buildBaseModel(config, data)
-    this.shard = withCanary(
+    this.shard = insertCanary(
       config,
       worker,
-      taughtExamples(config, worker, data.shard, data.classes),
+      applyLabelAttack(config, worker, data.shard, data.classes),
     )
     this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
     this.weight =
@@ -67,10 +67,10 @@ export class WorkerBatches {
       worker,
       batchSize: getWorkerBatchSize(config, worker),
       nominalBatchSize: config.batchSize,
-      augment: config.augment && !modalityOf(config).whyNot.pixelSettings,
+      augment: config.augment && !getModality(config).whyNot.pixelSettings,
       canFlip: config.mirroring !== 'none' && data.canFlip,
       context: positions > 1 ? positions : undefined,
-      oncePerPass: dpSgdOf(config) !== null && mayDifferInSize(config),
+      oncePerPass: findDpSgd(config) !== null && mayDifferInSize(config),
     }
   }
 
@@ -138,7 +138,10 @@ export class WorkerBatches {
           sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0),
         )
       : selectExamples(this.shard, this.samplePositions(WHITENING_IMAGES))
-    return productsOf({ bytes: images, crops: new Int8Array(labels.length * 3), table }, imageShape)
+    return computePatchMoments(
+      { bytes: images, crops: new Int8Array(labels.length * 3), table },
+      imageShape,
+    )
   }
 
   private samplePositions(count: number): number[] {

@@ -1,6 +1,6 @@
 import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
-import type { Memory, Remembered } from '../base/memory.ts'
+import type { Memory, SavedMemory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import type { BatchPosition } from '../data/batches.ts'
 import type { Totals } from './counters.ts'
@@ -50,7 +50,7 @@ export interface Snapshot {
 export interface WorkerState {
   /** number of gradient steps so far */
   steps: number
-  algorithm: Remembered
+  algorithm: SavedMemory
   /** BatchNorm's statistics and whitening filters */
   modelState: Float32Array | null
   personal?: PersonalState

@@ -15,6 +15,7 @@ import {
 import {
   computePrivacyBudget,
   type EvaluationEvent,
+  findUserData,
   isPersonalized,
   logIgnored,
   type MetricEvent,
@@ -24,7 +25,6 @@ import {
   sleep,
   sum,
   type TrainedModel,
-  userDataOf,
   usesLegacyPipeline,
 } from '../../engine/index.ts'
 import { auditOf, bring } from '../../extras/own-data/library/bring.ts'
@@ -34,7 +34,7 @@ import { configure } from '../../extras/own-data/pipeline/prepare.ts'
 import { chooseColumns } from '../../extras/own-data/room/index.ts'
 import { modelRelayOf } from '../../extras/own-data/room/model-relay.ts'
 import { tableSumsOf } from '../../extras/own-data/room/table-sums.ts'
-import { columnChoiceSchema } from '../../extras/own-data/tables/fit.ts'
+import { columnChoiceSchema } from '../../extras/own-data/tables/match-tables.ts'
 import { roomExtras } from '../../extras/room.ts'
 import { LAB_SETTINGS_FILE, MAX_TABS, repairLink, type Schema } from '../../p2p/index.ts'
 import { createArgumentError } from '../argument-error.ts'
@@ -314,7 +314,7 @@ class ProgramInRoom implements tabswarm.Room {
         if (
           run.phase === 'finished' &&
           !participates &&
-          (!userDataOf(run.config) || run.config.personal !== 'none')
+          (!findUserData(run.config) || run.config.personal !== 'none')
         )
           throw new Error('This tab has not trained in the run, so it has no model.')
         return null

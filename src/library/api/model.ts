@@ -13,24 +13,28 @@ import {
 import {
   ConfigError,
   type EvaluationEvent,
+  findUserData,
   getInputShape,
+  getModelModality,
   LabError,
-  modalityOfModel,
   type RunConfig,
   resolveInputFormat,
-  shortened,
   type TrainedModel,
-  userDataOf,
+  truncateText,
 } from '../../engine/index.ts'
 import { type Embed, openBackbone } from '../../extras/own-data/embeddings/embed.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { checkedPicture } from '../../extras/own-data/library/data.ts'
 import { isList, tableOfRows } from '../../extras/own-data/library/rows.ts'
 import { cropNotes, imageFor } from '../../extras/own-data/pipeline/scale.ts'
-import { auditNewRows, missingColumns } from '../../extras/own-data/tables/audit.ts'
-import { answersFor, isTableModel, type TableModel } from '../../extras/own-data/tables/findings.ts'
-import { wishesFor } from '../../extras/own-data/tables/read/wishes.ts'
-import { byNameIn } from '../../extras/own-data/tables/table.ts'
+import { auditMissingColumns, auditNewRows } from '../../extras/own-data/tables/audit.ts'
+import {
+  isTableModel,
+  predictTableRows,
+  type TableModel,
+} from '../../extras/own-data/tables/findings.ts'
+import { buildCellOptionsForLayout } from '../../extras/own-data/tables/read/cell-options.ts'
+import { createNameLookup } from '../../extras/own-data/tables/table.ts'
 import { continueText } from '../../extras/own-data/text/continue-text.ts'
 import { createArgumentError } from '../argument-error.ts'
 import type { Model } from '../tabswarm.d.ts'
@@ -55,7 +59,7 @@ export function describeRunOutcome(
   const missedClassNotes = listClassNotes(classification, config)
   // The console warns of missed classes only for user data, because short trials on a published
   // data set miss classes all the time.
-  if (userDataOf(config)) printWarnings(missedClassNotes)
+  if (findUserData(config)) printWarnings(missedClassNotes)
   const personalizationNotes =
     config.personal === 'none'
       ? []
@@ -92,7 +96,7 @@ export const createPublicModel = (trainedModel: TrainedModel, environment: Envir
     const image = imageFor(pixels, shape)
     const probabilities = await classify(
       trainedModel,
-      modalityOfModel(trainedModel).needsBackbone
+      getModelModality(trainedModel).needsBackbone
         ? await (await getBackbone(environment))(image, shape)
         : image,
       environment.loadBackbone,
@@ -132,15 +136,15 @@ async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<
       input.length,
       `${rowLength}, as in training; NaN or null is a missing cell`,
     )
-  const row = tableOfRows([input], () => 'input', wishesFor(trainedModel.layout))
+  const row = tableOfRows([input], () => 'input', buildCellOptionsForLayout(trainedModel.layout))
   const { columns } = trainedModel.layout
-  const findModelColumn = byNameIn(columns)
+  const findModelColumn = createNameLookup(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
   if (!row.columns.some(({ name }) => findModelColumn(name)))
     throw createArgumentError(
       'input',
       input,
-      `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`,
+      `a row with the columns ${truncateText(columns.map(({ name }) => name).join(', '))}`,
     )
   for (const column of row.columns) {
     const { name, kind } = column
@@ -158,7 +162,7 @@ async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<
         `a ${expectedKind}`,
       )
   }
-  const [answer] = await answersFor(trainedModel, row)
+  const [answer] = await predictTableRows(trainedModel, row)
   const prediction =
     'number' in answer
       ? { value: answer.number, probabilities: {} }
@@ -170,7 +174,7 @@ async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<
   const shownWarnings = shownWarningsByModel.get(trainedModel) ?? new Set()
   shownWarningsByModel.set(trainedModel, shownWarnings)
   if (hasUnknownColumn)
-    for (const note of missingColumns(row, trainedModel.layout)) {
+    for (const note of auditMissingColumns(row, trainedModel.layout)) {
       if (!shownWarnings.has(note)) printWarnings([note])
       shownWarnings.add(note)
     }

@@ -7,12 +7,12 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { RunningSummary, toModelWithProvenance, type WorkerEvent } from '../../cluster/index.ts'
 import {
   ConfigError,
+  findUserData,
   PASSAGE_BYTES,
   type ResolveOptions,
   type RunConfig,
   type SettingValues,
   sum,
-  userDataOf,
   usesLegacyPipeline,
 } from '../../engine/index.ts'
 import {
@@ -27,8 +27,8 @@ import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
 import { imageFor } from '../../extras/own-data/pipeline/scale.ts'
 import { type Sampler, sampleOf } from '../../extras/own-data/pipeline/statistics.ts'
 import { tableSource } from '../../extras/own-data/pipeline/table-source.ts'
-import { fitTables } from '../../extras/own-data/tables/fit.ts'
-import { outlineOf } from '../../extras/own-data/tables/outline.ts'
+import { matchTables } from '../../extras/own-data/tables/match-tables.ts'
+import { getTableOutline } from '../../extras/own-data/tables/outline.ts'
 import { createArgumentError } from '../argument-error.ts'
 import { parseLabUrl } from '../room-link.ts'
 import { createRunHandle, raceWithAbort } from '../run.ts'
@@ -141,7 +141,7 @@ async function planSimulation(
   options: ResolveOptions,
 ) {
   if (data === undefined) {
-    if (userDataOf(choices))
+    if (findUserData(choices))
       throw createArgumentError('dataset', choices.dataset, 'a data set; your own goes into `data`')
     return {
       ...resolveWithNotes(choices, options),
@@ -211,8 +211,13 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): Source
     }
   }
   const tables = parts.flatMap((part) => ('table' in part ? [part.table] : []))
-  const { wanted, problem, outside, leftOut } = fitTables(
-    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+  const {
+    wanted,
+    problem,
+    exclusionNotes: outside,
+    leftOut,
+  } = matchTables(
+    tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     firstPart.choice,
   )
   // Parts that do not go together are a mistake of the program.

@@ -8,17 +8,17 @@ import {
   type BackendChoice,
   CONFIG_VERSION,
   findStandardName,
+  findUserData,
+  getDataNouns,
   isImported,
   isOnGpu,
   joinNames,
-  nounsOf,
   parseChoices,
   parseTableLayout,
   type RunConfig,
   readLayerGraph,
   shouldCrossValidate,
   toStandardValue,
-  userDataOf,
 } from '../../engine/index.ts'
 import {
   type Draft,
@@ -44,7 +44,7 @@ import { formatFieldIssue } from './issue-text.ts'
  * must replace.
  */
 export const formatDatasetFlagValue = (dataset: string): string =>
-  userDataOf({ dataset })?.prefix.concat('PATH') ?? dataset
+  findUserData({ dataset })?.prefix.concat('PATH') ?? dataset
 
 /** A finished run, with as much as is known about how it was computed. */
 export interface PastRun {
@@ -150,7 +150,7 @@ function listEffectiveSettings(run: PastRun, includesEvaluations: boolean): Draf
   const fullDraft = toDraft({ ...run.config, backend: findBackendToRepeat(run) })
   // A setting that the form does not show has no effect, except with the user's own data, where it
   // may decide how a folder is partitioned.
-  const hasUserData = userDataOf(run.config) !== undefined
+  const hasUserData = findUserData(run.config) !== undefined
   const isUsed = (path: string) =>
     isFieldShown(path, fullDraft, true) ||
     path === 'biasRate' ||
@@ -215,9 +215,9 @@ function explainIrreproducibility(
     const { field, message } = refusal
     return `The lab refuses such runs today. ${getFieldFlag({ path: field })}: ${formatFieldIssue(field, message)}`
   }
-  const userData = userDataOf(config)
+  const userData = findUserData(config)
   if (userData)
-    return `The command has none of the ${nounsOf(config.dataset).data}: put ${userData.place} in place of PATH.`
+    return `The command has none of the ${getDataNouns(config.dataset).data}: put ${userData.pathDescription} in place of PATH.`
   const [longFileSetting] = listLongFileSettings(draft)
   if (longFileSetting)
     return `A command has no room for the ${longFileSetting.contentPath} of this run: put ${longFileSetting.expected} in place of FILE.`

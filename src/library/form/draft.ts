@@ -9,6 +9,7 @@ import {
   filterValues,
   findAlgorithm,
   findMinimalChoices,
+  findUserData,
   isSettingKept,
   isText,
   joinNames,
@@ -24,7 +25,6 @@ import {
   settingDefinitions,
   splitNames,
   tryResolveConfig,
-  userDataOf,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldByPath, runFields } from './fields.ts'
 
@@ -189,7 +189,7 @@ export function isFieldShown(path: string, draft: Draft, isSimulated: boolean): 
   if (path === 'drawVersion' && !unused.has(path)) return path in draft
   if (settingDefinitions[path]?.isForOldRuns)
     return String(values[path]) !== fieldByPath.get(path)?.initial
-  if (!userDataOf(config)) return true
+  if (!findUserData(config)) return true
   // The classes of a text would be its authors, which tabs do not name.
   if (path === 'classNames') return !isText(config.dataset)
   return !partitionSettings.includes(path)
@@ -220,7 +220,7 @@ export function setDraftField(draft: Draft, path: string, value: string | boolea
   const losesIndices =
     path === 'dataset' &&
     draft.partition === 'own-indices' &&
-    userDataOf({ dataset: String(value) })
+    findUserData({ dataset: String(value) })
   const nextDraft = {
     ...(losesIndices ? removeDraftFields(draft, 'partition', 'indices') : draft),
     [path]: value,

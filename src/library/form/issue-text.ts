@@ -4,15 +4,15 @@
  */
 
 import {
-  adviceIn,
   asSentence,
+  describeAllowedNumbers,
   describeRange,
-  numbersIn,
+  extractAdvice,
   quoteValue,
   readNumber,
   type TypedNumber,
   toSettingPath,
-  WRONG_VALUE,
+  WRONG_VALUE_PATTERN,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldByPath } from './fields.ts'
 
@@ -28,7 +28,7 @@ const ZOD_RANGE_MESSAGE = /^got .*; (Too small|Too big|Invalid)/s
  */
 export function formatFieldIssue(path: string, message: string): string {
   const field = fieldByPath.get(path)
-  const value = WRONG_VALUE.exec(message)?.[1]
+  const value = WRONG_VALUE_PATTERN.exec(message)?.[1]
   if (!field || value === undefined || !ZOD_RANGE_MESSAGE.test(message)) return message
   // A text is wrong for its length or its content, which only the message knows.
   if ((field.kind === 'text' || field.kind === 'lines') && value.startsWith('"')) return message
@@ -49,7 +49,7 @@ export function formatFieldAdvice(path: string, message: string): string {
   const range = field?.kind === 'number' ? describeNumberField(field) : ''
   if (range !== '' && text.endsWith(`; allowed: ${describeAllowedValues(field as FieldSpec)}`))
     return `Enter a ${range}.`
-  return adviceIn(text)
+  return extractAdvice(text)
 }
 
 /**
@@ -117,7 +117,7 @@ function readFieldNumber(path: string, input: string | boolean): TypedNumber {
 function describeAllowedValues(field: FieldSpec): string {
   switch (field.kind) {
     case 'number':
-      return numbersIn(field)
+      return describeAllowedNumbers(field)
     case 'choice':
     case 'variant':
       return field.options.join(', ')

@@ -4,7 +4,7 @@
  * comment.
  */
 
-import { BETWEEN, MAX_CHARACTERS } from '../../engine/index.ts'
+import { ASSIGNMENT_SEPARATOR, MAX_RULE_CHARACTERS } from '../../engine/index.ts'
 
 /**
  * The pattern of a number as people type it: 0,9 and 1 002 and −1e-3. A comma at the end of a line
@@ -23,7 +23,7 @@ const NUMBER_ASSIGNMENT = new RegExp(
 
 /** Returns the numbers that a rule sets, as they are written in it. */
 export const listRuleNumbers = (text: string): { name: string; typed: string }[] =>
-  text.length > MAX_CHARACTERS
+  text.length > MAX_RULE_CHARACTERS
     ? []
     : [...text.matchAll(NUMBER_ASSIGNMENT)].map(([, , , name, , typed]) => ({ name, typed }))
 
@@ -41,7 +41,7 @@ const listStatements = (text: string) =>
     .replace(/#.*/g, '')
     .replace(/:\s*\n/g, ': ')
     .split('\n')
-    .flatMap((line) => line.split(BETWEEN))
+    .flatMap((line) => line.split(ASSIGNMENT_SEPARATOR))
     .map((statement) => statement.replace(/\s+/g, ' ').trim())
     .filter((statement) => statement !== '')
 

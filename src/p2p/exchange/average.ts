@@ -3,7 +3,7 @@
  * ways to send them around, for few or many workers.
  */
 
-import type { Averaging, Message } from '../../engine/index.ts'
+import type { AveragingOptions, Message } from '../../engine/index.ts'
 import { roundAsReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import { mean, meanOverSenders } from './combine.ts'
@@ -43,7 +43,7 @@ import { averageInSlices } from './slices.ts'
 export type Aggregation = 'all-gather' | 'server' | 'ring'
 
 /** Which mean a round computes. */
-export interface MeanOptions extends Averaging {
+export interface MeanOptions extends AveragingOptions {
   form?: ExpectedArray['form']
   /** the ranks that take part; absent: all */
   of?: readonly number[]

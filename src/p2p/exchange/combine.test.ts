@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { decode } from '../../engine/base/message.ts'
+import { decodeMessage } from '../../engine/base/message.ts'
 import type { Message } from '../../engine/index.ts'
 import {
   anyMessage,
@@ -22,7 +22,7 @@ function expected(
   weights: readonly number[],
   divisor: number,
 ): number[] {
-  const vectors = messages.map(decode)
+  const vectors = messages.map(decodeMessage)
   return Array.from({ length: size }, (_, k) => {
     const sum = vectors.reduce((acc, vector, j) => Math.fround(acc + weights[j] * vector[k]), 0)
     return Math.fround(sum / divisor)
@@ -96,7 +96,7 @@ describe('on random messages', () => {
           const weights = messages.map(() => (isMean ? 1 : uniform()))
           const divisor = isMean ? count : 1
           const result = isMean ? mean(messages, size) : combine(messages, size, weights)
-          expect(valueBits(decode(result))).toEqual(
+          expect(valueBits(decodeMessage(result))).toEqual(
             valueBits(Float32Array.from(expected(messages, size, weights, divisor))),
           )
           if (kind === 'sparse') expect(result.kind).toBe('sparse')

@@ -18,7 +18,7 @@
  * differs from chunk to chunk.
  */
 
-import { isCoded, lazyDense } from '../../engine/base/codes.ts'
+import { createLazyMessage, isCoded } from '../../engine/base/codes.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**
@@ -61,7 +61,7 @@ export function mixMessages(
   weights: readonly number[],
 ): Message {
   if (!messages.every(isCoded)) return combine(messages, size, weights)
-  const mixed = lazyDense(size, () => addAll(new Float32Array(size), messages, weights))
+  const mixed = createLazyMessage(size, () => addAll(new Float32Array(size), messages, weights))
   // Not enumerable, so that a copy with other values does not inherit them.
   return Object.defineProperty(mixed, 'terms', {
     value: messages.map((message, j) => ({ message, weight: weights[j] })),

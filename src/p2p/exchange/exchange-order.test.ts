@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { isChanging, mixingMatrix, topologyNames } from '../../engine/index.ts'
+import { isTimeVarying, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import {
   computeExpectedMean,
   computeExpectedMix,
@@ -51,7 +51,7 @@ describe('any order of delivery', () => {
     )
   })
 
-  test.each(topologyNames.filter(isChanging))(
+  test.each(topologyNames.filter(isTimeVarying))(
     'loses no early frame on %s, where some are rounds ahead of those they do not need',
     async (topology) => {
       const matrix = (size: number, round: number) =>

@@ -1,6 +1,6 @@
 /* Refuses vectors that cannot be right before they are mixed into a model. */
 
-import { isCoded, squaredNormOfCodes } from '../../engine/base/codes.ts'
+import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
@@ -184,7 +184,7 @@ function computeSquaredNorms(part: Part): Map<VectorKind, number> {
  * cannot overflow.
  */
 function squaredNorm(message: Message): number {
-  if (isCoded(message) && message.bits <= 4) return squaredNormOfCodes(message)
+  if (isCoded(message) && message.bits <= 4) return computeSquaredNormOfCodes(message)
   switch (message.kind) {
     case 'dense':
     case 'sparse':

@@ -1,4 +1,4 @@
-import { timesSign } from '../../engine/base/codes.ts'
+import { multiplyCodesBySign } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'
@@ -100,7 +100,7 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
       // Other multiples of a level are no level, and are sent as floats.
       const codes =
         bits && message.codes && (factor === -1 || factor === 0)
-          ? timesSign(message.codes, values.length, bits, factor)
+          ? multiplyCodesBySign(message.codes, values.length, bits, factor)
           : undefined
       return {
         ...array,

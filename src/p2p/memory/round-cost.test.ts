@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { roundCost } from '../../../scripts/bench/support/round-cost.ts'
-import { graphOf, mixingMatrix, topologyNames } from '../../engine/index.ts'
+import { buildGraph, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import { totalBytes } from '../wire/ledger.ts'
 import type { LinkModel } from './simulated-time.ts'
 import { createSwarm, listMemberIds } from './swarm.fixture.ts'
@@ -33,7 +33,7 @@ it.each(topologyNames)(
         run.exchanges.map((exchange) => exchange.mix([{ kind: 'model', values: values() }])),
       )
       expect(
-        await roundCost({ size, way: graphOf(topology, size), arrays, networks: [links] }),
+        await roundCost({ size, way: buildGraph(topology, size), arrays, networks: [links] }),
       ).toEqual(measured(run, size))
     }
   },
@@ -54,7 +54,7 @@ it.each(['all-gather', 'server', 'ring'] as const)(
 
 it('computing and coding hold up what comes after them', async () => {
   const cost = (more: object) =>
-    roundCost({ size: 3, way: graphOf('ring', 3), arrays, networks: [{}], ...more })
+    roundCost({ size: 3, way: buildGraph('ring', 3), arrays, networks: [{}], ...more })
   const { sentBytes } = await cost({})
   expect(await cost({ computingSeconds: 2 })).toEqual({ seconds: [2], sentBytes })
   const [seconds] = (

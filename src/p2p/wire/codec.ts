@@ -5,8 +5,13 @@
  * scale). frame-layout.ts describes the bytes.
  */
 
-import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/base/codes.ts'
-import type { FewerBits, Message } from '../../engine/index.ts'
+import {
+  countValueBytes,
+  createCodedMessage,
+  decodeCodes,
+  isCoded,
+} from '../../engine/base/codes.ts'
+import type { Message, QuantizedBits } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import { type Codec, FrameError } from './frame-layout.ts'
 import {
@@ -30,7 +35,7 @@ export interface ArrayCoding {
   /** The length in bytes, without the padding to a multiple of four. */
   bytes: number
   /** Bits of each quantized value; absent for others. */
-  bits?: FewerBits
+  bits?: QuantizedBits
   /** The packed quantized values. Only set for writing. */
   packed?: Uint8Array
 }
@@ -47,7 +52,7 @@ export function chooseArrayCoding(message: Message, float16 = false): ArrayCodin
   const { bits, codes } = message
   const count = message.kind === 'dense' ? message.size : message.values.length
   checkMessage(
-    codes.length === valuesLength(count, bits),
+    codes.length === countValueBytes(count, bits),
     message,
     `${codes.length} bytes of codes for ${count} values`,
   )
@@ -179,16 +184,16 @@ export function readMessage(
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
   if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
-  const viewCodes = (count: number) => new Uint8Array(buffer, start, valuesLength(count, bits))
+  const viewCodes = (count: number) => new Uint8Array(buffer, start, countValueBytes(count, bits))
   const decodeValues = (count: number) =>
     bits
-      ? { values: readValues(viewCodes(count), count, bits), bits, codes: viewCodes(count) }
+      ? { values: decodeCodes(viewCodes(count), count, bits), bits, codes: viewCodes(count) }
       : { values: new Float32Array(buffer, start, count) }
   switch (codec) {
     case 'float32':
-      if (argument !== 0 || bytes !== valuesLength(size, bits)) return null
+      if (argument !== 0 || bytes !== countValueBytes(size, bits)) return null
       return bits
-        ? codedMessage(size, bits, viewCodes(size))
+        ? createCodedMessage(size, bits, viewCodes(size))
         : { kind: 'dense', size, ...decodeValues(size) }
     case 'float16':
       if (argument !== 0 || bytes !== 2 * size) return null
@@ -196,7 +201,7 @@ export function readMessage(
     case 'bitmap':
     case 'varint':
     case 'rice': {
-      const valueBytes = valuesLength(argument, bits)
+      const valueBytes = countValueBytes(argument, bits)
       if (argument > size || valueBytes > bytes) return null
       const indices = readPositions(
         codec,
@@ -208,7 +213,7 @@ export function readMessage(
       return indices && { kind: 'sparse', size, indices, ...decodeValues(argument) }
     }
     case 'blocks': {
-      const valueBytes = valuesLength(argument, bits)
+      const valueBytes = countValueBytes(argument, bits)
       if (argument > size || valueBytes > bytes) return null
       const edges = readVarints(
         new Uint8Array(buffer, start + valueBytes, bytes - valueBytes),

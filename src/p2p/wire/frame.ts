@@ -4,7 +4,7 @@
  * damaged or malicious one must do no harm.
  */
 
-import { isFewerBits } from '../../engine/base/codes.ts'
+import { isQuantizedBits } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import { type ArrayCoding, chooseArrayCoding, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
@@ -216,7 +216,7 @@ function decodeArrays(
     if (!kind) return 'kind'
     if (!codec) return 'codec'
     const bits = view.getUint8(entryOffset + 3)
-    if (bits !== 0 && !isFewerBits(bits)) return 'reserved'
+    if (bits !== 0 && !isQuantizedBits(bits)) return 'reserved'
     if (size > maxElements) return 'size'
     if (padToFourBytes(bytes) > buffer.byteLength - start) return 'arrays'
     for (let i = bytes; i < padToFourBytes(bytes); i++)
@@ -227,7 +227,7 @@ function decodeArrays(
       argument: view.getUint32(entryOffset + 8, true),
       bytes,
     }
-    if (isFewerBits(bits)) {
+    if (isQuantizedBits(bits)) {
       coding.bits = bits
       // Quantized values grow when they are read, so a frame may have only as many as it could hold
       // as float32.

@@ -4,11 +4,11 @@
  */
 
 import { useEffect } from 'react'
-import { hasClients, isPersonalized, nounsOf, taskOf } from '../../../engine/index.ts'
-import { axisNames } from '../../base/texts/labels.ts'
+import { getDataNouns, getTask, hasClients, isPersonalized } from '../../../engine/index.ts'
+import { adaptAxisNames } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
-import { Part } from '../../base/widgets/Part.tsx'
+import { SectionBoundary } from '../../base/widgets/SectionBoundary.tsx'
 import { getLessonStep } from '../../lab/lessons/position.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
@@ -47,10 +47,10 @@ const MAIN_CHART_NAMES = ['accuracy', 'personalized', 'testBits', 'bytes']
  */
 export function Charts({ only }: { only?: readonly string[] }) {
   const workerLines = useWorkerLines()
-  const task = useLab((state) => taskOf(getChartedSettings(state)))
+  const task = useLab((state) => getTask(getChartedSettings(state)))
   const comparedRuns = useComparedRuns(task)
   const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
-  const hasPersonalizedRun = useLab(({ run, earlier }) =>
+  const hasPersonalizedRun = useLab(({ run, earlierRuns: earlier }) =>
     [run, ...earlier].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
   )
   const lessonStep = useLab(({ lesson }) => lesson && getLessonStep(lesson))
@@ -68,7 +68,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [runId])
-  const intro = useLab((state) => chartTexts.intro(nounsOf(getChartedSettings(state).dataset)))
+  const intro = useLab((state) => chartTexts.intro(getDataNouns(getChartedSettings(state).dataset)))
   const chartElements = charts.map((chart, i) => (
     <LiveChart
       key={chart.name}
@@ -94,12 +94,12 @@ export function Charts({ only }: { only?: readonly string[] }) {
         <div className="chart-grid">{chartElements.slice(0, 2)}</div>
         <RunLegend {...comparedRuns} />
         <div className="chart-grid">
-          <Part name={swarmTexts.title}>
+          <SectionBoundary name={swarmTexts.title}>
             <Swarm />
-          </Part>
-          <Part name={PULL_TITLE}>
+          </SectionBoundary>
+          <SectionBoundary name={PULL_TITLE}>
             <PullCard />
-          </Part>
+          </SectionBoundary>
         </div>
       </div>
       <ChartBar workers={workerLines} />
@@ -118,7 +118,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
  * Returns the settings that determine which charts are shown: those of the run on screen, else
  * those of the last earlier run, else the form's.
  */
-export const getChartedSettings = ({ run, earlier, draft }: LabState) =>
+export const getChartedSettings = ({ run, earlierRuns: earlier, draft }: LabState) =>
   run?.config ?? earlier[0]?.config ?? draft
 
 function SmoothingControl() {
@@ -148,7 +148,10 @@ export function ChartBar({ workers }: { workers: ChartLine[] }) {
   const axis = useLab((state) => state.xAxis)
   const ownRank = useLab(findOwnRank)
   const stepOrRound = useLab(getShownProgressUnit)
-  const axisLabels = Object.entries(axisNames(chartTexts.xAxis, stepOrRound)) as [XAxis, string][]
+  const axisLabels = Object.entries(adaptAxisNames(chartTexts.xAxis, stepOrRound)) as [
+    XAxis,
+    string,
+  ][]
   const availableAxes = axisLabels.filter(([name]) => resolveXAxis(name, stepOrRound) === name)
   return (
     <div className="chart-bar">

@@ -5,21 +5,21 @@
 
 import { computeSpectralGap, describeTestSets } from '../../../cluster/index.ts'
 import {
+  computeMean,
   computePrivacyBudget,
   describePrivacyCaveats,
   findPartnerKind,
+  formatNameList,
+  getPrivacyUnit,
+  getTask,
   hasClients,
-  meanOf,
-  named,
   payloadKinds,
-  privacyUnitOf,
   resolveInputFormat,
   sum,
-  taskOf,
 } from '../../../engine/index.ts'
-import { capitalized, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
+import { capitalize, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
@@ -84,9 +84,9 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
   // The averaged model may have been evaluated last at an earlier step than the local models.
   const averagedStepSuffix =
-    averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
+    averagedStep !== null && averagedStep < step ? ` (${formatStep(run.config, averagedStep)})` : ''
   const figures = computeRunFigures(metrics)
-  const labels = chartTexts.results[taskOf(run.config)]
+  const labels = chartTexts.results[getTask(run.config)]
   const formatScore = (statistic: keyof typeof labels) =>
     formatRunScore(run.config, figures, statistic) ?? '–'
   const testSets = describeTestSets(result?.tested, run.config)
@@ -102,7 +102,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
     (_, label) => result?.classification?.recall[label] === 0,
   )
   if (neverPredictedClasses.length > 0 && step === run.config.steps)
-    facts.push({ name: 'Never found', value: [named(neverPredictedClasses)] })
+    facts.push({ name: 'Never found', value: [formatNameList(neverPredictedClasses)] })
   // All workers have the same model before the first step, and always if they simulate clients.
   if (step > 0 && !isCrossDevice)
     facts.push(
@@ -123,7 +123,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const budget = computePrivacyBudget(run.config, run.simulation !== null, metrics.lastEvents())
   if (budget)
     facts.push({
-      name: chartTexts.epsilon(privacyUnitOf(run.config)),
+      name: chartTexts.epsilon(getPrivacyUnit(run.config)),
       value: formatNumber(budget.epsilon),
       note: describePrivacyCaveats(run.config, budget.isPublic),
     })
@@ -142,7 +142,7 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   const spectralGap =
     findPartnerKind(run.config) === 'neighbors' ? computeSpectralGap(run.config) : null
   if (spectralGap !== null)
-    facts.push({ name: capitalized(getSpectralGapLabel(run)), value: formatNumber(spectralGap) })
+    facts.push({ name: capitalize(getSpectralGapLabel(run)), value: formatNumber(spectralGap) })
   return facts
 }
 
@@ -153,7 +153,7 @@ function listUploadBreakdown(metrics: MetricsStore): Fact[] {
   const parts = columns
     .map((column) => ({
       column,
-      bytes: meanOf(workers.map((worker) => worker.getSentBytes(column))),
+      bytes: computeMean(workers.map((worker) => worker.getSentBytes(column))),
     }))
     .filter(({ bytes }) => bytes > 0)
     .map(({ column, bytes }) => `${chartTexts.sentParts[column]} ${formatBytes(bytes)}`)

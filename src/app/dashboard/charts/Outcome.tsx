@@ -5,14 +5,14 @@
 
 import { useMemo } from 'react'
 import type { RunResult } from '../../../cluster/index.ts'
-import { findPartnerKind, isPersonalized, type RunConfig, taskOf } from '../../../engine/index.ts'
+import { findPartnerKind, getTask, isPersonalized, type RunConfig } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { getShownOutcome } from '../../lab/past-runs/replay.ts'
+import { useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { getPartitionChoice, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import { pickPartitionSettings, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { describeConclusion } from '../../record/conclusion.ts'
 import { findLatestResult } from '../../record/metrics/latest.ts'
@@ -27,11 +27,11 @@ export function Outcome() {
   )
   const isFinished = useLab((state) => getShownOutcome(state) === 'finished')
   // The example and the start page's recordings are not among the user's runs.
-  const isStored = useKeptRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
+  const isStored = useStoredRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
   const hasNextRuns = mayChooseNext && isFinished && (run?.phase !== 'replay' || isStored)
   return (
     <div className="outcome">
-      {run && taskOf(run.config) === 'classification' && <HeadlineAccuracy run={run} />}
+      {run && getTask(run.config) === 'classification' && <HeadlineAccuracy run={run} />}
       <Conclusion />
       {run && hasNextRuns && <NextRuns run={run} />}
     </div>
@@ -47,7 +47,7 @@ function HeadlineAccuracy({ run: { config } }: { run: ShownRun }) {
       <span className="dim small">
         test accuracy
         <br />
-        {headline ? `${headline.model}, ${atStep(config, headline.step)}` : 'not measured yet'}
+        {headline ? `${headline.model}, ${formatStep(config, headline.step)}` : 'not measured yet'}
       </span>
     </p>
   )
@@ -76,11 +76,11 @@ const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 export function Conclusion() {
   const run = useLab((state) => state.run)
   const end = useLab(getShownOutcome)
-  const storedRuns = useKeptRuns(({ runs }) => runs)
+  const storedRuns = useStoredRuns(({ runs }) => runs)
   const { metrics, revision } = useLiveMetrics(countEvaluations)
   // Recordings may lack the shards, which are then derived from the settings.
   const { shards: derivedShards } = usePlannedShards(
-    run && end && !run.shards ? getPartitionChoice(run.config) : null,
+    run && end && !run.shards ? pickPartitionSettings(run.config) : null,
   )
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const text = useMemo(

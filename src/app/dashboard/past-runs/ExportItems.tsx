@@ -8,18 +8,18 @@ import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
 import { writeSafetensors } from '../../../cluster/index.ts'
 import {
+  getErrorMessage,
+  getTask,
   hasClients,
   isPersonalized,
-  messageOf,
   type TrainedModel,
-  taskOf,
 } from '../../../engine/index.ts'
 import {
   buildRepeatCommand,
   formatRepeatCommand,
   formatRepeatSweep,
 } from '../../../library/index.ts'
-import { download, fileNameOf } from '../../base/download.ts'
+import { buildRunFileName, downloadFile } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import type { Exportable, RunExports, SlotProps } from '../../lab/extras.ts'
 import { Slot } from '../../lab/Slot.tsx'
@@ -44,15 +44,15 @@ interface ExportItemsProps {
 export function ExportItems({ getRun, loadRun, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(getRun)
   const [showsMore, setShowsMore] = useState(false)
-  const chartTitles = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
+  const chartTitles = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
     ({ title }) => title,
   )
   const save: RunExports['save'] = async (write) => {
     try {
       const exportable = await loadRun()
-      await write(exportable, fileNameOf(exportable.run.name, exportable.run.endedAtMs))
+      await write(exportable, buildRunFileName(exportable.run.name, exportable.run.endedAtMs))
     } catch (error) {
-      addToLog('error', messageOf(error))
+      addToLog('error', getErrorMessage(error))
     }
   }
   const saveAs = (
@@ -77,7 +77,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
       <ModelItem
         model={model}
         save={(name, trainedModel) =>
-          download(`${name}.safetensors`, new Blob([writeSafetensors(trainedModel)]))
+          downloadFile(`${name}.safetensors`, new Blob([writeSafetensors(trainedModel)]))
         }
       >
         {exportTexts.safetensors(owner)}
@@ -111,7 +111,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
           <Menu.Item onClick={() => void saveAs('saveCsvWithSettings')}>
             {exportTexts.csv}
           </Menu.Item>
-          <Slot name="dataExports" given={{ save }} />
+          <Slot name="dataExports" slotProps={{ save }} />
           <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
           <Menu.Item onClick={() => void saveAs('saveTensorBoardEvents')}>
             {exportTexts.tensorBoard}
@@ -126,7 +126,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
             label={exportTexts.png}
             save={(title) => void saveAs('savePng', title)}
           />
-          <Slot name="reportExports" given={{ save }} />
+          <Slot name="reportExports" slotProps={{ save }} />
         </div>
       )}
     </>
@@ -170,7 +170,7 @@ function CopyItems({ getRun }: { getRun(): StoredRun }) {
   const [{ command, sweep, note }] = useState(() => {
     const repetition = buildRepeatCommand(getRun())
     return {
-      command: formatRepeatCommand(repetition, useLab.getState().meeting.command),
+      command: formatRepeatCommand(repetition, useLab.getState().signaling.command),
       sweep: formatRepeatSweep(getRun()),
       note: repetition.note,
     }

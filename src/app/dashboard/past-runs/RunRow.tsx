@@ -6,17 +6,22 @@
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
 import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
 import { useState } from 'react'
-import { messageOf } from '../../../engine/index.ts'
+import { getErrorMessage } from '../../../engine/index.ts'
 import { formatCount, formatDateTime } from '../../base/format.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
-import { stepsText } from '../../base/texts/labels.ts'
+import { formatStepCount } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
-import { typedKey } from '../../base/widgets/typed-key.ts'
+import { getTypedKey } from '../../base/widgets/typed-key.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
-import { deleteRun, loadMetrics, loadRecording, renameRun } from '../../lab/past-runs/kept-runs.ts'
-import { watchReplay } from '../../lab/past-runs/replay.ts'
+import { openAndPlayReplay } from '../../lab/past-runs/replay.ts'
 import { useRunsWithModel } from '../../lab/past-runs/stored-models.ts'
+import {
+  deleteRunWithUndo,
+  loadMetrics,
+  loadRecording,
+  renameRun,
+} from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
@@ -34,14 +39,16 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   const facts = [
     difference,
     headerTexts.runPhase[end].toLowerCase(),
-    stepsText(config, figures.steps),
+    formatStepCount(config, figures.steps),
   ]
   if (simulated) facts.push(pageTexts.simulated)
   if (figures.workersChanged || run.seats.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
-  if (hasModel) facts.push(pastRunTexts.keptRuns.hasModel)
-  const lineStyle = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.lineStyle)
+  if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
+  const lineStyle = useLab(
+    ({ earlierRuns: earlier }) => earlier.find(({ id }) => id === run.id)?.lineStyle,
+  )
   return (
     <tr>
       <th scope="row">
@@ -53,13 +60,13 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
       <td className="when">
         <time dateTime={new Date(endedAtMs).toISOString()}>{formatDateTime(endedAtMs)}</time>
       </td>
-      <td className="figure" data-label={pastRunTexts.keptRuns.columns.workers}>
+      <td className="figure" data-label={pastRunTexts.storedRuns.columns.workers}>
         {config.workers}
       </td>
-      <td className="figure" data-label={pastRunTexts.keptRuns.columns.accuracy}>
+      <td className="figure" data-label={pastRunTexts.storedRuns.columns.accuracy}>
         {formatRunScore(config, figures) ?? '–'}
       </td>
-      <td className="figure" data-label={pastRunTexts.keptRuns.columns.sent}>
+      <td className="figure" data-label={pastRunTexts.storedRuns.columns.sent}>
         {formatMegabytes(figures.sentBytes)}
       </td>
       <td>
@@ -88,14 +95,14 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
     <input
       className="run-name"
       dir="auto"
-      aria-label={pastRunTexts.keptRuns.nameOf(name)}
+      aria-label={pastRunTexts.storedRuns.nameOf(name)}
       title={name}
       maxLength={120}
       value={typedName}
       onChange={(event) => setTypedName(event.currentTarget.value)}
       onBlur={commitName}
       onKeyDown={(event) => {
-        const key = typedKey(event)
+        const key = getTypedKey(event)
         if (key === 'Enter') commitName()
         if (key === 'Escape') setTypedName(name)
       }}
@@ -107,20 +114,20 @@ function RunButtons({ run }: { run: ArchivedRun }) {
   const { id, name } = run
   const isRunActive = useLab((state) => isActive(state.run))
   const isOnScreen = useLab((state) => state.run?.id === id)
-  const isCompared = useLab((state) => state.earlier.some((other) => other.id === id))
+  const isCompared = useLab((state) => state.earlierRuns.some((other) => other.id === id))
   const isComparisonFull =
-    useLab((state) => state.earlier.length >= MAX_COMPARED_RUNS) && !isCompared
-  let compareLabel = pastRunTexts.keptRuns.compare(name)
-  if (isOnScreen) compareLabel = pastRunTexts.keptRuns.onScreen(name)
+    useLab((state) => state.earlierRuns.length >= MAX_COMPARED_RUNS) && !isCompared
+  let compareLabel = pastRunTexts.storedRuns.compare(name)
+  if (isOnScreen) compareLabel = pastRunTexts.storedRuns.onScreen(name)
   else if (isComparisonFull) compareLabel = chartTexts.runs.fullFor(name)
   const startReplay = async () => {
     const recording = await openWithProgress(name, (readOptions) => loadRecording(run, readOptions))
-    if (recording) watchReplay(run, recording.metrics, recording.insight)
+    if (recording) openAndPlayReplay(run, recording.metrics, recording.insight)
   }
   return (
     <Group className="run-buttons" gap={2} justify="flex-end" wrap="nowrap">
       <RunAction
-        label={isRunActive ? pastRunTexts.replay.busy : pastRunTexts.keptRuns.replay(name)}
+        label={isRunActive ? pastRunTexts.replay.busy : pastRunTexts.storedRuns.replay(name)}
         disabled={isRunActive}
         onClick={() => logFailure(startReplay())}
       >
@@ -134,14 +141,14 @@ function RunButtons({ run }: { run: ArchivedRun }) {
       >
         <ChartSplineIcon size={15} />
       </RunAction>
-      <Slot name="runButtons" given={{ run }} />
+      <Slot name="runButtons" slotProps={{ run }} />
       <Menu position="bottom-end">
         <Menu.Target>
           <ActionIcon
             variant="subtle"
             color="gray"
             size="sm"
-            aria-label={pastRunTexts.keptRuns.export(name)}
+            aria-label={pastRunTexts.storedRuns.export(name)}
           >
             <DownloadIcon size={15} />
           </ActionIcon>
@@ -154,8 +161,8 @@ function RunButtons({ run }: { run: ArchivedRun }) {
         </Menu.Dropdown>
       </Menu>
       <RunAction
-        label={pastRunTexts.keptRuns.delete(name)}
-        onClick={() => logFailure(deleteRun(run))}
+        label={pastRunTexts.storedRuns.delete(name)}
+        onClick={() => logFailure(deleteRunWithUndo(run))}
       >
         <Trash2Icon size={15} />
       </RunAction>
@@ -194,5 +201,5 @@ export function RunAction({ label, disabled = false, pressed, onClick, children 
 
 /** Logs a failure for the user. */
 function logFailure(task: Promise<void>): void {
-  task.catch((error: unknown) => addToLog('warning', messageOf(error)))
+  task.catch((error: unknown) => addToLog('warning', getErrorMessage(error)))
 }

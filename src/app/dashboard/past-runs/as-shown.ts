@@ -1,6 +1,6 @@
-import { taskOf } from '../../../engine/index.ts'
+import { getTask } from '../../../engine/index.ts'
 import type { Exportable } from '../../lab/extras.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { nameComparedRuns } from '../../record/past-runs/earlier-runs.ts'
 import { buildExportedCharts } from '../../record/past-runs/exported-charts.ts'
@@ -17,13 +17,13 @@ export const toStableFileName = (run: Exportable['run']) =>
  * other runs are included only if the run itself is on screen.
  */
 export function buildChartsAsShown({ run, metrics }: Exportable) {
-  const { xAxis: axis, smoothing, earlier: earlierRuns, run: shownRun } = useLab.getState()
+  const { xAxis: axis, smoothing, earlierRuns, run: shownRun } = useLab.getState()
   return buildExportedCharts(run, metrics, {
     axis,
     smoothing,
     earlier:
       shownRun?.id === run.id
-        ? nameComparedRuns(earlierRuns, run, taskOf(run.config), useKeptRuns.getState().runs)
+        ? nameComparedRuns(earlierRuns, run, getTask(run.config), useStoredRuns.getState().runs)
             .earlier
         : [],
   })

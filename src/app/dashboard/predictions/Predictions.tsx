@@ -5,15 +5,15 @@
  */
 
 import {
+  findUserData,
   getProgressUnit,
+  getTask,
   hasClients,
   resolveRawDataFormat,
-  taskOf,
-  userDataOf,
 } from '../../../engine/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
+import { listClassNames } from '../../base/datasets.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Marker } from '../../base/widgets/Marker.tsx'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
@@ -63,7 +63,7 @@ export function Predictions() {
       },
     [packedPredictions],
   )
-  if (run && taskOf(run.config) === 'regression')
+  if (run && getTask(run.config) === 'regression')
     return <Card title={texts.title} empty={texts.noClasses} />
   if (!run || !images)
     return (
@@ -76,13 +76,13 @@ export function Predictions() {
   const getWorkerName = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
   const commonProps = {
     name: getWorkerName(rank),
-    classes: classNamesOf(
+    classes: listClassNames(
       run.config,
       predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES,
     ),
     shape: resolveRawDataFormat(run.config).imageShape,
   }
-  const canShowImages = userDataOf(run.config)?.isShown ?? true
+  const canShowImages = findUserData(run.config)?.isShown ?? true
   // Workers that simulate clients all have the same model.
   const hasSingleModel = run.workers.length === 1 || hasClients(run.config)
   const isOnlyModel = hasSingleModel || predictions?.averagedConfusion === null
@@ -101,7 +101,7 @@ export function Predictions() {
           <strong>{getWorkerName(rank)}</strong>
         )}
         <span className="dim">
-          {predictions ? texts.after(atStep(run.config, predictions.step)) : texts.noneYet}
+          {predictions ? texts.after(formatStep(run.config, predictions.step)) : texts.noneYet}
         </span>
       </Group>
       {canShowImages && (

@@ -14,10 +14,10 @@ import {
 } from '@mantine/core'
 import {
   describeRange,
+  getDataNouns,
   getProgressUnit,
   isImported,
   modalities,
-  nounsOf,
   type RunConfig,
   settingDefinitions,
   usesCompressor,
@@ -28,11 +28,20 @@ import {
   formatFieldNote,
   resolveDraftConfig,
 } from '../../../library/index.ts'
-import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts/labels.ts'
+import {
+  getFieldLabel,
+  getFieldUnit,
+  getOptionLabel,
+  getShortOptionLabel,
+} from '../../base/texts/labels.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { setField } from '../../lab/page-actions.ts'
-import { algorithmChoices, describePurpose, isFound } from '../../lab/run/algorithm-choices.ts'
+import {
+  algorithmChoices,
+  describeAlgorithmPurpose,
+  matchesAlgorithmSearch,
+} from '../../lab/run/algorithm-choices.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
@@ -59,7 +68,7 @@ const NARROW_CHOICE_PATHS = new Set(['dataset', 'compressor.id', 'valueBits', 't
  */
 const getCompressorPrefix = (config: RunConfig) =>
   usesCompressor(config) && config.compressor.id !== 'identity'
-    ? `${shortLabel(config.compressor.id)}, `
+    ? `${getShortOptionLabel(config.compressor.id)}, `
     : ''
 
 /** One field of a run, with its label, its help and an error if the value is invalid. */
@@ -71,14 +80,14 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     path === 'valueBits' ? getCompressorPrefix(resolveDraftConfig(draft)) : '',
   )
   const { help } = field
-  const label = fieldLabel(path)
+  const label = getFieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
   const error = issue && formatFieldAdvice(path, issue)
   const note = error ? null : formatFieldNote(path, value)
-  const genericUnit = fieldUnit(path, stepOrRound) ?? ''
+  const genericUnit = getFieldUnit(path, stepOrRound) ?? ''
   // A unit of "images" becomes the data set's own word for its examples.
   const unitText =
-    genericUnit === modalities.images.nouns.examples ? nounsOf(dataset).examples : genericUnit
+    genericUnit === modalities.images.nouns.examples ? getDataNouns(dataset).examples : genericUnit
   const unit = path === 'alpha' ? <EffectiveClasses /> : unitText
   const helpMark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
   const origin = <FieldOrigin field={field} />
@@ -90,7 +99,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     onChange: (option: string | null) => option !== null && setField(path, option),
   }
   if (path === 'layers' && !issue && isImported({ model: 'own-layers', layers: String(value) }))
-    return <Slot name="importedModel" given={{ layers: String(value) }} />
+    return <Slot name="importedModel" slotProps={{ layers: String(value) }} />
   switch (field.kind) {
     case 'switch':
       return (
@@ -125,7 +134,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               comboboxProps={{ width: 290, position: 'bottom-start' }}
               data={field.options.map((option) => ({
                 value: option,
-                label: compressorPrefix + optionLabel(option, field.path),
+                label: compressorPrefix + getOptionLabel(option, field.path),
               }))}
             />
           )}
@@ -224,7 +233,7 @@ function AlgorithmOption({ value, label, checked }: ComboboxItem & { checked?: b
     <span className="algorithm-option">
       <strong>{label}</strong>
       {checked && <CheckIcon size={13} />}
-      <span className="dim">{describePurpose(value)}</span>
+      <span className="dim">{describeAlgorithmPurpose(value)}</span>
     </span>
   )
 }
@@ -232,7 +241,7 @@ function AlgorithmOption({ value, label, checked }: ComboboxItem & { checked?: b
 const filterAlgorithms: OptionsFilter = ({ options, search }) =>
   (options as ComboboxParsedItemGroup[]).flatMap(({ group, items }) => {
     const matchingItems = items.filter((item) =>
-      isFound((item as ComboboxItem).value, String(group), search.trim()),
+      matchesAlgorithmSearch((item as ComboboxItem).value, String(group), search.trim()),
     )
     return matchingItems.length > 0 ? [{ group, items: matchingItems }] : []
   })

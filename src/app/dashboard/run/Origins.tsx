@@ -5,7 +5,7 @@
  */
 
 import { type MouseEvent, useMemo } from 'react'
-import { shortened, tryResolveConfig } from '../../../engine/index.ts'
+import { truncateText, tryResolveConfig } from '../../../engine/index.ts'
 import {
   type FieldSpec,
   getFieldValue,
@@ -14,17 +14,17 @@ import {
   removeDraftFields,
   resolveDraft,
 } from '../../../library/index.ts'
-import { fieldLabel, optionLabel, shortLabel } from '../../base/texts/labels.ts'
+import { getFieldLabel, getOptionLabel, getShortOptionLabel } from '../../base/texts/labels.ts'
 import { listTrialDrafts } from '../../lab/lessons/position.ts'
 import { resetField } from '../../lab/page-actions.ts'
-import { countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
+import { countTabWorkers, getNextRunDraft } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { getAlgorithmTitle } from '../../record/past-runs/stored-run.ts'
 
-const shortLabelFormatters: Record<string, typeof optionLabel> = {
+const shortLabelFormatters: Record<string, typeof getOptionLabel> = {
   'algorithm.id': getAlgorithmTitle,
-  dataset: shortLabel,
+  dataset: getShortOptionLabel,
 }
 
 /**
@@ -33,7 +33,7 @@ const shortLabelFormatters: Record<string, typeof optionLabel> = {
  */
 export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
-  const draft = useLab(nextDraft)
+  const draft = useLab(getNextRunDraft)
   const draftWithoutField = useMemo(
     () => (path in draft ? removeDraftFields(draft, path) : draft),
     [draft, path],
@@ -43,11 +43,11 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const isChanged = fallbackValue !== getFieldValue(draft, field)
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
-  const formatLabel = shortLabelFormatters[path] ?? optionLabel
+  const formatLabel = shortLabelFormatters[path] ?? getOptionLabel
   const switchText = fallbackValue ? 'on' : 'off'
   const fallbackText =
-    typeof fallbackValue === 'boolean' ? switchText : shortened(formatLabel(fallbackValue, path))
-  const hint = `${fieldLabel(path)}: ${fallbackText}, ${runTexts.origins[origin]}`
+    typeof fallbackValue === 'boolean' ? switchText : truncateText(formatLabel(fallbackValue, path))
+  const hint = `${getFieldLabel(path)}: ${fallbackText}, ${runTexts.origins[origin]}`
   const restoreFallback = ({ currentTarget }: MouseEvent) => {
     // The button vanishes, and must not take the focus with it.
     currentTarget.closest('.field')?.querySelector<HTMLElement>('input, textarea')?.focus()
@@ -64,7 +64,9 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
 export function SettingsNotes() {
   // A tab that is alone is usually waiting for others, so it gets no notes about settings that need
   // several workers.
-  const draft = useLab((state) => (countTabWorkers(state) === 1 ? state.draft : nextDraft(state)))
+  const draft = useLab((state) =>
+    countTabWorkers(state) === 1 ? state.draft : getNextRunDraft(state),
+  )
   const isSimulated = useLab((state) => state.simulated)
   // These notes are about the link, file or script from which the form has its settings.
   const sourceNotes = useLab((state) => state.settingsNotes)
@@ -74,7 +76,7 @@ export function SettingsNotes() {
       frontEnd: 'form',
       version: readDraftVersion(draft),
       isSimulated,
-      formatName: (path) => `“${fieldLabel(path)}”`,
+      formatName: (path) => `“${getFieldLabel(path)}”`,
     })
     // What a lesson has set is not the pupil's choice.
     return notes.filter(
@@ -92,7 +94,7 @@ export function SettingsNotes() {
             <button
               type="button"
               className="plain"
-              title={fieldLabel(field)}
+              title={getFieldLabel(field)}
               onClick={() => resetField(field)}
             >
               {runTexts.forget}

@@ -5,14 +5,14 @@
 
 import { useRef } from 'react'
 import { describeTrafficCost } from '../../../cluster/index.ts'
-import { hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
+import { findUserData, getModality, hasClients, type RunConfig } from '../../../engine/index.ts'
 import { findRunLength, getEpochsByRunLength, setRunLength } from '../../../library/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { setDraft, setField } from '../../lab/page-actions.ts'
-import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
+import { checkRunDraft, countTabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
-import { useEstimate } from '../../lab/run/use-estimate.ts'
+import { useDurationEstimate } from '../../lab/run/use-estimate.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 
@@ -20,10 +20,10 @@ const texts = runTexts.length
 export function RunLength() {
   const draft = useLab((state) => state.draft)
   const tabWorkerCount = useLab(countTabWorkers)
-  const { config } = checkRun(draft, tabWorkerCount)
+  const { config } = checkRunDraft(draft, tabWorkerCount)
   return (
     config && (
-      <Slot name="runLength" given={{ config }}>
+      <Slot name="runLength" slotProps={{ config }}>
         <LengthChoice config={config} isSimulated={tabWorkerCount === null} />
       </Slot>
     )
@@ -34,9 +34,9 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
   const draft = useLab((state) => state.draft)
   const hasLesson = useLab(({ lesson }) => lesson !== null)
   // Lessons set the lengths of their runs themselves.
-  if (hasLesson || !modalityOf(config).isSlow) return null
+  if (hasLesson || !getModality(config).isSlow) return null
   const canChooseLength =
-    !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
+    !findUserData(config) && getModality(config).countsEpochs && !hasClients(config)
   return (
     <>
       {canChooseLength && (
@@ -59,11 +59,12 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
 }
 
 function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
-  const { pace, secondsOf, isPacedByWebRtc, hasOtherDevices } = useEstimate(
-    config,
-    isSimulated,
-    config.model === 'cnn-tiny',
-  )
+  const {
+    pace,
+    estimateSeconds: secondsOf,
+    isPacedByWebRtc,
+    hasOtherDevices,
+  } = useDurationEstimate(config, isSimulated, config.model === 'cnn-tiny')
   const measuredPace = typeof pace === 'object' ? pace : null
   const durationText = measuredPace
     ? texts.takes(secondsOf(config, measuredPace), measuredPace.speed.isOnGpu, hasOtherDevices)

@@ -1,8 +1,8 @@
-import { hasClients, sum, taskOf } from '../../../engine/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
+import { getTask, hasClients, sum } from '../../../engine/index.ts'
+import { listClassNames } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { followsLesson } from '../../lab/lessons/position.ts'
+import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -24,14 +24,14 @@ export default function OwnShard() {
   const shardView = useShardView()
   const { run, config, shards, ownRank, workerNames } = shardView
   // Outside a lesson, only the host knows the settings of the next run.
-  const areSettingsKnown = useLab(followsLesson) || run !== null
+  const areSettingsKnown = useLab(isFollowingHostLesson) || run !== null
   const { metrics } = useLiveMetrics(countEvaluations)
   const samples = useSamples(shardView, areSettingsKnown)
   if (!areSettingsKnown || ownRank === null || !config || !shards?.[ownRank]) return null
-  if (taskOf(config) !== 'classification' || hasClients(config)) return null
+  if (getTask(config) !== 'classification' || hasClients(config)) return null
   const counts = shards[ownRank]
   const images = samples[ownRank]
-  const classNames = classNamesOf(config, counts.length)
+  const classNames = listClassNames(config, counts.length)
   const labels = [...counts.keys()].filter((label) => counts[label] > 0)
   const mainLabels = labels.sort((a, b) => counts[b] - counts[a]).slice(0, MAX_LISTED_CLASSES)
   const evaluations = run && metrics.workers.get(ownRank)?.evaluations

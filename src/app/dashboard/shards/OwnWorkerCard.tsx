@@ -4,13 +4,13 @@
  * workers that the table of all shards has no room for images.
  */
 
-import { taskOf } from '../../../engine/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
+import { getTask } from '../../../engine/index.ts'
+import { listClassNames } from '../../base/datasets.ts'
 import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTable.tsx'
+import { type Column, HeatTable, MAX_COLUMNS_WITH_NUMBERS } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { getPartitionChoice } from '../../lab/run/planned-shards.ts'
+import { pickPartitionSettings } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import { findLatestClassAccuracies } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -27,9 +27,9 @@ export function OwnWorkerCard() {
   const { metrics } = useLiveMetrics(countEvaluations)
   // Runs on text need no such card, because their list of authors has room for all workers.
   const needsCard =
-    run && run.workers.length > MAX_NUMBERED && taskOf(run.config) === 'classification'
+    run && run.workers.length > MAX_COLUMNS_WITH_NUMBERS && getTask(run.config) === 'classification'
   const shownRun = needsCard ? run : null
-  const samples = useOwnSamples(run?.id, shownRun && getPartitionChoice(shownRun.config))
+  const samples = useOwnSamples(run?.id, shownRun && pickPartitionSettings(shownRun.config))
   const rank = shownRun ? shownRun.workers.findIndex(({ id }) => id === ownTabId) : -1
   const shard = shownRun?.shards?.[rank]
   if (!shownRun || !shard) return null
@@ -46,7 +46,7 @@ export function OwnWorkerCard() {
     },
     { name: texts.averaged, values: classAccuracies?.averaged ?? null },
   ].filter(({ values }) => values !== null)
-  const columns = classNamesOf(shownRun.config, shard.length).map((name, label): Column => {
+  const columns = listClassNames(shownRun.config, shard.length).map((name, label): Column => {
     const formatCell = (row: number) =>
       rows[row].text?.(label) ?? `${Math.round(100 * (rows[row].values?.[label] ?? 0))} %`
     return {
@@ -69,9 +69,9 @@ export function OwnWorkerCard() {
     <Card className="own-part" title={texts.title(shownRun.workers[rank].name)} help={texts.help}>
       <HeatTable
         label={texts.title(shownRun.workers[rank].name)}
-        rowsAre=""
+        rowsHeading=""
         rows={rows.map(({ name }) => name)}
-        numbered
+        showsNumbers
         columns={columns}
       />
     </Card>

@@ -3,11 +3,11 @@
  */
 
 import { useEffect, useMemo, useState } from 'react'
-import { type ImageShape, resolveRawDataFormat, userDataOf } from '../../../engine/index.ts'
+import { findUserData, type ImageShape, resolveRawDataFormat } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import {
   countSamples,
-  MAX_SAMPLES,
+  MAX_SAMPLES_PER_CLASS,
   type PlannedPartition,
   sampleShards,
 } from '../../lab/run/planned-shards.ts'
@@ -58,7 +58,7 @@ export function useSamples(
   imagesPerWorker?: number,
 ): SampleUrls {
   const [samples, setSamples] = useState(NO_SAMPLES)
-  const isUserData = userDataOf(config ?? {}) !== undefined
+  const isUserData = findUserData(config ?? {}) !== undefined
   // The partition is serialized so that the effect compares it by value.
   const partitionJson = JSON.stringify(isEnabled && !isUserData ? config : null)
   useEffect(() => {
@@ -114,7 +114,7 @@ export function useOwnSamples(
 const toSampleUrls = (images: Uint8Array[][][], shape: ImageShape): SampleUrls =>
   images.map((shard) =>
     shard.map((classImages) =>
-      classImages.slice(0, MAX_SAMPLES).map((image) => toBitmapUrl(image, shape)),
+      classImages.slice(0, MAX_SAMPLES_PER_CLASS).map((image) => toBitmapUrl(image, shape)),
     ),
   )
 

@@ -5,15 +5,15 @@
  * run, with a slider for the Dirichlet α.
  */
 
-import { hasClients, isText, taskOf } from '../../../engine/index.ts'
+import { getTask, hasClients, isText } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
+import { listClassNames } from '../../base/datasets.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
-import { atStep, shortLabel } from '../../base/texts/labels.ts'
+import { formatStep, getShortOptionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
-import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTable.tsx'
+import { type Column, HeatTable, MAX_COLUMNS_WITH_NUMBERS } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { type PlannedPartition, sampleTexts } from '../../lab/run/planned-shards.ts'
 import { Slot } from '../../lab/Slot.tsx'
@@ -43,7 +43,10 @@ export function Shards() {
   const shardView = useShardView()
   const formDataset = useLab(({ draft }) => resolveDraftConfig(draft).dataset)
   return (
-    <Slot name="shards" given={{ shardView, dataset: shardView.config?.dataset ?? formDataset }}>
+    <Slot
+      name="shards"
+      slotProps={{ shardView, dataset: shardView.config?.dataset ?? formDataset }}
+    >
       <ShardsCard shardView={shardView} formDataset={formDataset} />
     </Slot>
   )
@@ -76,7 +79,7 @@ function ShardsCard({
   const dataset = config?.dataset ?? formDataset
   const nextRunTag = !run && (
     <span className="tag">
-      {texts.nextRun(typeof dataset === 'string' ? shortLabel(dataset) : undefined)}
+      {texts.nextRun(typeof dataset === 'string' ? getShortOptionLabel(dataset) : undefined)}
     </span>
   )
   if (!shards?.length || !config)
@@ -108,11 +111,11 @@ function ShardsCard({
   // Per-class accuracy is offered only for classification. For text and regression, the "classes"
   // are authors and bins of the target.
   const classAccuracies =
-    run && taskOf(config) === 'classification' ? findLatestClassAccuracies(metrics) : null
+    run && getTask(config) === 'classification' ? findLatestClassAccuracies(metrics) : null
   const shownAccuracies = tableMode === 'accuracies' ? classAccuracies : null
-  const classes = classNamesOf(config, shards[0].length)
+  const classes = listClassNames(config, shards[0].length)
   const facts = shownAccuracies
-    ? [accuracyUnit(atStep(config, shownAccuracies.step))]
+    ? [accuracyUnit(formatStep(config, shownAccuracies.step))]
     : [perWorker(...findSizeRange(shards)), config.partition === 'owners' && wholeOwners]
   return (
     <Card
@@ -165,7 +168,7 @@ interface ShardTableProps {
 }
 
 function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableProps) {
-  const showsNumbers = shards.length <= MAX_NUMBERED
+  const showsNumbers = shards.length <= MAX_COLUMNS_WITH_NUMBERS
   const showsImages = showsNumbers && classes.length <= MAX_CLASSES_WITH_IMAGES
   const samples = useSamples(shardView, showsImages)
   const maxCount = Math.max(1, ...shards.flat())
@@ -213,7 +216,7 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
   if (averagedAccuracies)
     columns.push({
       key: 'averaged',
-      apart: true,
+      hasGapBefore: true,
       header: <abbr title={texts.averaged}>{texts.averagedShort}</abbr>,
       fractions: averagedAccuracies,
       text: (label) => formatPercentNumber(averagedAccuracies[label]),
@@ -223,9 +226,9 @@ function ShardTable({ shardView, shards, classes, classAccuracies }: ShardTableP
   return (
     <HeatTable
       label={classAccuracies ? texts.accuracyLabel : texts.label}
-      rowsAre="class"
+      rowsHeading="class"
       rows={classes}
-      numbered={showsNumbers}
+      showsNumbers={showsNumbers}
       columns={columns}
     />
   )

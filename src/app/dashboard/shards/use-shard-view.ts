@@ -4,15 +4,15 @@
  */
 
 import { useState } from 'react'
-import { hasClients, userDataOf } from '../../../engine/index.ts'
+import { findUserData, hasClients } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { followsLesson } from '../../lab/lessons/position.ts'
-import { shownControls } from '../../lab/lessons/visit.ts'
+import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
+import { getShownControls } from '../../lab/lessons/visit.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import {
-  getPartitionChoice,
   type PlannedPartition,
+  pickPartitionSettings,
   usePlannedPartition,
   usePlannedShards,
 } from '../../lab/run/planned-shards.ts'
@@ -47,8 +47,8 @@ export function useShardView(): ShardView {
   const room = useLab((state) => state.room)
   const simulatedWorkerCount = useLab(countSimulatedWorkers)
   const plannedPartition = usePlannedPartition()
-  const lessonControls = useLab(shownControls)
-  const isFollowingLesson = useLab(followsLesson)
+  const lessonControls = useLab(getShownControls)
+  const isFollowingLesson = useLab(isFollowingHostLesson)
   const simulated = simulatedWorkerCount !== null
   /** The id of the run that was on screen when the user last changed α. */
   const [supersededRunId, setSupersededRunId] = useState<string | null>(null)
@@ -58,7 +58,7 @@ export function useShardView(): ShardView {
       ? supersededRunId === run.id
       : plannedPartition !== null && !hasPartition(run, plannedPartition)
   const shownRun = run && (isRunActive || !isOutdated) ? run : null
-  const config = shownRun ? getPartitionChoice(shownRun.config) : plannedPartition
+  const config = shownRun ? pickPartitionSettings(shownRun.config) : plannedPartition
   const isCrossDevice = config !== null && hasClients(config)
   // The shards are derived from the settings unless an active run reports them. Recordings may lack
   // them, and a cross-device run does not report those of its clients. After a run, deriving them
@@ -73,7 +73,7 @@ export function useShardView(): ShardView {
   const canSetAlpha =
     !isRunActive &&
     !isFollowingLesson &&
-    !userDataOf(config ?? {})?.staysWithOwners &&
+    !findUserData(config ?? {})?.staysWithOwners &&
     config?.partition.startsWith('dirichlet') === true &&
     (lessonControls?.includes('alpha') ?? true)
   return {
@@ -91,4 +91,4 @@ export function useShardView(): ShardView {
 
 const hasPartition = (run: ShownRun | null, plannedPartition: PlannedPartition) =>
   run !== null &&
-  JSON.stringify(getPartitionChoice(run.config)) === JSON.stringify(plannedPartition)
+  JSON.stringify(pickPartitionSettings(run.config)) === JSON.stringify(plannedPartition)

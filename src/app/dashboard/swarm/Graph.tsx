@@ -9,7 +9,7 @@ import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
 import {
   findExchangeGraph,
   findPartnerKind,
-  isChanging,
+  isTimeVarying,
   type RunConfig,
 } from '../../../engine/index.ts'
 import { totalBytes } from '../../../p2p/index.ts'
@@ -159,7 +159,7 @@ function findCurrentRound(
   run: ShownRun | null,
   metrics: MetricsStore,
 ): CurrentRound | null {
-  if (graph === null || !isChanging(graph) || !run || metrics.maxStep === 0) return null
+  if (graph === null || !isTimeVarying(graph) || !run || metrics.maxStep === 0) return null
   const gossipRound = getGossipRoundAfter(run, metrics.maxStep - 1)
   return {
     number: gossipRound.round + 1,
@@ -180,7 +180,7 @@ function describeTopology(
   if (workers.length === 1)
     return workers[0].simulated ? swarmTexts.aloneSimulatedHint : swarmTexts.aloneHint
   if (currentRound) return swarmTexts.roundHint(currentRound.number)
-  if (isChanging(graph)) return swarmTexts.changingHint
+  if (isTimeVarying(graph)) return swarmTexts.changingHint
   return findPartnerKind(config) === 'neighbors' && isCompleteGraph(graph, workers)
     ? swarmTexts.completeHint
     : ''
@@ -358,7 +358,7 @@ function describeLink(
   const a = workers[i]
   const b = workers[j]
   const isInThisBrowser = ({ id, tab }: Participant) =>
-    tab?.self || ownLinks.some((link) => link.peer === id && link.near)
+    tab?.self || ownLinks.some((link) => link.peer === id && link.isInSameBrowserRun)
   const isDirect = Boolean(
     !a.simulated && run?.config.links === 'direct' && isInThisBrowser(a) && isInThisBrowser(b),
   )
@@ -368,7 +368,7 @@ function describeLink(
     isDirect,
     bytes: bytesByLink ? bytesByLink[i][j] + bytesByLink[j][i] : 0,
   }
-  const directSuffix = isDirect ? ` (${swarmTexts.ways.direct})` : ''
+  const directSuffix = isDirect ? ` (${swarmTexts.transport.direct})` : ''
   const pairText = `${a.tab?.self ? 'You' : a.name} and ${b.name}${directSuffix}`
   const describeBytes = (sentBytes: number, receivedBytes: number) =>
     `${pairText}: ${formatBytes(sentBytes)} sent, ${formatBytes(receivedBytes)} received`

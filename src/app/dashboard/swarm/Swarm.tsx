@@ -9,19 +9,19 @@ import { useState } from 'react'
 import {
   findExchangeGraph,
   findPartnerKind,
+  getTask,
   hasClients,
   isAttacker,
   isOnGpu,
   type RunConfig,
-  taskOf,
 } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
-import { optionLabel } from '../../base/texts/labels.ts'
+import { listClassNames } from '../../base/datasets.ts'
+import { getOptionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { countSimulatedWorkers, nextDraft } from '../../lab/run/check-run.ts'
+import { countSimulatedWorkers, getNextRunDraft } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
@@ -39,7 +39,7 @@ import { chooseClass, useShownClass } from './use-shown-class.ts'
 
 export function Swarm() {
   const room = useLab((state) => state.room)
-  const nextConfig = resolveDraftConfig(useLab(nextDraft))
+  const nextConfig = resolveDraftConfig(useLab(getNextRunDraft))
   const simulatedWorkerCount = useLab(countSimulatedWorkers)
   const shardView = useShardView()
   const run = isNextRunDifferent(room, shardView.run, nextConfig, simulatedWorkerCount)
@@ -50,9 +50,9 @@ export function Swarm() {
   const { metrics } = useLiveMetrics()
   // Subscribes to the clock, because whether a worker counts as waiting depends on the time.
   useLab((state) => state.nowMs)
-  const hasClassShards = taskOf(config) === 'classification' && !hasClients(config)
+  const hasClassShards = getTask(config) === 'classification' && !hasClients(config)
   const shards = hasClassShards ? (shardView.shards ?? []) : []
-  const classes = shards.length > 0 ? classNamesOf(config, shards[0].length) : []
+  const classes = shards.length > 0 ? listClassNames(config, shards[0].length) : []
   const shownLabel = useShownClass(classes, shards, run !== null)
   const tileSize = chooseTileSize(workers.length)
   const samples = useSamples(
@@ -154,6 +154,6 @@ function describeExchange(config: RunConfig): string {
   const graph = findExchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
   if (findPartnerKind(config) === 'neighbors' || typeof graph !== 'string')
-    return optionLabel(config.topology)
-  return swarmTexts.averagedOver[graph] ?? optionLabel(graph)
+    return getOptionLabel(config.topology)
+  return swarmTexts.averagedOver[graph] ?? getOptionLabel(graph)
 }

@@ -7,16 +7,16 @@
 import { useEffect, useMemo, useState } from 'react'
 import {
   type AlgorithmConfig,
+  choosePull,
+  compileRule,
   findAlgorithm,
   parseRunConfig,
-  pullOf,
-  ruleOf,
   type TopologyName,
   topologyNames,
 } from '../../../engine/index.ts'
 import { resolveDraftConfig } from '../../../library/index.ts'
 import { formatNumber } from '../../base/format.ts'
-import { workerColor } from '../../base/theme.ts'
+import { getWorkerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLab } from '../../lab/store.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
@@ -38,7 +38,7 @@ export function OwnRule({ text }: { text: string }) {
 }
 
 function TrialCard({ text }: { text: string }) {
-  const rememberedAlgorithm = useLab((state) => state.changedFrom)
+  const rememberedAlgorithm = useLab((state) => state.baseAlgorithm)
   const formTopology = useLab((state) => resolveDraftConfig(state.draft).topology)
   const topology: TopologyName = topologyNames.find((name) => name === formTopology) ?? 'ring'
   const baseAlgorithm = useMemo(
@@ -46,7 +46,7 @@ function TrialCard({ text }: { text: string }) {
     [rememberedAlgorithm],
   )
   const baseRuleText =
-    toRuleText(baseAlgorithm, pullOf({ algorithm: baseAlgorithm, topology })) ?? ''
+    toRuleText(baseAlgorithm, choosePull({ algorithm: baseAlgorithm, topology })) ?? ''
   const ruleDistances = useDistances(text, topology)
   const baseDistances = useDistances(baseRuleText, topology)
   const { rows, lines } = useMemo(
@@ -64,7 +64,7 @@ function TrialCard({ text }: { text: string }) {
       formatTick={(value) => value.toExponential(0)}
       logY
       emptyText={updateRuleTexts.trialEmpty}
-      isStale={'problems' in ruleOf(text)}
+      isStale={'problems' in compileRule(text)}
     />
   )
 }
@@ -113,7 +113,7 @@ function buildChartData(
       width: 1.5,
       dash: '4 3',
     },
-    { key: 'own', name: updateRuleTexts.ownRule, rank: null, color: workerColor(0), width: 2.5 },
+    { key: 'own', name: updateRuleTexts.ownRule, rank: null, color: getWorkerColor(0), width: 2.5 },
   ]
   return { rows, lines }
 }

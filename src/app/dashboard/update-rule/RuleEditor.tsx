@@ -5,7 +5,7 @@
 
 import { Group, Textarea, TextInput } from '@mantine/core'
 import { useRef } from 'react'
-import { ruleOf } from '../../../engine/index.ts'
+import { compileRule } from '../../../engine/index.ts'
 import {
   listRuleNumbers,
   readRuleName,
@@ -21,7 +21,7 @@ export const setRule = (rule: string): void =>
   setDraft({ ...useLab.getState().draft, 'algorithm.id': 'own-rule', 'algorithm.rule': rule })
 
 export function RuleEditor({ label, text }: { label: string; text: string }) {
-  const parseResult = ruleOf(text)
+  const parseResult = compileRule(text)
   const problems = 'problems' in parseResult ? parseResult.problems : []
   // A number keeps its input field while the user has emptied it for a moment.
   const shownNames = useRef(new Set<string>())

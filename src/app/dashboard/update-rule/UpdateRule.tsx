@@ -6,16 +6,16 @@
  */
 
 import {
+  buildEquations,
+  choosePull,
+  compileRule,
   type Equation,
-  equationsOf,
   findAlgorithm,
+  getEffectiveOptimizer,
   hasClients,
-  optimizerOf,
   optimizers,
-  pullOf,
   type RunConfig,
-  resetCompressorOf,
-  ruleOf,
+  resolveResetCompressor,
   stepsPerRound,
 } from '../../../engine/index.ts'
 import {
@@ -27,12 +27,12 @@ import {
   runFields,
 } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
-import { optionLabel } from '../../base/texts/labels.ts'
+import { getOptionLabel } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { rememberBaseAlgorithm } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
+import { checkRunDraft, countTabWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -65,9 +65,12 @@ export default function UpdateRule() {
   const draft = useLab((state) => state.draft)
   const tabWorkerCount = useLab(countTabWorkers)
   const hasFormChanged = useLab(
-    ({ run, changedDuring }) => run !== null && changedDuring === run.id,
+    ({ run, runIdAtLastEdit: changedDuring }) => run !== null && changedDuring === run.id,
   )
-  const nextConfig = useMemo(() => checkRun(draft, tabWorkerCount).config, [draft, tabWorkerCount])
+  const nextConfig = useMemo(
+    () => checkRunDraft(draft, tabWorkerCount).config,
+    [draft, tabWorkerCount],
+  )
   // The text is read from the form, so that it stays on screen while it has errors.
   const typedRuleText = draft['algorithm.id'] === 'own-rule' ? readRuleText(draft) : null
   const doRunsDiffer = run !== null && hasOtherEquations(run.config, nextConfig, typedRuleText)
@@ -176,15 +179,15 @@ function AlgorithmEquations({
     linesBefore: linesBeforeGradient = 0,
     step,
     round = [],
-  } = equationsOf(definition, algorithm, optimizer, pullOf(config))
+  } = buildEquations(definition, algorithm, optimizer, choosePull(config))
   // Typed rules cannot have clients.
   const editableRuleText =
-    isEdited || hasClients(config) ? null : toRuleText(algorithm, pullOf(config))
+    isEdited || hasClients(config) ? null : toRuleText(algorithm, choosePull(config))
   // `point` is where the algorithm takes its gradient. Weight decay is added to the gradient,
   // unless the optimizer applies it separately.
   const weightDecayTerm = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
   const gradient: Equation = {
-    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : weightDecayTerm}`,
+    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[getEffectiveOptimizer(config).id].decaysModel ? '' : weightDecayTerm}`,
   }
   return (
     <>
@@ -262,7 +265,7 @@ function AlgorithmEquations({
  */
 function countStepsBetweenRounds(config: RunConfig): number {
   const { rule, resetInterval } = config.algorithm
-  const parsedRule = typeof rule === 'string' ? ruleOf(rule) : null
+  const parsedRule = typeof rule === 'string' ? compileRule(rule) : null
   if (parsedRule && 'rule' in parsedRule) return parsedRule.rule.program.stepsPerRound
   return Number(resetInterval ?? stepsPerRound(config))
 }
@@ -315,13 +318,13 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
   const compressorCount = config.compressUpdates ? 1 : (definition?.compressors ?? 0)
   const compressorSymbols = [
     { letter: 'C(v)', choice: compressor },
-    { letter: "C'(v)", choice: resetCompressorOf(config) },
+    { letter: "C'(v)", choice: resolveResetCompressor(config) },
   ].slice(0, compressorCount)
   const specialMeanings: Record<string, string> = {
     learningRate: isRateCurrent
       ? updateRuleTexts.currentLearningRate(config.schedule)
       : updateRuleTexts.initialLearningRate(config.schedule),
-    weightDecay: optimizers[optimizerOf(config).id].decaysModel
+    weightDecay: optimizers[getEffectiveOptimizer(config).id].decaysModel
       ? updateRuleTexts.decoupledDecay
       : updateRuleTexts.weightDecay,
     matrixBeta: helpByPath.get('optimizer.matrixBeta') ?? '',
@@ -332,7 +335,7 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
     workers: isCrossDevice ? updateRuleTexts.clients : updateRuleTexts.workers,
   }
   const { step, round = [] } = definition
-    ? equationsOf(definition, config.algorithm, config.optimizer)
+    ? buildEquations(definition, config.algorithm, config.optimizer)
     : { step: [] }
   const usesSymbol = (letter: string) => [...step, ...round].some(({ tex }) => tex.includes(letter))
   const valueRows = Object.keys(texSymbols).flatMap((name) => {
@@ -353,12 +356,12 @@ function Symbols({ config, values, isRateCurrent }: SymbolsProps) {
       ? [{ tex: 'K', meaning: updateRuleTexts.clientSteps }]
       : []),
     ...(usesSymbol('W_{ij}')
-      ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(optionLabel(topology)) }]
+      ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(getOptionLabel(topology)) }]
       : []),
     ...compressorSymbols.map(({ letter, choice }) => ({
       tex: letter,
       meaning: updateRuleTexts.compressor(
-        optionLabel(choice.id),
+        getOptionLabel(choice.id),
         'ratio' in choice ? formatPercent(choice.ratio).replace(' ', '\u00a0') : null,
         config,
       ),

@@ -1,7 +1,7 @@
 import katex from 'katex'
 import { describe, expect, it } from 'vitest'
 import type { AlgorithmId } from '../../../engine/algorithms/index.ts'
-import { algorithms, equationsOf, findAlgorithm, parseRunConfig } from '../../../engine/index.ts'
+import { algorithms, buildEquations, findAlgorithm, parseRunConfig } from '../../../engine/index.ts'
 import { listSchemaFields } from '../../../library/index.ts'
 import {
   buildNumberMacros,
@@ -21,7 +21,7 @@ const configOf = (id: string) =>
 describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmId) => {
   const config = configOf(id)
   const definition = findAlgorithm(id) ?? expect.fail()
-  const { point, step, round = [] } = equationsOf(definition, config.algorithm, config.optimizer)
+  const { point, step, round = [] } = buildEquations(definition, config.algorithm, config.optimizer)
   const all = [...step, ...round]
 
   it('can be rendered with letters and with numbers', () => {
@@ -38,7 +38,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   it('include those of Adam if the algorithm can use it as its local optimizer', () => {
     if (!definition.takesOptimizer) return
     const withAdam = parseRunConfig({ ...config, optimizer: { id: 'adamw', beta2: 0.99 } })
-    const lines = equationsOf(definition, withAdam.algorithm, withAdam.optimizer).step.map(
+    const lines = buildEquations(definition, withAdam.algorithm, withAdam.optimizer).step.map(
       ({ tex }) => tex,
     )
     const squares = lines.filter((tex) => tex.includes(String.raw`\secondBeta\, v_i`))
@@ -56,9 +56,11 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
   it('have a momentum in the same place', () => {
     if (!definition.takesOptimizer) return
     const withMomentum = parseRunConfig({ ...config, optimizer: { id: 'momentum', beta1: 0.8 } })
-    const lines = equationsOf(definition, withMomentum.algorithm, withMomentum.optimizer).step.map(
-      ({ tex }) => tex,
-    )
+    const lines = buildEquations(
+      definition,
+      withMomentum.algorithm,
+      withMomentum.optimizer,
+    ).step.map(({ tex }) => tex)
     const own = lines.filter((tex) => tex.includes(String.raw`\firstBeta\, m_i`))
     expect(own).toHaveLength(1)
     const drawn = katex.renderToString(own[0], {
@@ -76,7 +78,7 @@ describe.each(algorithms.map(({ id }) => id))('equations of %s', (id: AlgorithmI
       if (kind !== 'number') {
         const drawn = (kind === 'choice' ? field.options : [false, true]).map((option) =>
           JSON.stringify(
-            equationsOf(definition, { ...config.algorithm, [path]: option }, config.optimizer),
+            buildEquations(definition, { ...config.algorithm, [path]: option }, config.optimizer),
           ),
         )
         expect(new Set(drawn).size, path).toBe(drawn.length)
@@ -96,7 +98,7 @@ it('renders the accents and indices of a typed rule', () => {
     id: 'own-rule',
     rule: 'm̂ = β_1 m̂ + g\nv_2 = v_2 + m̂\nx = x - eta (m̂ + v_2)\nβ_1 = 0.9',
   } as const
-  const { step } = equationsOf(
+  const { step } = buildEquations(
     findAlgorithm(algorithm) ?? expect.fail(),
     algorithm,
     parseRunConfig({}).optimizer,
@@ -114,7 +116,7 @@ it('tell whether the gradient is taken before or after an exchange', () => {
   const linesBefore = (rule: string) => {
     const algorithm = { id: 'own-rule', rule } as const
     return (
-      equationsOf(
+      buildEquations(
         findAlgorithm(algorithm) ?? expect.fail(),
         algorithm,
         parseRunConfig({}).optimizer,

@@ -7,11 +7,11 @@
 import {
   type AlgorithmConfig,
   algorithms,
+  compileRule,
   hasClients,
-  letter,
-  ownMacroOf,
   type RunConfig,
-  ruleOf,
+  toOwnRuleMacroName,
+  typesetName,
 } from '../../../engine/index.ts'
 
 /** Hyperparameters without a letter below are written out. */
@@ -80,11 +80,11 @@ export function buildNumberMacros(values: Record<string, number>): Record<string
 export function listRuleConstants({
   rule,
 }: AlgorithmConfig): { macro: string; letter: string; value: number; line: number }[] {
-  const parseResult = typeof rule === 'string' ? ruleOf(rule) : null
+  const parseResult = typeof rule === 'string' ? compileRule(rule) : null
   if (!parseResult || 'problems' in parseResult) return []
   return parseResult.rule.numbers.map(({ name, value, line }) => ({
-    macro: ownMacroOf(name),
-    letter: letter(name),
+    macro: toOwnRuleMacroName(name),
+    letter: typesetName(name),
     value,
     line,
   }))

@@ -3,7 +3,7 @@
  * own update rule.
  */
 
-import { nounsOf, type RunConfig, scores, taskOf } from '../../../engine/index.ts'
+import { getDataNouns, getTask, type RunConfig, scores } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const updateRuleTexts = {
@@ -53,7 +53,7 @@ export const updateRuleTexts = {
   clients: 'Number of clients in a round',
   clientSteps: 'Number of steps that the client takes in a round',
   loss: (config: RunConfig, participant: string) =>
-    `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${participant} i’s own shard`,
+    `${scores[getTask(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${getDataNouns(config.dataset).examples} from ${participant} i’s own shard`,
   mixing: (topology: string) =>
     `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
   compressor: (

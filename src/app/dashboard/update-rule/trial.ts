@@ -5,10 +5,10 @@
 
 import {
   type AlgorithmConfig,
+  compileRule,
   findAlgorithm,
+  formatBoxAsRule,
   mixingMatrix,
-  ruleOf,
-  ruleTextOf,
   type TopologyName,
 } from '../../../engine/index.ts'
 import { tryRule } from './try-rule.ts'
@@ -60,7 +60,7 @@ export async function computeRuleDistances(
   text: string,
   topology: TopologyName,
 ): Promise<number[] | null> {
-  const parseResult = ruleOf(text)
+  const parseResult = compileRule(text)
   if ('problems' in parseResult) return null
   const states = await tryRule(parseResult.rule, {
     steps: TRIAL_STEPS,
@@ -106,7 +106,7 @@ export function toRuleText(algorithm: AlgorithmConfig, pull: number): string | n
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
   if (!definition || definition.equations) return null
-  const text = ruleTextOf(definition, hyperparameters, pull)
+  const text = formatBoxAsRule(definition, hyperparameters, pull)
   // The mixing matrix of such an algorithm is (I + W) / 2.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
 }

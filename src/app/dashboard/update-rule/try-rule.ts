@@ -10,10 +10,10 @@
 
 import {
   type AlgorithmParts,
+  createRuleAlgorithm,
   Memory,
   type Message,
   type Rule,
-  ruleAlgorithm,
   type StepContext,
   type Vector,
 } from '../../../engine/index.ts'
@@ -64,7 +64,12 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
     }
     return {
       model,
-      algorithm: ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }),
+      algorithm: createRuleAlgorithm(program, {
+        model,
+        memory,
+        compressor,
+        resetCompressor: compressor,
+      }),
       rank,
     }
   })

@@ -9,15 +9,15 @@ import { type ReactNode, useState } from 'react'
 import {
   bitsPerCharacter,
   getProgressUnit,
+  getTask,
   hasClients,
   scores,
   type Task,
-  taskOf,
 } from '../../../engine/index.ts'
 import { formatTableForPasting } from '../../../library/index.ts'
 import { formatBits, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
@@ -88,7 +88,7 @@ export function Results() {
   if (!run || metrics.evaluationCount === 0)
     return <Card title={texts.title} help={texts.help} empty={workerTexts.invariantsEmpty} />
   const stepOrRound = getProgressUnit(run.config)
-  const task = taskOf(run.config)
+  const task = getTask(run.config)
   const availableResults = listAvailableResults(metrics, run)
   const result = availableResults.includes(chosenResult) ? chosenResult : availableResults[0]
   const resultFormat = getResultFormat(result, task)
@@ -143,18 +143,18 @@ export function Results() {
     >
       <HeatTable
         label={texts.title}
-        rowsAre={stepOrRound}
+        rowsHeading={stepOrRound}
         rows={steps.map(formatCount)}
-        rowHead={(row) => <span className="number">{formatCount(steps[row])}</span>}
-        numbered
+        renderRowHeader={(row) => <span className="number">{formatCount(steps[row])}</span>}
+        showsNumbers
         columns={columns.map(({ key, name, header, apart }, column) => ({
           key,
           header,
-          apart,
+          hasGapBefore: apart,
           fractions: values[column].map(toShade),
           text: (row) => formatCell(values[column][row], resultFormat),
           title: (row) =>
-            `${name}, ${atStep(run.config, steps[row])}: ${formatCell(values[column][row], resultFormat)}`,
+            `${name}, ${formatStep(run.config, steps[row])}: ${formatCell(values[column][row], resultFormat)}`,
         }))}
       />
       {steps.length < evaluationRowCount && (
@@ -190,7 +190,7 @@ function listAvailableResults(metrics: MetricsStore, { config, workers }: ShownR
       metrics.listWorkers().some(({ evaluations }) => evaluations.findLastRowWith(result) >= 0) &&
       (result !== 'distanceToMean' || workers.length > 1),
   )
-  return scores[taskOf(config)].field === 'loss' || measuredResults.includes('r2')
+  return scores[getTask(config)].field === 'loss' || measuredResults.includes('r2')
     ? measuredResults.filter((result) => result !== 'accuracy')
     : measuredResults
 }

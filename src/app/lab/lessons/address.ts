@@ -1,12 +1,16 @@
-import { allowedNames, type ConfigIssue } from '../../../engine/index.ts'
+/*
+ * Reads and writes the part of a URL that names a lesson (a guided sequence of runs) and its step.
+ */
+
+import { type ConfigIssue, describeAllowedNames } from '../../../engine/index.ts'
 import { decodeLesson } from './code.ts'
-import { allLessons, findLesson } from './library/index.ts'
+import { findLesson, listLessons } from './library/index.ts'
 import type { LessonPosition } from './schema.ts'
 import { LessonError } from './schema.ts'
 
 /**
- * Finds the lesson that an address names, `?lesson=what-gossip-does&step=2`, or contains in its
- * fragment. Never throws; `problems` says what had to be left out.
+ * Finds the lesson that a URL names, as in `?lesson=what-gossip-does&step=2`, or contains in its
+ * fragment. Never throws: what had to be ignored is added to `problems`.
  */
 export function parseLessonPosition(
   query: URLSearchParams,
@@ -45,21 +49,21 @@ function findLinkedLesson(
   if (id === null) return null
   const lesson = findLesson(id)
   if (lesson) return { lesson, code }
-  const ids = allLessons().map((known) => known.id)
+  const ids = listLessons().map((libraryLesson) => libraryLesson.id)
   problems.push({
     field: 'lesson',
-    message: `got ${JSON.stringify(id.slice(0, 60))}; ${allowedNames(id, ids)}`,
+    message: `got ${JSON.stringify(id.slice(0, 60))}; ${describeAllowedNames(id, ids)}`,
   })
   return null
 }
 
-function parseStep(text: string | null, count: number, problems: ConfigIssue[]): number {
+function parseStep(text: string | null, stepCount: number, problems: ConfigIssue[]): number {
   if (text === null) return 0
   const step = /^\d{1,3}$/.test(text) ? Number(text) : Number.NaN
-  if (step >= 1 && step <= count) return step - 1
+  if (step >= 1 && step <= stepCount) return step - 1
   problems.push({
     field: 'step',
-    message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: 1 to ${count}`,
+    message: `got ${JSON.stringify(text.slice(0, 60))}; allowed: 1 to ${stepCount}`,
   })
   return 0
 }

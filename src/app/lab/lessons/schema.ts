@@ -1,47 +1,56 @@
+/*
+ * The format of a lesson: a guided sequence of *steps*, each with text and one or more *trials*,
+ * which are run settings to try. Settings are layered: a trial overrides its step, and a step
+ * overrides the lesson.
+ */
+
 import { z } from 'zod'
 import {
-  allowedNames,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  describeAllowedNames,
   isConfigVersion,
   isText,
   quoteValue,
   type RunConfig,
   resolveStored,
   runConfigSchema,
-  shortened,
   sum,
+  truncateText,
 } from '../../../engine/index.ts'
 import { formatFieldIssue, parseNumbersInSettings } from '../../../library/index.ts'
 import { viewNames } from '../../base/state.ts'
 import { xAxes } from '../../record/charts/rows.ts'
 
-function text(max: number) {
+function boundedText(max: number) {
   const allowed = `allowed: 1 to ${max} characters`
   return z.string().trim().min(1, allowed).max(max, allowed)
 }
 
-function listOf<Item extends z.ZodType>(item: Item, max: number, what: string) {
-  const allowed = `allowed: 1 to ${max} ${what}`
+function boundedList<Item extends z.ZodType>(item: Item, max: number, itemsName: string) {
+  const allowed = `allowed: 1 to ${max} ${itemsName}`
   return z.array(item).min(1, allowed).max(max, allowed)
 }
 
-/** Most characters of a configuration as JSON. A RunConfig with all fields takes about 500. */
-const MAX_CONFIG = 4_000
+/**
+ * The limit on the characters of a configuration as JSON. A RunConfig with all fields takes about
+ * 500.
+ */
+const MAX_CONFIG_LENGTH = 4_000
 
 /**
  * Part of a RunConfig. Its fields replace whole fields of the configurations before it:
  * `algorithm`, for example, with all its hyperparameters.
  */
-const configPart = z
+const partialConfigSchema = z
   .record(z.string(), z.unknown())
-  .refine((config) => lengthOf(config) <= MAX_CONFIG, {
-    error: `allowed: at most ${MAX_CONFIG} characters`,
+  .refine((config) => measureJsonLength(config) <= MAX_CONFIG_LENGTH, {
+    error: `allowed: at most ${MAX_CONFIG_LENGTH} characters`,
     abort: true,
   })
 
-function lengthOf(config: unknown): number {
+function measureJsonLength(config: unknown): number {
   try {
     return JSON.stringify(config).length
   } catch {
@@ -58,45 +67,48 @@ const fieldNames = Object.keys(runConfigSchema.shape) as (keyof RunConfig)[]
 export const controlNames = ['where', ...fieldNames] as const
 export type ControlName = (typeof controlNames)[number]
 
-/** The panels of a step that are not charts. */
+/**
+ * The panels of a step that are not charts. `swarm` draws the workers and their links, `pull` the
+ * directions of their gradients, and `numbers` lists the latest metrics.
+ */
 export const cardNames = ['swarm', 'pull', 'shards', 'numbers', 'tabs'] as const
 export type CardName = (typeof cardNames)[number]
 
 const trialSchema = z.strictObject({
   /** text of the button, which says what it does: "Make the data non-IID" */
-  label: text(60),
-  config: configPart.default({}),
-  /** only something to change by hand, and not a run that the lesson compares */
+  label: boundedText(60),
+  config: partialConfigSchema.default({}),
+  /** the settings are a starting point for editing, not a run that the lesson compares */
   isDraft: z.boolean().optional(),
 })
 
 const stepSchema = z.strictObject({
-  title: text(80),
+  title: boundedText(80),
   /** paragraphs, with a few sentences in total */
-  text: listOf(text(1_000), 6, 'paragraphs'),
-  /** a drawing of the lab's own, below the text */
+  text: boundedList(boundedText(1_000), 6, 'paragraphs'),
+  /** a built-in diagram, shown below the text */
   diagram: z.enum(['tracking']).optional(),
   /** what to look at during the run */
-  watch: text(300).optional(),
+  watch: boundedText(300).optional(),
   /** the result to expect, as seen when the lesson was tried; shown on demand */
-  seen: text(800).optional(),
+  seen: boundedText(800).optional(),
   /**
-   * answered below the step's text. A lesson with questions is an assignment: it has a table of all
-   * its runs, and a file to hand in
+   * questions that the student answers below the step's text. A lesson with questions is an
+   * assignment: it has a table of all its runs, and a file to hand in
    */
-  questions: z.array(text(500)).max(10).default([]),
+  questions: z.array(boundedText(500)).max(10).default([]),
   /** the view that opens with the step */
   view: z.enum(viewNames).default('charts'),
   axis: z.enum(xAxes).optional(),
   /** names of the charts that come first, because the step speaks of them */
-  charts: z.array(text(40)).max(2).optional(),
+  charts: z.array(boundedText(40)).max(2).optional(),
   /**
-   * all that the step shows beside its text: names of charts, or of `cardNames`. The first gets the
-   * most room. A step without them shows the whole dashboard
+   * the only panels that the step shows beside its text: names of charts, or of `cardNames`. The
+   * first gets the most room. A step without panels shows the whole dashboard
    */
-  panels: listOf(text(40), 3, 'panels').optional(),
+  panels: boundedList(boundedText(40), 3, 'panels').optional(),
   /** settings that all trials of the step share, in addition to those of the lesson */
-  config: configPart.default({}),
+  config: partialConfigSchema.default({}),
   /**
    * buttons that change the form's settings. The step begins with the first one, or with its own
    * configuration if it has none
@@ -108,7 +120,7 @@ const stepSchema = z.strictObject({
   links: z
     .array(
       z.strictObject({
-        label: text(60),
+        label: boundedText(60),
         page: z.string().regex(/^(?:quadratic|reconstruction)\.html(\?[\w=&.,-]{0,100})?$/),
       }),
     )
@@ -136,8 +148,8 @@ export const lessonSchema = z
       .string()
       .max(60)
       .regex(/^[a-z0-9]+(-[a-z0-9]+)*$/, 'expected lower-case words with - between them'),
-    title: text(80),
-    summary: text(240),
+    title: boundedText(80),
+    summary: boundedText(240),
     /**
      * who can follow it: people without any background, with some machine learning, or with some
      * optimization
@@ -146,28 +158,28 @@ export const lessonSchema = z
     /** runs use simulated workers in the tab that shows the lesson */
     simulated: z.boolean().default(true),
     /** settings that all runs of the lesson share */
-    config: configPart.default({}),
+    config: partialConfigSchema.default({}),
     /** the controls that the lesson shows; all of them if undefined */
     controls: z.array(z.enum(controlNames)).optional(),
-    steps: listOf(stepSchema, 20, 'steps'),
+    steps: boundedList(stepSchema, 20, 'steps'),
     /** what all runs together have shown; appears at the end, once all of them have been run */
-    conclusion: text(1_000).optional(),
+    conclusion: boundedText(1_000).optional(),
   })
   .superRefine((lesson, context) => {
-    // Answers are kept by the text of their question.
-    const asked = new Set<string>()
+    // Answers are stored under the text of their question, so questions must be unique.
+    const seenQuestions = new Set<string>()
     for (const [i, { questions }] of lesson.steps.entries())
       for (const [j, question] of questions.entries()) {
-        if (asked.has(question))
+        if (seenQuestions.has(question))
           context.addIssue({
             code: 'custom',
             path: ['steps', i, 'questions', j],
             message: 'allowed: each question once',
             input: question,
           })
-        asked.add(question)
+        seenQuestions.add(question)
       }
-    for (const { path, config } of allConfigs(lesson)) {
+    for (const { path, config } of iterateTrialSettings(lesson)) {
       try {
         resolveStored(config)
       } catch (error) {
@@ -187,6 +199,11 @@ export type Lesson = z.output<typeof lessonSchema>
 export type LessonInput = z.input<typeof lessonSchema>
 export type LessonStep = Lesson['steps'][number]
 
+const WORDS_PER_MINUTE = 120
+const MINUTES_PER_RUN = 1
+const MINUTES_PER_TEXT_RUN = 3
+const MINUTES_PER_QUESTION = 3
+
 export const listQuestions = ({ steps }: Pick<Lesson, 'steps'>): string[] =>
   steps.flatMap(({ questions }) => questions)
 
@@ -194,23 +211,20 @@ export const listQuestions = ({ steps }: Pick<Lesson, 'steps'>): string[] =>
 export const isAssignment = (lesson: Pick<Lesson, 'steps'>): boolean =>
   lesson.steps.some(({ questions }) => questions.length > 0)
 
-/**
- * About how long a lesson takes, in fives of minutes: reading 120 words a minute, a minute for each
- * run or three with text, and three for each question.
- */
-export function minutesOf(lesson: Lesson): number {
+/** Estimates how long a lesson takes, rounded up to five minutes. */
+export function estimateLessonMinutes(lesson: Lesson): number {
   const runs = lesson.steps.flatMap((step) => listTrialConfigs(lesson, step))
-  const words = lesson.steps.flatMap(({ text, watch = '', seen = '' }) =>
+  const wordCount = lesson.steps.flatMap(({ text, watch = '', seen = '' }) =>
     [...text, watch, seen].join(' ').split(' '),
   ).length
   const minutes =
-    words / 120 +
-    sum(runs.map(({ dataset }) => (isText(dataset) ? 3 : 1))) +
-    3 * listQuestions(lesson).length
+    wordCount / WORDS_PER_MINUTE +
+    sum(runs.map(({ dataset }) => (isText(dataset) ? MINUTES_PER_TEXT_RUN : MINUTES_PER_RUN))) +
+    MINUTES_PER_QUESTION * listQuestions(lesson).length
   return 5 * Math.ceil(minutes / 5)
 }
 
-/** Most issues in one error, because nobody reads more. */
+/** The limit on the issues in one error, because nobody reads more. */
 const MAX_ISSUES = 20
 
 /** Thrown for an invalid lesson. The message has one line per issue. */
@@ -231,25 +245,27 @@ export function parseLesson(input: unknown): Lesson {
   throw new LessonError(result.error.issues.slice(0, MAX_ISSUES).map(describeIssue))
 }
 
-/** The configurations of a step's trials. The step begins with the first. */
-export const listTrialConfigs = (...of: Parameters<typeof writtenIn>): RunConfig[] =>
-  writtenIn(...of).map((written) => resolveStored(written).config)
+/** Returns the complete configuration of each trial of a step. The step begins with the first. */
+export const listTrialConfigs = (
+  lesson: Pick<Lesson, 'version' | 'config'>,
+  step: LessonStep,
+): RunConfig[] => mergeTrialSettings(lesson, step).map((settings) => resolveStored(settings).config)
 
-function writtenIn(
+function mergeTrialSettings(
   { version, config }: Pick<Lesson, 'version' | 'config'>,
   step: LessonStep,
 ): unknown[] {
-  const common = { version, ...config, ...step.config }
-  const all =
+  const stepSettings = { version, ...config, ...step.config }
+  const trialSettings =
     step.trials.length === 0
-      ? [common]
-      : step.trials.map((trial) => ({ ...common, ...trial.config }))
-  return all.map((config) => parseNumbersInSettings(config))
+      ? [stepSettings]
+      : step.trials.map((trial) => ({ ...stepSettings, ...trial.config }))
+  return trialSettings.map((config) => parseNumbersInSettings(config))
 }
 
-function* allConfigs(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
+function* iterateTrialSettings(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
   for (const [i, step] of lesson.steps.entries())
-    for (const [j, config] of writtenIn(lesson, step).entries())
+    for (const [j, config] of mergeTrialSettings(lesson, step).entries())
       yield {
         path: ['steps', i, ...(step.trials.length === 0 ? [] : ['trials', j]), 'config'],
         config,
@@ -259,12 +275,15 @@ function* allConfigs(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
 function describeIssue(issue: z.core.$ZodIssue): ConfigIssue {
   const field = issue.path.join('.') || 'lesson'
   if (issue.code === 'unrecognized_keys')
-    return { field: shortened([...issue.path, issue.keys[0]].join('.')), message: 'unknown field' }
+    return {
+      field: truncateText([...issue.path, issue.keys[0]].join('.')),
+      message: 'unknown field',
+    }
   if (issue.code === 'custom' && issue.params?.complete) return { field, message: issue.message }
   if (issue.code === 'invalid_value')
     return {
       field,
-      message: `got ${quoteValue(issue.input)}; ${allowedNames(issue.input, issue.values.map(String))}`,
+      message: `got ${quoteValue(issue.input)}; ${describeAllowedNames(issue.input, issue.values.map(String))}`,
     }
   return { field, message: `got ${quoteValue(issue.input)}; ${issue.message}` }
 }

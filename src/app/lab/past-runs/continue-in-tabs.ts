@@ -1,13 +1,14 @@
 /*
- * Continues a run from its common checkpoint. Only the host can start saved workers, so the tabs of
- * this browser pass the request on to it. It waits for tabs that are still opening.
+ * Resumes a run from its *common checkpoint*, which holds the states that the tabs of one browser
+ * stored at the same step. Only the room's host can start saved workers, so the other tabs pass the
+ * request to it over a BroadcastChannel. The host waits for tabs that are still opening.
  */
 
 import { estimateBytes, RunRefused, streamCheckpoint } from '../../../cluster/index.ts'
-import { messageOf } from '../../../engine/index.ts'
-import { takeRun } from '../../base/locks.ts'
+import { getErrorMessage } from '../../../engine/index.ts'
+import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { listFreeTabs } from '../../record/cluster-view.ts'
 import { computeRunFigures } from '../../record/past-runs/stored-run.ts'
 import type { InterruptedRun, LabActions } from '../action-types.ts'
@@ -15,17 +16,17 @@ import { openDashboardTab } from '../room/open-tab.ts'
 import { addToLog, type LabState, useLab, waitForState } from '../store.ts'
 import { simulationCheckpoints } from '../threads/checkpoint-store.ts'
 import { commonCheckpoints, moveCommonCheckpoint } from '../threads/common-checkpoint-store.ts'
-import { truncateMetrics, useInterrupted } from './interrupted.ts'
+import { truncateMetrics, useInterruptedRun } from './interrupted.ts'
 import {
   loadRecording,
+  purgeRun,
   refreshStoredRuns,
-  removeRun,
   storeRun,
   wasStorageRefused,
-} from './kept-runs.ts'
+} from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
-const CHANNEL = 'tabswarm-continue'
+const CHANNEL_NAME = 'tabswarm-continue'
 /** A tab that opens later than this after a request may be meant for something else. */
 const WAIT_FOR_TABS_MS = 120_000
 
@@ -34,9 +35,12 @@ type Message =
   | { type: 'refused'; reason: string }
   | { type: 'continued'; notice: string }
 
-/** This page's listener has a channel of its own, so it gets the message too. */
+/**
+ * Sends a message to all tabs of this browser. That includes this one, whose listener uses a
+ * separate channel object.
+ */
 function broadcast(message: Message): void {
-  const channel = new BroadcastChannel(CHANNEL)
+  const channel = new BroadcastChannel(CHANNEL_NAME)
   channel.postMessage(message)
   channel.close()
 }
@@ -54,7 +58,7 @@ export function requestContinuation(interrupted: InterruptedRun): void {
  */
 export function openTabsAndContinue(interrupted: InterruptedRun, missingTabs: number): void {
   requestContinuation(interrupted)
-  for (let opened = 0; opened < missingTabs; opened++) openDashboardTab()
+  for (let i = 0; i < missingTabs; i++) openDashboardTab()
 }
 
 export function listenForContinuations(actions: LabActions): void {
@@ -70,15 +74,15 @@ export function listenForContinuations(actions: LabActions): void {
     if (request.signal.aborted || isActive(useLab.getState().run)) return
     await continueAsHost(interrupted, actions)
   }
-  new BroadcastChannel(CHANNEL).onmessage = ({ data: message }: MessageEvent<Message>) => {
+  new BroadcastChannel(CHANNEL_NAME).onmessage = ({ data: message }: MessageEvent<Message>) => {
     if (message.type === 'refused') addToLog('warning', message.reason)
     if (message.type === 'continued') {
-      useInterrupted.setState({ interrupted: null })
+      useInterruptedRun.setState({ interrupted: null })
       addToLog('info', message.notice)
     }
     if (message.type === 'request' && message.hostId === actions.tab.room.selfId)
       continueWhenComplete(message.interrupted).catch((error) =>
-        broadcast({ type: 'refused', reason: messageOf(error) }),
+        broadcast({ type: 'refused', reason: getErrorMessage(error) }),
       )
   }
 }
@@ -93,24 +97,30 @@ export async function continueAsHost(
   { launch, tab }: LabActions,
 ): Promise<void> {
   const { run, step } = interrupted
-  const releaseLock = await takeRun(run.id)
+  const releaseLock = await takeRunLock(run.id)
   if (!releaseLock) throw new RunRefused(pastRunTexts.interrupted.elsewhere)
   try {
-    const saved = await loadWorkers(interrupted)
+    const savedWorkers = await loadWorkers(interrupted)
     const recording = await loadRecording(run)
     const metrics = truncateMetrics(recording.metrics, step)
     const earlierEvents = metrics.events()
-    await launch({ config: run.config, simulated: false, kind: 'continued', saved, earlierEvents })
+    await launch({
+      config: run.config,
+      simulated: false,
+      kind: 'continued',
+      savedWorkers,
+      earlierEvents,
+    })
     const runId = tab.coordinator.getState().run?.id
     if (!runId) return
-    const notice = pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step))
+    const notice = pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step))
     broadcast({ type: 'continued', notice })
     // In this order, a crash at any moment leaves a checkpoint together with its run.
     const record = { ...run, id: runId, wasUnderWay: true, figures: computeRunFigures(metrics) }
     await storeRun(record, metrics, recording.insight)
     if (wasStorageRefused(runId)) return
     await moveCommonCheckpoint(run.id, step, runId)
-    await removeRun(run.id)
+    await purgeRun(run.id)
     await refreshStoredRuns()
   } finally {
     releaseLock()

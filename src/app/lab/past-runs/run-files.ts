@@ -1,3 +1,7 @@
+/*
+ * Saves and opens the files of a run: checkpoints (.npz), metrics (.jsonl) and settings (.json).
+ */
+
 import {
   type Checkpoint,
   CheckpointError,
@@ -7,16 +11,16 @@ import {
   writeCheckpoint,
 } from '../../../cluster/index.ts'
 import {
+  getErrorMessage,
   getProgressUnit,
   isCompleteConfig,
   listNoteTexts,
-  messageOf,
   parseChoices,
   readPastConfig,
   resolveStored,
 } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
-import { download, fileNameOf } from '../../base/download.ts'
+import { buildRunFileName, downloadFile } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
 import { openWithProgress } from '../../record/past-runs/opening.ts'
@@ -28,11 +32,11 @@ import {
 } from '../../record/past-runs/stored-run.ts'
 import { changeWithUndo, leaveStartPage } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
-import { loadInsight, refreshStoredRuns, storeRun, useKeptRuns } from './kept-runs.ts'
-import { watchReplay } from './replay.ts'
+import { openAndPlayReplay } from './replay.ts'
+import { loadInsight, refreshStoredRuns, storeRun, useStoredRuns } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
-export const isCheckpoint = ({ name }: File) => /\.npz$/i.test(name)
+export const isCheckpointFile = ({ name }: File) => /\.npz$/i.test(name)
 
 /**
  * Downloads the run on screen, with its workers, settings and metrics, as a file from which it can
@@ -41,7 +45,7 @@ export const isCheckpoint = ({ name }: File) => /\.npz$/i.test(name)
 export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
-  const packed = await packMetrics(
+  const packedMetrics = await packMetrics(
     toMetricHeader(toStoredRun(run, metrics, room, Date.now())),
     metrics,
   )
@@ -52,28 +56,28 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
     config,
     workers,
     events: [...metrics.notes, ...metrics.lastEvents()],
-    metrics: packed,
+    metrics: packedMetrics,
   })
-  download(
-    `${fileNameOf(formatRunTitle(config), Date.now())} ${getProgressUnit(config)} ${metrics.maxStep}.npz`,
+  downloadFile(
+    `${buildRunFileName(formatRunTitle(config), Date.now())} ${getProgressUnit(config)} ${metrics.maxStep}.npz`,
     new Blob(pieces),
   )
 }
 
 /**
- * Reads such a file, or the one that the command line saves in a run's folder, which contains only
- * its latest metrics. Rejects with a message for the user.
+ * Reads a checkpoint from `downloadRun`, or one that the command line has saved, which contains
+ * only the latest metrics. Rejects with a message for the user.
  */
 export async function readRunFile(
   file: File,
-): Promise<{ saved: Checkpoint; metrics: MetricsStore }> {
+): Promise<{ checkpoint: Checkpoint; metrics: MetricsStore }> {
   try {
-    const saved = await readCheckpoint(file)
-    if (typeof saved.metrics !== 'number')
-      return { saved, metrics: (await readMetrics(new Blob([saved.metrics]))).metrics }
+    const checkpoint = await readCheckpoint(file)
+    if (typeof checkpoint.metrics !== 'number')
+      return { checkpoint, metrics: (await readMetrics(new Blob([checkpoint.metrics]))).metrics }
     const metrics = new MetricsStore()
-    for (const event of saved.events) metrics.add(event)
-    return { saved, metrics }
+    for (const event of checkpoint.events) metrics.add(event)
+    return { checkpoint, metrics }
   } catch (error) {
     throw error instanceof CheckpointError
       ? new CheckpointError(`${file.name} ${error.message}`)
@@ -89,40 +93,43 @@ export const isMetricsFile = ({ name }: File) => /\.jsonl(\.gz)?$/i.test(name)
  */
 export async function importRun(file: File): Promise<void> {
   try {
-    const read = await openWithProgress(file.name, (watch) => readMetrics(file, watch))
-    if (!read) return
-    const { header, metrics, isTruncated: cutOff } = read
+    const metricsFile = await openWithProgress(file.name, (readOptions) =>
+      readMetrics(file, readOptions),
+    )
+    if (!metricsFile) return
+    const { header, metrics, isTruncated } = metricsFile
     await refreshStoredRuns()
-    const known = useKeptRuns.getState().runs?.find(({ id }) => id === header.run)
-    const run = known ?? toImportedRun(header, metrics, file.lastModified)
+    const storedRun = useStoredRuns.getState().runs?.find(({ id }) => id === header.run)
+    const run = storedRun ?? toImportedRun(header, metrics, file.lastModified)
     // Metrics files have no predictions, but a run that is stored already may have some.
-    const insight = known ? await loadInsight(known) : null
-    if (cutOff) addToLog('warning', pastRunTexts.keptRuns.cutOff(file.name))
+    const insight = storedRun ? await loadInsight(storedRun) : null
+    if (isTruncated) addToLog('warning', pastRunTexts.storedRuns.cutOff(file.name))
     // Packing a long run takes seconds, so the recording opens before that is done.
-    const keeping = known ? null : storeRun(run, metrics, null)
+    const storing = storedRun ? null : storeRun(run, metrics, null)
     try {
-      watchReplay(run, metrics, insight)
+      openAndPlayReplay(run, metrics, insight)
     } finally {
-      await keeping
-      addToLog('info', pastRunTexts.keptRuns.imported(run.name))
+      await storing
+      addToLog('info', pastRunTexts.storedRuns.imported(run.name))
     }
   } catch (error) {
-    const { notImported, notMetrics } = pastRunTexts.keptRuns
+    const { notImported, notMetrics } = pastRunTexts.storedRuns
     if (error instanceof NotMetricsError) addToLog('error', notMetrics(file.name))
-    else addToLog('error', notImported(file.name, messageOf(error)))
+    else addToLog('error', notImported(file.name, getErrorMessage(error)))
   }
 }
 
 /**
- * Puts the settings into the form if this is what a run's `config.json` or `summary.json` holds.
+ * Puts a run's settings into the form, if `json` is the content of a `config.json` or
+ * `summary.json`.
  * @returns false if it is something else
  * @throws ConfigError for settings that cannot be read; Error for the results of a sweep
  */
-export function openSettings(name: string, json: unknown): boolean {
+export function importSettings(name: string, json: unknown): boolean {
   const file: { schema?: unknown; config?: unknown } =
     typeof json === 'object' && json !== null ? json : {}
   if (String(file.schema).startsWith('tabswarm/sweep'))
-    throw new Error(pastRunTexts.keptRuns.isSweep)
+    throw new Error(pastRunTexts.storedRuns.isSweep)
   const isSummary = String(file.schema).startsWith('tabswarm/summary/')
   const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
   if (!isSummary && !isConfig) return false
@@ -135,7 +142,7 @@ export function openSettings(name: string, json: unknown): boolean {
   changeWithUndo(
     useLab,
     { draft: findMinimalDraft(config), simulated: true, settingsNotes: listNoteTexts(notes) },
-    pastRunTexts.keptRuns.tookSettings(name),
+    pastRunTexts.storedRuns.tookSettings(name),
   )
   return true
 }

@@ -2,11 +2,11 @@
 
 import { type DBSchema, openDB } from 'idb'
 import { create } from 'zustand'
-import { userDataOf } from '../../../engine/index.ts'
-import { answered, completed, reopened } from '../../base/database.ts'
+import { findUserData } from '../../../engine/index.ts'
+import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { storageProblem } from '../../base/storage.ts'
+import { describeStorageError } from '../../base/storage.ts'
 import { findModels, type ShownModels } from '../predictions/insight-store.ts'
 import { addToLog } from '../store.ts'
 import { pastRunTexts } from './texts.ts'
@@ -20,36 +20,41 @@ interface Tables extends DBSchema {
   models: { key: Key; value: ShownModels }
 }
 
-const getDatabase = reopened((terminated) =>
+const getDatabase = createLazyConnection((terminated) =>
   openDB<Tables>('tabswarm-models', 1, {
     upgrade: (database) => void database.createObjectStore('models'),
     terminated,
   }),
 )
 
-const createRange = (run: string) => IDBKeyRange.bound([run], [run, []])
+const createKeyRange = (runId: string) => IDBKeyRange.bound([runId], [runId, []])
 
 /** The ids of the runs whose models are stored. */
 export const useRunsWithModel = create<{ ids: readonly string[] }>()(() => ({ ids: [] }))
 
-let lastStoredRun = ''
+let lastStoredRunId = ''
 
-/** A model of people's own data would outlive that data here, so it is not stored. */
+/**
+ * Stores the models of a finished run. A model trained on the user's own data is not stored,
+ * because it would outlive that data.
+ */
 export async function storeFinalModels({ id, config }: ShownRun): Promise<void> {
   const models = findModels(id)
-  if (models?.step !== config.steps || id === lastStoredRun || isEmbedded || userDataOf(config))
+  if (models?.step !== config.steps || id === lastStoredRunId || isEmbedded || findUserData(config))
     return
-  lastStoredRun = id
+  lastStoredRunId = id
   await storeModels(id, models)
 }
 
-/** Of a run's tabs, the first one that gets here stores its models. Failures are logged. */
-export async function storeModels(run: string, models: ShownModels): Promise<void> {
+/**
+ * Stores the models of a run, unless another of its tabs has already done so. Failures are logged.
+ */
+export async function storeModels(runId: string, models: ShownModels): Promise<void> {
   const bytes = models.own.byteLength + models.averaged.byteLength
   if (bytes > BUDGET_BYTES)
     return addToLog(
       'info',
-      pastRunTexts.keptRuns.modelNotKept(
+      pastRunTexts.storedRuns.modelNotKept(
         `the browser keeps at most ${BUDGET_BYTES / 1e6} MB of models`,
       ),
     )
@@ -58,14 +63,14 @@ export async function storeModels(run: string, models: ShownModels): Promise<voi
     const { store } = transaction
     const putAndPrune = async () => {
       const keys = await store.getAllKeys()
-      if (keys.some(([id]) => id === run)) return
+      if (keys.some(([id]) => id === runId)) return
       for (const key of listBeyondBudget(keys, BUDGET_BYTES - bytes)) await store.delete(key)
-      await store.put(models, [run, Date.now(), bytes])
+      await store.put(models, [runId, Date.now(), bytes])
     }
-    await completed(transaction, [putAndPrune()])
+    await awaitTransaction(transaction, [putAndPrune()])
     await refreshRunsWithModel()
   } catch (error) {
-    addToLog('info', pastRunTexts.keptRuns.modelNotKept(await storageProblem(error, bytes)))
+    addToLog('info', pastRunTexts.storedRuns.modelNotKept(await describeStorageError(error, bytes)))
   }
 }
 
@@ -78,25 +83,25 @@ export function listBeyondBudget(keys: readonly Key[], budgetBytes: number): Key
   })
 }
 
-/** Undefined if the run has none, or the browser stores nothing. */
-export async function loadModels(run: string): Promise<ShownModels | undefined> {
+/** Resolves with undefined if the run has no stored models, or the browser blocks storage. */
+export async function loadModels(runId: string): Promise<ShownModels | undefined> {
   if (isEmbedded) return undefined
   try {
-    const database = await answered(getDatabase())
-    return await database.get('models', createRange(run))
+    const database = await withStorageTimeout(getDatabase())
+    return await database.get('models', createKeyRange(runId))
   } catch {
     return undefined
   }
 }
 
-export async function deleteModels(run: string): Promise<void> {
-  await (await getDatabase()).delete('models', createRange(run))
+export async function deleteModels(runId: string): Promise<void> {
+  await (await getDatabase()).delete('models', createKeyRange(runId))
   await refreshRunsWithModel()
 }
 
-/** Rejects if the browser stores nothing. */
+/** Updates `useRunsWithModel`. Rejects if the browser blocks storage. */
 export async function refreshRunsWithModel(): Promise<void> {
   if (isEmbedded) return
   const keys = await (await getDatabase()).getAllKeys('models')
-  useRunsWithModel.setState({ ids: keys.map(([run]) => run) })
+  useRunsWithModel.setState({ ids: keys.map(([runId]) => runId) })
 }

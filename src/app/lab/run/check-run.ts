@@ -1,4 +1,9 @@
-import { countImagesPerWorker, hasClients, nounsOf } from '../../../engine/index.ts'
+/*
+ * Validates the *draft*, which holds the form's values for the next run. In a room, each free tab
+ * becomes a worker; in a simulation, the draft has the number of workers.
+ */
+
+import { countImagesPerWorker, getDataNouns, hasClients } from '../../../engine/index.ts'
 import {
   type CheckedDraft,
   checkDraft,
@@ -10,33 +15,33 @@ import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
 
 /**
- * Many parts of the screen ask for the same at every change, and compare what they get by its
+ * Results are cached, because many components ask for them at every change and compare them by
  * identity.
  */
-const drafts = new WeakMap<Draft, Map<number, Draft>>()
-const results = new WeakMap<Draft, CheckedDraft>()
+const draftCache = new WeakMap<Draft, Map<number, Draft>>()
+const resultCache = new WeakMap<Draft, CheckedDraft>()
 
-export function withWorkers(draft: Draft, workers: number | null): Draft {
+export function setDraftWorkers(draft: Draft, workers: number | null): Draft {
   if (workers === null) return draft
-  const draftsByWorkers = drafts.get(draft) ?? new Map<number, Draft>()
+  const draftsByWorkers = draftCache.get(draft) ?? new Map<number, Draft>()
   const completeDraft = draftsByWorkers.get(workers) ?? { ...draft, workers: String(workers) }
-  drafts.set(draft, draftsByWorkers.set(workers, completeDraft))
+  draftCache.set(draft, draftsByWorkers.set(workers, completeDraft))
   return completeDraft
 }
 
-/** The form's draft with the number of workers that would train, which recipes follow. */
-export const nextDraft = (state: Pick<LabState, 'draft' | 'room' | 'simulated'>): Draft =>
-  withWorkers(state.draft, countTabWorkers(state))
+/** Returns the draft with the number of workers that would train, on which some defaults depend. */
+export const getNextRunDraft = (state: Pick<LabState, 'draft' | 'room' | 'simulated'>): Draft =>
+  setDraftWorkers(state.draft, countTabWorkers(state))
 
 /**
- * Checks a draft for a run with this many workers. Only here is their number certain, so only here
- * can a batch be too large for their shards.
+ * Validates a draft for a run with this many workers. Only now is their number certain, so only now
+ * can the batch size be checked against the size of their shards.
  * @param workers null for simulated workers, whose number is in the draft
  */
-export function checkRun(draft: Draft, workers: number | null): CheckedDraft {
-  const completeDraft = withWorkers(draft, workers)
-  const result = results.get(completeDraft) ?? checkBatchFitsShard(checkDraft(completeDraft))
-  results.set(completeDraft, result)
+export function checkRunDraft(draft: Draft, workers: number | null): CheckedDraft {
+  const completeDraft = setDraftWorkers(draft, workers)
+  const result = resultCache.get(completeDraft) ?? checkBatchFitsShard(checkDraft(completeDraft))
+  resultCache.set(completeDraft, result)
   return result
 }
 
@@ -46,7 +51,7 @@ function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
   if (!config || hasClients(config) || config.batchSize <= shardSize) return checked
   return {
     config: null,
-    issues: { batchSize: runTexts.batchTooLarge(shardSize, nounsOf(config.dataset)) },
+    issues: { batchSize: runTexts.batchTooLarge(shardSize, getDataNouns(config.dataset)) },
   }
 }
 

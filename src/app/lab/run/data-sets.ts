@@ -1,25 +1,30 @@
+/*
+ * Tracks which data sets are available, from the server or in this browser's own file system
+ * (OPFS), and prepares a data set from official files that the user drops on the page.
+ */
+
 import { proxy } from 'comlink'
 import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
 import {
   backbone,
   datasetFormats,
+  getErrorMessage,
   isPublishedDatasetName,
   listMissingIdxFiles,
-  messageOf,
   recognizeIdxFile,
   selectCifarFiles,
   toOfficialIdxName,
 } from '../../../engine/index.ts'
 import { type DatasetStatus, resolveDraftConfig } from '../../../library/index.ts'
-import { followDatasets } from '../../base/datasets.ts'
+import { watchDatasetStatuses } from '../../base/datasets.ts'
 import { addToLog, useLab } from '../store.ts'
-import { inThread } from '../threads/job-thread.ts'
+import { runInThread } from '../threads/job-thread.ts'
 import { runTexts } from './texts.ts'
 
 /** Data sets in this browser's own storage. They can be used even if the server lacks them. */
 const localStatuses = new Map<string, DatasetStatus>()
 let serverStatuses: Record<string, DatasetStatus> = {}
-let server: ReturnType<typeof followDatasets> | undefined
+let serverWatcher: ReturnType<typeof watchDatasetStatuses> | undefined
 
 /**
  * Keeps the state of data sets in the store up to date, both the server's and this browser's.
@@ -35,24 +40,25 @@ export function watchDatasets(base: URL): () => void {
         message: 'prepared in this browser',
       })
   })
-  server = followDatasets(base, (statuses) => {
+  serverWatcher = watchDatasetStatuses(base, (statuses) => {
     for (const [name, status] of Object.entries(statuses)) {
       if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing')
         addToLog('info', `${status.title} is ready.`)
-      // Nobody may have asked for CIFAR-10. Where it is missed, the start page and the form say
-      // why.
+      // The server fetches CIFAR-10 unasked, so its failure is no warning. The start page and the
+      // form explain it where it is needed.
       if (status.state === 'unavailable' && serverStatuses[name]?.state === 'preparing')
         addToLog(name === 'cifar10' ? 'info' : 'warning', status.message)
     }
     serverStatuses = statuses
     publishStatuses()
   })
-  return server.stop
+  return serverWatcher.stop
 }
 
-/** Has the server download a data set or the backbone, or try that again. */
+/** Asks the server to download a data set or the pretrained backbone, or to try that again. */
 export async function requestDataset(name: string): Promise<void> {
-  if (server && !(await server.request(name))) addToLog('warning', runTexts.serverIsAway)
+  if (serverWatcher && !(await serverWatcher.request(name)))
+    addToLog('warning', runTexts.serverIsAway)
 }
 
 /**
@@ -60,25 +66,28 @@ export async function requestDataset(name: string): Promise<void> {
  * up on its workers during a slow download.
  */
 export async function waitForBackbone(): Promise<void> {
-  const state = () => serverStatuses[backbone.folder]?.state
-  if (state() === 'on-demand') await requestDataset(backbone.folder)
-  if (state() !== 'preparing') return
+  const getBackboneState = () => serverStatuses[backbone.folder]?.state
+  if (getBackboneState() === 'on-demand') await requestDataset(backbone.folder)
+  if (getBackboneState() !== 'preparing') return
   addToLog('warning', runTexts.waitsForBackbone)
   await new Promise<void>((resolve) => {
-    const stop = useLab.subscribe(() => {
-      if (state() === 'preparing') return
-      stop()
+    const unsubscribe = useLab.subscribe(() => {
+      if (getBackboneState() === 'preparing') return
+      unsubscribe()
       resolve()
     })
   })
 }
 
-/** Whether other devices can get a data set too. */
-export const isServed = (name: string): boolean => serverStatuses[name]?.state === 'ready'
+/** Whether the server has the data set, so that other devices can get it too. */
+export const isDatasetServed = (name: string): boolean => serverStatuses[name]?.state === 'ready'
 
-/** IDX files that wait until all four of their data set are there. */
+/**
+ * The files in IDX format (that of MNIST) that wait until all four files of their data set are
+ * there.
+ */
 const pendingIdxFiles = new Map<string, File[]>()
-/** The last notice that asked for the others. */
+/** The text of the last notice that asked for the missing IDX files. */
 let missingFilesNotice = ''
 
 /**
@@ -86,63 +95,63 @@ let missingFilesNotice = ''
  * CIFAR, or the four IDX files of a data set, which may come one after the other, or together with
  * those of others. Rejects with a message for the user.
  */
-export async function prepareFiles(files: readonly File[]): Promise<void> {
-  const bySet = new Map<string, File[]>()
+export async function prepareDatasetFiles(files: readonly File[]): Promise<void> {
+  const idxFilesByDataset = new Map<string, File[]>()
   for (const file of files) {
-    const set = recognizeIdxFile(file.name)?.name
-    if (set) bySet.set(set, [...(bySet.get(set) ?? []), file])
+    const datasetName = recognizeIdxFile(file.name)?.name
+    if (datasetName)
+      idxFilesByDataset.set(datasetName, [...(idxFilesByDataset.get(datasetName) ?? []), file])
   }
-  if (bySet.size === 0) {
+  if (idxFilesByDataset.size === 0) {
     const batches = selectCifarFiles(files)
-    return prepare(batches.length > 0 ? batches : files.slice(0, 1))
+    return prepareInThread(batches.length > 0 ? batches : files.slice(0, 1))
   }
   useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
   const failures: unknown[] = []
-  for (const [set, own] of bySet)
-    await prepareIdxFiles(set, own).catch((error) => failures.push(error))
+  for (const [datasetName, idxFiles] of idxFilesByDataset)
+    await prepareIdxFiles(datasetName, idxFiles).catch((error) => failures.push(error))
   if (failures.length > 0) throw failures[0]
 }
 
 /** Prepares a data set as soon as all its files are there. */
-async function prepareIdxFiles(set: string, files: readonly File[]): Promise<void> {
+async function prepareIdxFiles(datasetName: string, files: readonly File[]): Promise<void> {
   // A file that comes again replaces the earlier one, because that may have been refused.
   const names = files.map(({ name }) => toOfficialIdxName(name))
-  const all = [
-    ...(pendingIdxFiles.get(set) ?? []).filter(
+  const collectedFiles = [
+    ...(pendingIdxFiles.get(datasetName) ?? []).filter(
       ({ name }) => !names.includes(toOfficialIdxName(name)),
     ),
     ...files,
   ]
-  pendingIdxFiles.set(set, all)
-  const missing = listMissingIdxFiles(all)
-  if (missing.length > 0) {
-    missingFilesNotice = runTexts.stillMissing(missing)
+  pendingIdxFiles.set(datasetName, collectedFiles)
+  const missingFiles = listMissingIdxFiles(collectedFiles)
+  if (missingFiles.length > 0) {
+    missingFilesNotice = runTexts.stillMissing(missingFiles)
     return addToLog('warning', missingFilesNotice)
   }
-  await prepare(all)
-  pendingIdxFiles.delete(set)
+  await prepareInThread(collectedFiles)
+  pendingIdxFiles.delete(datasetName)
 }
 
-async function prepare(files: readonly File[]): Promise<void> {
-  let known: OpfsProgress['format'] | null = null
-  const chosen = resolveDraftConfig(useLab.getState().draft).dataset
-  const show = ({ format, stage, fraction }: OpfsProgress) => {
-    known = format
+async function prepareInThread(files: readonly File[]): Promise<void> {
+  let detectedFormat: OpfsProgress['format'] | null = null
+  const chosenDataset = resolveDraftConfig(useLab.getState().draft).dataset
+  const showProgress = ({ format, stage, fraction }: OpfsProgress) => {
+    detectedFormat = format
     setLocalStatus(format.name, {
       title: format.title,
       state: 'preparing',
       fraction,
-      message: stages[stage],
+      message: stageLabels[stage],
     })
   }
-  // A page that the browser keeps for going back would keep the half-written data set from later
-  // pages.
-  const left = new AbortController()
-  window.addEventListener('pagehide', () => left.abort(), { once: true })
+  // A page in the back/forward cache would block later pages from the half-written data set.
+  const abortOnPageHide = new AbortController()
+  window.addEventListener('pagehide', () => abortOnPageHide.abort(), { once: true })
   try {
-    const manifest = await inThread(
-      (jobs) => jobs.prepareDataset(files, chosen, proxy(show)),
-      left.signal,
+    const manifest = await runInThread(
+      (jobs) => jobs.prepareDataset(files, chosenDataset, proxy(showProgress)),
+      abortOnPageHide.signal,
     )
     setLocalStatus(manifest.name, {
       title: manifest.title,
@@ -155,12 +164,12 @@ async function prepare(files: readonly File[]): Promise<void> {
       `${manifest.title} is ready in this browser; other tabs of this browser have it too.`,
     )
     // Only EMNIST comes in a ZIP file.
-    if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen)
+    if (/\.zip$/i.test(files[0].name) && manifest.name !== chosenDataset)
       addToLog('info', runTexts.moreInArchive)
   } catch (error) {
-    const message = messageOf(error)
+    const message = getErrorMessage(error)
     // TypeScript does not see that the callback assigns it.
-    const format = known as OpfsProgress['format'] | null
+    const format = detectedFormat as OpfsProgress['format'] | null
     if (format)
       setLocalStatus(format.name, {
         title: format.title,
@@ -173,7 +182,7 @@ async function prepare(files: readonly File[]): Promise<void> {
   }
 }
 
-const stages = {
+const stageLabels = {
   check: 'checking the files',
   unpack: 'unpacking',
   convert: 'converting',
@@ -186,8 +195,8 @@ function setLocalStatus(name: string, status: DatasetStatus): void {
 }
 
 function publishStatuses(): void {
-  const shown = { ...serverStatuses }
+  const statuses = { ...serverStatuses }
   for (const [name, status] of localStatuses)
-    if (shown[name]?.state !== 'ready') shown[name] = status
-  useLab.setState({ datasets: shown })
+    if (statuses[name]?.state !== 'ready') statuses[name] = status
+  useLab.setState({ datasets: statuses })
 }

@@ -1,18 +1,18 @@
 /*
- * What is worth training after a run: the same at full length, and two controls that each differ
- * from it in one thing. All follow from the run's settings, so every page that shows it offers the
- * same, whatever its form says.
+ * Suggests what to train after a run: the same at full length, and two control experiments that
+ * each differ from it in one thing. They depend only on the run's settings, not on the form. A
+ * *draft* is a set of form values, and a *recipe* is a named preset of settings.
  */
 
 import {
+  findUserData,
+  getEffectiveOptimizer,
   hasClients,
   isSameConfig,
-  optimizerOf,
   type RecipeName,
   type RunConfig,
   recipeNames,
   resetMeasuredBatchSizes,
-  userDataOf,
 } from '../../../engine/index.ts'
 import {
   checkDraft,
@@ -34,36 +34,38 @@ interface Control {
   settings: object
 }
 
-/** @param shown the run on screen, which is not suggested again if it is one of the controls */
-export function suggestNextRuns(original: RunConfig, shown = original): NextRun[] {
+/**
+ * @param shownConfig the run on screen, which is not suggested again if it is one of the controls
+ */
+export function suggestNextRuns(original: RunConfig, shownConfig = original): NextRun[] {
   if (!canRepeat(original)) return []
-  const same = draftWithRecipe(resetMeasuredBatchSizes(original))
-  const recipe = same.recipe ? { recipe: same.recipe } : {}
+  const originalDraft = toDraftWithRecipe(resetMeasuredBatchSizes(original))
+  const recipe = originalDraft.recipe ? { recipe: originalDraft.recipe } : {}
   const runs: NextRun[] = listControls(original)
-    .filter((control) => !isControl(shown, control))
+    .filter((control) => !isControl(shownConfig, control))
     .map(({ kind, settings }) => ({ kind, draft: findMinimalDraft(settings, undefined, recipe) }))
-  const full = setRunLength(same, 'full')
-  if (same.recipe && resolveDraftConfig(full).steps > original.steps)
-    runs.unshift({ kind: 'full', draft: full })
+  const fullLengthDraft = setRunLength(originalDraft, 'full')
+  if (originalDraft.recipe && resolveDraftConfig(fullLengthDraft).steps > original.steps)
+    runs.unshift({ kind: 'full', draft: fullLengthDraft })
   return runs.filter(({ draft }) => checkDraft(draft).config !== null)
 }
 
 /**
- * The last earlier run of which this one is a control; undefined if there is none. A control of a
- * control would differ from that original in two things.
- * @param kept newest first
+ * Finds the latest earlier run for which this one is a control. Suggestions start from that
+ * original, because a control of a control would differ from it in two things.
+ * @param storedRuns newest first
  */
-export function findOriginalRun<Kept extends Pick<StoredRun, 'id' | 'config' | 'end'>>(
+export function findOriginalRun<Run extends Pick<StoredRun, 'id' | 'config' | 'end'>>(
   { id, config }: Pick<StoredRun, 'id' | 'config'>,
-  kept: readonly Kept[],
-): Kept | undefined {
-  const earlier = kept.slice(kept.findIndex((run) => run.id === id) + 1)
+  storedRuns: readonly Run[],
+): Run | undefined {
+  const earlierRuns = storedRuns.slice(storedRuns.findIndex((run) => run.id === id) + 1)
   // Resolving a control takes milliseconds, and there may be hundreds of runs.
   const isSimilar = (other: RunConfig) =>
     (['model', 'workers', 'steps', 'seed', 'learningRate'] as const).every(
       (field) => other[field] === config[field],
     )
-  return earlier.find(
+  return earlierRuns.find(
     (run) =>
       run.end === 'finished' &&
       isSimilar(run.config) &&
@@ -72,7 +74,7 @@ export function findOriginalRun<Kept extends Pick<StoredRun, 'id' | 'config' | '
 }
 
 const canRepeat = (config: RunConfig) =>
-  !userDataOf(config) && !hasClients(config) && !config.parent
+  !findUserData(config) && !hasClients(config) && !config.parent
 
 const isControl = (config: RunConfig, { settings }: Control) =>
   isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))
@@ -83,13 +85,17 @@ function listControls(original: RunConfig): Control[] {
   const controls: Control[] = []
   if (config.partition !== 'iid')
     controls.push({ kind: 'iid', settings: { ...config, partition: 'iid' } })
-  const untracked = removeTracking(config)
-  if (untracked) controls.push({ kind: 'withoutTracking', settings: { ...config, ...untracked } })
+  const settingsWithoutTracking = findSettingsWithoutTracking(config)
+  if (settingsWithoutTracking)
+    controls.push({ kind: 'withoutTracking', settings: { ...config, ...settingsWithoutTracking } })
   return controls
 }
 
-/** A run's settings do not say from which recipe they came, so this takes one that saves choices. */
-function draftWithRecipe(config: RunConfig): Draft {
+/**
+ * Converts a configuration to a draft. A configuration does not record its recipe, so this uses one
+ * if that makes the draft shorter.
+ */
+function toDraftWithRecipe(config: RunConfig): Draft {
   const draft = findMinimalDraft(config)
   if (draft.recipe) return draft
   // `findMinimalDraft` only tries the recipes for the run's model, but a recipe can be run with any.
@@ -98,26 +104,29 @@ function draftWithRecipe(config: RunConfig): Draft {
   return Object.keys(withRecipe).length < Object.keys(draft).length ? withRecipe : draft
 }
 
-/** The recipe that gives the most of these settings to a run of their model, algorithm and length. */
+/**
+ * Returns the recipe that reproduces the most of these settings, given their model, algorithm and
+ * length.
+ */
 function findClosestRecipe(config: RunConfig): RecipeName {
   const { model, algorithm, workers, epochs, steps } = config
-  const given = toDraft({ model, algorithm, workers, ...(epochs > 0 ? { epochs } : { steps }) })
-  const wanted = Object.entries(toDraft(config))
+  const baseDraft = toDraft({ model, algorithm, workers, ...(epochs > 0 ? { epochs } : { steps }) })
+  const targetFields = Object.entries(toDraft(config))
   const matchCounts = recipeNames.map((recipe) => {
-    const planned = toDraft(resolveDraftConfig({ ...given, recipe }))
-    return wanted.filter(([path, value]) => planned[path] === value).length
+    const recipeDraft = toDraft(resolveDraftConfig({ ...baseDraft, recipe }))
+    return targetFields.filter(([path, value]) => recipeDraft[path] === value).length
   })
   return recipeNames[matchCounts.indexOf(Math.max(...matchCounts))]
 }
 
 /**
- * The settings that turn gradient tracking off and keep the optimizer. Null if there is none to
- * turn off.
+ * Returns the settings that turn gradient tracking off and keep the optimizer, or null if there is
+ * no tracking to turn off.
  */
-function removeTracking(config: RunConfig): object | null {
+function findSettingsWithoutTracking(config: RunConfig): object | null {
   const { algorithm } = config
   if (algorithm.id === 'gt-muon' || algorithm.id === 'gt-dsgd')
-    return { algorithm: { id: 'd-psgd' }, optimizer: optimizerOf(config) }
+    return { algorithm: { id: 'd-psgd' }, optimizer: getEffectiveOptimizer(config) }
   if (algorithm.id === 'gt-dsum' && algorithm.trackingStrength !== 0)
     return { algorithm: { ...algorithm, trackingStrength: 0 } }
   return null

@@ -1,3 +1,8 @@
+/*
+ * Previews how the next run will partition its data set into the workers' shards, before any worker
+ * has started: the counts per class, and sample images or texts of each shard.
+ */
+
 import { useEffect, useMemo, useState } from 'react'
 import { createBrowserDatasetOpener } from '../../../cluster/index.ts'
 import {
@@ -5,20 +10,20 @@ import {
   asSentence,
   type Dataset,
   detokenize,
+  findUserData,
   getRunPartition,
   LabError,
   loadShardSample,
   type RunConfig,
   shapes10,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { useLab } from '../store.ts'
-import { checkRun, countTabWorkers } from './check-run.ts'
+import { checkRunDraft, countTabWorkers } from './check-run.ts'
 
 type DatasetName = RunConfig['dataset']
 
 /** The settings that decide how a run distributes its images among the workers. */
-const choiceFields = [
+const partitionFields = [
   'dataset',
   'classNames',
   'pictureSize',
@@ -38,22 +43,22 @@ const choiceFields = [
   'shift',
   'seed',
 ] as const
-export type PlannedPartition = Pick<RunConfig, (typeof choiceFields)[number]>
+export type PlannedPartition = Pick<RunConfig, (typeof partitionFields)[number]>
 
-export const getPartitionChoice = (config: RunConfig): PlannedPartition =>
-  Object.fromEntries(choiceFields.map((name) => [name, config[name]])) as PlannedPartition
+export const pickPartitionSettings = (config: RunConfig): PlannedPartition =>
+  Object.fromEntries(partitionFields.map((name) => [name, config[name]])) as PlannedPartition
 
 /** The partition that the form describes for the next run; null while the form is invalid. */
 export function usePlannedPartition(): PlannedPartition | null {
   const draft = useLab((state) => state.draft)
   const workers = useLab(countTabWorkers)
   return useMemo(() => {
-    const { config } = checkRun(draft, workers)
-    return config && getPartitionChoice(config)
+    const { config } = checkRunDraft(draft, workers)
+    return config && pickPartitionSettings(config)
   }, [draft, workers])
 }
 
-/** A partition that no worker has made yet. */
+/** The preview of a partition. */
 interface PlannedShards {
   /**
    * `shards[rank][class]`, or that of each client if there are any; null until it is known, and if
@@ -64,92 +69,95 @@ interface PlannedShards {
   problem: string | null
 }
 
-const unknown: PlannedShards = { shards: null, problem: null }
+const UNKNOWN_SHARDS: PlannedShards = { shards: null, problem: null }
 
-export function usePlannedShards(choice: PlannedPartition | null): PlannedShards {
-  const [planned, setPlanned] = useState(unknown)
-  const dataset = useLab(({ datasets }) => choice && datasets[choice.dataset]?.state)
+export function usePlannedShards(settings: PlannedPartition | null): PlannedShards {
+  const [plannedShards, setPlanned] = useState(UNKNOWN_SHARDS)
+  const datasetState = useLab(({ datasets }) => settings && datasets[settings.dataset]?.state)
   // The state of the data set is part of the key, so that shards appear as soon as it is prepared.
-  const key = JSON.stringify({ choice, isReady: dataset === 'ready' })
+  const key = JSON.stringify({ partition: settings, isReady: datasetState === 'ready' })
   useEffect(() => {
-    const { choice: partition }: { choice: PlannedPartition | null } = JSON.parse(key)
+    const partition: PlannedPartition | null = JSON.parse(key).partition
     let isCurrent = true
-    const show = (shards: PlannedShards) => isCurrent && setPlanned(shards)
-    // Workers keep their own pictures and texts, so there is no partition.
-    if (partition && !userDataOf(partition)) planShards(partition).then(show)
-    else show(unknown)
+    const setIfCurrent = (shards: PlannedShards) => isCurrent && setPlanned(shards)
+    // With user data, each worker keeps its own examples, so there is no partition.
+    if (partition && !findUserData(partition)) planShards(partition).then(setIfCurrent)
+    else setIfCurrent(UNKNOWN_SHARDS)
     return () => {
       isCurrent = false
     }
   }, [key])
-  return planned
+  return plannedShards
 }
 
 let latestPlan: { key: string; getPartition(): ReturnType<typeof getRunPartition> } | null = null
 
-/** Several views show the same partition. They share one draw, which can take half a second. */
-function planPartition(dataset: Dataset, choice: PlannedPartition) {
-  const key = JSON.stringify(choice)
+/**
+ * Computes the partition, which can take half a second. The latest one is cached, because several
+ * views show it.
+ */
+function planPartition(dataset: Dataset, settings: PlannedPartition) {
+  const key = JSON.stringify(settings)
   if (latestPlan?.key !== key)
-    latestPlan = { key, getPartition: fetchOnce(() => getRunPartition(dataset, choice)) }
+    latestPlan = {
+      key,
+      getPartition: memoizeUntilFailure(() => getRunPartition(dataset, settings)),
+    }
   return latestPlan.getPartition()
 }
 
-async function planShards(choice: PlannedPartition): Promise<PlannedShards> {
+async function planShards(settings: PlannedPartition): Promise<PlannedShards> {
   try {
-    const { counts } = await planPartition(await openDataset(choice.dataset), choice)
+    const { counts } = await planPartition(await openDataset(settings.dataset), settings)
     return { shards: counts, problem: null }
   } catch (error) {
-    // What is wrong with the data set stands beside the data set.
+    // Errors of the data set itself are already shown beside its field in the form.
     const isAboutPartition = error instanceof LabError && error.kind === 'partition'
     return { shards: null, problem: isAboutPartition ? asSentence(error.message) : null }
   }
 }
 
-/** Most images of a class that are shown for a worker. */
-export const MAX_SAMPLES = 3
+/** The limit on the sample images that are shown per worker and class. */
+export const MAX_SAMPLES_PER_CLASS = 3
 
-/**
- * How many images are shown where a worker has this share of the largest number in the table: the
- * more it has, the more.
- */
+/** Returns how many sample images stand for a count that is this share of the largest count. */
 export const countSamples = (share: number) =>
-  share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0
+  share > 0 ? Math.max(1, Math.round(MAX_SAMPLES_PER_CLASS * share)) : 0
 
 /**
- * How many images of each class stand for a worker's shard: each goes to the class that is still
- * the most underrepresented.
+ * Divides `total` sample images among the classes in proportion to their counts (the D'Hondt
+ * method).
  */
 export function apportionSamples(counts: readonly number[], total: number): number[] {
-  const shown = counts.map(() => 0)
+  const sampleCounts = counts.map(() => 0)
   for (let i = 0; i < total; i++) {
-    const owed = counts.map((count, label) => count / (shown[label] + 1))
-    shown[owed.indexOf(Math.max(...owed))]++
+    const priorities = counts.map((count, label) => count / (sampleCounts[label] + 1))
+    sampleCounts[priorities.indexOf(Math.max(...priorities))]++
   }
-  return shown
+  return sampleCounts
 }
 
 /**
- * Those images of each worker's shard that are shown, as `images[rank][class]`.
- * @param total of each worker; by default, some of every class
+ * Loads sample images of each worker's shard, as `images[rank][class]`.
+ * @param total the number of images per worker; by default, each class that it has gets some
  */
 export async function sampleShards(
-  choice: PlannedPartition,
+  settings: PlannedPartition,
   total?: number,
 ): Promise<Uint8Array[][][]> {
-  const dataset = await openDataset(choice.dataset)
-  const partition = await planPartition(dataset, choice)
+  const dataset = await openDataset(settings.dataset)
+  const partition = await planPartition(dataset, settings)
   const { imageShape } = dataset.manifest
-  const largest = Math.max(1, ...partition.counts.flat())
+  const largestCount = Math.max(1, ...partition.counts.flat())
   return Promise.all(
     partition.counts.map(async (counts, rank) => {
-      const shown = total
+      const sampleCounts = total
         ? apportionSamples(counts, total)
-        : counts.map((count) => countSamples(count / largest))
-      const images = await loadShardSample(dataset, partition, rank, (label) => shown[label])
-      return images.map((some) =>
-        some.map((image) =>
-          applyFeatureShift(image, imageShape, choice.shift, { rank, workers: choice.workers }),
+        : counts.map((count) => countSamples(count / largestCount))
+      const images = await loadShardSample(dataset, partition, rank, (label) => sampleCounts[label])
+      return images.map((classImages) =>
+        classImages.map((image) =>
+          applyFeatureShift(image, imageShape, settings.shift, { rank, workers: settings.workers }),
         ),
       )
     }),
@@ -157,14 +165,14 @@ export async function sampleShards(
 }
 
 /**
- * Some words of each worker, by rank, from the middle of what it has of its main author. All
- * speeches begin with the same salutation.
+ * Loads a passage for each worker, from the middle of the text of its main author. The beginning
+ * would not do, because all speeches begin with the same salutation.
  */
-export async function sampleTexts(choice: PlannedPartition): Promise<string[]> {
-  const dataset = await openDataset(choice.dataset)
-  const partition = await planPartition(dataset, choice)
-  const pieces = partition.pieces.map((own) =>
-    own
+export async function sampleTexts(settings: PlannedPartition): Promise<string[]> {
+  const dataset = await openDataset(settings.dataset)
+  const partition = await planPartition(dataset, settings)
+  const pieces = partition.pieces.map((workerPieces) =>
+    workerPieces
       .toSorted((a, b) => b.count - a.count)
       .slice(0, 1)
       .map(({ start, count, ...author }) => ({
@@ -190,12 +198,12 @@ const trimPartialWords = (passage: string) => passage.replace(/^\S*\s+|\s+\S*$/g
  * Data sets by name. Record numbers, and owners where a partition needs them, are fetched only
  * once.
  */
-const opened = new Map<DatasetName, Promise<Dataset>>()
+const datasetCache = new Map<DatasetName, Promise<Dataset>>()
 
 function openDataset(name: DatasetName): Promise<Dataset> {
-  const before = opened.get(name)
-  if (before) return before
-  const opening = (
+  const cachedDataset = datasetCache.get(name)
+  if (cachedDataset) return cachedDataset
+  const datasetPromise = (
     name === 'shapes10'
       ? Promise.resolve(shapes10)
       : createBrowserDatasetOpener(new URL('datasets/', location.href).href)(name)
@@ -204,23 +212,23 @@ function openDataset(name: DatasetName): Promise<Dataset> {
     return {
       ...dataset,
       trainRecords: async () => records,
-      trainOwners: dataset.trainOwners && fetchOnce(dataset.trainOwners),
+      trainOwners: dataset.trainOwners && memoizeUntilFailure(dataset.trainOwners),
     }
   })
-  opened.set(name, opening)
+  datasetCache.set(name, datasetPromise)
   // After a failure, the next call tries again, because the data set may be ready by then.
-  opening.catch(() => opened.delete(name))
-  return opening
+  datasetPromise.catch(() => datasetCache.delete(name))
+  return datasetPromise
 }
 
-/** Calls `fetch` again only after a failure. */
-function fetchOnce<Value>(fetch: () => Promise<Value>): () => Promise<Value> {
-  let fetched: Promise<Value> | null = null
+/** Returns a function that caches the result of `load`, and calls it again only after a failure. */
+function memoizeUntilFailure<Value>(load: () => Promise<Value>): () => Promise<Value> {
+  let cachedResult: Promise<Value> | null = null
   return () => {
-    fetched ??= fetch().catch((error: unknown) => {
-      fetched = null
+    cachedResult ??= load().catch((error: unknown) => {
+      cachedResult = null
       throw error
     })
-    return fetched
+    return cachedResult
   }
 }

@@ -1,3 +1,9 @@
+/*
+ * Decides which run the page shows, the room's or a simulated one, and copies its state and metrics
+ * into the store. While a recording is replayed, the live run waits in `replay.previousView`.
+ * Extras are optional features, which may have screens of their own.
+ */
+
 import {
   declinesRun,
   type RunCoordinator,
@@ -5,10 +11,10 @@ import {
   watchForWarnings,
 } from '../../../cluster/index.ts'
 import {
+  getModality,
   isSameConfig,
   listNoteTexts,
   type MetricEvent,
-  modalityOf,
   type RefusedEvent,
   type RunConfig,
   resetMeasuredBatchSizes,
@@ -28,115 +34,122 @@ import { findProtectedActivity } from '../room/home.ts'
 import { reuseIfEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
 import { addToLog, listExtraScreens, useLab } from '../store.ts'
-import { checkRun, withWorkers } from './check-run.ts'
-import { drawNext } from './live-metrics.ts'
-import { isRace } from './race.ts'
+import { checkRunDraft, setDraftWorkers } from './check-run.ts'
+import { drawInNextFrame } from './live-metrics.ts'
+import { isRaceConfig } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
 /**
  * Keeps the run that began last and its metrics in the store. During a simulation in this tab, runs
  * of the room are not shown. A recording stays on screen until a run begins.
- * @param onPhase is called after another phase has been shown
+ * @param onPhaseShown is called after the run's phase has changed in the store
  */
 export function syncRunToStore(
   coordinator: RunCoordinator,
-  simulated: SimulatedRun,
-  onPhase: () => void,
+  simulation: SimulatedRun,
+  onPhaseShown: () => void,
 ): void {
-  const show = (view: RunState | null) => {
+  const showRun = (runState: RunState | null) => {
     if (useLab.getState().replay) {
-      if (!isActive(view)) return showAfterReplay(view)
+      if (!isActive(runState)) return setRunBehindReplay(runState)
       leaveReplay()
     }
-    const before = useLab.getState().run
+    const previousRun = useLab.getState().run
     const run = reuseIfEqual(
-      before,
-      view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) },
+      previousRun,
+      runState && {
+        ...runState,
+        notes: runState.id === previousRun?.id ? previousRun.notes : copyRunToForm(runState),
+      },
     )
-    if (run === before) return
-    if (run?.id !== before?.id) {
-      if (run && before) compareWithNext(before, useLab.getState().metrics)
+    if (run === previousRun) return
+    if (run?.id !== previousRun?.id) {
+      if (run && previousRun) compareWithNext(previousRun, useLab.getState().metrics)
       useLab.setState({ metrics: new MetricsStore(), metricsVersion: 0 })
       if (isActive(run)) showScreenOfRun(run)
     }
     useLab.setState({ run })
-    if (run && run.phase !== before?.phase) {
-      useLab.setState({ lastNewsMs: Date.now() })
-      drawNext()
-      onPhase()
+    if (run && run.phase !== previousRun?.phase) {
+      useLab.setState({ lastActivityAtMs: Date.now() })
+      drawInNextFrame()
+      onPhaseShown()
     }
   }
   /**
-   * the last run of the room, if a stranger has started it while this tab was doing something else
+   * the room's last run, if somebody else has started it while this tab's user was doing something
+   * else
    */
-  let ignored: string | null = null
-  const showsRoom = () => !simulated.getState() && ignored === null
-  simulated.listen({
-    onState: (state) => show(state ?? (ignored === null ? findRoomRun(coordinator) : null)),
+  let declinedRunId: string | null = null
+  const isShowingRoomRun = () => !simulation.getState() && declinedRunId === null
+  simulation.listen({
+    onState: (state) =>
+      showRun(state ?? (declinedRunId === null ? findRoomRun(coordinator) : null)),
     onMetrics: addMetrics,
     onInsight: addInsight,
   })
-  let lastOfRoom: string | null = null
+  let lastRoomRunId: string | null = null
   coordinator.subscribe(({ run, participates }) => {
     const isTraining: boolean = isActive(run)
-    const begins = isTraining && run?.id !== lastOfRoom
-    lastOfRoom = run?.id ?? null
+    const isNewRun = isTraining && run?.id !== lastRoomRunId
+    lastRoomRunId = run?.id ?? null
     const state = useLab.getState()
-    if (
-      !run ||
-      run.workers.some(({ id }) => state.room.tabs.some((tab) => tab.self && tab.id === id))
-    )
-      ignored = null
-    else if (begins)
-      ignored = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
+    const isOwnTab = (id: string) => state.room.tabs.some((tab) => tab.self && tab.id === id)
+    if (!run || run.workers.some(({ id }) => isOwnTab(id))) declinedRunId = null
+    else if (isNewRun)
+      declinedRunId = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
         ? run.id
         : null
-    if (ignored !== null) return
+    if (declinedRunId !== null) return
     // In a locked room, the host's run takes this tab along, whatever it was doing.
-    if (begins || (isTraining && participates)) simulated.forget(participates || undefined)
-    if (showsRoom()) show(findRoomRun(coordinator))
+    if (isNewRun || (isTraining && participates)) simulation.forget(participates || undefined)
+    if (isShowingRoomRun()) showRun(findRoomRun(coordinator))
   })
   coordinator.onMetrics((events) => {
-    if (showsRoom()) addMetrics(events)
+    if (isShowingRoomRun()) addMetrics(events)
   })
   coordinator.onHistory((events) => {
-    if (showsRoom()) addHistory(events)
+    if (isShowingRoomRun()) addHistory(events)
   })
 }
 
-/** Takes this tab along when somebody starts another activity, wherever in the page it is. */
+/** Switches to the screen that shows a run that has just begun, whichever tab has started it. */
 function showScreenOfRun({ config, simulation }: ShownRun): void {
-  const own = findExtraScreen(config)
-  if (simulation || own?.hasOwnSettings) return
-  if (own)
-    return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: own.name }))
+  const extraScreen = findExtraScreen(config)
+  if (simulation || extraScreen?.hasOwnSettings) return
+  if (extraScreen)
+    return useLab.setState(({ screen }) =>
+      screen === 'dashboard' ? {} : { screen: extraScreen.name },
+    )
   useLab.setState(({ view, screen }) => {
-    const wasSimple = listExtraScreens().some(
+    const hadOwnSettings = listExtraScreens().some(
       ({ name, hasOwnSettings }) => name === screen && hasOwnSettings,
     )
     return {
       screen: 'dashboard',
-      view: wasSimple && modalityOf(config).showsEachModel ? 'predictions' : view,
+      view: hadOwnSettings && getModality(config).showsEachModel ? 'predictions' : view,
     }
   })
 }
 
-/** The screen of an extra on which such a run is followed; undefined for the dashboard. */
+/** Returns the screen of an extra that shows such a run; undefined means the dashboard. */
 const findExtraScreen = (config: RunConfig) =>
-  listExtraScreens().find(({ follows }) => follows?.(config))
+  listExtraScreens().find(({ showsRun: follows }) => follows?.(config))
 
-/** The room's run. Null if it ended before this tab came, because this tab has no metrics of it. */
+/**
+ * Returns the room's run, or null if it ended before this tab joined, because this tab has no
+ * metrics of it.
+ */
 function findRoomRun(coordinator: RunCoordinator): RunState | null {
-  const view = coordinator.getState().run
+  const roomRun = coordinator.getState().run
   const { room, run } = useLab.getState()
-  const active: boolean = isActive(view)
-  if (!view || active || view.id === run?.id) return view
-  const self = room.tabs.find((tab) => tab.self)
-  return view.workers.some(({ id }) => id === self?.id) ? view : null
+  const isUnderWay: boolean = isActive(roomRun)
+  if (!roomRun || isUnderWay || roomRun.id === run?.id) return roomRun
+  const ownTab = room.tabs.find((tab) => tab.self)
+  return roomRun.workers.some(({ id }) => id === ownTab?.id) ? roomRun : null
 }
 
 /** Replaces the run that returns to the screen after the recording. */
-function showAfterReplay(view: RunState | null): void {
+function setRunBehindReplay(runState: RunState | null): void {
   useLab.setState(({ replay }) => {
     if (!replay) return {}
     const { run, metrics } = replay.previousView
@@ -144,94 +157,92 @@ function showAfterReplay(view: RunState | null): void {
       replay: {
         ...replay,
         previousView:
-          view && run?.id === view.id
-            ? { run: { ...run, ...view }, metrics }
-            : { run: view, metrics: new MetricsStore() },
+          runState && run?.id === runState.id
+            ? { run: { ...run, ...runState }, metrics }
+            : { run: runState, metrics: new MetricsStore() },
       },
     }
   })
 }
 
 /**
- * Puts the settings of the current run into the form, whoever started it. What was typed stays if
- * it means the same. Returns their notes.
+ * Puts the settings of the current run into the form, whoever started it. What the user has typed
+ * stays if it resolves to the same settings. Returns the remarks on those settings.
  */
-function showInForm({ config, simulation }: ShownRun): string[] {
-  // The first screen and some of extras choose their own settings, which do not belong in the form.
-  if (simulation && isRace(config)) return []
-  const own = findExtraScreen(config)
-  if (own?.hasOwnSettings && (!simulation || useLab.getState().screen === own.name)) return []
+function copyRunToForm({ config, simulation }: ShownRun): string[] {
+  // The start page's demo and some extras choose their own settings, which do not belong in the
+  // form.
+  if (simulation && isRaceConfig(config)) return []
+  const extraScreen = findExtraScreen(config)
+  if (extraScreen?.hasOwnSettings && (!simulation || useLab.getState().screen === extraScreen.name))
+    return []
   const { draft, settingsNotes } = useLab.getState()
   const simulated = simulation !== null
-  const typed = checkRun(draft, simulated ? null : config.workers).config
-  const isTyped = typed !== null && isSameConfig(typed, config)
+  const formConfig = checkRunDraft(draft, simulated ? null : config.workers).config
+  const matchesForm = formConfig !== null && isSameConfig(formConfig, config)
   const workers = toDraft({ workers: simulated ? config.workers : draft.workers })
-  const asked = simulated ? config : resetMeasuredBatchSizes(config)
+  const requestedConfig = simulated ? config : resetMeasuredBatchSizes(config)
   useLab.setState({
     simulated,
-    draft: isTyped
+    draft: matchesForm
       ? draft
-      : { ...removeDraftFields(findMinimalDraft(asked), 'workers'), ...workers },
+      : { ...removeDraftFields(findMinimalDraft(requestedConfig), 'workers'), ...workers },
   })
-  return [
-    ...new Set([
-      ...settingsNotes,
-      ...(isTyped
-        ? listNoteTexts(
-            resolveDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes,
-          )
-        : []),
-    ]),
-  ]
+  const notes = [...settingsNotes]
+  if (matchesForm) {
+    const runDraft = config.workers > 1 ? setDraftWorkers(draft, config.workers) : draft
+    notes.push(...listNoteTexts(resolveDraft(runDraft).notes))
+  }
+  return [...new Set(notes)]
 }
 
-const watches = new WeakMap<MetricsStore, ReturnType<typeof watchForWarnings>>()
+const warningWatchers = new WeakMap<MetricsStore, ReturnType<typeof watchForWarnings>>()
 
 function getWarningWatcher(metrics: MetricsStore, config: RunConfig) {
-  const watch = watches.get(metrics) ?? watchForWarnings(config)
-  watches.set(metrics, watch)
-  return watch
+  const watcher = warningWatchers.get(metrics) ?? watchForWarnings(config)
+  warningWatchers.set(metrics, watcher)
+  return watcher
 }
 
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
 export function addMetrics(events: readonly MetricEvent[]): void {
   const { replay } = useLab.getState()
-  const { metrics: own, run } = replay?.previousView ?? useLab.getState()
+  const { metrics: liveMetrics, run } = replay?.previousView ?? useLab.getState()
   for (const event of events) {
-    if (event.type === 'refused' && own.findLastRefusal(event.sender)?.reason !== event.reason)
+    if (
+      event.type === 'refused' &&
+      liveMetrics.findLastRefusal(event.sender)?.reason !== event.reason
+    )
       logRefusal(event)
-    own.add(event)
-    for (const warning of run ? getWarningWatcher(own, run.config)(event) : [])
+    liveMetrics.add(event)
+    for (const warning of run ? getWarningWatcher(liveMetrics, run.config)(event) : [])
       addToLog('warning', warning)
   }
   useLab.setState(({ metricsVersion }) => ({
     metricsVersion: metricsVersion + 1,
-    lastNewsMs: Date.now(),
+    lastActivityAtMs: Date.now(),
   }))
 }
 
 /** Adds metrics from before this page joined the run. */
 function addHistory(events: MetricEvent[]): void {
-  useLab.setState(({ replay, metrics, metricsVersion }) =>
-    replay
-      ? {
-          replay: {
-            ...replay,
-            previousView: {
-              ...replay.previousView,
-              metrics: replay.previousView.metrics.mergeEarlierEvents(events),
-            },
-          },
-        }
-      : { metrics: metrics.mergeEarlierEvents(events), metricsVersion: metricsVersion + 1 },
-  )
+  useLab.setState(({ replay, metrics, metricsVersion }) => {
+    if (!replay)
+      return { metrics: metrics.mergeEarlierEvents(events), metricsVersion: metricsVersion + 1 }
+    const liveMetrics = replay.previousView.metrics.mergeEarlierEvents(events)
+    return { replay: { ...replay, previousView: { ...replay.previousView, metrics: liveMetrics } } }
+  })
 }
 
 function logRefusal({ rank, sender, reason }: RefusedEvent): void {
   const { run } = useLab.getState()
-  const nameOf = (worker: number) => run?.workers[worker]?.name ?? `worker ${worker}`
+  const getWorkerName = (worker: number) => run?.workers[worker]?.name ?? `worker ${worker}`
   addToLog(
     'info',
-    swarmTexts.refused.log(nameOf(rank), nameOf(sender), swarmTexts.refused.reasons[reason]),
+    swarmTexts.refused.log(
+      getWorkerName(rank),
+      getWorkerName(sender),
+      swarmTexts.refused.reasons[reason],
+    ),
   )
 }

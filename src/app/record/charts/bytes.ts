@@ -3,7 +3,7 @@
  * of the messages, and a dotted line shows the upload without compression.
  */
 
-import { meanOf, payloadKinds, sum } from '../../../engine/index.ts'
+import { computeMean, payloadKinds, sum } from '../../../engine/index.ts'
 import { formatBytes, formatNumber } from '../../base/format.ts'
 import type { MetricsStore, WorkerMetrics } from '../metrics/metrics-store.ts'
 import {
@@ -90,7 +90,7 @@ function buildStackedRows(metrics: MetricsStore, axis: XAxis, run?: TrafficConte
   // has left thus counts with what it had sent by then, as in the run's summary.
   const lastRows = workers.map(() => -1)
   const averageOverWorkers = (readBytes: (worker: WorkerMetrics, row: number) => number) =>
-    meanOf(workers.map((worker, i) => (lastRows[i] < 0 ? 0 : readBytes(worker, lastRows[i]))))
+    computeMean(workers.map((worker, i) => (lastRows[i] < 0 ? 0 : readBytes(worker, lastRows[i]))))
 
   return drawnSteps.map((step) => {
     for (const [i, { steps }] of workers.entries())
@@ -133,5 +133,5 @@ function stackLayers(layers: Layer[]): Record<string, number> {
 function findControlBytes(metrics: MetricsStore): number | null {
   const workers = metrics.listWorkers()
   if (workers.every(({ finished }) => finished === null)) return null
-  return meanOf(workers.map(({ finished }) => finished?.sentBytes.control ?? 0))
+  return computeMean(workers.map(({ finished }) => finished?.sentBytes.control ?? 0))
 }

@@ -2,7 +2,7 @@
  * The chart of a cross-device run that shows three percentiles of the accuracy over its clients.
  */
 
-import { differentialPrivacyOf } from '../../../engine/index.ts'
+import { findDifferentialPrivacy } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import type { Chart } from './chart.ts'
 import { buildSharedValueRows } from './rows.ts'
@@ -39,7 +39,7 @@ export const clientAccuracyChart: Chart = {
     })),
   summaryKey: 'clientsMedian',
   explainEmpty: ({ config }) =>
-    differentialPrivacyOf(config)
+    findDifferentialPrivacy(config)
       ? 'Not shown with differential privacy: it would reveal something about the clients'
       : null,
 }

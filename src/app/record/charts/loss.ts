@@ -2,8 +2,8 @@
  * The charts of the training loss, for classification, regression and language models.
  */
 
-import { bitsPerCharacter, differentialPrivacyOf } from '../../../engine/index.ts'
-import { formatBits, formatNumber, formatPlace } from '../../base/format.ts'
+import { bitsPerCharacter, findDifferentialPrivacy } from '../../../engine/index.ts'
+import { formatAxisValue, formatBits, formatNumber } from '../../base/format.ts'
 import { type Chart, meanLine } from './chart.ts'
 import type { ChartLine } from './drawing/props.ts'
 import { buildStepRows } from './rows.ts'
@@ -30,7 +30,7 @@ export const trainingLossChart: Chart = {
   listLines: listLossLines,
   summaryKey: 'mean',
   explainEmpty: ({ config }) =>
-    differentialPrivacyOf(config)
+    findDifferentialPrivacy(config)
       ? 'Not shown with differential privacy: the loss would reveal something about the examples'
       : null,
 }
@@ -50,7 +50,7 @@ export const trainingBitsChart: Chart = {
   unit: chartTexts.languageModel.unit,
   help: 'How wrong a worker is about the texts that it trains on.',
   format: (value) => chartTexts.languageModel.bits(formatBits(value)),
-  formatTick: formatPlace,
+  formatTick: formatAxisValue,
   canSmooth: true,
   redrawsOn: 'steps',
   buildRows: (metrics, axis, smoothing) =>
@@ -58,7 +58,7 @@ export const trainingBitsChart: Chart = {
   listLines: listLossLines,
   summaryKey: 'mean',
   explainEmpty: ({ config }) =>
-    differentialPrivacyOf(config)
+    findDifferentialPrivacy(config)
       ? 'Not shown with differential privacy: the loss would reveal something about the texts'
       : null,
 }

@@ -4,7 +4,7 @@
  */
 
 import { computeWilsonInterval } from '../../../cluster/index.ts'
-import { meanOf } from '../../../engine/index.ts'
+import { computeMean } from '../../../engine/index.ts'
 import { downsampleLine } from '../metrics/downsample.ts'
 import { listCompleteSketchedSteps, listEvaluatedSteps } from '../metrics/latest.ts'
 import type {
@@ -126,7 +126,7 @@ export function buildStepRows(
   for (const row of rows) {
     if (row.mean === undefined) continue
     row[rawKey('mean')] = row.mean
-    row.mean = meanOf(keys.flatMap((key) => row[key] ?? []))
+    row.mean = computeMean(keys.flatMap((key) => row[key] ?? []))
   }
   return rows
 }
@@ -251,7 +251,7 @@ function buildEvaluationRow(
     locateEvaluation(worker, worker.evaluations.findRow('step', step), axis),
   )
   return buildRow(
-    meanOf(xPositions),
+    computeMean(xPositions),
     step,
     workers,
     ({ evaluations }) => evaluations.at(evaluations.findRow('step', step), column) * factor,
@@ -296,7 +296,7 @@ function buildRow(
     row[workerKey(worker.rank)] = y
     values.push(y)
   }
-  if (values.length > 0) row.mean = meanOf(values)
+  if (values.length > 0) row.mean = computeMean(values)
   return row
 }
 

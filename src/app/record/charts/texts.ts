@@ -3,7 +3,7 @@
  */
 
 import {
-  isChanging,
+  isTimeVarying,
   type Nouns,
   type PayloadKind,
   type StepOrRound,
@@ -136,6 +136,6 @@ export function getSpectralGapLabel({
   config,
   workers,
 }: Pick<ShownRun, 'config' | 'workers'>): string {
-  const name = isChanging(config.topology) ? chartTexts.meanGap : chartTexts.spectralGap
+  const name = isTimeVarying(config.topology) ? chartTexts.meanGap : chartTexts.spectralGap
   return workers.some(({ lost }) => lost) ? chartTexts.atStart(name) : name
 }

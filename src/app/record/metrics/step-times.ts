@@ -4,7 +4,7 @@
  */
 
 import {
-  meanOf,
+  computeMean,
   type RunConfig,
   stepsPerRound,
   sum,
@@ -79,9 +79,9 @@ export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepC
   // The last steps of a worker that has left are no longer recent.
   const workers = startedWorkers.filter(({ step }) => metrics.maxStep - step < windowSteps)
   const times = workers.flatMap((worker) => averageStepTimes(worker, windowSteps) ?? [])
-  const totalMs = meanOf(times.map((workerTimes) => workerTimes.totalMs))
+  const totalMs = computeMean(times.map((workerTimes) => workerTimes.totalMs))
   if (!(totalMs > 0)) return null
-  const averagePart = (part: TimePart) => meanOf(times.map(({ parts }) => parts[part]))
+  const averagePart = (part: TimePart) => computeMean(times.map(({ parts }) => parts[part]))
   const exchangeParts: StepCost['parts'] =
     averagePart('exchange') > 0
       ? [{ part: 'exchange', ms: totalMs - averagePart('compute') }]
@@ -89,7 +89,9 @@ export function measureStepCost(metrics: MetricsStore, config: RunConfig): StepC
           { part: 'encode', ms: averagePart('encode') },
           { part: 'wait', ms: averagePart('send') + averagePart('wait') },
         ]
-  const bytesPerSecond = meanOf(workers.map((worker) => measureUploadRate(worker, windowSteps)))
+  const bytesPerSecond = computeMean(
+    workers.map((worker) => measureUploadRate(worker, windowSteps)),
+  )
   return {
     parts: [{ part: 'compute', ms: averagePart('compute') }, ...exchangeParts],
     totalMs,

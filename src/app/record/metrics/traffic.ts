@@ -12,7 +12,7 @@ import {
   findPartnerKind,
   hasClients,
   hasSecureAggregation,
-  isChanging,
+  isTimeVarying,
   payloadKinds,
   type RunConfig,
   stepsPerRound,
@@ -46,7 +46,7 @@ export function countLinkBytes(run: TrafficContext, metrics: MetricsStore): numb
   if (!areReceiversKnown(run, metrics) || hasIndirectMessages(run)) return null
   // With compressed gossip on a time-varying topology, neighbors get different amounts: one
   // compressed update for each round since they last exchanged.
-  if (usesCompressor(config) && isChanging(config.topology) && isGossip(config)) return null
+  if (usesCompressor(config) && isTimeVarying(config.topology) && isGossip(config)) return null
   const linkBytes = Array.from({ length: workerCount }, () =>
     new Array<number>(workerCount).fill(0),
   )
@@ -122,7 +122,7 @@ function countVectorCopies(run: TrafficContext, rank: number, step: number): num
 const isGossip = (config: RunConfig) => findPartnerKind(config) === 'neighbors'
 
 const hasVaryingReceivers = (config: RunConfig) =>
-  isGossip(config) && (isChanging(config.topology) || config.participation < 1)
+  isGossip(config) && (isTimeVarying(config.topology) || config.participation < 1)
 
 function areReceiversKnown(
   { config, workerCount }: TrafficContext,

@@ -11,7 +11,7 @@ import {
   modalities,
   type Nouns,
   type RunConfig,
-  shortened,
+  truncateText,
 } from '../../../engine/index.ts'
 import {
   type Draft,
@@ -27,7 +27,7 @@ import {
   toDraft,
 } from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
-import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
+import { getFieldLabel, getOptionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { formatRunTitle, getAlgorithmTitle, type StoredRun } from './stored-run.ts'
@@ -109,7 +109,7 @@ export function describeDifferences(config: RunConfig, otherConfig: RunConfig): 
 const formatLabeledValue = (path: string, value: string, otherValues: readonly string[]) =>
   path === 'algorithm.id' || path === RULE_PATH
     ? formatSettingValue(path, value, otherValues)
-    : `${fieldLabel(path)} ${formatSettingValue(path, value)}`
+    : `${getFieldLabel(path)} ${formatSettingValue(path, value)}`
 
 /** The setting in which a run differs from another one. */
 export interface SettingDifference {
@@ -212,9 +212,9 @@ export function describeChange(
       describeRuleDifferences(value, [otherValue]),
       describeRuleDifferences(otherValue, [value]),
     )
-  const label = path === 'alpha' ? fieldLabel(path) : lowerFirst(fieldLabel(path))
+  const label = path === 'alpha' ? getFieldLabel(path) : lowerFirst(getFieldLabel(path))
   if (value === 'true' || value === 'false')
-    return `${value === 'true' ? 'With' : 'Without'} ${path.startsWith('algorithm.') ? `“${fieldLabel(path)}”` : label}`
+    return `${value === 'true' ? 'With' : 'Without'} ${path.startsWith('algorithm.') ? `“${getFieldLabel(path)}”` : label}`
   const newText = getShortOptionLabel(path, value)
   const oldText = getShortOptionLabel(path, otherValue)
   if (Object.hasOwn(countNouns, path)) {
@@ -224,7 +224,7 @@ export function describeChange(
   if (path === 'partition' && value in partitionLabels && otherValue in partitionLabels)
     return `With ${partitionLabels[value]} instead of ${partitionLabels[otherValue]} shards`
   if (PATHS_WITH_PHRASE_LABELS.has(path))
-    return `With “${fieldLabel(path)}” set to ${newText} instead of ${oldText}`
+    return `With “${getFieldLabel(path)}” set to ${newText} instead of ${oldText}`
   if (path === 'algorithm.id' || path === 'model' || path === 'privacy.id') {
     if (value === 'none') return `Without ${oldText}`
     return otherValue === 'none' ? `With ${newText}` : `With ${newText} instead of ${oldText}`
@@ -238,7 +238,8 @@ export function describeChange(
 
 /** Returns the label of an option without its explanation in parentheses or after a colon. */
 function getShortOptionLabel(path: string, option: string): string {
-  const fullLabel = path === 'algorithm.id' ? getAlgorithmTitle(option) : optionLabel(option, path)
+  const fullLabel =
+    path === 'algorithm.id' ? getAlgorithmTitle(option) : getOptionLabel(option, path)
   return fullLabel.replace(/ \(.*\)$|:.*$/, '')
 }
 
@@ -263,10 +264,10 @@ export function formatSettingValue(
 ): string {
   if (path === 'algorithm.id') return getAlgorithmTitle(value)
   if (path === RULE_PATH) return (otherValues.length > 0 && labelRule(value, otherValues)) || value
-  if (isFileContentSetting(path)) return shortened(value)
+  if (isFileContentSetting(path)) return truncateText(value)
   return value === 'true' || value === 'false'
     ? chartTexts.runs.switch[value]
-    : optionLabel(value, path)
+    : getOptionLabel(value, path)
 }
 
 /** Lists the settings that have an effect on a run, formatted for display. */
@@ -274,7 +275,7 @@ export const listFormattedSettings = (
   config: RunConfig,
 ): { label: string; value: string; defaultValue: string }[] =>
   listActiveSettings(config).map(({ path, value, defaultValue }) => ({
-    label: fieldLabel(path),
+    label: getFieldLabel(path),
     value: formatSettingValue(path, value),
     defaultValue: formatSettingValue(path, defaultValue),
   }))
@@ -305,7 +306,7 @@ export interface ComparedField {
 /** Lists the settings that are active in any of the configurations, in the order of the form. */
 export const listComparedFields = (configs: readonly RunConfig[]): ComparedField[] =>
   alignSettings(configs).map(({ path, fields, values }) => ({
-    label: fieldLabel(path),
+    label: getFieldLabel(path),
     values: fields.map((field) => field && formatSettingValue(path, field.value, values)),
   }))
 
@@ -346,7 +347,7 @@ export const describeCommonSettings = (configs: readonly RunConfig[]): string[] 
         [...MAIN_PATHS, 'steps', 'topology'].includes(path) ||
         isSetByUser(configs.slice(0, 1), path),
     )
-    .map(({ path, values }) => `${fieldLabel(path)}: ${formatSettingValue(path, values[0])}`)
+    .map(({ path, values }) => `${getFieldLabel(path)}: ${formatSettingValue(path, values[0])}`)
 
 /**
  * Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α

@@ -4,7 +4,7 @@
  * of it.
  */
 
-import { hasClients, type RunConfig, type Task, taskOf } from '../../../engine/index.ts'
+import { getTask, hasClients, type RunConfig, type Task } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
 import type { CurvePoint } from '../charts/drawing/props.ts'
@@ -118,7 +118,7 @@ const createEarlierRun = (
 })
 
 function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const curves = listCharts(taskOf(config), hasClients(config), !hasClients(config)).flatMap(
+  const curves = listCharts(getTask(config), hasClients(config), !hasClients(config)).flatMap(
     ({ name, buildRows, summaryKey }): [string, SummaryPoint[]][] => {
       if (summaryKey === undefined) return []
       const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off'))
@@ -171,7 +171,7 @@ export function nameComparedRuns(
   storedRuns: readonly StoredRun[] | null,
 ): ComparedRuns {
   const drawnRuns = earlierRuns
-    .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
+    .filter(({ id, config }) => id !== run?.id && getTask(config) === task)
     .sort(compareByLetter)
   const names = nameRuns(
     [...drawnRuns, ...(run ? [run] : [])].map((namedRun) => ({

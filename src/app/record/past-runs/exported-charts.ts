@@ -1,4 +1,4 @@
-import { getProgressUnit, hasClients, isPersonalized, taskOf } from '../../../engine/index.ts'
+import { getProgressUnit, getTask, hasClients, isPersonalized } from '../../../engine/index.ts'
 import { createWorkerLines, listFreezeMarks, resolveChartOptions } from '../charts/chart.ts'
 import type { ExportedChart } from '../charts/drawing/chart-file.tsx'
 import { listCharts } from '../charts/index.ts'
@@ -25,7 +25,7 @@ export function buildExportedCharts(
   { earlier, ...userChoice }: ChartViewOptions,
 ): ExportedChart[] {
   const workerLines = createWorkerLines(seats.map(({ name }) => name))
-  const charts = listCharts(taskOf(config), hasClients(config), isPersonalized(config)).map(
+  const charts = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
     (chart): ExportedChart => {
       const { axis, smoothing, unit, xUnit } = resolveChartOptions(
         chart,

@@ -12,11 +12,11 @@ import {
   readMetricLine,
 } from '../../../cluster/index.ts'
 import {
+  createTextStream,
   logIgnored,
   MAX_WORKERS,
   quoteValue,
   TextError,
-  textStream,
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
@@ -201,7 +201,7 @@ function createByteCounter(
 async function* readLineBatches(
   stream: ReadableStream<Uint8Array<ArrayBuffer>>,
 ): AsyncGenerator<{ lines: string[]; hasLineBreak: boolean }> {
-  const reader = stream.pipeThrough(textStream()).getReader()
+  const reader = stream.pipeThrough(createTextStream()).getReader()
   let partialLine = ''
   let lineCount = 0
   try {

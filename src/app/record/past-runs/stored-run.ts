@@ -18,22 +18,22 @@ import {
 import {
   type AlgorithmConfig,
   type BackendChoice,
+  computeMean,
   computePrivacyBudget,
   DIVERGED,
   describePrivacyCaveats,
   findAlgorithm,
   findPartnerKind,
+  findUserData,
+  getTask,
   hasClients,
-  meanOf,
   type RunConfig,
   scores,
-  taskOf,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { readRuleName } from '../../../library/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
-import { shortLabel } from '../../base/texts/labels.ts'
+import { getShortOptionLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { findLatestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
@@ -124,14 +124,14 @@ export function formatRunTitle(config: RunConfig): string {
     ? `${clients} clients`
     : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
   const modelLabels =
-    config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
+    config.model === 'cnn-tiny' || findUserData(config) ? [] : [getShortOptionLabel(config.model)]
   return [
     getAlgorithmTitle(algorithm),
     ...modelLabels,
     ...topologyLabels,
     participantsLabel,
-    shortLabel(dataset),
-    ...(userDataOf(config)?.staysWithOwners ? [] : [partitionLabel]),
+    getShortOptionLabel(dataset),
+    ...(findUserData(config)?.staysWithOwners ? [] : [partitionLabel]),
   ].join(', ')
 }
 
@@ -155,7 +155,7 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
     ...(result?.regression && { regression: result.regression }),
     sentBytes: metrics.isEmpty
       ? 0
-      : meanOf(metrics.listWorkers().map(({ sentBytes }) => sentBytes)),
+      : computeMean(metrics.listWorkers().map(({ sentBytes }) => sentBytes)),
     ...(metrics.workersChanged && { workersChanged: true }),
     ...(serverBytes && { serverBytes }),
   }
@@ -166,7 +166,7 @@ export function computeRunFigures(metrics: MetricsStore): RunFigures {
  * the clients would have sent.
  */
 export function listAveragedEvaluations(metrics: MetricsStore, config: RunConfig): Evaluation[] {
-  const curve = buildAveragedCurve(metrics.evaluationEvents(), meanOf)
+  const curve = buildAveragedCurve(metrics.evaluationEvents(), computeMean)
   return hasClients(config)
     ? withClientBytes(curve, computeRunFigures(metrics).serverBytes ?? 0, config.steps)
     : curve
@@ -178,7 +178,7 @@ export function formatRunScore(
   figures: Pick<RunFigures, 'accuracy' | 'loss' | 'regression'>,
   statistic: 'averaged' | 'mean' | 'worst' = 'averaged',
 ): string | null {
-  const { field, factor, unit } = scores[taskOf({ dataset })]
+  const { field, factor, unit } = scores[getTask({ dataset })]
   const score = (figures.regression?.r2 ?? figures[field])?.[statistic]
   if (score == null) return null
   return unit ? formatPercent(score) : chartTexts.languageModel.bits(formatBits(factor * score))

@@ -13,7 +13,7 @@ import {
   type SketchedStep,
   toUnitVector,
 } from '../../../cluster/index.ts'
-import { meanOf } from '../../../engine/index.ts'
+import { computeMean } from '../../../engine/index.ts'
 
 export type PlanePoint = readonly [x: number, y: number]
 
@@ -71,7 +71,7 @@ function createProjection(right: Float32Array, tiltedUp: Float32Array) {
 
 /** Scales points so that the root mean square of their lengths is 1, unless all are zero. */
 function normalizeRms(points: Float32Array[]): PlanePoint[] {
-  const rmsLength = Math.sqrt(meanOf(points.map((point) => dot(point, point)))) || 1
+  const rmsLength = Math.sqrt(computeMean(points.map((point) => dot(point, point)))) || 1
   return points.map(([x, y]) => [x / rmsLength, y / rmsLength])
 }
 

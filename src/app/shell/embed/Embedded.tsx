@@ -6,12 +6,17 @@
 import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { lazy, Suspense, useEffect, useState } from 'react'
-import { allowedNames, type ConfigIssue, quoteValue, taskOf } from '../../../engine/index.ts'
+import {
+  type ConfigIssue,
+  describeAllowedNames,
+  getTask,
+  quoteValue,
+} from '../../../engine/index.ts'
 import { readPageQuery } from '../../base/page-query.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
-import { Look } from '../../base/widgets/Look.tsx'
+import { ThemeProvider } from '../../base/widgets/ThemeProvider.tsx'
 import { Charts } from '../../dashboard/charts/Charts.tsx'
 import { Numbers } from '../../dashboard/charts/Numbers.tsx'
 import { RunProgress } from '../../dashboard/run/RunProgress.tsx'
@@ -26,12 +31,12 @@ import { LessonPanel } from '../../lessons/LessonPanel.tsx'
 import { listCharts } from '../../record/charts/index.ts'
 import { Notices } from '../Notices.tsx'
 import { useViews } from '../Views.tsx'
-import { tellHeight, tellResults } from './messages.ts'
+import { postHeightChanges, postRunResults } from './messages.ts'
 import './embed.css'
 
-const Front = lazy(() => import('../../front/Front.tsx'))
+const StartPage = lazy(() => import('../../front/Front.tsx'))
 
-const words = {
+const texts = {
   open: 'Open in Tabswarm',
   more: 'Who has what, and the latest numbers',
   needsLab: (title: string) =>
@@ -39,48 +44,51 @@ const words = {
 }
 
 export function Embedded({ actions }: { actions: LabActions }) {
-  useEffect(tellResults, [])
+  useEffect(postRunResults, [])
   const hasLesson = useLab(({ lesson }) => lesson !== null)
-  const [{ chart, problems }] = useState(askedChart)
+  const [{ chart, problems }] = useState(findRequestedChart)
   const urlProblems = useLab((state) => state.urlProblems)
-  const isFront = !hasLesson && !chart
+  const showsStartPage = !hasLesson && !chart
   return (
-    <Look>
+    <ThemeProvider>
       <ActionsProvider value={actions}>
-        <div className="embedded" ref={watch}>
+        <div className="embedded" ref={observeHeight}>
           <AddressProblems problems={[...problems, ...urlProblems]} />
           <Suspense>
-            {hasLesson ? <Lesson /> : chart ? <Charts only={chart} /> : <Front />}
+            {hasLesson ? <EmbeddedLesson /> : chart ? <Charts only={chart} /> : <StartPage />}
           </Suspense>
           <Group component="footer" gap={12} justify="end">
-            {!isFront && <RunControls hasStart={!hasLesson} />}
-            <a href={wholeLab()} target="_blank" rel="noopener">
-              {words.open}
+            {!showsStartPage && <RunControls hasStart={!hasLesson} />}
+            <a href={buildFullLabUrl()} target="_blank" rel="noopener">
+              {texts.open}
             </a>
           </Group>
           <Notices />
         </div>
       </ActionsProvider>
-    </Look>
+    </ThemeProvider>
   )
 }
 
-const watch = (element: HTMLDivElement) => tellHeight(element)
+const observeHeight = (element: HTMLDivElement) => postHeightChanges(element)
 
 /**
- * The chart that `?embed=NAME` names, or the first one of an address with settings; null for an
- * address with neither.
+ * Returns the chart that `?embed=NAME` names, or the first chart if the URL only has settings. The
+ * chart is null for a URL with neither.
  */
-function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
+function findRequestedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
-  const names = listCharts(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
+  const names = listCharts(getTask(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
   if (name)
     return {
       chart: [names[0]],
       problems: [
-        { field: 'embed', message: `got ${quoteValue(name)}; ${allowedNames(name, names)}` },
+        {
+          field: 'embed',
+          message: `got ${quoteValue(name)}; ${describeAllowedNames(name, names)}`,
+        },
       ],
     }
   return { chart: hasSettings() ? [names[0]] : null, problems: [] }
@@ -88,35 +96,38 @@ function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
 
 const hasSettings = () => [...readPageQuery().keys()].some((name) => name !== 'embed')
 
-/** The address of the same thing in the whole lab. */
-function wholeLab(): string {
+/** Returns the URL that opens the same content in the full lab. */
+function buildFullLabUrl(): string {
   const url = new URL(location.href)
   url.searchParams.delete('embed')
   if (hasSettings() && !useLab.getState().lesson) url.searchParams.set('simulated', 'true')
   return url.href
 }
 
-/** Lessons that use the tabs of a room, and assignments, whose answers a frame could not keep. */
-const needsLab = ({ lesson }: LabState) =>
+/**
+ * Whether the lesson cannot be embedded: it uses the tabs of a room, or is an assignment, whose
+ * answers a frame could not store.
+ */
+const needsFullLab = ({ lesson }: LabState) =>
   lesson !== null && (!lesson.lesson.simulated || isAssignment(lesson.lesson))
-const usualCharts = ['accuracy', 'testBits', 'bytes']
+const DEFAULT_CHARTS = ['accuracy', 'testBits', 'bytes']
 
-function Lesson() {
-  const place = useLab((state) => state.lesson)
-  const isRefused = useLab(needsLab)
+function EmbeddedLesson() {
+  const position = useLab((state) => state.lesson)
+  const isRefused = useLab(needsFullLab)
   const view = useLab((state) => state.view)
   const Content = useViews().find(({ name }) => name === view)?.Content
-  if (!place) return null
-  if (isRefused) return <p className="note">{words.needsLab(place.lesson.title)}</p>
-  const { panels, charts } = getLessonStep(place)
+  if (!position) return null
+  if (isRefused) return <p className="note">{texts.needsLab(position.lesson.title)}</p>
+  const { panels, charts } = getLessonStep(position)
   return (
     <div className="embedded-lesson">
       <LessonPanel />
       <Stack gap={10}>
         <Suspense>{view !== 'charts' && Content && <Content />}</Suspense>
-        <Charts only={panels ?? charts ?? usualCharts} />
+        <Charts only={panels ?? charts ?? DEFAULT_CHARTS} />
         <details>
-          <summary>{words.more}</summary>
+          <summary>{texts.more}</summary>
           <Shards />
           <Numbers />
         </details>
@@ -130,7 +141,7 @@ function RunControls({ hasStart }: { hasStart: boolean }) {
   const { stop } = useActions()
   const { start } = useStart()
   const isUnderWay = useLab(({ run }) => isActive(run))
-  if (useLab(needsLab)) return null
+  if (useLab(needsFullLab)) return null
   return (
     <>
       {(hasStart || isUnderWay) && (

@@ -1,6 +1,6 @@
 /* The host's rules while the workers prepare. */
 
-import { missingClass } from '../../../engine/index.ts'
+import { describeMissingClasses } from '../../../engine/index.ts'
 import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
 import type { RunStatus } from '../plan.ts'
 import { findWorkerNumber } from '../workers.ts'
@@ -38,7 +38,7 @@ export const startWhenReady: Rule = (status, { members }) => {
   const firstFacts = members[0].report?.facts
   if (!firstFacts || !members.every((member) => isReady(member, status))) return null
   const shards = mergeClassCounts(status, members)
-  const problem = explainMismatchAmong(members) ?? missingClass(status.config, shards)
+  const problem = explainMismatchAmong(members) ?? describeMissingClasses(status.config, shards)
   if (problem !== null) return { phase: 'failed', message: problem }
 
   const stepTimesMs = members.map(({ report }) => report?.stepMs)

@@ -3,7 +3,7 @@
 import {
   ConfigError,
   type DataChoice,
-  modalityOf,
+  getModality,
   parseRunConfig,
   type RunConfig,
 } from '../../../engine/index.ts'
@@ -101,7 +101,7 @@ function chooseWorkers({
   )
   if (freeTabs.length === 0 && host && !host.hasData)
     return {
-      refusal: `To train, one tab needs ${modalityOf(settings).user.needed}, or choose another data set.`,
+      refusal: `To train, one tab needs ${getModality(settings).user.requirement}, or choose another data set.`,
     }
 
   const workers = listTrainingTabs(freeTabs, assignment).map(({ id, name }) => ({ id, name }))

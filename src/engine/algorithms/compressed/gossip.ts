@@ -1,12 +1,15 @@
 /*
- * Compression beneath an algorithm that gossips. It preserves the sum of each vector over all
- * workers, so trackers stay valid.
+ * Wraps an algorithm that gossips, so that each `mix` sends compressed messages. The wrapper
+ * preserves the sum of each vector over all workers, so gradient trackers stay valid.
+ *
+ * A public copy is the version of a worker's vector that its neighbors can rebuild from its
+ * messages (public-copies.ts). W is the mixing matrix, and gamma the consensus step size.
  */
 
 import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import type { CompressorConfig } from '../../compression/index.ts'
-import { quantizer } from '../../compression/quantizer.ts'
+import { createQuantizer } from '../../compression/quantizer.ts'
 import type {
   Algorithm,
   AlgorithmDefinition,
@@ -14,7 +17,7 @@ import type {
   SettlingContext,
   StepContext,
 } from '../types.ts'
-import { mixedCopies, separateCopies } from './public-copies.ts'
+import { createMixedCopies, createSeparateCopies } from './public-copies.ts'
 
 export interface GossipSettings {
   consensusStepSize: number
@@ -25,53 +28,56 @@ export interface GossipSettings {
 }
 
 /**
- * Public copies lag behind by about 1 / ratio rounds, or a third of that if the largest changes go
- * first. Longer steps than this overshoot.
+ * Returns gamma. Public copies lag behind by about 1 / ratio rounds, or a third of that if the
+ * largest changes are sent first. With a larger gamma than this, gossip overshoots.
  */
-function stepSizeOf({ consensusStepSize, compressor }: GossipSettings): number {
+function chooseConsensusStepSize({ consensusStepSize, compressor }: GossipSettings): number {
   if (consensusStepSize > 0) return consensusStepSize
   return 'ratio' in compressor
     ? Math.min(1, (compressor.id === 'block' ? 1 : 3) * compressor.ratio)
     : 1
 }
 
-export function compressedGossip(
+export function withCompressedGossip(
   algorithm: Algorithm,
   definition: AlgorithmDefinition,
   parts: AlgorithmParts,
   run: GossipSettings,
 ): Algorithm {
   const { valueBits = 32, quantizesModelsToSigns } = run
-  const gamma = stepSizeOf(run)
-  const isTogether = run.gossipsInOneMessage && !parts.isGraphChanging
+  const gamma = chooseConsensusStepSize(run)
+  const sendsOneMessage = run.gossipsInOneMessage && !parts.isGraphChanging
   const sendsSigns =
     quantizesModelsToSigns &&
-    isTogether &&
+    sendsOneMessage &&
     definition.hasCloseModels &&
     run.compressor.id === 'identity' &&
     valueBits <= 4
-  const all = (definition.compressible ?? []).map((kind) => ({
+  const gossips = (definition.compressible ?? []).map((kind) => ({
     kind,
-    compressor: kind === 'model' && sendsSigns ? quantizer(1) : parts.compressor,
+    compressor: kind === 'model' && sendsSigns ? createQuantizer(1) : parts.compressor,
     ...(kind === 'tracker' && !parts.isGraphChanging
-      ? withErrorFeedback(parts, gamma)
-      : overPublicCopies(parts, gamma, kind, kind === 'model' ? algorithm.model : undefined)),
+      ? createErrorFeedbackGossip(parts, gamma)
+      : createCopiesGossip(parts, gamma, kind, kind === 'model' ? algorithm.model : undefined)),
   }))
   return {
     ...algorithm,
-    pullOfCopies: all.find(({ kind }) => kind === 'model')?.pullOfCopies,
+    writeCopiesPull: gossips.find(({ kind }) => kind === 'model')?.writeCopiesPull,
     step: (context) =>
       algorithm.step({
         ...context,
         async mix(vectors) {
-          const due = all.flatMap((gossip) =>
-            [vectors[gossip.kind] ?? []].flat().map((vector) => ({ ...gossip, vector })),
-          )
-          for (const round of isTogether ? [due] : due.map((one) => [one])) {
-            // All are begun before any is awaited, so that a GPU has one read-back.
+          const transfers = gossips.flatMap((gossip) => {
+            const vector = vectors[gossip.kind]
+            return vector ? [{ ...gossip, vector }] : []
+          })
+          for (const round of sendsOneMessage
+            ? [transfers]
+            : transfers.map((transfer) => [transfer])) {
+            // All compressions start before any is awaited, so that a GPU needs only one read-back.
             const sent = await Promise.all(
-              round.map(({ compressor, toSend, vector }) =>
-                compressor.compress(toSend(vector), context.step),
+              round.map(({ compressor, prepareMessage, vector }) =>
+                compressor.compress(prepareMessage(vector), context.step),
               ),
             )
             const mixed = parts.isGraphChanging
@@ -80,7 +86,7 @@ export function compressedGossip(
                   sent,
                   round.map(({ kind }) => kind),
                 )
-            for (const [k, { take, vector }] of round.entries())
+            for (const [k, { applyRound: take, vector }] of round.entries())
               await take(vector, sent[k], mixed[k], context)
           }
           await context.mixSideData?.()
@@ -88,41 +94,44 @@ export function compressedGossip(
       }),
     async onRosterChange(context) {
       await algorithm.onRosterChange(context)
-      for (const { restart } of all) await restart(context)
+      for (const { restart } of gossips) await restart(context)
     },
   }
 }
 
 /** How one kind of vector is gossiped. */
-interface Gossip extends Pick<Algorithm, 'pullOfCopies'> {
-  toSend(vector: Vector): Vector
+interface VectorGossip extends Pick<Algorithm, 'writeCopiesPull'> {
+  prepareMessage(vector: Vector): Vector
   /**
-   * @param mixed what all have sent, mixed by W. On a changing graph there is none, and this does
-   * the round itself
+   * Updates the vector after the round.
+   * @param mixed the messages of all workers, mixed by W. On a time-varying graph there is none,
+   * and this function does the round itself.
    */
-  take(vector: Vector, sent: Message, mixed: Message, context: StepContext): unknown
+  applyRound(vector: Vector, sent: Message, mixed: Message, context: StepContext): unknown
   restart(context: SettlingContext): unknown
 }
 
 /**
- * Sends how a vector has changed, as in CHOCO-SGD (public-copies.ts).
- * @param start what the copies begin with; default zero
+ * Gossips a vector by sending its difference from its public copy, as in CHOCO-SGD.
+ * @param start the initial value of the copies; default zero
  */
-function overPublicCopies(
+function createCopiesGossip(
   { memory, isGraphChanging }: AlgorithmParts,
   gamma: number,
   kind: VectorKind,
   start?: Vector,
-): Gossip {
+): VectorGossip {
   const difference = memory.scratch()
-  const fixed = isGraphChanging ? null : mixedCopies(memory, ` of ${kind}`, start)
-  const copies = fixed ?? separateCopies(memory, ` of ${kind}`, start)
+  const fixedGraphCopies = isGraphChanging ? null : createMixedCopies(memory, ` of ${kind}`, start)
+  const copies = fixedGraphCopies ?? createSeparateCopies(memory, ` of ${kind}`, start)
   return {
-    pullOfCopies: copies.writePull,
-    toSend: (vector) => difference.set(vector).add(-1, copies.own),
-    take(vector, sent, mixed, context) {
-      fixed?.grow(sent, mixed)
-      return fixed ? fixed.pull(vector, gamma) : copies.gossip(vector, gamma, sent, context, kind)
+    writeCopiesPull: copies.writePull,
+    prepareMessage: (vector) => difference.set(vector).add(-1, copies.own),
+    applyRound(vector, sent, mixed, context) {
+      fixedGraphCopies?.addIncrements(sent, mixed)
+      return fixedGraphCopies
+        ? fixedGraphCopies.pull(vector, gamma)
+        : copies.gossip(vector, gamma, sent, context, kind)
     },
     async restart(context) {
       if (start) await context.makeCommon({ residual: difference.set(start) })
@@ -139,11 +148,11 @@ function overPublicCopies(
  *
  *     e = e + v,   c = compress(e),   e = e - c,   v = v + gamma (mix(c) - c)
  */
-function withErrorFeedback({ memory }: AlgorithmParts, gamma: number): Gossip {
+function createErrorFeedbackGossip({ memory }: AlgorithmParts, gamma: number): VectorGossip {
   const residual = memory.vector('residual of tracker')
   return {
-    toSend: (vector) => residual.add(1, vector),
-    take(vector, sent, mixed) {
+    prepareMessage: (vector) => residual.add(1, vector),
+    applyRound(vector, sent, mixed) {
       residual.addMessage(-1, sent)
       vector.addMessage(gamma, mixed).addMessage(-gamma, sent)
     },

@@ -1,10 +1,11 @@
 /*
- * When workers send only the changes of their models, compressed, each must remember what the
- * others know of it already. These copies are that memory.
+ * In compressed gossip, workers send only the changes of their models, so each must remember what
+ * the others already know of it. That version of a model is its public copy, h. W is the mixing
+ * matrix, and gamma the consensus step size.
  */
 
 import type { Memory } from '../../base/memory.ts'
-import { type Message, scalarCount, type VectorKind } from '../../base/message.ts'
+import { countScalars, type Message, type VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import type { StepContext } from '../types.ts'
 
@@ -25,7 +26,7 @@ export interface PublicCopies {
     context: StepContext,
     kind?: VectorKind,
   ): Promise<void>
-  /** as `Algorithm.pullOfCopies` */
+  /** Writes sum_j W_ij (h_j - h_i), the direction in which the copies pull the model. */
   writePull?(into: Vector): void
   /**
    * Sets the public copies of all workers to this vector, which must be the same on every worker.
@@ -42,23 +43,23 @@ export interface MixedCopies extends PublicCopies {
    * Adds this worker's increment, and its neighbors' increments as mixed by W, after they were
    * exchanged.
    */
-  grow(increment: Message, mixedIncrements: Message): void
+  addIncrements(increment: Message, mixedIncrements: Message): void
   /** x_i = x_i + gamma sum_j W_ij (h_j - h_i) */
   pull(x: Vector, gamma: number): void
 }
 
 /**
- * Public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is enough for
- * any number of neighbors.
- * @param of added to the names in memory when an algorithm has several kinds of copies
- * @param start of all copies, the same on every worker; default zero
+ * Creates public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is
+ * enough for any number of neighbors.
+ * @param nameSuffix is added to the names in memory when an algorithm has several kinds of copies
+ * @param start the initial value of all copies, the same on every worker; default zero
  */
-export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopies {
-  const own = memory.vector(`own copy${of}`, start)
-  const mixed = memory.vector(`mixed copies${of}`, start)
+export function createMixedCopies(memory: Memory, nameSuffix = '', start?: Vector): MixedCopies {
+  const own = memory.vector(`own copy${nameSuffix}`, start)
+  const mixed = memory.vector(`mixed copies${nameSuffix}`, start)
   return {
     own,
-    grow(increment, mixedIncrements) {
+    addIncrements(increment, mixedIncrements) {
       mixed.addMessage(1, mixedIncrements)
       own.addMessage(1, increment)
     },
@@ -68,7 +69,7 @@ export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopie
     },
     async gossip(x, gamma, increment, context) {
       const [mixedIncrements] = await context.mixMessages([increment])
-      this.grow(increment, mixedIncrements)
+      this.addIncrements(increment, mixedIncrements)
       this.pull(x, gamma)
     },
     restart(common) {
@@ -84,15 +85,19 @@ export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopie
  * the other has missed, or all of h if that is shorter. A copy equals its original, bitwise unless
  * only one of them was decoded on a GPU.
  */
-export function separateCopies(memory: Memory, of = '', start?: Vector): PublicCopies {
-  const own = memory.vector(`own copy${of}`, start)
+export function createSeparateCopies(
+  memory: Memory,
+  nameSuffix = '',
+  start?: Vector,
+): PublicCopies {
+  const own = memory.vector(`own copy${nameSuffix}`, start)
   /** the value that every copy starts from */
-  const origin = memory.vector(`first copy${of}`, start)
+  const origin = memory.vector(`first copy${nameSuffix}`, start)
   const copies = new Map<number, Vector>()
-  const ledger = memory.value(`increments${of}`, {
+  const ledger = memory.value(`increments${nameSuffix}`, {
     /** the latest increments, as long as together they are shorter than h */
     recent: [] as Message[],
-    /** number of increments so far, and how many of them each rank has received */
+    /** The number of increments so far. `known` says how many of them each rank has received. */
     made: 0,
     known: {} as Record<number, number>,
     /** ranks whose copies this worker keeps */
@@ -103,15 +108,15 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
   if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes))
     ledger.value.recent = []
 
-  const remember = (increment: Message) => {
+  const recordIncrement = (increment: Message) => {
     const { recent } = ledger.value
     ledger.value.made++
     recent.push(increment)
-    let scalars = recent.reduce((sum, message) => sum + scalarCount(message), 0)
-    while (scalars >= own.size) scalars -= scalarCount(recent.shift() as Message)
+    let scalars = recent.reduce((sum, message) => sum + countScalars(message), 0)
+    while (scalars >= own.size) scalars -= countScalars(recent.shift() as Message)
   }
-  const copyOf = (rank: number): Vector => {
-    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${of}`, origin)
+  const getNeighborCopy = (rank: number): Vector => {
+    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${nameSuffix}`, origin)
     copies.set(rank, copy)
     if (!ledger.value.heard.includes(rank)) ledger.value.heard.push(rank)
     return copy
@@ -120,15 +125,15 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
     own,
     async gossip(x, gamma, increment, context, kind) {
       own.addMessage(1, increment)
-      remember(increment)
+      recordIncrement(increment)
       const { recent, made, known } = ledger.value
       const messages = new Map<number, Message[]>()
       for (const rank of context.neighbors()) {
-        const missed = made - (known[rank] ?? 0)
+        const missedCount = made - (known[rank] ?? 0)
         messages.set(
           rank,
-          missed <= recent.length
-            ? recent.slice(-missed)
+          missedCount <= recent.length
+            ? recent.slice(-missedCount)
             : [{ kind: 'dense', size: own.size, values: await own.read() }],
         )
         known[rank] = made
@@ -139,15 +144,16 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
         for (const message of increments) {
           // Without quantization, a dense increment is never shorter than h, so such a message is
           // all of h.
-          if (message.kind === 'dense' && !message.bits) copyOf(rank).zero()
-          copyOf(rank).addMessage(1, message)
+          if (message.kind === 'dense' && !message.bits) getNeighborCopy(rank).zero()
+          getNeighborCopy(rank).addMessage(1, message)
         }
       // If a neighbor's increments were refused, its weight stays with this worker.
       for (const [rank, weight] of weights)
-        if (received.has(rank)) x.add(gamma * weight, copyOf(rank)).add(-gamma * weight, own)
+        if (received.has(rank))
+          x.add(gamma * weight, getNeighborCopy(rank)).add(-gamma * weight, own)
     },
     restart(common) {
-      for (const rank of ledger.value.heard) memory.forget(`copy ${rank}${of}`)
+      for (const rank of ledger.value.heard) memory.deleteVector(`copy ${rank}${nameSuffix}`)
       copies.clear()
       ledger.value = { recent: [], made: 0, known: {}, heard: [] }
       own.set(common)

@@ -1,24 +1,24 @@
 /*
- * Compression beneath an algorithm. Each function wraps a running algorithm and changes what its
- * rounds send. The algorithm's own rule stays as it is.
+ * Adds compression to an algorithm that has none of its own. Each function wraps a running
+ * algorithm and changes what its rounds send. The algorithm's update rule stays as it is.
  */
 
 import type { Message, VectorKind } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from '../types.ts'
-import { compressedGossip, type GossipSettings } from './gossip.ts'
+import { type GossipSettings, withCompressedGossip } from './gossip.ts'
 
-/** The settings of a run that ask for it. */
+/** The settings of a run that turn compression on. */
 export interface Compression extends GossipSettings {
   compressUpdates: boolean
   compressDownlink: boolean
 }
 
 /**
- * Whether a server can compress its answers: the algorithm must add every mean to one common sum,
- * so that what is held back only comes late.
+ * Whether a server can compress the means that it sends back. The algorithm must add every mean to
+ * one common sum, so that a residual is only delayed, and never lost.
  */
-export const takesDownlink = ({
+export const canCompressDownlink = ({
   id,
   partners,
   compressors,
@@ -36,12 +36,14 @@ export function withCompression(
     ...definition,
     denseDown: false,
     create(hyperparameters, parts) {
-      const plain = definition.create(hyperparameters, parts)
+      const uncompressed = definition.create(hyperparameters, parts)
       const kinds = definition.compressible ?? []
       if (definition.partners === 'neighbors')
-        return compressedGossip(plain, definition, parts, run)
-      const algorithm = run.compressUpdates ? compressedAverages(plain, kinds, parts) : plain
-      return run.compressDownlink ? compressedDownlink(algorithm, parts) : algorithm
+        return withCompressedGossip(uncompressed, definition, parts, run)
+      const algorithm = run.compressUpdates
+        ? withCompressedAverages(uncompressed, kinds, parts)
+        : uncompressed
+      return run.compressDownlink ? withCompressedDownlink(algorithm, parts) : algorithm
     },
   }
 }
@@ -52,7 +54,7 @@ export function withCompression(
  *
  *     e = e + x - x_start,   c = compress(e),   e = e - c,   x = x_start + average(c)
  */
-function compressedAverages(
+function withCompressedAverages(
   algorithm: Algorithm,
   kinds: readonly VectorKind[],
   { memory, compressor }: AlgorithmParts,
@@ -105,18 +107,20 @@ function compressedAverages(
  *
  *     r = r + average(c),   answer = compress(r),   r = r - answer
  */
-function compressedDownlink(
+function withCompressedDownlink(
   algorithm: Algorithm,
   { memory, compressor }: AlgorithmParts,
 ): Algorithm {
-  // Only the server needs them, so they are created when it first answers.
+  // Only the server needs the residuals, so each is created when the server first answers with its
+  // kind.
   const kinds = memory.value<VectorKind[]>('kinds of the downlink', [])
-  const nameOf = (kind: VectorKind) => `downlink residual of ${kind}`
-  const answer = async (mean: Message, step: number, ofMessage: VectorKind = 'residual') => {
+  const toResidualName = (kind: VectorKind) => `downlink residual of ${kind}`
+  const answer = async (mean: Message, step: number, messageKind: VectorKind = 'residual') => {
     // Checkpoints have the residual of models under this name.
-    const kind = ofMessage === 'model' ? 'residual' : ofMessage
+    const kind = messageKind === 'model' ? 'residual' : messageKind
     if (!kinds.value.includes(kind)) kinds.value = [...kinds.value, kind]
-    const residual: Vector = memory.known(nameOf(kind)) ?? memory.vector(nameOf(kind))
+    const residual: Vector =
+      memory.findVector(toResidualName(kind)) ?? memory.vector(toResidualName(kind))
     const sent = await compressor.compress(residual.addMessage(1, mean), step)
     residual.addMessage(-1, sent)
     return sent
@@ -126,16 +130,16 @@ function compressedDownlink(
     step: (context) =>
       algorithm.step({
         ...context,
-        averageMessage: (message, how) =>
+        averageMessage: (message, options) =>
           context.averageMessage(message, {
-            ...how,
-            answer: (mean) => answer(mean, context.step, how?.kind),
+            ...options,
+            answer: (mean) => answer(mean, context.step, options?.kind),
           }),
       }),
     // The server may be another worker now, and the algorithm restores what all have in common
     // without these residuals.
     onRosterChange(context) {
-      for (const kind of kinds.value) memory.forget(nameOf(kind))
+      for (const kind of kinds.value) memory.deleteVector(toResidualName(kind))
       return algorithm.onRosterChange(context)
     },
   }

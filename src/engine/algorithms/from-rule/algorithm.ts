@@ -1,49 +1,57 @@
+/*
+ * The interpreter of update rules. `engine/rules` compiles pseudocode into a `Program`: a list of
+ * operations for each step, and another for the end of each round. Operations refer to vectors and
+ * compressed messages by index. The first vectors are the program's slots, which last from step to
+ * step; the others are scratch.
+ */
+
 import type { Message } from '../../base/message.ts'
 import type { Vector } from '../../base/vector.ts'
-import { beginsAsModel, MODEL, type Moment, numberAt } from '../../rules/meaning.ts'
+import { beginsAsModel, evaluateFactor, MODEL_SLOT, type StepScalars } from '../../rules/analyze.ts'
 import type { Operation, Program, Source } from '../../rules/schedule.ts'
 import type {
   Algorithm,
   AlgorithmParts,
-  Exchanged,
+  ExchangedVectors,
   SettlingContext,
   StepContext,
 } from '../types.ts'
 
-/** The kinds under which other vectors than the model travel. */
-const kinds = ['momentum', 'tracker', 'gradient', 'residual'] as const
+/** The kinds under which vectors other than the model are sent and counted. */
+const EXTRA_KINDS = ['momentum', 'tracker', 'gradient', 'residual'] as const
 
-/** One worker's algorithm, which does what a rule says. */
-export function ruleAlgorithm(
+/** Creates one worker's algorithm from a compiled rule. */
+export function createRuleAlgorithm(
   program: Program,
   { model, memory, compressor }: AlgorithmParts,
 ): Algorithm {
   const { slots, stepsPerRound } = program
   /**
-   * The memory has the model itself under the name `model`, which a vector of the rule can have
-   * too.
+   * The memory keeps the model under the name `model`, so a rule's vector of that name needs
+   * another.
    */
-  const placeOf = (slot: string) => (slot === 'model' ? 'vector called model' : slot)
+  const toMemoryName = (slot: string) => (slot === 'model' ? 'vector called model' : slot)
   const vectors: Vector[] = slots.map((slot) =>
-    slot === MODEL ? model : memory.vector(placeOf(slot), beginsAsModel(slot) ? model : undefined),
+    slot === MODEL_SLOT
+      ? model
+      : memory.vector(toMemoryName(slot), beginsAsModel(slot) ? model : undefined),
   )
   while (vectors.length < program.vectors) vectors.push(memory.scratch())
   const messages: Message[] = []
-  /** learning rates: that of the last step, and the sum over this round with its number of steps */
+  /**
+   * The learning rate of the last step, and the sum of the rates in this round with their number.
+   */
   const rates = memory.value('learning rates', { before: null as number | null, sum: 0, steps: 0 })
 
-  async function take(
+  /** Runs an operation, and returns the gradient that later operations of the step see. */
+  async function runOperation(
     operation: Operation,
-    now: Moment,
+    moment: StepScalars,
     context: StepContext,
     gradient: Vector | null,
   ): Promise<Vector | null> {
-    const vectorAt = (source: Source) =>
-      (source.in === 'vector'
-        ? vectors[source.at]
-        : source.in === 'gradient'
-          ? gradient
-          : null) as Vector
+    const resolveVector = (source: Source) =>
+      source.in === 'vector' ? vectors[source.at] : (gradient as Vector)
     switch (operation.kind) {
       case 'gradient':
         return context.gradient(vectors[operation.at])
@@ -51,17 +59,18 @@ export function ruleAlgorithm(
         const vector = vectors[operation.into]
         let { terms } = operation
         if (operation.own !== undefined) {
-          const own = numberAt(operation.own, now)
-          if (own !== 1) vector.scale(own)
+          const ownFactor = evaluateFactor(operation.own, moment)
+          if (ownFactor !== 1) vector.scale(ownFactor)
         } else {
-          const first = terms.find(({ factor, of }) => factor === 1 && of.in !== 'message')
-          if (first) vector.set(vectorAt(first.of))
+          const copiedTerm = terms.find(({ factor, of }) => factor === 1 && of.in !== 'message')
+          if (copiedTerm) vector.set(resolveVector(copiedTerm.of))
           else vector.zero()
-          terms = terms.filter((term) => term !== first)
+          terms = terms.filter((term) => term !== copiedTerm)
         }
         for (const { factor, of } of terms)
-          if (of.in === 'message') vector.addMessage(numberAt(factor, now), messages[of.at])
-          else vector.add(numberAt(factor, now), vectorAt(of))
+          if (of.in === 'message')
+            vector.addMessage(evaluateFactor(factor, moment), messages[of.at])
+          else vector.add(evaluateFactor(factor, moment), resolveVector(of))
         return gradient
       }
       case 'compress':
@@ -69,9 +78,9 @@ export function ruleAlgorithm(
         return gradient
       case 'exchange': {
         const { how, vectors: sent, model, messages: transfers } = operation
-        const others = sent.filter((at) => at !== model)
-        const exchanged: Exchanged = Object.fromEntries(
-          others.map((at, i) => [kinds[i], vectors[at]]),
+        const extraIndices = sent.filter((at) => at !== model)
+        const exchanged: ExchangedVectors = Object.fromEntries(
+          extraIndices.map((at, i) => [EXTRA_KINDS[i], vectors[at]]),
         )
         if (model !== null) exchanged.model = vectors[model]
         if (sent.length > 0)
@@ -101,24 +110,25 @@ export function ruleAlgorithm(
       const eta = context.learningRate
       const { before, sum, steps } = rates.value
       rates.value = { before: eta, sum: sum + eta, steps: steps + 1 }
-      const now: Moment = {
+      const moment: StepScalars = {
         eta,
         etaBefore: before ?? eta,
         etaMean: rates.value.sum / rates.value.steps,
         size: context.size,
       }
       let gradient: Vector | null = null
-      for (const operation of program.step) gradient = await take(operation, now, context, gradient)
+      for (const operation of program.step)
+        gradient = await runOperation(operation, moment, context, gradient)
       if ((context.step + 1) % stepsPerRound !== 0) return
-      for (const operation of program.round) await take(operation, now, context, null)
+      for (const operation of program.round) await runOperation(operation, moment, context, null)
       rates.value = { before: eta, sum: 0, steps: 0 }
     },
-    // What a rule keeps can have to sum to zero over the workers, or to be the same on all. Zero is
-    // both.
+    // A rule's vectors may have to sum to zero over the workers, or to be the same on all of them.
+    // Resetting them to zero satisfies both.
     async onRosterChange(context: SettlingContext) {
       if (needsCommonModel(program)) await context.makeCommon({ model })
       slots.forEach((slot, at) => {
-        if (slot === MODEL) return
+        if (slot === MODEL_SLOT) return
         if (beginsAsModel(slot)) vectors[at].set(model)
         else vectors[at].zero()
       })
@@ -127,7 +137,7 @@ export function ruleAlgorithm(
   }
 }
 
-const exchangesOf = ({ step, round }: Program) =>
+const listExchanges = ({ step, round }: Program) =>
   [...step, ...round].filter((operation) => operation.kind === 'exchange')
 
 /**
@@ -135,35 +145,38 @@ const exchangesOf = ({ step, round }: Program) =>
  * stay the same only if they are the same to begin with.
  */
 export const needsCommonModel = (program: Program): boolean => {
-  const exchanges = exchangesOf(program)
+  const exchanges = listExchanges(program)
   return (
     exchanges.some(({ how }) => how === 'average') && exchanges.every(({ model }) => model === null)
   )
 }
 
-/** How much is sent: vectors and compressed vectors in each step, and in each round. */
-export function sentBy(program: Program): {
+/**
+ * Counts the vectors and compressed messages that are sent in each step, and at the end of each
+ * round.
+ */
+export function countSent(program: Program): {
   how: 'mix' | 'average' | null
-  step: Sent
-  round: Sent
+  step: SentCounts
+  round: SentCounts
 } {
-  const count = (operations: readonly Operation[]): Sent => {
+  const count = (operations: readonly Operation[]): SentCounts => {
     const exchanges = operations.filter((operation) => operation.kind === 'exchange')
-    const total = (countOf: (exchange: (typeof exchanges)[number]) => number) =>
-      exchanges.reduce((sum, exchange) => sum + countOf(exchange), 0)
+    const total = (countIn: (exchange: (typeof exchanges)[number]) => number) =>
+      exchanges.reduce((sum, exchange) => sum + countIn(exchange), 0)
     return {
       vectors: total(({ vectors }) => vectors.length),
       messages: total(({ messages }) => messages.length),
     }
   }
   return {
-    how: exchangesOf(program)[0]?.how ?? null,
+    how: listExchanges(program)[0]?.how ?? null,
     step: count(program.step),
     round: count(program.round),
   }
 }
 
-export interface Sent {
+export interface SentCounts {
   vectors: number
   messages: number
 }

@@ -8,8 +8,8 @@ import { countImageBytes, type ImageShape } from '../../data/dataset.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
 import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
-import { ownLayers } from '../../models/own-layers.ts'
-import { encodingMlp } from '../../models/rows.ts'
+import { buildOwnLayers } from '../../models/own-layers.ts'
+import { buildEncodingMlp } from '../../models/rows.ts'
 import type { AttentionMask, Init, Model, ModelExtras, Parameter } from '../../models/types.ts'
 import { chooseBackend } from '../choose.ts'
 import { openBackend } from '../index.ts'
@@ -174,7 +174,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         const layers = JSON.stringify(list.map((one, i) => ({ ...one, name: String(i) })))
         let model: Model
         try {
-          model = ownLayers({ imageShape, classes: CLASSES }, { layers })
+          model = buildOwnLayers({ imageShape, classes: CLASSES }, { layers })
         } catch (error) {
           return fc.pre(!(error instanceof LabError)) ?? Promise.reject(error)
         }
@@ -400,7 +400,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     it('a regression with the squared error, behind a piecewise linear encoding', () =>
       compareModel(
         37,
-        encodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true }),
+        buildEncodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true }),
       ))
   })
 

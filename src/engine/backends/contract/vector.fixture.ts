@@ -217,7 +217,7 @@ export function vectorContract({ name: target }: Target): void {
                     stride,
                     Math.ceil(values.length / stride),
                   ),
-                  reaching: await v.reaching(threshold, most),
+                  reaching: await v.findLargeEntries(threshold, most),
                 }
                 v.dispose()
                 return results

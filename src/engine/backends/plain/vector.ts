@@ -3,8 +3,8 @@
  * other backends use on values that they have read back.
  */
 
-import { eachValue, type Message } from '../../base/message.ts'
-import { sketchOf } from '../../base/sketch.ts'
+import { forEachValue, type Message } from '../../base/message.ts'
+import { computeSketch } from '../../base/sketch.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 
 /**
@@ -60,7 +60,7 @@ class PlainVector implements Vector {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     const factor = Math.fround(a)
-    eachValue(m, (index, value) => {
+    forEachValue(m, (index, value) => {
       this.values[index] += Math.fround(factor * value)
     })
     return this
@@ -69,7 +69,7 @@ class PlainVector implements Vector {
   zeroAt(m: Message): this {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    eachValue(m, (index) => {
+    forEachValue(m, (index) => {
       this.values[index] = 0
     })
     return this
@@ -96,10 +96,10 @@ class PlainVector implements Vector {
 
   sketchInto(out: Vector, start: number, seed: number): void {
     const { values } = out as PlainVector
-    values.set(sketchOf(this.values, seed), start)
+    values.set(computeSketch(this.values, seed), start)
   }
 
-  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+  async findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {
     return findEntriesReaching(await this.read(), threshold, maxCount)
   }
 

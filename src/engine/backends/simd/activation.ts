@@ -4,7 +4,7 @@
  * a call is a slot, which stands for the address of one block.
  */
 
-import { type Activation, activate, arithmeticOf } from '../../models/activations.ts'
+import { type Activation, activate, createArithmetic } from '../../models/activations.ts'
 import type { Kernels } from './heap.ts'
 
 /**
@@ -40,7 +40,7 @@ export function bindActivation(
     calls.push({ kernel, a: toOperand(a), b: toOperand(b), to })
     return to
   }
-  const arithmetic = arithmeticOf<Operand>(
+  const arithmetic = createArithmetic<Operand>(
     (operation, a, b) => traceCall(kernels[operation], a, b),
     (a) => traceCall((from, _, to, count) => kernels.exponentiate(from, to, 1, 0, count), a, a),
   )

@@ -5,7 +5,7 @@
  * sum is still added up by one thread, in the same order, so results stay bitwise equal.
  */
 
-import { parametersIn } from '../../models/groups.ts'
+import { listLayerParameters } from '../../models/groups.ts'
 import type { Parameter } from '../../models/types.ts'
 import {
   countConvFlops,
@@ -56,7 +56,7 @@ const MAX_IMAGES = 128
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
   getParameterSource(operation) === 'parameters' &&
-  !parametersIn(operation).some(({ isTied }) => isTied) &&
+  !listLayerParameters(operation).some(({ isTied }) => isTied) &&
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&

@@ -4,7 +4,7 @@
  * `offset` counts floats, so it is multiplied by 4.
  */
 
-import { dropoutOf } from '../../models/dropout.ts'
+import { toDropoutConstants } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
 import { countBoxValues, mergeBoxAxes } from '../../plan/boxes.ts'
 import {
@@ -399,7 +399,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     },
   }),
   dropout({ batch, rate, index, period, x, y }, kernels, { addressOf, seeds }) {
-    const { threshold, factor } = dropoutOf(rate)
+    const { threshold, factor } = toDropoutConstants(rate)
     return {
       run: () =>
         kernels.dropout(

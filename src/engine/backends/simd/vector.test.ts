@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { codedMessage, squaredNormOfCodes } from '../../base/codes.ts'
-import type { Coded } from '../../base/message.ts'
+import { computeSquaredNormOfCodes, createCodedMessage } from '../../base/codes.ts'
+import type { CodedMessage } from '../../base/message.ts'
 import { orthogonalize } from '../../base/orthogonal.ts'
 import { randomStream } from '../../base/random.ts'
-import { lengthOf, relativeError } from '../../base/sums.ts'
+import { euclideanNorm, relativeError } from '../../base/sums.ts'
 import type { VectorSpace } from '../../base/vector.ts'
-import { quantizer } from '../../compression/quantizer.ts'
+import { createQuantizer } from '../../compression/quantizer.ts'
 import { createPlainVectorSpace } from '../plain/vector.ts'
 import { openHeap } from './heap.ts'
 import { createSimdVectorSpace } from './vector.ts'
@@ -31,13 +31,13 @@ it.each([16, 8, 4, 2, 1] as const)(
       const size = values.length
       const [fast, plain] = [vectorOf(values), vectorOf(values, createPlainVectorSpace(size))]
       const [found, expected] = (await Promise.all(
-        [fast, plain].map((v) => quantizer(bits).compress(v, 0)),
-      )) as Coded[]
+        [fast, plain].map((v) => createQuantizer(bits).compress(v, 0)),
+      )) as CodedMessage[]
       expect(found.codes).toEqual(expected.codes)
-      const other = codedMessage(
+      const other = createCodedMessage(
         size,
         bits,
-        ((await quantizer(bits).compress(vectorOf(noise(size)), 0)) as Coded).codes,
+        ((await createQuantizer(bits).compress(vectorOf(noise(size)), 0)) as CodedMessage).codes,
       )
       const terms = [
         { weight: 1 / 3, message: found },
@@ -53,8 +53,8 @@ it.each([16, 8, 4, 2, 1] as const)(
       expect(await fast.read()).toEqual(await plain.read())
       if (bits <= 4)
         expect(
-          Math.abs(Math.sqrt(squaredNormOfCodes(found)) - lengthOf(expected.values)),
-        ).toBeLessThan(1e-6 * lengthOf(expected.values) + 1e-40)
+          Math.abs(Math.sqrt(computeSquaredNormOfCodes(found)) - euclideanNorm(expected.values)),
+        ).toBeLessThan(1e-6 * euclideanNorm(expected.values) + 1e-40)
     }
     for (const value of [
       fc.integer({ min: -254, max: 254 }),
@@ -70,9 +70,11 @@ it.each([16, 8, 4, 2, 1] as const)(
       )
     for (const values of [noise(20_001), [0, 0, 0]]) await expectSame(values)
     for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
-      const message = (await quantizer(bits).compress(vectorOf([1, bad]), 0)) as Coded
+      const message = (await createQuantizer(bits).compress(vectorOf([1, bad]), 0)) as CodedMessage
       expect(
-        Number.isFinite(bits <= 4 ? squaredNormOfCodes(message) : lengthOf(message.values)),
+        Number.isFinite(
+          bits <= 4 ? computeSquaredNormOfCodes(message) : euclideanNorm(message.values),
+        ),
       ).toBe(false)
     }
   },

@@ -3,15 +3,20 @@
  * memory, where SIMD kernels work on them.
  */
 
-import { codesStart, GROUP, isCoded, valuesLength } from '../../base/codes.ts'
-import { type Coded, eachValue, type FewerBits, type Message } from '../../base/message.ts'
+import { CODE_GROUP_SIZE, codesStart, countValueBytes, isCoded } from '../../base/codes.ts'
+import {
+  type CodedMessage,
+  forEachValue,
+  type Message,
+  type QuantizedBits,
+} from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 import { takeStridedSample } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 import { createFloat64Products, createInt16NewtonSchulz, orthogonalizeInHeap } from './matrices.ts'
 
 /** Messages are decoded and added this many values at a time, which stay in the cache. */
-const CHUNK_SIZE = 256 * GROUP
+const CHUNK_SIZE = 256 * CODE_GROUP_SIZE
 
 /** A vector in the kernels' memory. */
 export class SimdVector implements Vector {
@@ -62,24 +67,24 @@ export class SimdVector implements Vector {
     const values = this.getValuesForMessage(m)
     if (m.kind === 'dense') return this.addDense(a, m)
     const factor = Math.fround(a)
-    eachValue(m, (index, value) => {
+    forEachValue(m, (index, value) => {
       values[index] += Math.fround(factor * value)
     })
     return this
   }
 
-  async codes(bits: FewerBits): Promise<Uint8Array> {
+  async codes(bits: QuantizedBits): Promise<Uint8Array> {
     const { heap, address, size } = this
-    const out = heap.allocate(Math.ceil(valuesLength(size + GROUP, bits) / 4))
+    const out = heap.allocate(Math.ceil(countValueBytes(size + CODE_GROUP_SIZE, bits) / 4))
     heap.kernels.quantize(address, size, bits, out, out + codesStart(size, bits))
-    const codes = heap.bytes(out, valuesLength(size, bits)).slice()
+    const codes = heap.bytes(out, countValueBytes(size, bits)).slice()
     heap.release(out)
     return codes
   }
 
   zeroAt(m: Message): this {
     const values = this.getValuesForMessage(m)
-    eachValue(m, (index) => {
+    forEachValue(m, (index) => {
       values[index] = 0
     })
     return this
@@ -108,7 +113,7 @@ export class SimdVector implements Vector {
     this.heap.kernels.sketch((out as SimdVector).address + 4 * start, this.address, this.size, seed)
   }
 
-  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+  async findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {
     const { heap, address, size } = this
     const buffer = heap.allocate(2 * maxCount)
     const count = heap.kernels.findLargeEntries(
@@ -165,11 +170,16 @@ export class SimdVector implements Vector {
   }
 
   /** Dequantizes the chunk that begins at `first`. Its codes are first copied to `scratch`. */
-  private decode({ size, bits, codes }: Coded, first: number, into: number, scratch: number): void {
+  private decode(
+    { size, bits, codes }: CodedMessage,
+    first: number,
+    into: number,
+    scratch: number,
+  ): void {
     const count = Math.min(CHUNK_SIZE, size - first)
     const headers = codes.subarray(codesStart(first, bits), codesStart(first + count, bits))
     const start = codesStart(size, bits) + (first * bits) / 8
-    const heapCodes = this.heap.bytes(scratch, valuesLength(count, bits))
+    const heapCodes = this.heap.bytes(scratch, countValueBytes(count, bits))
     heapCodes.set(headers)
     heapCodes.set(codes.subarray(start, start + heapCodes.length - headers.length), headers.length)
     this.heap.kernels.dequantize(into, count, bits, scratch, scratch + headers.length)

@@ -1,10 +1,10 @@
 import * as tf from '@tensorflow/tfjs'
-import { type Activation, activate, arithmeticOf } from '../../models/activations.ts'
+import { type Activation, activate, createArithmetic } from '../../models/activations.ts'
 
 const { add, sub, mul, div, minimum: min, maximum: max } = tf
 const above = (a: tf.Tensor | number, b: tf.Tensor | number) => tf.cast(tf.greater(a, b), 'float32')
 const overRoot = (a: tf.Tensor | number, b: tf.Tensor | number) => div(a, tf.sqrt(b))
-const arithmetic = arithmeticOf<tf.Tensor>(
+const arithmetic = createArithmetic<tf.Tensor>(
   (name, a, b) => ({ add, sub, mul, div, min, max, above, overRoot })[name](a, b),
   tf.exp,
 )

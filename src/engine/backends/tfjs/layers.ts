@@ -5,7 +5,7 @@
 import * as tf from '@tensorflow/tfjs'
 import { computeBicubicTaps } from '../../data/resize.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
-import { type Node, WHITENED } from '../../models/types.ts'
+import { type Node, WHITENING_SIDE } from '../../models/types.ts'
 import { activation } from './activation.ts'
 import { attention } from './attention.ts'
 import { batchNorm } from './batch-norm.ts'
@@ -42,7 +42,7 @@ export function applyLayer(
       const channels = x.shape[3] as number
       const filters = context
         .state(layer.filters)
-        .reshape([WHITENED, WHITENED, channels, -1]) as tf.Tensor4D
+        .reshape([WHITENING_SIDE, WHITENING_SIDE, channels, -1]) as tf.Tensor4D
       // Above and on the left, pixels are repeated, so that the image keeps its size.
       const repeated = tf.mirrorPad(
         x as tf.Tensor4D,

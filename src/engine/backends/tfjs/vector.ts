@@ -3,7 +3,7 @@
  */
 
 import * as tf from '@tensorflow/tfjs'
-import { decode, eachValue, type Message } from '../../base/message.ts'
+import { decodeMessage, forEachValue, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 import { findEntriesReaching, takeStridedSample } from '../plain/vector.ts'
 
@@ -49,14 +49,14 @@ export class TfjsVector implements Vector {
   addMessage(a: number, m: Message): this {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
-    return this.replace(() => tf.add(this.current, tf.mul(tf.tensor1d(decode(m)), a)))
+    return this.replace(() => tf.add(this.current, tf.mul(tf.tensor1d(decodeMessage(m)), a)))
   }
 
   zeroAt(m: Message): this {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     const keepMask = new Float32Array(this.size).fill(1)
-    eachValue(m, (index) => {
+    forEachValue(m, (index) => {
       keepMask[index] = 0
     })
     return this.replace(() => tf.mul(this.current, tf.tensor1d(keepMask)))
@@ -86,7 +86,7 @@ export class TfjsVector implements Vector {
     return takeStridedSample(await this.read(), start, stride, count)
   }
 
-  async reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+  async findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {
     return findEntriesReaching(await this.read(), threshold, maxCount)
   }
 

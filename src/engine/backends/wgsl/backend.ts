@@ -3,7 +3,7 @@
  * which share its shaders and self-tests.
  */
 
-import { LabError, messageOf } from '../../base/errors.ts'
+import { getErrorMessage, LabError } from '../../base/errors.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan, type NetworkPlan } from '../../plan/compile.ts'
 import { Deadline } from '../deadline.ts'
@@ -182,7 +182,7 @@ export class Gpu {
   /** Other kernels would wait behind those that hang, so the device is given up. */
   private enforceDeadline<T>(test: Promise<T>): Promise<T> {
     return this.testDeadline.watch('the self-test', test).catch((error) => {
-      this.commands.fail(messageOf(error), true)
+      this.commands.fail(getErrorMessage(error), true)
       throw error
     })
   }

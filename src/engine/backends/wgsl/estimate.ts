@@ -3,7 +3,7 @@
  * its time on GPUs that are not present.
  */
 
-import { parametersIn } from '../../models/groups.ts'
+import { listLayerParameters } from '../../models/groups.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import { compilePlan } from '../../plan/compile.ts'
 import type { Operation } from '../../plan/operations.ts'
@@ -119,7 +119,7 @@ function countAccessedBytes(
   sharedBufferFloats: Record<string, number>,
 ): number {
   const parameters = operation
-    ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0)
+    ? listLayerParameters(operation).reduce((sum, { size }) => sum + size, 0)
     : 0
   const floatsByBuffer: Record<string, number> = {
     ...sharedBufferFloats,

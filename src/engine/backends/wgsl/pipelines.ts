@@ -1,5 +1,5 @@
 import { logIgnored } from '../../base/debug-log.ts'
-import { LabError, messageOf } from '../../base/errors.ts'
+import { getErrorMessage, LabError } from '../../base/errors.ts'
 import { Deadline } from '../deadline.ts'
 import { generateShader, type Kernel } from './kernel.ts'
 
@@ -65,7 +65,7 @@ export class Pipelines {
         ({ type }) => type === 'error',
       )
       const [details] = (
-        firstError ? `line ${firstError.lineNum}: ${firstError.message}` : messageOf(cause)
+        firstError ? `line ${firstError.lineNum}: ${firstError.message}` : getErrorMessage(cause)
       ).split('\n')
       throw new LabError(
         'backend',

@@ -3,7 +3,7 @@
  * results back as late as possible, so that the GPU always has work.
  */
 
-import { messageOf } from '../../base/errors.ts'
+import { getErrorMessage } from '../../base/errors.ts'
 import type { Vector } from '../../base/vector.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import { initialState } from '../../models/initialize.ts'
@@ -85,7 +85,7 @@ export function createWgslRunner(
       verifiedPlans?.add(compiled)
       return compiled
     } catch (error) {
-      if (verifiedPlans) commands.fail(messageOf(error), true)
+      if (verifiedPlans) commands.fail(getErrorMessage(error), true)
       throw error
     }
   }

@@ -5,7 +5,7 @@
  * computes only these, which gives the same mean loss and batch statistics.
  */
 
-import { lengthOf, productOf, relativeError } from '../../base/sums.ts'
+import { computeProduct, euclideanNorm, relativeError } from '../../base/sums.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
@@ -204,7 +204,7 @@ const countMinExamples = ({ nodes }: Model) =>
   Math.max(
     ...nodes.map(({ layer, shape }) =>
       layer.op === 'batch-norm'
-        ? Math.max(2, MIN_VALUES_PER_CHANNEL / productOf(shape.slice(0, -1)))
+        ? Math.max(2, MIN_VALUES_PER_CHANNEL / computeProduct(shape.slice(0, -1)))
         : 1,
     ),
   )
@@ -335,7 +335,7 @@ function findFault(
     if (!(error <= Math.max(tolerance, amplifiedError)))
       return describeError(name, error, Math.max(tolerance, amplifiedError))
     if (name !== 'gradient') continue
-    const negligible = negligibleShare * lengthOf(expected)
+    const negligible = negligibleShare * euclideanNorm(expected)
     for (const { name, offset, size } of model.parameters) {
       const [actualPart, expectedPart, perturbedPart] = [actual, expected, perturbedValues].map(
         (values) => values.subarray(offset, offset + size),
@@ -346,7 +346,7 @@ function findFault(
         amplifiedError,
         tensorAmplification && tensorAmplification * relativeError(perturbedPart, expectedPart),
       )
-      if (error > allowed && error * lengthOf(expectedPart) > negligible)
+      if (error > allowed && error * euclideanNorm(expectedPart) > negligible)
         return describeError(`gradient of ${name}`, error, allowed)
     }
   }

@@ -4,11 +4,11 @@
  * its default; constraint.ts says for which front ends that is an error.
  */
 
-import { takesDownlink } from '../../algorithms/compressed/updates.ts'
+import { canCompressDownlink } from '../../algorithms/compressed/updates.ts'
 import { stepsPerRound } from '../../algorithms/index.ts'
 import { hasUnevenShards } from '../../modalities/index.ts'
-import { isChanging, twoWayTopologies } from '../../topology/graphs.ts'
-import { ownGraphOf } from '../../topology/own-graph.ts'
+import { isTimeVarying, twoWayTopologies } from '../../topology/graphs.ts'
+import { findOwnGraph } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
 import { findExchangeGraph, usesCompressor } from '../rounds.ts'
 import {
@@ -65,7 +65,7 @@ export const communicationConstraints: Constraint[] = [
   ),
   dropStrictlyIf(
     'compressDownlink',
-    algorithmLacks(takesDownlink, 'gets no answer from a server that could be compressed'),
+    algorithmLacks(canCompressDownlink, 'gets no answer from a server that could be compressed'),
   ),
   dropStrictlyIf('compressDownlink', explainNoCompression),
   refuseIf(
@@ -118,7 +118,7 @@ export const communicationConstraints: Constraint[] = [
   refuseIf('topology', (run) => {
     const { title, topologies } = run.algorithmDefinition
     if (!topologies) return null
-    const userGraph = ownGraphOf(run)
+    const userGraph = findOwnGraph(run)
     if (userGraph)
       return (
         topologies.own?.fits(userGraph) === false &&
@@ -141,14 +141,14 @@ export const communicationConstraints: Constraint[] = [
       'allowed with own-graph: edges such as 0 1;1 2, or the rows of a mixing matrix',
   ),
   refuseIf('workers', (run) => {
-    const nodeCount = ownGraphOf(run)?.links.length || run.workers
+    const nodeCount = findOwnGraph(run)?.links.length || run.workers
     return nodeCount !== run.workers && `allowed: ${nodeCount}, one for each node of the graph`
   }),
-  warnIf('graph', (run) => ownGraphOf(run)?.remarks.join('; ')),
+  warnIf('graph', (run) => findOwnGraph(run)?.remarks.join('; ')),
   warnIf(
     'graph',
     (run) =>
-      ownGraphOf(run)?.eigenvalueFloor === -1 &&
+      findOwnGraph(run)?.eigenvalueFloor === -1 &&
       !run.algorithmDefinition.mixesLazily &&
       'its mixing matrix can have eigenvalues below -0.7, on which momentum and gradient tracking may diverge. (I + W) / 2 has none',
   ),
@@ -163,7 +163,7 @@ export const communicationConstraints: Constraint[] = [
     'maxStaleRounds',
     (run) =>
       run.maxStaleRounds > 0 &&
-      isChanging(run.topology) &&
+      isTimeVarying(run.topology) &&
       `allowed: 0 on ${run.topology}, where a worker has other neighbors in the next round`,
   ),
   dropStrictlyIf('dropRate', explainNoGossip),
@@ -194,7 +194,7 @@ export const communicationConstraints: Constraint[] = [
       // the weight that they would have given each other.
       if (topology === 'own-graph')
         return (
-          !ownGraphOf({ topology, graph })?.isSymmetric &&
+          !findOwnGraph({ topology, graph })?.isSymmetric &&
           'allowed: 1 with a mixing matrix that is not symmetric'
         )
       return (

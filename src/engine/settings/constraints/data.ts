@@ -9,10 +9,10 @@ import { quoteValue } from '../../base/errors.ts'
 import { parseTableLayout } from '../../data/layout.ts'
 import { getOwnIndices } from '../../data/own-indices.ts'
 import { partitionNames } from '../../data/partition.ts'
-import { dealtImages, userDataOf, WHY_NO_CLIENTS } from '../../modalities/index.ts'
+import { countAssignedExamples, findUserData, WHY_NO_CLIENTS } from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
 import { canHoldCanary } from '../../modalities/text-runs.ts'
-import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { MAX_CLASSES } from '../../text/class-names.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
@@ -40,7 +40,7 @@ const MAX_CLIENT_ROUNDS = 20_000_000
 
 /** Whether the run is on the user's own data, of a kind to which this setting applies. */
 const hasUserDataSetting = (run: CheckedRun, setting: UserSetting) =>
-  Boolean(userDataOf(run)?.settings.includes(setting))
+  Boolean(findUserData(run)?.settings.includes(setting))
 
 /**
  * The settings that client sampling does not support, each with the value that it must then have.
@@ -111,13 +111,13 @@ export const dataConstraints: Constraint[] = [
     'imageStatistics',
     (run) =>
       run.imageStatistics === 'auto' &&
-      differentialPrivacyOf(run) &&
+      findDifferentialPrivacy(run) &&
       'allowed with differential privacy: cifar10 or MEAN/STD, because epsilon would not cover a measurement',
   ),
   dropIf(
     'testImages',
     (run) =>
-      userDataOf(run) &&
+      findUserData(run) &&
       !hasUserDataSetting(run, 'testImages') &&
       `of own ${run.modality.nouns.data} ${getRunBehavior(run).keepsGivenSplit ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
   ),
@@ -125,7 +125,7 @@ export const dataConstraints: Constraint[] = [
     'testImages',
     (run) =>
       run.heldOutImages > 0 &&
-      !userDataOf(run) &&
+      !findUserData(run) &&
       `${run.formatName('heldOutImages')} takes the place of the test set`,
   ),
   refuseIf(
@@ -143,7 +143,7 @@ export const dataConstraints: Constraint[] = [
     'partition',
     (run) =>
       run.partition === 'own-indices' &&
-      userDataOf(run) &&
+      findUserData(run) &&
       run.dataset !== 'own' &&
       `allowed with own ${run.modality.nouns.data}: the others. Indices are for data sets and own images; give each worker a file of its own instead`,
   ),
@@ -165,7 +165,7 @@ export const dataConstraints: Constraint[] = [
   }),
   warnIf('indices', (run) => {
     const { shared: sharedCount, leaked: leakedCount, tests: testSplits } = getOwnIndices(run) ?? {}
-    const ignoresTestSplits = hasClients(run) || (run.modality.needsBackbone && !userDataOf(run))
+    const ignoresTestSplits = hasClients(run) || (run.modality.needsBackbone && !findUserData(run))
     return [
       sharedCount && `the shards overlap: ${sharedCount} indices are in several of them`,
       leakedCount &&
@@ -185,13 +185,15 @@ export const dataConstraints: Constraint[] = [
   refuseIf('trainImages', (run) => {
     const indexEnd = getOwnIndices(run)?.end ?? 0
     return (
-      !userDataOf(run) &&
+      !findUserData(run) &&
       indexEnd > run.trainImages &&
       `allowed: at least ${indexEnd}, because the partition has the index ${indexEnd - 1}`
     )
   }),
   warnIf('heldOutImages', (run) => {
-    const lostCount = userDataOf(run) ? 0 : (getOwnIndices(run)?.count ?? 0) - dealtImages(run)
+    const lostCount = findUserData(run)
+      ? 0
+      : (getOwnIndices(run)?.count ?? 0) - countAssignedExamples(run)
     return (
       lostCount > 0 &&
       run.heldOutImages > 0 &&
@@ -220,7 +222,7 @@ export const dataConstraints: Constraint[] = [
     (run) =>
       run.shift !== 'none' &&
       run.modality.needsBackbone &&
-      userDataOf(run) &&
+      findUserData(run) &&
       'allowed with own images and the pretrained backbone: none; it sees them before they are divided',
   ),
   dropStrictlyIf(
@@ -260,7 +262,7 @@ export const dataConstraints: Constraint[] = [
   dropStrictlyIf(
     'clipClients',
     (run) =>
-      differentialPrivacyOf(run) &&
+      findDifferentialPrivacy(run) &&
       `differential privacy has a limit of its own, ${run.formatName('privacy.clip')}`,
   ),
   dropIf(
@@ -273,7 +275,7 @@ export const dataConstraints: Constraint[] = [
     const { title, samplesWorkers } = run.algorithmDefinition
     const imageCount = run.trainImages - run.heldOutImages
     if (!hasClients(run)) return null
-    if (userDataOf(run))
+    if (findUserData(run))
       return `allowed with your own ${run.modality.nouns.data}: 0; ${WHY_NO_CLIENTS}. To sample among workers, use ${run.formatName('participation')}`
     if (!samplesWorkers)
       return `allowed: 0 with ${title}, which needs every worker in each round. Clients go with: ${algorithmsWithSampling}`

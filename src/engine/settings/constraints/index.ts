@@ -7,9 +7,9 @@
 
 import { findAlgorithm } from '../../algorithms/index.ts'
 import type { AlgorithmDefinition } from '../../algorithms/types.ts'
-import { shortened } from '../../base/errors.ts'
-import { modalityOf } from '../../modalities/index.ts'
-import { allowedNames, didYouMean } from '../../text/near-names.ts'
+import { truncateText } from '../../base/errors.ts'
+import { getModality } from '../../modalities/index.ts'
+import { describeAllowedNames, didYouMean } from '../../text/near-names.ts'
 import { type ConfigIssue, createConfigIssue, type SettingNote } from '../errors.ts'
 import { settingNameByPath } from '../fields/index.ts'
 import { countRunSteps } from '../fields/training.ts'
@@ -84,7 +84,7 @@ export function toCheckedRun(
   return {
     ...config,
     algorithmDefinition: findAlgorithm(config.algorithm) as AlgorithmDefinition,
-    modality: modalityOf(config),
+    modality: getModality(config),
     isSimulated,
     hasParent: 'parent' in detectedValues,
     formatName,
@@ -210,7 +210,7 @@ function reportFinding(
   const isDeliberate = path in choices && !isCompleteConfig(choices)
   if (!isDeliberate && (isDefault || action === 'warn')) return null
 
-  const valueText = shortened(String(toStandardValue(path, value)))
+  const valueText = truncateText(String(toStandardValue(path, value)))
   if (path in directChoices && isError(action, options, isDefault)) {
     const remedy = offValue === undefined ? '' : `; allowed: ${offValue}`
     return { error: { field: path, message: `got ${valueText}, but ${reason}${remedy}` } }
@@ -241,12 +241,15 @@ const MAX_REPORTED_UNKNOWN_NAMES = 10
 function findUnknownNames({ recipe = 'usual', ...choices }: SettingValues): ConfigIssue[] {
   const unknownPaths = Object.keys(choices).filter((path) => !isChoosablePath(path))
   const issues = unknownPaths.slice(0, MAX_REPORTED_UNKNOWN_NAMES).map((path) => ({
-    field: shortened(path),
+    field: truncateText(path),
     message: `unknown field${didYouMean(path, choosableSettingNames)}`,
   }))
   if (recipeNames.some((name) => name === recipe)) return issues
   const standardNames = recipeNames.map((name) => toStandardValue('recipe', name))
-  return [createConfigIssue('recipe', recipe, allowedNames(recipe, standardNames)), ...issues]
+  return [
+    createConfigIssue('recipe', recipe, describeAllowedNames(recipe, standardNames)),
+    ...issues,
+  ]
 }
 
 /** Returns the issues of the algorithm's own checks and of `refuse` constraints, one per setting. */
@@ -255,7 +258,7 @@ function findRefusals(
   { values, origins }: MergedSettings,
   versionRules: VersionRules,
 ): ConfigIssue[] {
-  const algorithmIssues = run.algorithmDefinition.wrong?.(run.algorithm) ?? []
+  const algorithmIssues = run.algorithmDefinition.findProblems?.(run.algorithm) ?? []
   const reasonByPath = new Map(algorithmIssues.map(({ field, message }) => [field, message]))
   for (const constraint of [...versionRules.formerConstraints, ...constraints]) {
     if (constraint.action !== 'refuse') continue

@@ -4,15 +4,15 @@
  * applies to a run, or a falsy value. constraint.ts explains the actions.
  */
 
-import { userDataOf } from '../../modalities/index.ts'
+import { findUserData } from '../../modalities/index.ts'
 import { modelsWithBatchNorm } from '../../models/index.ts'
-import { robustTopologies, weaknessOf } from '../../protection/attacks.ts'
+import { explainWeakDefense, robustTopologies } from '../../protection/attacks.ts'
 import {
-  differentialPrivacyOf,
-  dpSgdOf,
+  computeNoiseShare,
+  findDifferentialPrivacy,
+  findDpSgd,
   hasSecureAggregation,
   MIN_SECURE_AGGREGATION_WORKERS,
-  shareOfNoise,
 } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
@@ -57,7 +57,7 @@ const createRefusalFactory =
       (run) => Boolean(isOn(run)) && isWrong(run) && `allowed with ${protection}: ${allowedText}`,
     )
 const refuseWithRobustAggregation = createRefusalFactory('robust aggregation', hasRobustAggregation)
-const refuseWithDp = createRefusalFactory('differential privacy', differentialPrivacyOf)
+const refuseWithDp = createRefusalFactory('differential privacy', findDifferentialPrivacy)
 const refuseWithSecureAggregation = createRefusalFactory(
   'secure aggregation',
   usesSecureAggregation,
@@ -137,7 +137,7 @@ export const protectionConstraints: Constraint[] = [
       hasRobustAggregation(run) &&
       (explainNoCommunication(run) ||
         (reason && `allowed with ${title}: none. ${reason}`) ||
-        (mustWithstandAttackers(run) && weaknessOf(run)))
+        (mustWithstandAttackers(run) && explainWeakDefense(run)))
     )
   }),
   refuseWithRobustAggregation(
@@ -193,7 +193,7 @@ export const protectionConstraints: Constraint[] = [
     if (hasSecureAggregation(run))
       return 'allowed with clients: none, dp. Workers add up what clients send before they send it'
     return (
-      differentialPrivacyOf(run) &&
+      findDifferentialPrivacy(run) &&
       clientsSendMore &&
       `allowed with ${title} and clients: none. Its clients send more than a model, which gets no noise`
     )
@@ -213,14 +213,14 @@ export const protectionConstraints: Constraint[] = [
   noteNoEffectIf(
     'clipNorm',
     (run) =>
-      dpSgdOf(run) &&
-      shareOfNoise(run, run.workers) < 1 &&
+      findDpSgd(run) &&
+      computeNoiseShare(run, run.workers) < 1 &&
       'each gradient has only a share of the noise, so clipping it again would break the guarantee',
   ),
   dropLenientlyIf(
     'repeatableNoise',
     (run) =>
-      !(differentialPrivacyOf(run) && userDataOf(run)) &&
+      !(findDifferentialPrivacy(run) && findUserData(run)) &&
       'it is for differential privacy on your own data',
   ),
   noteNoEffectIf(

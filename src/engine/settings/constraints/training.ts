@@ -5,16 +5,16 @@
  * an error. `startFrom: 'photos'` is the stored name of the pretrained backbone.
  */
 
-import { optimizerOf, stepsPerRound } from '../../algorithms/index.ts'
+import { getEffectiveOptimizer, stepsPerRound } from '../../algorithms/index.ts'
 import { LabError } from '../../base/errors.ts'
-import { modalities, userDataOf } from '../../modalities/index.ts'
+import { findUserData, modalities } from '../../modalities/index.ts'
 import { isPretrained } from '../../models/dinov2.ts'
-import { tensorsChosenBy } from '../../models/groups.ts'
+import { selectTensorNames } from '../../models/groups.ts'
 import { isImported } from '../../models/imported.ts'
-import { layersOfUser, modelsWithBatchNorm } from '../../models/index.ts'
+import { buildUserModel, modelsWithBatchNorm } from '../../models/index.ts'
 import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
-import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { parseBatchSizeList } from '../batch-sizes.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
@@ -46,7 +46,7 @@ const NO_CIFAR_WEIGHTS =
 export const explainEqualBatches = (run: RunConfig) =>
   hasClients(run)
     ? 'a client’s batch must not depend on who plays it'
-    : differentialPrivacyOf(run) && 'differential privacy needs equal batches'
+    : findDifferentialPrivacy(run) && 'differential privacy needs equal batches'
 
 export const trainingConstraints: Constraint[] = [
   refuseIf('model', (run) => {
@@ -85,7 +85,7 @@ export const trainingConstraints: Constraint[] = [
     if (typeof model === 'string') return model
     return (
       model?.normalizes &&
-      differentialPrivacyOf(run) &&
+      findDifferentialPrivacy(run) &&
       'allowed with differential privacy: no batch-norm, which mixes the images of a batch'
     )
   }),
@@ -100,7 +100,7 @@ export const trainingConstraints: Constraint[] = [
   ),
   dropIf(
     'labelSmoothing',
-    (run) => run.modality.taskOf(run) !== 'classification' && 'this run has no class labels',
+    (run) => run.modality.getTask(run) !== 'classification' && 'this run has no class labels',
   ),
   refuseIf(
     'whitening',
@@ -203,8 +203,8 @@ export const trainingConstraints: Constraint[] = [
   noteNoEffectIf(
     'biasRate',
     (run) =>
-      optimizers[optimizerOf(run).id].isAdaptive &&
-      `${optimizerOf(run).id} gives every weight a learning rate of its own`,
+      optimizers[getEffectiveOptimizer(run).id].isAdaptive &&
+      `${getEffectiveOptimizer(run).id} gives every weight a learning rate of its own`,
   ),
   warnIf('schedule', (run) => {
     const isConstant =
@@ -261,7 +261,7 @@ export const trainingConstraints: Constraint[] = [
     'splitLocalTests',
     (run) =>
       (hasClients(run) ||
-        Boolean(userDataOf(run)) ||
+        Boolean(findUserData(run)) ||
         !(run.ownModelTests || run.quickEvaluations)) &&
       'every local model is tested on all of its test examples',
   ),
@@ -307,7 +307,7 @@ function tryBuildOwnLayers(run: RunConfig): Model | string | null {
   return catchLabError(() =>
     isImported(run)
       ? buildBaseModel(run)
-      : layersOfUser(getModelBuildOptions(run).data, getModelBuildOptions(run).extras),
+      : buildUserModel(getModelBuildOptions(run).data, getModelBuildOptions(run).extras),
   )
 }
 
@@ -334,7 +334,7 @@ function explainInvalidTensorGroup(group: Group, run: RunConfig): string | null 
   if (typeof model === 'string') return null
   const otherGroup = group === 'frozen' ? 'personal' : 'frozen'
   const [tensors, otherTensors] = [run[group], run[otherGroup]].map((selector) =>
-    catchLabError(() => tensorsChosenBy(model, selector)),
+    catchLabError(() => selectTensorNames(model, selector)),
   )
   if (typeof tensors === 'string') return tensors
   if (typeof otherTensors === 'string') return null

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { dealtImages } from '../../modalities/index.ts'
+import { countAssignedExamples } from '../../modalities/index.ts'
 import { getWorkerBatchSize } from '../batch-sizes.ts'
 import { MAX_WORKERS } from './communication.ts'
 import type { Setting } from './setting.ts'
@@ -53,7 +53,7 @@ export const countImagesPerStep = (
   worker: number,
 ): number =>
   hasClients(run)
-    ? dealtImages(run) / countRoundsPerEpoch(run) / run.workers
+    ? countAssignedExamples(run) / countRoundsPerEpoch(run) / run.workers
     : getWorkerBatchSize(run, worker)
 
 export const clientSettings = {

@@ -20,7 +20,7 @@ import {
 } from '../../data/partition.ts'
 import { datasetFormats, publishedDatasetNames } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
-import { canaryProblem } from '../../protection/canary.ts'
+import { findCanaryProblem } from '../../protection/canary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../../text/class-names.ts'
 import { createFileContentSchema, type Setting } from './setting.ts'
 
@@ -182,8 +182,8 @@ export const dataSettings = {
     schema: z
       .string()
       .trim()
-      .refine((sentence) => canaryProblem(sentence) === null, {
-        error: ({ input }) => canaryProblem(String(input)) ?? '',
+      .refine((sentence) => findCanaryProblem(sentence) === null, {
+        error: ({ input }) => findCanaryProblem(String(input)) ?? '',
       })
       .default('none'),
     help: 'A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting',

@@ -4,7 +4,13 @@
  */
 
 import { z } from 'zod'
-import { BLOCKS, DEFAULT_LORA, loraTargetNames, PATCH, targetsIn } from '../../models/dinov2.ts'
+import {
+  BLOCKS,
+  DEFAULT_LORA,
+  loraTargetNames,
+  PATCH,
+  parseLoraTargets,
+} from '../../models/dinov2.ts'
 import type { Setting } from './setting.ts'
 
 export const loraSettings = {
@@ -25,7 +31,7 @@ export const loraSettings = {
       .max(100)
       .refine(
         (list) =>
-          targetsIn(list).every((name) =>
+          parseLoraTargets(list).every((name) =>
             loraTargetNames.some((targetName) => targetName === name),
           ),
         `allowed, with commas between them: ${loraTargetNames.join(', ')}`,

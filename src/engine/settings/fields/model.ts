@@ -7,9 +7,9 @@ import { z } from 'zod'
 import { ownImageSizes } from '../../data/dataset.ts'
 import { resolveInputFormat } from '../../data/input-format.ts'
 import { getHeadOptions, parseTableLayout } from '../../data/layout.ts'
-import { modalityOf } from '../../modalities/index.ts'
+import { getModality } from '../../modalities/index.ts'
 import type { DataChoice } from '../../modalities/modality.ts'
-import { isPretrained, loraOf } from '../../models/dinov2.ts'
+import { isPretrained, pickLoraSettings } from '../../models/dinov2.ts'
 import { IMPORT_LIMITS, isImported } from '../../models/imported.ts'
 import { buildModel, type ModelName, modelNames } from '../../models/index.ts'
 import { DEFAULT_LAYERS } from '../../models/own-layers.ts'
@@ -22,7 +22,7 @@ import type { Setting } from './setting.ts'
 const DEFAULT_MODEL = 'cnn-tiny'
 
 /** Returns the models that can train on a run's data. The first is the default. */
-export const listModelsForData = (run: DataChoice): readonly ModelName[] => modalityOf(run).models
+export const listModelsForData = (run: DataChoice): readonly ModelName[] => getModality(run).models
 
 export const canModelLearnFrom = (model: string, run: DataChoice): boolean =>
   listModelsForData(run).some((name) => name === model)
@@ -96,7 +96,7 @@ export function getModelBuildOptions(run: ModelChoice): { data: DataShape; extra
   const pixelStatistics = (isPretrained(run.model) || isImported(run)) && { pixels: { mean, std } }
   const extras = {
     ...getModelExtras(run),
-    ...(isPretrained(run.model) && { lora: loraOf(run) }),
+    ...(isPretrained(run.model) && { lora: pickLoraSettings(run) }),
     ...pixelStatistics,
   }
   return { data: { imageShape, classes: Math.max(2, classNames.length) }, extras }

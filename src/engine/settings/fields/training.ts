@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import { backendNames } from '../../backends/types.ts'
 import { viewCounts } from '../../data/stored-images.ts'
-import { dealtImages } from '../../modalities/index.ts'
+import { countAssignedExamples } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
 import { batchSizesSchema } from '../batch-sizes.ts'
 import { type ClientSampling, countRoundsPerEpoch, hasClients } from './clients.ts'
@@ -31,7 +31,7 @@ interface RunLengthSettings extends ClientSampling {
  */
 export const countImagesPerWorker = (
   run: Pick<RunLengthSettings, 'trainImages' | 'heldOutImages' | 'workers'>,
-): number => Math.floor(dealtImages(run) / run.workers)
+): number => Math.floor(countAssignedExamples(run) / run.workers)
 
 /**
  * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the

@@ -5,12 +5,12 @@
  * set so far.
  */
 
-import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
+import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { findImportedInputShape, MAX_IMAGE_SIZE, MIN_IMAGE_SIZE } from '../../data/own-format.ts'
 import { modalities, usesBackbone } from '../../modalities/index.ts'
 import { isText } from '../../modalities/text-runs.ts'
 import { optimizers } from '../../optimizers/index.ts'
-import { differentialPrivacyOf, hasSecureAggregation } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy, hasSecureAggregation } from '../../protection/privacy.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { canStartFromCifarWeights, listModelsForData } from '../fields/model.ts'
 import { countRunSteps } from '../fields/training.ts'
@@ -81,7 +81,7 @@ export function suggestImageFormat(input: StageInput): StageLayers {
     usesBackbone(run) || (canStartFromCifarWeights(run) && choices.startFrom !== 'scratch')
   // Commands of earlier releases that name no model get `cnn-tiny`, and must keep their results.
   const keepsFormerResults = run.model === 'cnn-tiny' || usesLegacyPipeline(run)
-  if (!keepsFormerResults && !isPretrained && !differentialPrivacyOf(run))
+  if (!keepsFormerResults && !isPretrained && !findDifferentialPrivacy(run))
     layers.push(createDatasetLayer({ imageStatistics: data?.imageStatistics ?? 'auto' }))
   return layers
 }
@@ -112,7 +112,7 @@ function suggestForTables(
       ...(replacesAlgorithm && { algorithm: undefined }),
       ...(run.model === 'mlp-ple' &&
         buildTableMlpRecipe(layout, optimizers[run.optimizer.id].isAdaptive)),
-      ...(differentialPrivacyOf(run) &&
+      ...(findDifferentialPrivacy(run) &&
         buildTableDpRecipe(layout, smallestShardRows, { steps: chosenSteps, batchSize })),
       trainImages,
       partition: data.ownerCount > 0 ? 'owners' : undefined,
@@ -144,7 +144,7 @@ function suggestForText(dataset: string, { run, layerValues }: StageInput): Stag
   // Differential privacy needs shards of the same size, which speakers do not have.
   const partitionsBySpeaker =
     dataset === 'speeches' &&
-    !differentialPrivacyOf(run) &&
+    !findDifferentialPrivacy(run) &&
     (run.clients || run.workers) <= SPEAKER_COUNT &&
     !('trainImages' in layerValues)
   return [
@@ -164,7 +164,7 @@ export function suggestTextOptimizer({ run, layerValues, versionRules }: StageIn
   if (!isText(run.dataset) || !versionRules.recipesFollowChoices) return []
   const canChooseOptimizer =
     findAlgorithm(run.algorithm)?.takesOptimizer && !('optimizer.id' in layerValues)
-  if (!canChooseOptimizer && !optimizers[optimizerOf(run).id].isAdaptive) return []
+  if (!canChooseOptimizer && !optimizers[getEffectiveOptimizer(run).id].isAdaptive) return []
   const values = {
     optimizer: { id: 'adamw', beta2: 0.99 },
     learningRate: 0.004,

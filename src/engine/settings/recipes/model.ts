@@ -10,12 +10,12 @@
 
 import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
-import { modalityOf, userDataOf } from '../../modalities/index.ts'
+import { findUserData, getModality } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
 import type { ModelName } from '../../models/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { OptimizerFamily } from '../../optimizers/types.ts'
-import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import type { SettingsLayer } from '../layers.ts'
@@ -247,7 +247,7 @@ export function suggestForModel(input: StageInput): StageLayers {
 function findModelRecipe({ run, choices }: StageInput): ModelRecipe | undefined {
   if (isImported(run)) return findImportedModelRecipe(run.layers)
   if (recipeByModel[run.model]) return recipeByModel[run.model]
-  const learnsFromPixels = !modalityOf(run).whyNot.pixelSettings
+  const learnsFromPixels = !getModality(run).whyNot.pixelSettings
   return choices.recipe === 'fast' && learnsFromPixels ? fastRecipe : undefined
 }
 
@@ -286,9 +286,9 @@ function keepApplicableSettings(
     batchSize: isWholeCifar ? batchSize : Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS),
     // For whitening, workers share the moments of their pixels, which neither secure aggregation
     // nor differential privacy covers.
-    ...(!userDataOf(run) && run.privacy.id === 'none' && { whitening }),
+    ...(!findUserData(run) && run.privacy.id === 'none' && { whitening }),
     // BatchNorm calibration needs an exchange among all workers, which pays off only in longer runs.
-    ...(isWholeCifar && !differentialPrivacyOf(run) && communicates && { calibrationImages }),
+    ...(isWholeCifar && !findDifferentialPrivacy(run) && communicates && { calibrationImages }),
     ...(!optimizers[getEffectiveOptimizer(run).id].isAdaptive && { biasRate }),
     ...(run.backend === 'auto' && { preferInt16 }),
     ...(run.augment && { cropBy, cropFill, mirroring }),

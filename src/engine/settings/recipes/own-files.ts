@@ -5,8 +5,8 @@
  */
 
 import { getOwnIndices } from '../../data/own-indices.ts'
-import { userDataOf } from '../../modalities/index.ts'
-import { ownGraphOf } from '../../topology/own-graph.ts'
+import { findUserData } from '../../modalities/index.ts'
+import { findOwnGraph } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { countEpochExamples } from './epoch.ts'
@@ -16,7 +16,7 @@ import type { StageInput, StageLayers } from './stage.ts'
 export function deriveWorkersFromFiles({ run, choices }: StageInput): StageLayers {
   // With client sampling, the shards belong to clients instead of workers.
   const shardCount = hasClients(run) ? 0 : (getOwnIndices(run)?.shards.length ?? 0)
-  const workers = ownGraphOf(run)?.links.length || shardCount
+  const workers = findOwnGraph(run)?.links.length || shardCount
   if (workers === 0 || workers > MAX_WORKERS || 'workers' in choices) return []
   return [{ origin: 'implied', values: { workers } }]
 }
@@ -33,6 +33,6 @@ export function deriveTrainImagesFromIndices({ run, choices, data }: StageInput)
     const trainImages = countEpochExamples(indices.count, workers, batchSize, data.hasTestSet)
     return [{ origin: 'implied', values: { trainImages } }]
   }
-  if (userDataOf(run) || indices.end <= run.trainImages) return []
+  if (findUserData(run) || indices.end <= run.trainImages) return []
   return [{ origin: 'implied', values: { trainImages: indices.end } }]
 }

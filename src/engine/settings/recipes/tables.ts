@@ -5,7 +5,7 @@
 
 import { countBatchesPerPass } from '../../data/batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
-import { noiseFor } from '../../protection/accountant.ts'
+import { findNoiseMultiplier } from '../../protection/accountant.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
 import type { RunConfigInput } from '../fields/index.ts'
 import { countEpochExamples, countTrainingExamples } from './epoch.ts'
@@ -107,7 +107,7 @@ export function buildTableDpRecipe(
   const { steps = countTrainingExamples(rows) < MANY_ROWS ? 100 : 300, batchSize } = choices
   const noise = Math.min(
     1_000,
-    noiseFor(
+    findNoiseMultiplier(
       DEFAULT_EPSILON,
       Math.ceil(steps / countBatchesPerPass(countTrainingExamples(smallestTableRows), batchSize)),
     ),

@@ -7,8 +7,8 @@
 
 import { findAlgorithm, findPartnerKind } from '../../algorithms/index.ts'
 import { isImported } from '../../models/imported.ts'
-import { isChanging } from '../../topology/graphs.ts'
-import { knownGapOf } from '../../topology/spectral-gap.ts'
+import { isTimeVarying } from '../../topology/graphs.ts'
+import { getRunSpectralGap } from '../../topology/spectral-gap.ts'
 import { explainEqualBatches } from '../constraints/training.ts'
 import type { SettingNote } from '../errors.ts'
 import { hasClients } from '../fields/clients.ts'
@@ -135,11 +135,11 @@ function explainPoorBatchSize(run: RunConfig, suggestedBatchSize: number): strin
 }
 
 function explainSlowMixing(run: RunConfig): string | false {
-  if (isChanging(run.topology))
+  if (isTimeVarying(run.topology))
     return (
       run.algorithm.id === 'gt-muon' && 'a single neighbor in each round leaves the trackers noisy'
     )
-  const spectralGap = knownGapOf(run) ?? 1
+  const spectralGap = getRunSpectralGap(run) ?? 1
   return (
     spectralGap < MIN_SPECTRAL_GAP &&
     `${run.workers} workers mix slowly on it (spectral gap ${spectralGap.toPrecision(2)}) and drift apart`

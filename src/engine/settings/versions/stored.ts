@@ -4,12 +4,12 @@
  * given explicitly, and resolving completes them to a whole configuration.
  */
 
-import { shortened } from '../../base/errors.ts'
+import { truncateText } from '../../base/errors.ts'
 import { getOwnIndices } from '../../data/own-indices.ts'
 import { MIN_ALPHA } from '../../data/partition.ts'
-import { hasUnevenShards, userDataOf } from '../../modalities/index.ts'
+import { findUserData, hasUnevenShards } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
-import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import { parseBatchSizeList } from '../batch-sizes.ts'
 import { toCheckedRun } from '../constraints/index.ts'
 import { ConfigError, createConfigIssue, type SettingNote } from '../errors.ts'
@@ -54,7 +54,7 @@ export function findConfigVersion(config: RunConfig): number {
   if (drawVersion > 5 || config.splitLocalTests || config.batchSizesMeasured) return 9
   if (needsVersion8(config)) return 8
   if (needsVersion7(config)) return 7
-  if (userDataOf(config) && config.pipelineVersion > 5) return 6
+  if (findUserData(config) && config.pipelineVersion > 5) return 6
   if (algorithm.overSenders) return 6
   if (algorithm.id === 'fedadagrad' && algorithm.outerBeta === 0) return 5
   if (drawVersion === 5 && differsFromDrawVersion4(config)) return 5
@@ -105,7 +105,7 @@ function needsVersion7(config: RunConfig): boolean {
 
 /** Whether a run on the user's data draws its DP noise in secret, instead of from the seed. */
 const hasUnseededNoise = (config: RunConfig): boolean =>
-  Boolean(userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise)
+  Boolean(findUserData(config) && findDifferentialPrivacy(config) && !config.repeatableNoise)
 
 export type StoredConfig = RunConfig & { version: number }
 
@@ -264,7 +264,7 @@ export function readPastConfig(input: unknown): RunConfig {
     (path) => !(path in values || isPrivacySwitch(path)),
   )
   if (unknownPath !== undefined)
-    throw new ConfigError([{ field: shortened(unknownPath), message: 'unknown field' }])
+    throw new ConfigError([{ field: truncateText(unknownPath), message: 'unknown field' }])
   return { ...addDerivedSettings(config), ...(hasTinyAlpha && { alpha }) }
 }
 

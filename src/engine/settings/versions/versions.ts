@@ -6,12 +6,12 @@
  * behavior.
  */
 
-import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
+import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { getOwnIndices } from '../../data/own-indices.ts'
 import type { FrozenMode } from '../../data/stored-images.ts'
-import { userDataOf } from '../../modalities/index.ts'
+import { findUserData } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
-import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { findDifferentialPrivacy } from '../../protection/privacy.ts'
 import {
   dropIf,
   dropLenientlyIf,
@@ -61,12 +61,12 @@ const formerDefaults: readonly ((run: RunConfig) => SettingValues)[] = [
     ...(run.sizeAlpha + run.candidates > 0 && { drawVersion: 4 }),
   }),
   // In version 5, user data was prepared in another way, and SparseLoCo averaged over all workers.
-  (run) => ({ 'algorithm.overSenders': false, ...(userDataOf(run) && { pipelineVersion: 5 }) }),
+  (run) => ({ 'algorithm.overSenders': false, ...(findUserData(run) && { pipelineVersion: 5 }) }),
   // In version 6, workers trained in another way: docs/reference/compatibility.md has the
   // differences.
   (run) => ({
     ...(differsFromTrainerVersion6(run) && { trainerVersion: 6 }),
-    ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
+    ...(findUserData(run) && findDifferentialPrivacy(run) && { repeatableNoise: true }),
   }),
   // In versions 7 to 9, only recipes and switches differed: see `getVersionRules`.
   () => ({}),
@@ -95,7 +95,7 @@ export function findFrozenMode(run: RunConfig): FrozenMode | undefined {
 export function differsFromTrainerVersion6(run: RunConfig): boolean {
   const { partners, tracksSums, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
   return (
-    ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id) ||
+    ['adamw', 'muon', 'muon-sgd'].includes(getEffectiveOptimizer(run).id) ||
     (run.compressUpdates && partners === 'neighbors') ||
     (run.dropRate > 0 && Boolean(tracksSums)) ||
     (run.freezeBatchNorm > 0 && Boolean(commonModel)) ||
@@ -122,7 +122,10 @@ export const versionSwitchConstraints = [
       !needsBalancedGroups(run) &&
       'all versions draw this run’s shards and clients alike',
   ),
-  dropLenientlyIf('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
+  dropLenientlyIf(
+    'pipelineVersion',
+    (run) => !findUserData(run) && 'only your own data is prepared',
+  ),
   dropLenientlyIf(
     'trainerVersion',
     (run) => !dependsOnTrainer(run) && 'all versions train this run alike',

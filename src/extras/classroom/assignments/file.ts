@@ -2,7 +2,7 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { type Lesson, parseLesson } from '../../../app/api/lessons.ts'
-import { ConfigError, decodeText, messageOf, quoteValue } from '../../../engine/index.ts'
+import { ConfigError, decodeText, getErrorMessage, quoteValue } from '../../../engine/index.ts'
 import { MAX_ANSWER_LENGTH } from './answers.ts'
 import { type RowResult, readResult, resultSchema, toStore } from './results.ts'
 import { handInTexts } from './texts.ts'
@@ -76,7 +76,7 @@ export async function readHandIn(file: File): Promise<HandedIn> {
   } catch (error) {
     throw error instanceof HandInError
       ? error
-      : new HandInError(messageOf(error).split('\n')[0], { cause: error })
+      : new HandInError(getErrorMessage(error).split('\n')[0], { cause: error })
   }
 }
 

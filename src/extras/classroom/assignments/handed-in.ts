@@ -1,7 +1,7 @@
 import { create } from 'zustand'
 import { formatBytes } from '../../../app/api/base.ts'
 import { revealViews, useLab } from '../../../app/api/lab.ts'
-import { messageOf, unpackZip } from '../../../engine/index.ts'
+import { getErrorMessage, unpackZip } from '../../../engine/index.ts'
 import { isOfSystem } from '../../own-data/images/image-folder.ts'
 import type { HandedIn } from './file.ts'
 import { handInTexts } from './texts.ts'
@@ -74,7 +74,7 @@ export async function checkFiles(files: readonly File[]): Promise<void> {
       if (one instanceof File)
         await readHandIn(one).then(
           (page) => handedIn.push(page),
-          (error: unknown) => problems.push({ file: one.name, message: messageOf(error) }),
+          (error: unknown) => problems.push({ file: one.name, message: getErrorMessage(error) }),
         )
       else problems.push(one)
     }
@@ -104,7 +104,7 @@ async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
       else yield { file: path, message: words.expected }
     }
   } catch (error) {
-    yield { file: file.name, message: messageOf(error).replace(/^: /, '') }
+    yield { file: file.name, message: getErrorMessage(error).replace(/^: /, '') }
   }
 }
 

@@ -1,5 +1,5 @@
-import { capitalized, formatCount, isolated } from '../../../app/api/base.ts'
-import { nounsOf } from '../../../engine/index.ts'
+import { capitalize, formatCount, isolateBidi } from '../../../app/api/base.ts'
+import { getDataNouns } from '../../../engine/index.ts'
 
 export const classTexts = {
   door: 'Lead a class',
@@ -47,7 +47,7 @@ export const classTexts = {
   outside: 'This tab is not in a room, so there is no class to show.',
   simulating:
     'This tab is running its own simulated workers, so it does not show what the class is training.',
-  you: (name: string, place: string) => `You are ${isolated(name)}: ${place}.`,
+  you: (name: string, place: string) => `You are ${isolateBidi(name)}: ${place}.`,
   worker: (rank: number, workers: number) => `rank ${rank}, one of ${workers} workers`,
   onlyWorker: 'the only worker',
   youSitOut: 'you are sitting out and watching',
@@ -72,7 +72,7 @@ export const classTexts = {
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,
   shard: (name: string, classes: string, dataset: unknown) =>
-    `${capitalized(thingsIn(dataset))} of ${name}: ${classes}`,
+    `${capitalize(thingsIn(dataset))} of ${name}: ${classes}`,
   noDevice: 'device not known yet',
   manage: (name: string) => `Manage ${name}`,
   makeHost: 'Make host…',
@@ -105,4 +105,4 @@ export const classTexts = {
   movedOut: (name: string) => `${name} sits out the next run.`,
 } as const
 
-const thingsIn = (dataset: unknown) => nounsOf(dataset).forPupils
+const thingsIn = (dataset: unknown) => getDataNouns(dataset).forPupils

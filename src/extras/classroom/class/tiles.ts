@@ -5,7 +5,7 @@ import {
   type ShownRun,
   type ShownTab,
 } from '../../../app/api/base.ts'
-import { describeParticipant, type Status } from '../../../app/api/lab.ts'
+import { describeParticipant, type ParticipantStatus } from '../../../app/api/lab.ts'
 import type { MetricsStore, WorkerMetrics } from '../../../app/api/records.ts'
 import {
   findAwaitedNeighbor,
@@ -18,8 +18,8 @@ import {
   type BackendChoice,
   bitsPerCharacter,
   countImagesPerStep,
+  getTask,
   isOnGpu,
-  taskOf,
 } from '../../../engine/index.ts'
 import { classTexts } from './texts.ts'
 
@@ -49,7 +49,7 @@ export interface ClassTile {
   sitsOut: boolean
   /** its link to this tab; null for this tab itself, and for a lost one */
   link: 'connecting' | 'open' | null
-  status: Status
+  status: ParticipantStatus
   /** null until the tab has reported it */
   device: Device | null
   /** its progress as a worker of the run on screen; null if it is none */
@@ -121,14 +121,14 @@ const resultOf = ({ config }: ShownRun, { evaluations }: WorkerMetrics): ClassTi
       r2: evaluations.last(evaluations.findLastRowWith('r2') >= 0 ? 'r2' : 'accuracy'),
     },
     'language-modeling': { bits: bitsPerCharacter(evaluations.last('loss')) },
-  })[taskOf(config)]
+  })[getTask(config)]
 
 function nextPlace(rank: number | null, next: number | null, sitsOut: boolean): ClassTile['next'] {
   if (sitsOut) return rank === null ? null : 'out'
   return next === null || next === rank ? null : { rank: next }
 }
 
-function linkStatus({ tab }: Participant): Status | null {
+function linkStatus({ tab }: Participant): ParticipantStatus | null {
   return tab?.link === 'connecting' && !tab.self
     ? { text: classTexts.linking, tone: 'waiting' }
     : null

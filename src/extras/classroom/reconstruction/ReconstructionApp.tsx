@@ -3,7 +3,7 @@ import { Button, Group } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { Page } from '../../../app/api/side-page.ts'
 import { Choice, Picture } from '../../../app/api/widgets.ts'
-import { countImageBytes, messageOf, shapes10 } from '../../../engine/index.ts'
+import { countImageBytes, getErrorMessage, shapes10 } from '../../../engine/index.ts'
 import { attack, type Protection, pictureAt, type ShownGuess } from './attack.ts'
 import { INVERSION_STEPS } from './inversion.ts'
 import { texts } from './texts.ts'
@@ -92,7 +92,7 @@ function useAttack() {
         setGuess(next)
       }
     } catch (error) {
-      if (current.current === own) setProblem(messageOf(error))
+      if (current.current === own) setProblem(getErrorMessage(error))
     }
     if (current.current === own) setRunning(false)
   }

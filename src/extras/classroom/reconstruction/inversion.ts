@@ -5,10 +5,10 @@
 
 import {
   countImageBytes,
+  createNormalSampler,
   type ImageShape,
   type Model,
   type ModelRunner,
-  normal,
   randomStream,
   type Vector,
 } from '../../../engine/index.ts'
@@ -57,7 +57,7 @@ export async function* invertGradient(
   const gradient = space.zeros()
   const x = Float32Array.from(
     { length: countImageBytes(model.imageShape) },
-    normal(randomStream(1, 'inversion'), 0.1),
+    createNormalSampler(randomStream(1, 'inversion'), 0.1),
   )
   const adam = new Adam(x.length)
   const seenLength = lengthOf(seen)

@@ -14,17 +14,17 @@ import {
   ConfigError,
   type Dataset,
   describeUnofficialOrder,
+  findUserData,
+  getDataNouns,
   getRunPartition,
   listPartitionRecords,
   logIgnored,
-  nounsOf,
   parseJsonText,
   quoteValue,
   type RunConfig,
   readPastConfig,
   shapes10,
   TextError,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { refuseOwners, runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
 import { deal } from '../../own-data/pipeline/deal.ts'
@@ -49,7 +49,7 @@ export async function partitionJson(run: string, place: Place): Promise<string> 
         : error
     })
   const config = readPastConfig(stored)
-  const shards = userDataOf(config)
+  const shards = findUserData(config)
     ? await ofOwnImages(config, file, place)
     : await ofDataset(config, run, place)
   return `{\n${shards.map((indices, rank) => `  "${rank}": ${JSON.stringify(indices)}`).join(',\n')}\n}\n`
@@ -92,7 +92,7 @@ async function ofOwnImages(config: RunConfig, file: string, place: Place): Promi
   if (config.dataset !== 'own')
     throw refusal(
       '--partition',
-      `got a run on own ${nounsOf(config.dataset).data}; allowed: runs on a data set or on own images`,
+      `got a run on own ${getDataNouns(config.dataset).data}; allowed: runs on a data set or on own images`,
     )
   const files = await runOfFolder({ ...place, config: file })
   if (!files)

@@ -16,7 +16,7 @@ import { Interrupted } from '../../../cli/system/interrupt.ts'
 import { createProgressLine } from '../../../cli/system/progress.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { readMetricHeader } from '../../../cluster/index.ts'
-import { ConfigError, messageOf, parseRunConfig } from '../../../engine/index.ts'
+import { ConfigError, getErrorMessage, parseRunConfig } from '../../../engine/index.ts'
 import { outcomeOf, type Verdict, verdictOf, verdictOfSettings } from '../leaderboard/outcome.ts'
 import { dataSha256Of, type RunRecord, recordOf, recordText } from '../leaderboard/record.ts'
 import { whyNoEntry } from '../leaderboard/tables.ts'
@@ -80,7 +80,7 @@ async function make(
     await writeFile(out, recordText(record))
   } catch (error) {
     throw new ResultsError(
-      `--out got ${JSON.stringify(out)}, where no file can be written (${messageOf(error)})`,
+      `--out got ${JSON.stringify(out)}, where no file can be written (${getErrorMessage(error)})`,
     )
   }
   process.stdout.write(`${claimOf(record)}written to ${out}\n`)
@@ -94,7 +94,7 @@ async function runIn(folder: string) {
     return { summary, from: readMetricHeader(header).from }
   } catch (error) {
     throw new ResultsError(
-      `${folder} is not the folder of a run (${messageOf(error)}); expected one that simulate has written, or a record`,
+      `${folder} is not the folder of a run (${getErrorMessage(error)}); expected one that simulate has written, or a record`,
     )
   }
 }

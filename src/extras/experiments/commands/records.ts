@@ -7,7 +7,7 @@ import { readTextFile } from '../../../cli/system/read-files.ts'
 import {
   ConfigError,
   findAlgorithm,
-  messageOf,
+  getErrorMessage,
   parseJsonText,
   TextError,
 } from '../../../engine/index.ts'
@@ -40,7 +40,7 @@ interface Entry extends RunRecord {
 async function entriesIn(folder: string): Promise<Entry[]> {
   const names = await readdir(folder).catch((error: unknown) => {
     throw new ResultsError(
-      `${folder} cannot be read (${messageOf(error)}); expected a folder with records`,
+      `${folder} cannot be read (${getErrorMessage(error)}); expected a folder with records`,
     )
   })
   const entries: Entry[] = []

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { findMetricsFile, readMetricEvents } from '../../../cli/runs/read-metrics.ts'
 import { ResultsError, writeFileAtomically } from '../../../cli/runs/results.ts'
 import { quoteShellWord } from '../../../cli/system/paths.ts'
-import { ConfigError, messageOf } from '../../../engine/index.ts'
+import { ConfigError, getErrorMessage } from '../../../engine/index.ts'
 import {
   generateTensorboardRecords,
   nameTensorboardFolders,
@@ -38,7 +38,7 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
       )
     } catch (error) {
       throw new ResultsError(
-        `--tensorboard got ${JSON.stringify(out)}, which cannot be written (${messageOf(error)})`,
+        `--tensorboard got ${JSON.stringify(out)}, which cannot be written (${getErrorMessage(error)})`,
       )
     }
     process.stderr.write(`${i + 1} of ${runs.length}: ${folders[i]}\n`)

@@ -1,18 +1,18 @@
 import type { Evaluation } from '../../../cluster/index.ts'
 import {
+  computeMean,
   countEvaluations,
   datasetFormats,
   findAlgorithm,
+  findUserData,
+  getDataNouns,
+  getTask,
   hasClients,
-  meanOf,
-  nounsOf,
   type RunConfig,
   readPastConfig,
   type StepOrRound,
   scores,
   speeches,
-  taskOf,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { formatRuleInOneLine, labelRule } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
@@ -67,12 +67,12 @@ export function overSeeds(
     .filter(([, evaluations]) => evaluations.length === runs.length)
     .map(([step, evaluations]) => {
       const values = evaluations.map(resultOf)
-      const mean = meanOf(values)
+      const mean = computeMean(values)
       return {
         step,
-        epoch: meanOf(evaluations.map(({ epoch }) => epoch)),
-        seconds: meanOf(evaluations.map(({ seconds }) => seconds)),
-        sentBytes: meanOf(evaluations.map(({ sentBytes }) => sentBytes)),
+        epoch: computeMean(evaluations.map(({ epoch }) => epoch)),
+        seconds: computeMean(evaluations.map(({ seconds }) => seconds)),
+        sentBytes: computeMean(evaluations.map(({ sentBytes }) => sentBytes)),
         mean,
         low: Math.min(...values),
         high: Math.max(...values),
@@ -195,7 +195,7 @@ export function figureOf(methods: readonly Method[], axis: FigureAxisName): Meth
   const x = { ...chosen, label: axisLabelOf(axis, methods) }
   const configs = methods.flatMap(({ config }) => config ?? [])
   const dataset = common(configs.map((config) => titleOf(config.dataset)))
-  const score = scores[taskOf(configs[0] ?? {})]
+  const score = scores[getTask(configs[0] ?? {})]
   const on = dataset ? ` on ${dataset}` : ''
   const label = `${score.title}${on}${score.unit ? ` (${score.unit})` : ''}`
   const resultOf = (evaluation: Evaluation) =>
@@ -246,7 +246,7 @@ const common = <Value>(values: readonly Value[]): Value | undefined =>
   new Set(values).size === 1 ? values[0] : undefined
 
 function titleOf(dataset: string): string {
-  if (userDataOf({ dataset })) return `own ${nounsOf(dataset).data}`
+  if (findUserData({ dataset })) return `own ${getDataNouns(dataset).data}`
   const own = { shapes10: 'Shapes-10', speeches: speeches.title }
   return (
     own[dataset as keyof typeof own] ??

@@ -1,4 +1,4 @@
-import { scores, taskOf, toStoredConfig } from '../../../engine/index.ts'
+import { getTask, scores, toStoredConfig } from '../../../engine/index.ts'
 import { buildRepeatCommand, CHECKOUT_COMMAND, type PastRun } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import { colors } from './figure.ts'
@@ -68,7 +68,7 @@ function notebookOf(
     ),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
-  const { averaged: value, factor } = scores[taskOf(runs[0].config)]
+  const { averaged: value, factor } = scores[getTask(runs[0].config)]
   const { figure } = figureOf(methods, 'steps')
   const cells = [
     markdown(

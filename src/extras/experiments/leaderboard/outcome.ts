@@ -12,12 +12,12 @@ import {
   countCalibrationImagesPerWorker,
   countEvaluations,
   resolveInputFormat as dataShapeOf,
-  differentialPrivacyOf,
+  findDifferentialPrivacy,
+  findUserData,
   hasClients,
   quoteValue,
   type RunConfig,
   readPastConfig,
-  userDataOf,
 } from '../../../engine/index.ts'
 import type { RunRecord } from './record.ts'
 
@@ -54,7 +54,7 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
     isWrong ? [{ field, message: `got ${quoteValue(got)}; allowed in a record: ${allowed}` }] : []
   return [
     ...unless(
-      userDataOf(config) !== undefined,
+      findUserData(config) !== undefined,
       'dataset',
       config.dataset,
       'a data set that everybody has',
@@ -72,7 +72,7 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
       '0, because what comes late depends on timing',
     ),
     ...unless(
-      Boolean(differentialPrivacyOf(config)),
+      Boolean(findDifferentialPrivacy(config)),
       'privacy.id',
       config.privacy.id,
       'none or secure-aggregation, because noise is drawn in secret',

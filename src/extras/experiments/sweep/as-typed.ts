@@ -3,7 +3,7 @@
  * quotes, `steps = 3`.
  */
 
-import { isPrivacySwitch, shortened, toStoredValue } from '../../../engine/index.ts'
+import { isPrivacySwitch, toStoredValue, truncateText } from '../../../engine/index.ts'
 import {
   fieldByPath,
   flattenVariantFields,
@@ -26,7 +26,7 @@ export function adviceOn(text: string, isKnown: (name: string) => boolean): stri
     NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
   const why = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
-  return `got ${shortened(text.trim())}; ${why}: ${shortened(`${name}: ${value.trim()}`)}`
+  return `got ${truncateText(text.trim())}; ${why}: ${truncateText(`${name}: ${value.trim()}`)}`
 }
 
 /** Removes curly quotes, which YAML takes for a part of the text. */

@@ -3,7 +3,7 @@
  * label skew, the workers, or their messages.
  */
 
-import { getOwnIndices, optimizerOf, type RunConfig } from '../../../engine/index.ts'
+import { getEffectiveOptimizer, getOwnIndices, type RunConfig } from '../../../engine/index.ts'
 import { type Draft, toDraft } from '../../../library/index.ts'
 
 /**
@@ -17,7 +17,7 @@ const alone = (id: string, config: RunConfig): Draft =>
     ...(config.freezeBatchNorm > 0 && { freezeBatchNorm: config.freezeBatchNorm }),
     batchSize: config.batchSize,
     workers: config.workers,
-    ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),
+    ...(getEffectiveOptimizer(config).id !== 'sgd' && { optimizer: getEffectiveOptimizer(config) }),
     compressUpdates: false,
     valueBits: 32,
   })

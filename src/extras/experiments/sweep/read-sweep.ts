@@ -2,20 +2,20 @@
 
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, Scalar } from 'yaml'
 import {
-  allowedNames,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   choosableSettingNames,
+  describeAllowedNames,
   didYouMean,
   isChoosablePath,
   isConfigVersion,
   isOnnxFile,
   joinNames,
   modalities,
-  shortened,
   TextError,
   toSettingPath,
+  truncateText,
 } from '../../../engine/index.ts'
 import {
   checkDraft,
@@ -23,7 +23,7 @@ import {
   fieldByPath,
   parseFieldNumber,
 } from '../../../library/index.ts'
-import { tableWords } from '../../own-data/tables/table-words.ts'
+import { tableFlagNames } from '../../own-data/tables/table-flags.ts'
 import { adviceOn, DECIMALS, settingOf, wholeNumbersIn, withoutQuotes } from './as-typed.ts'
 import { parseYaml, type YamlDocument } from './bounded-yaml.ts'
 import { controlIds } from './controls.ts'
@@ -52,11 +52,11 @@ const userDataIn = (typed: string) =>
   Object.values(modalities).some(
     ({ user }) => typed === user.dataset || typed.startsWith(user.prefix),
   )
-const isTableWord = (name: string) => tableWords.some((word) => word === name)
+const isTableWord = (name: string) => tableFlagNames.some((word) => word === name)
 const unknownField = (name: string) =>
   isTableWord(name)
     ? 'allowed only in base, beside dataset: table:FILE'
-    : `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, [...fieldNames, ...tableWords])}`
+    : `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, [...fieldNames, ...tableFlagNames])}`
 
 /**
  * Reads a sweep from its text.
@@ -101,7 +101,7 @@ class SweepReader {
       )
     else if (errors.length === 0 || !this.refuseNearYaml())
       for (const { pos, message } of errors)
-        this.complain(this.at(pos[0]), `is no YAML: ${shortened(message)}`)
+        this.complain(this.at(pos[0]), `is no YAML: ${truncateText(message)}`)
     const parts = new Map<string, Node | null>()
     if (this.issues.length === 0)
       for (const { name, place, value } of this.pairs(
@@ -110,7 +110,7 @@ class SweepReader {
         'base, axes and tune',
       )) {
         if (PARTS.includes(name)) parts.set(name, value)
-        else this.complain(place, `unknown part; ${allowedNames(name, PARTS)}`)
+        else this.complain(place, `unknown part; ${describeAllowedNames(name, PARTS)}`)
       }
     const name = parts.get('name')
     const { onnx, others: settings } = this.onnxIn(this.pairsOf('base', parts))
@@ -367,7 +367,7 @@ class SweepReader {
         ? withoutQuotes(String(key.source ?? key.value))
         : this.source(key as Node)
       const name = meaningOf(written)
-      const place = `${this.at(start)} ${prefix}${shortened(written)}`
+      const place = `${this.at(start)} ${prefix}${truncateText(written)}`
       const advice = adviceOn(name, isKnown)
       if (advice) this.complain(this.at(start), advice)
       else if (names.has(name)) this.complain(place, 'stands here twice; expected each name once')
@@ -389,7 +389,7 @@ class SweepReader {
 
   /** The text of a node, for a message. */
   private source({ range }: Node): string {
-    return range ? shortened(this.text.slice(range[0], range[1])) : 'nothing'
+    return range ? truncateText(this.text.slice(range[0], range[1])) : 'nothing'
   }
 
   private resolved(node: Node | null): Node | null {

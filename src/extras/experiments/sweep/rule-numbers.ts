@@ -3,7 +3,7 @@
  * value into the rule’s line `beta = 0.9`.
  */
 
-import { ConfigError, type RunConfig, readAllowed } from '../../../engine/index.ts'
+import { ConfigError, type RunConfig, readNumberInRange } from '../../../engine/index.ts'
 import {
   type Draft,
   flattenVariantFields,
@@ -51,7 +51,7 @@ export function withRuleNumbers(draft: Draft): Draft {
   const set = listRuleNumbers(rule).map(({ name }) => name)
   const written = numbers.reduce((text, [path, typed]) => {
     const name = set.find((name) => pathOf(name) === path)
-    const { value, said } = readAllowed(String(typed), {})
+    const { value, message: said } = readNumberInRange(String(typed), {})
     if (name !== undefined && value !== null) return setRuleNumber(text, name, String(value))
     const allowed =
       set.length > 0

@@ -1,5 +1,5 @@
 import { type Evaluation, type RunSummary, withClientBytes } from '../../../cluster/index.ts'
-import { isPersonalized, meanOf, toStoredConfig } from '../../../engine/index.ts'
+import { computeMean, isPersonalized, toStoredConfig } from '../../../engine/index.ts'
 import { formatCsv, formatMarkdownTable, formatRuleInOneLine } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan.ts'
 import type { SweepSummary } from './sweep-summary.ts'
@@ -40,7 +40,7 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
           finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
         ),
       }),
-      sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
+      sentBytes: bytes.length > 0 ? computeMean(bytes) : null,
       config: chosen && toStoredConfig(chosen.runs[0].config),
     }
   })
@@ -64,7 +64,7 @@ function accuracyOf(values: number[]): Estimate | null {
 export function estimateOf(values: number[]): Estimate | null {
   const count = values.length
   if (count === 0) return null
-  const mean = meanOf(values)
+  const mean = computeMean(values)
   if (count === 1) return { mean, interval: null }
   const deviation = Math.sqrt(
     values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1),

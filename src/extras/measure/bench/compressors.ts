@@ -2,9 +2,9 @@ import {
   type Backend,
   compressorSchema,
   compressors,
+  computeMedian,
   createCompressor,
-  eachValue,
-  medianOf,
+  forEachValue,
 } from '../../../engine/index.ts'
 
 /** Measurements of one compressor on a vector as long as ResNet20's. */
@@ -53,13 +53,13 @@ export async function benchCompressors(
       times.push(performance.now() - start)
     }
     let entries = 0
-    eachValue(await compressor.compress(v, step), () => entries++)
+    forEachValue(await compressor.compress(v, step), () => entries++)
     times.sort((a, b) => a - b)
     rows.push({
       compressor: id,
       size: SIZE,
       ratio,
-      medianMs: medianOf(times),
+      medianMs: computeMedian(times),
       p95Ms: times[Math.floor(times.length * 0.95)],
       allocatedKiB:
         Math.max(

@@ -1,4 +1,4 @@
-import { isOnGpu, type ModelName, medianOf, sum } from '../../../engine/index.ts'
+import { computeMedian, isOnGpu, type ModelName, sum } from '../../../engine/index.ts'
 import { inTurns, ROUNDS } from '../device/turns.ts'
 import { BenchError, type BenchHost, type OpenPort } from './hosts.ts'
 import { deviceOf, type EngineName, type Started, type TimedTraining } from './page/port.ts'
@@ -139,9 +139,9 @@ function measurementsOf(
   const gpu = (value: number) => (onGpu ? value : null)
   return {
     engine,
-    imagesPerSecond: medianOf(rounds.map(rate)),
-    firstSpeedup: medianOf(rounds.map((round, i) => rate(first.rounds[i]) / rate(round))),
-    jsMsPerStep: gpu(medianOf(rounds.map(({ jsMs }) => jsMs))),
+    imagesPerSecond: computeMedian(rounds.map(rate)),
+    firstSpeedup: computeMedian(rounds.map((round, i) => rate(first.rounds[i]) / rate(round))),
+    jsMsPerStep: gpu(computeMedian(rounds.map(({ jsMs }) => jsMs))),
     submitsPerStep: gpu(sum(rounds.map(({ submits }) => submits)) / steps),
     buffersPerStep: gpu(sum(rounds.map(({ buffers }) => buffers)) / steps),
     gpuMiB: gpu(gpuBytes / MIB),

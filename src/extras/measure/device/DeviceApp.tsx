@@ -2,9 +2,9 @@ import { proxy } from 'comlink'
 import { readPageQuery } from '../../../app/api/base.ts'
 import { Page } from '../../../app/api/side-page.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
-import { browserName, connectJobGroup } from '../../../app/api/threads.ts'
+import { connectJobGroup, describeBrowser } from '../../../app/api/threads.ts'
 import { Card, CopyButton } from '../../../app/api/widgets.ts'
-import { messageOf, modelNames } from '../../../engine/index.ts'
+import { getErrorMessage, modelNames } from '../../../engine/index.ts'
 import { requestOf } from './address.ts'
 import type { DeviceSpeed, EngineSpeed } from './device-speed.ts'
 import type { jobs, MeasureRequest } from './jobs.ts'
@@ -46,7 +46,7 @@ export function DeviceApp() {
 }
 
 const placeName = () =>
-  `${browserName(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
+  `${describeBrowser(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
 
 /** How many speeds and limits are known. */
 function doneOf(speed: DeviceSpeed | null) {
@@ -202,7 +202,7 @@ function useMeasurement(request: MeasureRequest) {
       .inThread((jobs) => jobs.measureDevice(request, proxy(show)), next.signal)
       .then(
         () => end(null),
-        (error: unknown) => end(messageOf(error)),
+        (error: unknown) => end(getErrorMessage(error)),
       )
     setMeasurement({ ...idle, state: 'running' })
     setStopping(next)

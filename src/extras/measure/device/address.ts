@@ -1,4 +1,9 @@
-import { type ModelName, type NumberRange, quoteValue, readAllowed } from '../../../engine/index.ts'
+import {
+  type ModelName,
+  type NumberRange,
+  quoteValue,
+  readNumberInRange,
+} from '../../../engine/index.ts'
 import type { MeasureRequest } from './jobs.ts'
 
 const usual: MeasureRequest = { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 }
@@ -20,7 +25,7 @@ export function requestOf(
   for (const name of ['batch', 'seconds'] as const) {
     const text = address.get(name)
     if (text === null) continue
-    const { value, said } = readAllowed(text, limits[name])
+    const { value, message: said } = readNumberInRange(text, limits[name])
     if (value !== null) request[name] = value
     else problems.push(`${name}: ${said}`)
   }

@@ -14,6 +14,7 @@ import {
   buildNormalizationTable,
   chooseBackend,
   compiledBackendNames,
+  computeMedian,
   createTrainingLoop,
   hasFloat16Shaders,
   inBrowser,
@@ -22,7 +23,6 @@ import {
   loadGpuEstimator,
   type Model,
   type ModelName,
-  medianOf,
   PASSAGE_BYTES,
   profileStep,
   randomStream,
@@ -198,7 +198,7 @@ async function* compare(
         (1000 * result.batch) / (await timeLoops([loop], (1000 * seconds) / ROUNDS)),
       ]
       rates.set(speed, own)
-      speed.imagesPerSecond = medianOf(own)
+      speed.imagesPerSecond = computeMedian(own)
     },
     close: (loop) => loop.dispose(),
     failed: (speed, problem) => Object.assign(speed, { imagesPerSecond: null, problem }),

@@ -1,4 +1,4 @@
-import { messageOf } from '../../../engine/index.ts'
+import { getErrorMessage } from '../../../engine/index.ts'
 /**
  * Engines take turns in this many rounds, so that other load on the device affects all of them
  * alike.
@@ -25,7 +25,7 @@ export async function* inTurns<Engine, Opened>(
     try {
       await work()
     } catch (error) {
-      turns.failed(engine, messageOf(error))
+      turns.failed(engine, getErrorMessage(error))
       const opened = running.get(engine)
       running.delete(engine)
       if (opened) await turns.close(opened)

@@ -1,4 +1,9 @@
-import { allowedNames, type ConfigIssue, quoteValue, readAllowed } from '../../../engine/index.ts'
+import {
+  type ConfigIssue,
+  describeAllowedNames,
+  quoteValue,
+  readNumberInRange,
+} from '../../../engine/index.ts'
 import { EXTENT, presets, type Scene, sceneOf, sliders, topologies } from './scenes.ts'
 
 const choices: Record<string, string[]> = {
@@ -15,13 +20,13 @@ function read(field: keyof Scene, text: string): { value: unknown; said?: string
   if (field in choices)
     return choices[field].includes(text)
       ? { value: field === 'tracking' ? text === 'true' : text }
-      : refused(allowedNames(text, choices[field]))
+      : refused(describeAllowedNames(text, choices[field]))
   if (field === 'minima') {
     const value = text
       .split(',')
       .map(
         (part, k) =>
-          readAllowed(
+          readNumberInRange(
             part,
             k % 2 ? { min: -EXTENT.y, max: EXTENT.y } : { min: -EXTENT.x, max: EXTENT.x },
           ).value,
@@ -31,7 +36,7 @@ function read(field: keyof Scene, text: string): { value: unknown; said?: string
       : refused(`allowed: x and y of four points, within ±${EXTENT.x} and ±${EXTENT.y}`)
   }
   const { min, max, step } = sliders[field as keyof typeof sliders]
-  return readAllowed(text, { min, max, integer: step === 1 })
+  return readNumberInRange(text, { min, max, integer: step === 1 })
 }
 
 /** Reads an address, which anybody may have written. Wrong fields keep the values of the preset. */

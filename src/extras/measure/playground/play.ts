@@ -4,15 +4,15 @@ import type { PlanePoint } from '../../../app/api/charts.ts'
 import { runQuadratic, type WorkerSketches } from '../../../cluster/index.ts'
 import {
   type Algorithm,
+  computeMean,
+  computeUpdateDirection,
   createPlainVectorSpace,
-  directionOf,
   exactTopK,
   findAlgorithm,
   getAlgorithmWithCompression,
-  meanOf,
   mixingMatrix,
   parseRunConfig,
-  watchedStep,
+  takeObservedStep,
 } from '../../../engine/index.ts'
 import { optimum, type QuadraticProblem, quadraticDistance } from '../quadratic/problem.ts'
 import { DIMENSION, presets, type Scene, type Side, STEPS } from './scenes.ts'
@@ -72,18 +72,18 @@ export async function play(
     ...algorithm,
     async step(context) {
       const noted: Promise<[string, Float32Array]>[] = []
-      await watchedStep(algorithm, context, (mark, vector) =>
+      await takeObservedStep(algorithm, context, (mark, vector) =>
         noted.push(vector.read().then((values) => [mark, inPlane(values)])),
       )
       const marks = Object.fromEntries(await Promise.all(noted)) as Parameters<
-        typeof directionOf
+        typeof computeUpdateDirection
       >[0]
       const { beforeRounds: model, gradient, end } = marks
       steps[context.step][context.rank] = {
         rank: context.rank,
         model,
         gradient,
-        direction: directionOf(marks, rate),
+        direction: computeUpdateDirection(marks, rate),
       }
       paths[context.rank].push([model[0], model[1]], [end[0], end[1]])
     },
@@ -111,7 +111,7 @@ export async function play(
     async () => {},
   )
   const best = optimum(bowls)
-  const distance = meanOf(
+  const distance = computeMean(
     steps
       .slice(-STEPS / 4)
       .flatMap((all) => all.map(({ model }) => quadraticDistance(model, best))),

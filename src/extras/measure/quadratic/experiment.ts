@@ -5,13 +5,13 @@
  */
 
 import {
-  allowedNames,
   ConfigError,
   type ConfigIssue,
+  describeAllowedNames,
   didYouMean,
   type NumberRange,
   quoteValue,
-  readAllowed,
+  readNumberInRange,
 } from '../../../engine/index.ts'
 import { presetDimension, type QuadraticPreset, quadraticPresets } from './problem.ts'
 
@@ -138,7 +138,7 @@ export function checkExperiment(
   if (!preset)
     issues.push({
       field: 'preset',
-      message: `got ${quoteValue(texts.preset)}; ${allowedNames(texts.preset, quadraticPresets)}`,
+      message: `got ${quoteValue(texts.preset)}; ${describeAllowedNames(texts.preset, quadraticPresets)}`,
     })
   const filled = { ...defaultTexts(preset ?? 'plane'), ...texts }
   const listed = <T>(field: 'methods' | 'k', value: T | null, allowed: string): T => {
@@ -147,7 +147,7 @@ export function checkExperiment(
     return value as T
   }
   const number = (field: keyof typeof RANGES): number => {
-    const { value, said } = readAllowed(filled[field], RANGES[field])
+    const { value, message: said } = readNumberInRange(filled[field], RANGES[field])
     if (value === null) issues.push({ field, message: said ?? '' })
     return value as number
   }
@@ -174,10 +174,10 @@ export function checkExperiment(
 
 /** Tells the user how an ambiguous number was read; null if it was not ambiguous. */
 export function experimentNote(field: keyof Experiment, text = ''): string | null {
-  const { value, said } =
+  const { value, message: said } =
     field in RANGES
-      ? readAllowed(text, RANGES[field as keyof typeof RANGES])
-      : { value: null, said: null }
+      ? readNumberInRange(text, RANGES[field as keyof typeof RANGES])
+      : { value: null, message: null }
   return value === null ? null : said
 }
 
@@ -208,7 +208,7 @@ function meantMethod(text: string): string {
 
 function kOf(text: string, dimension: number): number[] | null {
   const values = listOf(text).map(
-    (part) => readAllowed(part, { min: 1, max: dimension, integer: true }).value,
+    (part) => readNumberInRange(part, { min: 1, max: dimension, integer: true }).value,
   )
   if (values.length > MAX_K_VALUES || new Set(values).size < values.length) return null
   const valid = values.filter((value) => value !== null)

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { computeMeanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
 import {
   type Backend,
-  blockFrom,
   type Compressor,
+  createBlockCompressor,
   exactTopK,
   findAlgorithm,
   optimizerSchema,
@@ -117,7 +117,7 @@ function compressorOf(config: z.infer<typeof compressorSchema> = { id: 'identity
     case 'top-k':
       return exactTopK(config.k)
     case 'block':
-      return blockFrom(config.k, (step) => config.starts[step])
+      return createBlockCompressor(config.k, (step) => config.starts[step])
     case 'identity':
       return { compress: async (v) => ({ kind: 'dense', size: v.size, values: await v.read() }) }
     default:

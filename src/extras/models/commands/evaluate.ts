@@ -10,20 +10,20 @@ import { createLocalDataAccess } from '../../../cli/threads/local-data-access.ts
 import { computeWilsonInterval } from '../../../cluster/index.ts'
 import {
   ConfigError,
+  computeMean,
   type Examples,
+  findUserData,
+  formatNameList,
+  getModelModality,
   isTextModel,
   loadEvaluationSet,
-  meanOf,
-  modalityOfModel,
-  named,
   parseRunConfig,
   resolveInputFormat,
   shapes10,
-  shortened,
   sum,
   type TrainedModel,
   toOwnImageSettings,
-  userDataOf,
+  truncateText,
 } from '../../../engine/index.ts'
 import { runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
 import { openEmbedder } from '../../own-data/embeddings/embeddings.ts'
@@ -70,7 +70,7 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
       `got ${file}, a model of ${trained.layout ? 'a table, for `predict`' : 'text, for `write`'}; allowed: models of images`,
     )
   const dataset = flags.dataset ?? trained.provenance?.dataset
-  if (!dataset || userDataOf({ dataset }))
+  if (!dataset || findUserData({ dataset }))
     throw refusal(
       '--dataset',
       `${file} does not say where its test images are; expected a data set, or folder:PATH`,
@@ -105,7 +105,7 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
       precision: predicted ? row[label] / predicted : null,
     }
   })
-  const balancedAccuracy = meanOf(classes.flatMap(({ recall }) => recall ?? []))
+  const balancedAccuracy = computeMean(classes.flatMap(({ recall }) => recall ?? []))
   const interval = computeWilsonInterval(right, examples)
   return {
     schema: 'tabswarm/evaluation/1',
@@ -126,14 +126,14 @@ async function testSetOf(
   trained: TrainedModel,
   { dataset, testImages, owners }: Flags & { dataset: string },
 ) {
-  const { needsBackbone } = modalityOfModel(trained)
+  const { needsBackbone } = getModelModality(trained)
   const ofModel = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
   const checked = (names: readonly string[]) => {
     const unknown = names.filter((name) => !trained.classNames.includes(name))
     if (unknown.length === 0) return names
     throw refusal(
       '--dataset',
-      `got ${dataset}, with the classes ${named(unknown)}; allowed: those of the model, ${named(trained.classNames)}`,
+      `got ${dataset}, with the classes ${formatNameList(unknown)}; allowed: those of the model, ${formatNameList(trained.classNames)}`,
     )
   }
   const { provenance = {} } = trained
@@ -209,7 +209,7 @@ function textOf({
   const matrix = alignColumns([
     ['', ...classes.map((_, label) => `${label}`)],
     ...confusion.map((row, label) => [
-      `${shortened(classes[label].name)} ${label}`,
+      `${truncateText(classes[label].name)} ${label}`,
       ...row.map(String),
     ]),
   ])
@@ -220,7 +220,7 @@ function textOf({
     ...alignColumns([
       ['class', 'images', 'recall', 'precision'],
       ...classes.map(({ name, support, recall, precision }) => [
-        shortened(name),
+        truncateText(name),
         `${support}`,
         percent(recall),
         percent(precision),

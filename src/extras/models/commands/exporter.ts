@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { projectFolder } from '../../../cli/system/paths.ts'
-import { ConfigError, messageOf } from '../../../engine/index.ts'
+import { ConfigError, getErrorMessage } from '../../../engine/index.ts'
 
 const FILE = 'tabswarm_export.py'
 
@@ -20,7 +20,7 @@ export const exporterCommand = (): Command =>
           throw new ConfigError([
             {
               field: '--out',
-              message: `got ${out}; allowed: a folder without another ${FILE} (${messageOf(error)})`,
+              message: `got ${out}; allowed: a folder without another ${FILE} (${getErrorMessage(error)})`,
             },
           ])
         })

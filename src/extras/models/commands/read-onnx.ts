@@ -3,10 +3,10 @@ import path from 'node:path'
 import { readGivenSettings } from '../../../cli/flags/config-flags.ts'
 import {
   ConfigError,
+  getErrorMessage,
   isImported,
   isOnnxFile,
   LabError,
-  messageOf,
   quoteValue,
   type RunConfig,
   readLayerGraph,
@@ -66,12 +66,12 @@ export async function readOnnx(file: string, normalization?: string): Promise<Im
     } catch (error) {
       throw new LabError(
         'model',
-        `has its weights in ${quoteValue(name)}, which cannot be read (${messageOf(error)})`,
+        `has its weights in ${quoteValue(name)}, which cannot be read (${getErrorMessage(error)})`,
       )
     }
   }
   const bytes = await bytesOf(file).catch((error: unknown) => {
-    throw new LabError('model', `${file} cannot be read (${messageOf(error)})`)
+    throw new LabError('model', `${file} cannot be read (${getErrorMessage(error)})`)
   })
   return importOnnx(bytes, { name: path.basename(file), normalization, readBeside })
 }

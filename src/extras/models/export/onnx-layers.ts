@@ -3,7 +3,13 @@
  * there; all other tensors are the same as here.
  */
 
-import { activate, arithmeticOf, LabError, type Model, WHITENED } from '../../../engine/index.ts'
+import {
+  activate,
+  createArithmetic,
+  LabError,
+  type Model,
+  WHITENING_SIDE,
+} from '../../../engine/index.ts'
 import { FLOAT, type OnnxGraph } from './onnx-graph.ts'
 
 type OnnxStep = Model['nodes'][number]
@@ -84,13 +90,13 @@ function translated(
       const [channels, out] = [from[2], shape[2]]
       const filters = g.node(
         'Transpose',
-        [constant(layer.filters, [WHITENED, WHITENED, channels, out])],
+        [constant(layer.filters, [WHITENING_SIDE, WHITENING_SIDE, channels, out])],
         { perm: [3, 2, 0, 1] },
       )
       // Above and on the left, pixels are repeated, so that the image keeps its size.
       const repeated = g.node('Pad', [x, g.integers([0, 0, 1, 1, 0, 0, 0, 0])], { mode: 'edge' })
       return g.node('Conv', [repeated, filters], {
-        kernel_shape: [WHITENED, WHITENED],
+        kernel_shape: [WHITENING_SIDE, WHITENING_SIDE],
         strides: [1, 1],
       })
     }
@@ -230,7 +236,7 @@ const channelsLast = (g: OnnxGraph, x: string) => g.node('Transpose', [x], { per
 const operators = { add: 'Add', sub: 'Sub', mul: 'Mul', div: 'Div', min: 'Min', max: 'Max' }
 
 const arithmeticIn = (g: OnnxGraph) =>
-  arithmeticOf<string>(
+  createArithmetic<string>(
     (name, ...operands) => {
       const inputs = operands.map((operand) =>
         typeof operand === 'number' ? g.floats([operand], []) : operand,

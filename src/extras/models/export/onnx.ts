@@ -5,11 +5,11 @@
 
 import {
   buildTrainedModel,
+  getModelModality,
   joinNames,
   LabError,
   listTensors,
   modalities,
-  modalityOfModel,
   type TrainedModel,
   usesBackbone,
 } from '../../../engine/index.ts'
@@ -18,7 +18,7 @@ import { writeLayers } from './onnx-layers.ts'
 import { encodedCells, tableFile } from './onnx-table.ts'
 
 const whyNoOnnx = (trained: TrainedModel): string | null =>
-  (usesBackbone(trained) ? modalities.embeddings : modalityOfModel(trained)).whyNot.onnx
+  (usesBackbone(trained) ? modalities.embeddings : getModelModality(trained)).whyNot.onnx
 
 /**
  * Writes a model as an ONNX file for onnxruntime and other programs. The input `pixels` is

@@ -7,7 +7,7 @@ import {
   hasAdapters,
   LabError,
   listTensors,
-  loraOf,
+  pickLoraSettings,
   type Tensor,
   type TrainedModel,
 } from '../../../engine/index.ts'
@@ -24,7 +24,7 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
       'model',
       `this ${trained.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`,
     )
-  const { loraRank, loraAlpha, inputSize } = loraOf(trained)
+  const { loraRank, loraAlpha, inputSize } = pickLoraSettings(trained)
   const modules = new Set<string>()
   const tensors = listTensors(buildTrainedModel(trained), trained.weights).flatMap(
     (tensor): Tensor | Tensor[] => {

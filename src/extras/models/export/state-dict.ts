@@ -6,16 +6,16 @@
 import { encodeSafetensors } from '../../../cluster/index.ts'
 import {
   buildTrainedModel,
-  classesOfHead,
-  headOfGraph,
+  computeProduct,
+  countHeadClasses,
+  findGraphHead,
   isImported,
+  listGraphTensors,
   listTensors,
   type OriginalTensor,
-  productOf,
   readLayerGraph,
   type Tensor,
   type TrainedModel,
-  tensorsOfGraph,
 } from '../../../engine/index.ts'
 
 export const STATE_DICT_FILE = 'state_dict.safetensors'
@@ -28,7 +28,7 @@ export function permuted(
 ): Float32Array {
   if (order.length < 2) return values
   const result = new Float32Array(values.length)
-  const strides = order.map((axis) => productOf(shape.slice(axis + 1)))
+  const strides = order.map((axis) => computeProduct(shape.slice(axis + 1)))
   let to = 0
   const copy = (depth: number, from: number) => {
     const [size, stride] = [shape[order[depth]], strides[depth]]
@@ -59,7 +59,7 @@ export const inOriginalLayout = (
  */
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const graph = readLayerGraph(trained.layers)
-  const head = headOfGraph(graph)
+  const head = findGraphHead(graph)
   const own = new Map(
     listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [
       name,
@@ -67,8 +67,8 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
     ]),
   )
   const classes = trained.classNames.length
-  const fresh = head && classesOfHead(head) !== classes ? head.tensors : []
-  const tensors = tensorsOfGraph(graph).flatMap((tensor): Tensor[] => {
+  const fresh = head && countHeadClasses(head) !== classes ? head.tensors : []
+  const tensors = listGraphTensors(graph).flatMap((tensor): Tensor[] => {
     const [name, original, order] = tensor
     if (name.startsWith(UNNAMED)) return []
     // The lab keeps the outputs last.

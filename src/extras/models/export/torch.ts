@@ -7,15 +7,15 @@
 import { encodeSafetensors } from '../../../cluster/index.ts'
 import {
   buildTrainedModel,
+  getModelModality,
   isImported,
   LabError,
   listTensors,
   type Model,
-  modalityOfModel,
   type Tensor,
   type TrainedModel,
   usesBackbone,
-  WHITENED,
+  WHITENING_SIDE,
 } from '../../../engine/index.ts'
 import { permuted, STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
 
@@ -87,8 +87,12 @@ function written(
   const affine = 'scale' in layer && { weight: tensor(layer.scale), bias: tensor(layer.bias) }
   switch (layer.op) {
     case 'whiten': {
-      const weight = tensor(layer.filters, [WHITENED, WHITENED, from[2], shape[2]], [3, 2, 0, 1])
-      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${WHITENED}, bias=False).requires_grad_(False)`
+      const weight = tensor(
+        layer.filters,
+        [WHITENING_SIDE, WHITENING_SIDE, from[2], shape[2]],
+        [3, 2, 0, 1],
+      )
+      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${WHITENING_SIDE}, bias=False).requires_grad_(False)`
       return {
         own,
         call: `${self}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`,
@@ -185,7 +189,7 @@ export function torchFiles(trained: TrainedModel): Record<string, string | Uint8
     'model',
     `--torch: got the model ${trained.model}; allowed: models of images without the pretrained backbone`,
   )
-  if (modalityOfModel(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
+  if (getModelModality(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
   const { classNames, imageShape, mean, std } = trained
   const model = buildTrainedModel(trained)
   const weights = new Map(

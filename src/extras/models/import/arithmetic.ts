@@ -3,7 +3,7 @@
  * out, and the last nodes of Linear, GroupNorm, SiLU, GELU and stochastic depth.
  */
 
-import { productOf, shortened } from '../../../engine/index.ts'
+import { computeProduct, truncateText } from '../../../engine/index.ts'
 import { broadcastShape, type Constant, constant, unsupported } from './constants.ts'
 import {
   type Activation,
@@ -50,7 +50,7 @@ function withNumber(kind: Kind, x: Value, { values, shape }: Constant): Value {
         ? 'masks an attention; allowed: attention to all tokens'
         : 'computes with a constant that is not one finite number',
     )
-  if (productOf(broadcastShape(shapeOfValue(x), shape)) !== productOf(shapeOfValue(x)))
+  if (computeProduct(broadcastShape(shapeOfValue(x), shape)) !== computeProduct(shapeOfValue(x)))
     throw cannotTake(x)
   if (number === (kind === 'add' ? 0 : 1)) return x
   if (x.kind === 'activation' || x.kind === 'erf')
@@ -70,7 +70,7 @@ function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): A
   const { writer } = call
   const axes = sharedAxes(x, stored.shape)
   const tensor = tensorFor(stored, axes, x.axes.length)
-  const size = productOf(tensor[1])
+  const size = computeProduct(tensor[1])
   const laid = writer.innermost(x, axes, size === 1)
   const before = writer.stepAt(writer.source(laid.wire))
   if (
@@ -84,14 +84,18 @@ function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): A
       wire: writer.add({ ...before, tensors: [...before.tensors, tensor] }),
     })
   const all = writer.shapeAt(laid.wire)
-  const shape = all.slice(all.findLastIndex((_, first) => productOf(all.slice(first)) === size))
+  const shape = all.slice(
+    all.findLastIndex((_, first) => computeProduct(all.slice(first)) === size),
+  )
   return call.after(laid, { op: kind === 'add' ? 'shift' : 'scale', shape, tensors: [tensor] })
 }
 
 /** Takes the weight and then the bias of a GroupNorm. Null for anything else. */
 function affine(call: Call, kind: Kind, norm: Of<'normalized'>, other: Value): Value | null {
   if (other.kind !== 'stored' || (kind === 'multiply' && norm.scale)) return null
-  if (![productOf(other.shape), other.shape.at(-3)].every((size) => size === shapeOf(norm.x)[1]))
+  if (
+    ![computeProduct(other.shape), other.shape.at(-3)].every((size) => size === shapeOf(norm.x)[1])
+  )
     return null
   const tensor = tensorFor(other, [1], 4)
   return kind === 'add' ? call.finished(norm, tensor) : { ...norm, scale: tensor }
@@ -191,7 +195,8 @@ export function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value
   const order = ['activation', 'erf', 'mask', 'stored', 'constant']
   const rankOf = (value: Value) => order.indexOf(value.kind)
   const [a, b] = both.sort(
-    (x, y) => rankOf(x) - rankOf(y) || productOf(shapeOfValue(y)) - productOf(shapeOfValue(x)),
+    (x, y) =>
+      rankOf(x) - rankOf(y) || computeProduct(shapeOfValue(y)) - computeProduct(shapeOfValue(x)),
   )
   if (a.kind === 'normalized')
     return affine(call, kind, a, b) ?? combined(call, kind, call.finished(a), b)
@@ -256,7 +261,7 @@ function power(call: Call): Activation {
   if (exponent === '3') return withActivation(call, 'multiply', square(call, x), x)
   if (exponent === '0.5') return root(call, x)
   if (exponent === '-0.5') return reciprocal(call, root(call, x))
-  throw unsupported(`has the exponent ${shortened(exponent)}; allowed: 2, 3, 0.5 and -0.5`)
+  throw unsupported(`has the exponent ${truncateText(exponent)}; allowed: 2, 3, 0.5 and -0.5`)
 }
 
 export const arithmetic: Record<string, Operator> = {

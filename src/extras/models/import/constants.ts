@@ -3,7 +3,7 @@
  * nodes, whose results are known before any image is.
  */
 
-import { LabError, productOf, quoteValue } from '../../../engine/index.ts'
+import { computeProduct, LabError, quoteValue } from '../../../engine/index.ts'
 import type { OnnxTensor } from './onnx-file.ts'
 
 export interface Constant {
@@ -56,7 +56,7 @@ export function constant(
   if (
     shape.length > 8 ||
     !shape.every((size) => Number.isInteger(size) && size >= 0) ||
-    productOf(shape) > MAX_VALUES
+    computeProduct(shape) > MAX_VALUES
   )
     throw unsupported(
       `computes a constant of shape [${shape.slice(0, 9)}]; allowed: up to ${MAX_VALUES} values`,
@@ -64,7 +64,7 @@ export function constant(
   return {
     kind: 'constant',
     shape,
-    values: Array.from({ length: productOf(shape) }, (_, i) => valueAt(i)),
+    values: Array.from({ length: computeProduct(shape) }, (_, i) => valueAt(i)),
     isWhole,
   }
 }
@@ -79,7 +79,7 @@ export function readerOf({ name, shape, type, raw, listed }: OnnxTensor): (i: nu
     throw unsupported(
       `has values of ONNX's type ${type}; allowed: floats of 16, 32 or 64 bits, and integers for shapes`,
     )
-  if ((raw ? raw.length / bytes : listed.length) !== productOf(shape))
+  if ((raw ? raw.length / bytes : listed.length) !== computeProduct(shape))
     throw unsupported(
       `is damaged: ${quoteValue(name)} has no ${shape.slice(0, 9).join(' x ')} values`,
     )
@@ -172,7 +172,7 @@ export function folded(op: string, inputs: Constant[]): Constant | null {
 
 export function concatenated(parts: Constant[], axis: number): Constant {
   const [first] = parts
-  const outer = productOf(first.shape.slice(0, axis))
+  const outer = computeProduct(first.shape.slice(0, axis))
   const length = parts.reduce((all, { shape }) => all + shape[axis], 0)
   // Checks the size before the values are gathered.
   const whole = constant(first.shape.with(axis, length), () => 0, first.isWhole)

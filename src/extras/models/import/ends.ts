@@ -3,7 +3,7 @@
  * the logits.
  */
 
-import { type LayerGraph, named, quoteValue } from '../../../engine/index.ts'
+import { formatNameList, type LayerGraph, quoteValue } from '../../../engine/index.ts'
 import { isWholeType, unsupported } from './constants.ts'
 import type { OnnxFile, OnnxNode } from './onnx-file.ts'
 import type { TrainingFacts } from './training-facts.ts'
@@ -108,7 +108,7 @@ export function outputOf(
   const output = outputs[used.findIndex(({ size }) => size === all.size)]
   if (output === undefined)
     throw unsupported(
-      `has the outputs ${named(outputs)} of several heads, and does not say which to train${advice}`,
+      `has the outputs ${formatNameList(outputs)} of several heads, and does not say which to train${advice}`,
     )
   return output
 }

@@ -13,9 +13,9 @@ import {
   listTensors,
   readLayerGraph,
   resolveConfig,
+  stripGraphSteps,
   toStoredConfig,
   tryResolveConfig,
-  withoutSteps,
 } from '../../../engine/index.ts'
 import { OnnxGraph } from '../export/onnx-graph.ts'
 import { writeStateDict } from '../export/state-dict.ts'
@@ -142,7 +142,7 @@ describe('a run of an imported model', () => {
       { field: 'whitening' },
     ])
     expect(
-      tryResolveConfig({ ...cnn.settings, layers: withoutSteps(cnn.settings.layers) }).issues[0]
+      tryResolveConfig({ ...cnn.settings, layers: stripGraphSteps(cnn.settings.layers) }).issues[0]
         .message,
     ).toMatch(/open "mixed.good.onnx" again/)
   })

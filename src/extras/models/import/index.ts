@@ -9,8 +9,8 @@
 
 import { buildImportedModel, hashWeights } from '../../../cluster/index.ts'
 import {
-  classesOfHead,
-  headOfGraph,
+  countHeadClasses,
+  findGraphHead,
   IMAGE_STATISTICS_SYNTAX,
   LabError,
   type LayerGraph,
@@ -92,10 +92,10 @@ function aboutImages(config: RunConfig): string {
 }
 
 function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
-  const [head, { classNames }] = [headOfGraph(graph), resolveInputFormat(config)]
-  if (head && classesOfHead(head) !== classNames.length)
+  const [head, { classNames }] = [findGraphHead(graph), resolveInputFormat(config)]
+  if (head && countHeadClasses(head) !== classNames.length)
     return [
-      `The model has ${classesOfHead(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,
+      `The model has ${countHeadClasses(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,
     ]
   return head?.out === 1
     ? [

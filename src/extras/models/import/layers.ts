@@ -2,7 +2,7 @@
  * The operators that are layers: convolutions, Linear, activations, pooling, dropout and attention.
  */
 
-import type { OriginalTensor, Step } from '../../../engine/index.ts'
+import type { GraphStep, OriginalTensor } from '../../../engine/index.ts'
 import { combined } from './arithmetic.ts'
 import { unsupported } from './constants.ts'
 import { joined, transposed } from './moving.ts'
@@ -168,7 +168,7 @@ function softmax(call: Call): Value {
   throw cannotTake(x)
 }
 
-type Pointwise = Extract<Step, { op: 'activation' }>['fn']
+type Pointwise = Extract<GraphStep, { op: 'activation' }>['fn']
 const pointwise = (fn: Pointwise) => (call: Call) =>
   call.after(call.plain(0), { op: 'activation', fn })
 /** Applies a function to factor x + offset. */

@@ -3,7 +3,7 @@
  * weights and activations.
  */
 
-import { productOf } from '../../../engine/index.ts'
+import { computeProduct } from '../../../engine/index.ts'
 import {
   broadcast,
   broadcastShape,
@@ -35,7 +35,7 @@ function reshaped(x: Value, shape: number[]): Value {
   if (
     shape.length > MAX_RANK ||
     !shape.every((size) => Number.isInteger(size) && size >= 0) ||
-    productOf(shape) !== productOf(before)
+    computeProduct(shape) !== computeProduct(before)
   )
     throw unsupported(`cannot reshape [${before}] to [${shape.slice(0, MAX_RANK + 1)}]`)
   if (x.kind === 'constant' || x.kind === 'mask' || String(shape) === String(before))
@@ -241,7 +241,7 @@ function expand(call: Call): Value {
     } satisfies Stored
   // A gate that is expanded before it is multiplied is broadcast there anyway.
   const isOnlyCombined = call.readers.every((op) => ['Mul', 'Add', 'Sub', 'Div'].includes(op))
-  if (productOf(shape) === productOf(shapeOfValue(x))) return reshaped(x, shape)
+  if (computeProduct(shape) === computeProduct(shapeOfValue(x))) return reshaped(x, shape)
   if (x.kind !== 'activation' || !isOnlyCombined) throw cannotTake(x)
   return x
 }
@@ -282,7 +282,7 @@ export const moving: Record<string, Operator> = {
   },
   Shape: (call) =>
     listed(shapeOfValue(call.input(0)).slice(call.number('start', 0), call.numbers('end')?.[0])),
-  Size: (call) => constant([], () => productOf(shapeOfValue(call.input(0)))),
+  Size: (call) => constant([], () => computeProduct(shapeOfValue(call.input(0)))),
   Cast: (call) => cast(call.input(0), isWholeType(call.number('to', 1))),
   CastLike: (call) =>
     cast(call.input(0), call.input(1).kind === 'constant' && call.constant(1).isWhole),
@@ -293,7 +293,7 @@ export const moving: Record<string, Operator> = {
       .values.map((size, axis) =>
         size === 0 && !call.number('allowzero', 0) ? before[axis] : size,
       )
-    const rest = productOf(before) / productOf(given.filter((size) => size !== -1))
+    const rest = computeProduct(before) / computeProduct(given.filter((size) => size !== -1))
     return reshaped(
       call.input(0),
       given.map((size) => (size === -1 ? rest : size)),
@@ -302,8 +302,8 @@ export const moving: Record<string, Operator> = {
   Flatten(call) {
     const [before, axis] = [shapeOfValue(call.input(0)), call.number('axis', 1)]
     return reshaped(call.input(0), [
-      productOf(before.slice(0, axis)),
-      productOf(before.slice(axis)),
+      computeProduct(before.slice(0, axis)),
+      computeProduct(before.slice(axis)),
     ])
   },
   Squeeze(call) {

@@ -1,6 +1,6 @@
 /* The operators that normalize, and the means and norms of which other normalizations are made. */
 
-import { type OriginalTensor, productOf } from '../../../engine/index.ts'
+import { computeProduct, type OriginalTensor } from '../../../engine/index.ts'
 import { combined, reciprocal, root, square } from './arithmetic.ts'
 import { unsupported } from './constants.ts'
 import {
@@ -28,7 +28,7 @@ export function perChannel(call: Call, inputs: number[], channels: number): Orig
   return inputs.map((i) => {
     if (!call.inputs[i]) return call.filled(channels, NEUTRAL[i - 1])
     const stored = call.stored(i)
-    if (productOf(stored.shape) !== channels)
+    if (computeProduct(stored.shape) !== channels)
       throw unsupported(`has ${stored.tensor.name} of [${stored.shape}] for ${channels} channels`)
     return inOrder(stored, [...stored.shape.keys()])
   })
@@ -48,7 +48,7 @@ export function mean(call: Call, x: Activation, over: number[], keepsAxes = true
     over.includes(axis) ? (keepsAxes ? [[]] : []) : [own],
   )
   const order = inMemoryOrder(axes.flat())
-  const isSingle = productOf(writer.shapeAt(laid.wire)) === sizeOf(order)
+  const isSingle = computeProduct(writer.shapeAt(laid.wire)) === sizeOf(order)
   const wire = isSingle
     ? writer.reshaped(laid.wire, [sizeOf(order)])
     : writer.add({ op: 'mean-pool', from: [laid.wire] })
@@ -66,7 +66,7 @@ const reducedMean = (call: Call, x: Activation) =>
 
 function reducedSum(call: Call, x: Activation): Activation {
   const result = reducedMean(call, x)
-  return { ...result, factor: productOf(shapeOf(x)) / productOf(shapeOf(result)) }
+  return { ...result, factor: computeProduct(shapeOf(x)) / computeProduct(shapeOf(result)) }
 }
 
 const lastAxes = (call: Call, { axes }: Activation) =>

@@ -9,18 +9,18 @@ import {
   backbone,
   buildModel,
   chooseBackend,
-  classesOfHead,
-  headOfGraph,
+  computeProduct,
+  countHeadClasses,
+  findGraphHead,
+  formatNameList,
+  type GraphStep,
   IMPORT_LIMITS,
   LabError,
   type LayerGraph,
-  named,
+  listGraphTensors,
   type OriginalTensor,
   openBackend,
-  productOf,
   quoteValue,
-  type Step,
-  tensorsOfGraph,
 } from '../../../engine/index.ts'
 import { permuted, UNNAMED } from '../export/state-dict.ts'
 import { readerOf, unsupported } from './constants.ts'
@@ -82,9 +82,9 @@ async function checked(
     weightsIn(sources.get(tensor[0]) as OnnxTensor, tensor)
   const values = new Float32Array(countImportedWeights(JSON.stringify(graph)))
   let offset = 0
-  for (const tensor of tensorsOfGraph(graph)) {
+  for (const tensor of listGraphTensors(graph)) {
     values.set(valuesOf(tensor), offset)
-    offset += productOf(tensor[1])
+    offset += computeProduct(tensor[1])
   }
   if (facts.witness) {
     const computer = backend ?? (await openBackend(await chooseBackend('simd')))
@@ -103,10 +103,10 @@ async function checked(
 /** Empty lists are left out, so that most graphs are those of earlier releases. */
 function untrained(
   { initializers }: OnnxFile,
-  steps: Step[],
+  steps: GraphStep[],
   { original, aliases, isFrozen }: TrainingFacts,
 ) {
-  const used = new Set(tensorsOfGraph({ steps }).map(([name]) => name))
+  const used = new Set(listGraphTensors({ steps }).map(([name]) => name))
   const frozen = steps.flatMap((step) => {
     // BatchNorm's last two tensors are its running statistics.
     const isInEval = step.op === 'batch-norm' && step.follow === 0
@@ -129,7 +129,9 @@ function aboutUntrained({ frozen = [], kept = [] }: LayerGraph): string[] {
     (name) => !name.startsWith(UNNAMED),
   )
   return names.length > 0
-    ? [`These tensors are frozen, buffers or unused, and keep their values: ${named(names)}.`]
+    ? [
+        `These tensors are frozen, buffers or unused, and keep their values: ${formatNameList(names)}.`,
+      ]
     : []
 }
 
@@ -151,12 +153,12 @@ function checkTrainable(graph: LayerGraph, { advice, knowsTies }: TrainingFacts)
       throw unsupported(`uses ${quoteValue(name)} both as it is and transposed`)
     layouts.set(name, String(order))
   }
-  const head = headOfGraph(graph)
+  const head = findGraphHead(graph)
   if (!head) throw unsupported('has no Linear or Conv2d, which would give the classes')
   try {
     return buildModel(
       'own-layers',
-      { imageShape: graph.input, classes: classesOfHead(head) },
+      { imageShape: graph.input, classes: countHeadClasses(head) },
       { layers, pixels: backbone.input },
     ).classes
   } catch (error) {
@@ -198,7 +200,7 @@ async function addExternalData(
 
 /** In the lab's layout. */
 function weightsIn(tensor: OnnxTensor, [name, shape, order = []]: OriginalTensor): Float32Array {
-  const [valueAt, values] = [readerOf(tensor), new Float32Array(productOf(shape))]
+  const [valueAt, values] = [readerOf(tensor), new Float32Array(computeProduct(shape))]
   for (let i = 0; i < values.length; i++) values[i] = valueAt(i)
   if (!values.every(Number.isFinite))
     throw unsupported(`has a weight in ${quoteValue(name)} that is no number`)

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { named, type Step } from '../../../engine/index.ts'
+import { formatNameList, type GraphStep } from '../../../engine/index.ts'
 import { isWholeType, unsupported } from './constants.ts'
 import type { OnnxFile, OnnxNode } from './onnx-file.ts'
 import { type Witness, witnessSchema } from './witness.ts'
@@ -37,7 +37,7 @@ export interface TrainingFacts {
   /** ends a refusal that a record would have avoided */
   advice: string
   /** about what the file leaves open */
-  notesOn(steps: Step[]): string[]
+  notesOn(steps: GraphStep[]): string[]
 }
 
 /** @throws LabError `model` whose message continues a sentence that begins with the file's name */
@@ -95,7 +95,7 @@ function revealed(file: OnnxFile): TrainingFacts {
   const norms = nodes.filter(({ op }) => op === 'BatchNormalization')
   // Models are usually put into eval() just for their export.
   const areAllInEval = norms.length > 0 && norms.every(wasInEval)
-  const guesses = (steps: Step[]) => [
+  const guesses = (steps: GraphStep[]) => [
     isTorch &&
       `It does not show requires_grad or detach()${listed.size > 0 ? '' : ', nor which tensors are buffers'}, so all weights are trained.`,
     !isTorch &&
@@ -105,7 +105,7 @@ function revealed(file: OnnxFile): TrainingFacts {
     !steps.some(({ op }) => op === 'dropout') &&
       'It has no dropout; an export in evaluation mode removes that.',
     missing.length > 0 &&
-      `It lacks ${named(missing)}, which are unused or second names, so load the state_dict with strict=False.`,
+      `It lacks ${formatNameList(missing)}, which are unused or second names, so load the state_dict with strict=False.`,
     isTorch && `For a checked import, export model.train() with ${HELPER}.`,
   ]
   return {
@@ -150,11 +150,11 @@ function whatOptimizerChanged(
 ): string | null {
   const renamed = initializers.flatMap(({ name }) => (name.startsWith('onnx::') ? [name] : []))
   if (renamed.length > 0)
-    return `has ${named(renamed)} in place of parameters: the exporter has folded BatchNorm or changed weights`
+    return `has ${formatNameList(renamed)} in place of parameters: the exporter has folded BatchNorm or changed weights`
   // The optimizer turns all constants into initializers.
   const isOptimized =
     initializers.some(({ name }) => !listed.has(name)) || !nodes.some(({ op }) => op === 'Constant')
   return missing.length > 0 && isOptimized
-    ? `lacks the parameters ${named(missing)}: the exporter has folded BatchNorm or merged tensors`
+    ? `lacks the parameters ${formatNameList(missing)}: the exporter has folded BatchNorm or merged tensors`
     : null
 }

@@ -1,6 +1,12 @@
 /* Translates the nodes of an ONNX file into the steps of a graph, one after the other. */
 
-import { LabError, productOf, quoteValue, type Step, shortened } from '../../../engine/index.ts'
+import {
+  computeProduct,
+  type GraphStep,
+  LabError,
+  quoteValue,
+  truncateText,
+} from '../../../engine/index.ts'
 import { arithmetic } from './arithmetic.ts'
 import { constantOf, folded, isWholeType, pointwiseOnConstants, unsupported } from './constants.ts'
 import { type ModelInput, neededNodes } from './ends.ts'
@@ -47,7 +53,7 @@ export function translate(file: OnnxFile, input: ModelInput, output: string, fac
     return value
   }
   for (const node of nodes)
-    inNode(`the node ${quoteValue(node.name)} (${shortened(node.op)})`, () => {
+    inNode(`the node ${quoteValue(node.name)} (${truncateText(node.op)})`, () => {
       const inputs = node.inputs.map((name) => (name === '' ? undefined : valueNamed(name)))
       const result = resultOf(
         new Call(node, inputs, readers.get(node.outputs[0]) ?? [], translation),
@@ -122,14 +128,14 @@ function refuseUnknown(nodes: OnnxNode[], input: string): void {
       unknown.get(op)?.push(name) ?? unknown.set(op, [name])
   }
   const named = ([op, names]: [string, string[]]) =>
-    `${shortened(op)} (${names.slice(0, MAX_NAMED).map(shortened).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''})`
+    `${truncateText(op)} (${names.slice(0, MAX_NAMED).map(truncateText).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''})`
   if (unknown.size > 0)
     throw unsupported(
       `has operators that the lab cannot train, with these nodes: ${[...unknown].slice(0, 50).map(named).join('; ')}`,
     )
 }
 
-function stepsFor(output: Value, translation: Translation): Step[] {
+function stepsFor(output: Value, translation: Translation): GraphStep[] {
   const { writer, notes } = translation
   if (output.kind === 'probabilities')
     notes.add('The softmax at the model’s end is left out, because the cross-entropy has its own.')
@@ -140,7 +146,7 @@ function stepsFor(output: Value, translation: Translation): Step[] {
     [],
     translation,
   ).plain(0)
-  const classes = productOf(shapeOf(logits).slice(1))
+  const classes = computeProduct(shapeOf(logits).slice(1))
   if (!logits.axes[0]?.every(isBatch) || (shapeOf(logits)[1] ?? 1) !== classes)
     throw unsupported(`has the shape [${shapeOf(logits)}]; allowed: [batch, classes]`)
   if (classes > 1)

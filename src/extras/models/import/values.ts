@@ -3,7 +3,12 @@
  * given to translate its node.
  */
 
-import { type OriginalTensor, productOf, quoteValue, type Step } from '../../../engine/index.ts'
+import {
+  computeProduct,
+  type GraphStep,
+  type OriginalTensor,
+  quoteValue,
+} from '../../../engine/index.ts'
 import { UNNAMED } from '../export/state-dict.ts'
 import { type Constant, constant, constantOf, FLOAT, moved, unsupported } from './constants.ts'
 import type { OnnxNode, OnnxTensor } from './onnx-file.ts'
@@ -105,8 +110,8 @@ export const isNear = (a: number, b: number): boolean =>
 export function inOrder({ tensor, shape, axes }: Stored, wanted: number[]): OriginalTensor {
   const own = wanted.flatMap((axis) => axes[axis] ?? [])
   if (
-    productOf(wanted.map((axis) => shape[axis])) !== productOf(tensor.shape) ||
-    productOf(own.map((axis) => tensor.shape[axis])) !== productOf(tensor.shape)
+    computeProduct(wanted.map((axis) => shape[axis])) !== computeProduct(tensor.shape) ||
+    computeProduct(own.map((axis) => tensor.shape[axis])) !== computeProduct(tensor.shape)
   )
     throw unsupported(`cannot take ${tensor.name} with the shape [${shape}]`)
   const order = [...[...tensor.shape.keys()].filter((axis) => !own.includes(axis)), ...own]
@@ -125,7 +130,7 @@ export interface Translation {
   made: OnnxTensor[]
 }
 
-type OwnPart<One> = One extends Step ? Omit<One, 'from'> : never
+type OwnPart<One> = One extends GraphStep ? Omit<One, 'from'> : never
 
 /** A node with its inputs. Those that are left out are undefined. */
 export class Call {
@@ -216,12 +221,12 @@ export class Call {
   }
 
   /** Adds a step that keeps the view of its input. */
-  after({ wire, axes }: View, step: OwnPart<Step>): Activation {
+  after({ wire, axes }: View, step: OwnPart<GraphStep>): Activation {
     return activationOf({ axes, wire: this.writer.add({ ...step, from: [wire] }) })
   }
 
   /** Adds a step that takes and gives [height, width, channels]. */
-  onImage(x: View, step: OwnPart<Step>): Activation {
+  onImage(x: View, step: OwnPart<GraphStep>): Activation {
     const wire = this.writer.add({ ...step, from: [this.writer.image(x)] })
     return activationOf(imageView(wire, x.axes[0], this.writer.shapeAt(wire)))
   }

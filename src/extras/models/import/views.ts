@@ -7,12 +7,12 @@
  */
 
 import {
-  addStep,
+  addGraphStep,
+  computeProduct,
+  type GraphStep,
   IMPORT_LIMITS,
   type LayerGraph,
   ModelBuilder,
-  productOf,
-  type Step,
 } from '../../../engine/index.ts'
 import { unsupported } from './constants.ts'
 
@@ -31,7 +31,7 @@ export interface View {
 
 export const isBatch = ({ stride }: Dimension): boolean => stride === Number.POSITIVE_INFINITY
 export const sizeOf = (dimensions: Dimension[]): number =>
-  productOf(dimensions.map(({ size }) => size))
+  computeProduct(dimensions.map(({ size }) => size))
 export const shapeOf = ({ axes }: View): number[] => axes.map(sizeOf)
 export const axisOf = (size: number, stride: number): Dimension[] =>
   size > 1 ? [{ size, stride }] : []
@@ -88,7 +88,7 @@ export const imageView = (
 
 /** Writes the steps of a graph. A builder follows them, to know their shapes. */
 export class StepWriter {
-  private readonly steps: Step[] = []
+  private readonly steps: GraphStep[] = []
   private readonly g: ModelBuilder
   private readonly wires: number[]
 
@@ -98,7 +98,7 @@ export class StepWriter {
   }
 
   /** Undefined for the images. */
-  stepAt(wire: number): Step | undefined {
+  stepAt(wire: number): GraphStep | undefined {
     return this.steps[wire - 1]
   }
 
@@ -106,11 +106,11 @@ export class StepWriter {
     return this.g.shapeOf(this.wires[wire])
   }
 
-  add(step: Step): number {
+  add(step: GraphStep): number {
     // Steps that were replaced by fused ones are still counted.
     if (this.steps.length > 4 * IMPORT_LIMITS.steps)
       throw unsupported(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
-    this.wires.push(addStep(this.g, step, this.wires))
+    this.wires.push(addGraphStep(this.g, step, this.wires))
     return this.steps.push(step)
   }
 
@@ -155,7 +155,8 @@ export class StepWriter {
     const shape = this.shapeAt(laid.wire)
     const fits = shape.some(
       (_, first) =>
-        productOf(shape.slice(first)) === sizeOf(inner) && (!asOne || first === shape.length - 1),
+        computeProduct(shape.slice(first)) === sizeOf(inner) &&
+        (!asOne || first === shape.length - 1),
     )
     return fits && (outer.length > 0 || !asOne)
       ? laid
@@ -201,7 +202,7 @@ export class StepWriter {
   }
 
   /** The steps on which the output depends, numbered anew. */
-  stepsFor(output: number): Step[] {
+  stepsFor(output: number): GraphStep[] {
     const needed = new Set([output])
     for (let wire = output; wire > 0; wire--)
       if (needed.has(wire)) for (const input of this.steps[wire - 1].from) needed.add(input)

@@ -8,14 +8,14 @@ import { z } from 'zod'
 import {
   type Backend,
   buildModel,
+  computeProduct,
   type LayerGraph,
+  listGraphTensors,
   listTensors,
   mixBits,
   type OriginalTensor,
-  productOf,
-  shortened,
   sum,
-  tensorsOfGraph,
+  truncateText,
 } from '../../../engine/index.ts'
 import { inOriginalLayout, permuted } from '../export/state-dict.ts'
 import { unsupported } from './constants.ts'
@@ -103,7 +103,7 @@ export async function checkWitness(witness: Witness, witnessed: Witnessed, backe
   )
   const errors = backwards.map(([name, its]) =>
     errorOf(
-      `the gradient of ${shortened(name)} is`,
+      `the gradient of ${truncateText(name)} is`,
       own.gradients.get(name) ?? [],
       its,
       'gradient',
@@ -123,7 +123,7 @@ async function recomputed(
   const layers = JSON.stringify({ ...graph, steps, normalization: 'dataset', kept: undefined })
   const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
   const [tensors, trained] = [
-    new Map(tensorsOfGraph(graph).map((tensor) => [tensor[0], tensor])),
+    new Map(listGraphTensors(graph).map((tensor) => [tensor[0], tensor])),
     new Map(gradients),
   ]
   const weights = new Float32Array(model.size + model.stateSize)
@@ -139,7 +139,7 @@ async function recomputed(
       values.set(permuted(noise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
   }
   const [height, width, channels] = graph.input
-  const pixels = noise(examples * productOf(graph.input), 2)
+  const pixels = noise(examples * computeProduct(graph.input), 2)
   const batch = {
     images: hasChannelsLast
       ? pixels

@@ -4,11 +4,11 @@
  */
 
 import { create } from 'zustand'
-import type { Launch } from '../../../app/api/lab.ts'
+import type { LaunchRequest } from '../../../app/api/lab.ts'
 import { addToLog, leaveStartPage, setField } from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
 import { buildImportedModel, createWorkersFromModel, type Tab } from '../../../cluster/index.ts'
-import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
+import { getErrorMessage, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
 import { type Imported, importedOf, normalizationOf } from '../import/index.ts'
 import type { ReadModel } from '../import/read-model.ts'
 import { weightsRelayOf } from '../room/weights-relay.ts'
@@ -48,7 +48,7 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
     leaveStartPage()
     addToLog('info', importTexts.opened(file.name))
   } catch (error) {
-    addToLog('error', messageOf(error))
+    addToLog('error', getErrorMessage(error))
   }
 }
 
@@ -62,7 +62,7 @@ const isSameModel = (...graphs: (string | undefined)[]) =>
  * Lets a run of an imported model begin with its weights: those of the file, or else those of the
  * room's last such run.
  */
-export function withWeights(launch: Launch, tab: Tab): Launch {
+export function withWeights(launch: LaunchRequest, tab: Tab): LaunchRequest {
   const input = launch.config
   const relay = weightsRelayOf(tab)
   const own = opened && { ...opened.settings, ...opened.found, values: opened.values }
@@ -77,7 +77,7 @@ export function withWeights(launch: Launch, tab: Tab): Launch {
     return {
       ...launch,
       config,
-      saved: createWorkersFromModel(buildImportedModel(config, weights.values), config),
+      savedWorkers: createWorkersFromModel(buildImportedModel(config, weights.values), config),
     }
   return { ...launch, config, startInRoom: () => relay.start(config, weights) }
 }

@@ -4,10 +4,10 @@ import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra } from '../../../app/api/lab.ts'
 import { lazyExport } from '../../../app/api/lab.ts'
 import {
+  getModality,
   hasAdapters,
   isImported,
   isOnnxFile,
-  modalityOf,
   type TrainedModel,
   usesBackbone,
 } from '../../../engine/index.ts'
@@ -32,7 +32,7 @@ export const modelsPage: PageExtra = {
               {words.peft}
             </ModelItem>
           )}
-          {!modalityOf(config).whyNot.onnx && !usesBackbone(config) && (
+          {!getModality(config).whyNot.onnx && !usesBackbone(config) && (
             <ModelItem model={model} save={saveOnnx}>
               {words.onnx}
             </ModelItem>
@@ -56,7 +56,7 @@ export const modelsPage: PageExtra = {
   fileTypes: [
     {
       priority: 90,
-      takes: (files) => onnxAmong(files) !== undefined,
+      accepts: (files) => onnxAmong(files) !== undefined,
       open: async (files) => (await importing()).openOnnx(onnxAmong(files) as File, files),
     },
   ],

@@ -1,19 +1,19 @@
 /* A file of its own, so that the first page does without the protobuf library. */
 
-import { download } from '../../../app/api/base.ts'
+import { downloadFile } from '../../../app/api/base.ts'
 import { addToLog } from '../../../app/api/lab.ts'
-import { messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { getErrorMessage, type TrainedModel } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
 import { peftZip } from '../export/peft.ts'
 
 /** Saves a model for onnxruntime. The log says why if that is not possible. */
 export function saveOnnx(name: string, trained: TrainedModel): void {
   try {
-    download(`${name}.onnx`, new Blob([writeOnnx(trained)]))
+    downloadFile(`${name}.onnx`, new Blob([writeOnnx(trained)]))
   } catch (error) {
-    addToLog('error', messageOf(error))
+    addToLog('error', getErrorMessage(error))
   }
 }
 
 export const savePeft = (name: string, trained: TrainedModel): void =>
-  download(`${name}.zip`, new Blob(peftZip(trained)))
+  downloadFile(`${name}.zip`, new Blob(peftZip(trained)))

@@ -1,6 +1,6 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
 import { toTrainedModel } from '../../../cluster/index.ts'
-import { canaryOf, type RunConfig } from '../../../engine/index.ts'
+import { parseCanary, type RunConfig } from '../../../engine/index.ts'
 import { exposedBits, exposureOf } from '../text/exposure.ts'
 import { predictCommand } from './predict.ts'
 import { addUserDataFlags, findUserFiles, foundIn } from './user-data.ts'
@@ -29,7 +29,7 @@ export const ownDataCommands: CommandExtra = {
 
 /** Says how much the model gives away of the run's canary, if it has one. */
 function aboutCanary(config: RunConfig, averaged: Float32Array): string[] {
-  const canary = canaryOf(config.secret)
+  const canary = parseCanary(config.secret)
   if (!canary) return []
   const exposure = exposureOf(toTrainedModel(config, averaged), canary)
   const { rank, codes } = exposure

@@ -3,15 +3,15 @@ import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { readTrainedModelFile } from '../../../cli/system/read-files.ts'
 import {
   getInputShape,
+  getModelModality,
   type ImageShape,
-  modalityOfModel,
   selectExamples,
 } from '../../../engine/index.ts'
 import { cutOffLine, leftOutLines } from '../images/image-folder.ts'
 import { classify } from '../inference/classify.ts'
 import { cropNotes } from '../pipeline/scale.ts'
 import { isTableModel } from '../tables/findings.ts'
-import type { TableWords } from '../tables/table-words.ts'
+import type { TableFlagValues } from '../tables/table-flags.ts'
 import { embedFiles } from './images/embedding.ts'
 import { readPictures } from './images/read-images.ts'
 import { addReadingFlags, refuseTableFlags } from './tables/choice.ts'
@@ -36,7 +36,7 @@ export function predictCommand(): Command {
       'print a line of JSON for each image or row, with the probabilities of all classes',
     )
   return addReadingFlags(command).action(
-    async (file: string, paths: string[], flags: TableWords & { json?: boolean }) => {
+    async (file: string, paths: string[], flags: TableFlagValues & { json?: boolean }) => {
       const trained = await readTrainedModelFile(file)
       const { classNames } = trained
       if (isTableModel(trained))
@@ -48,7 +48,7 @@ export function predictCommand(): Command {
       if (files.length === 0) return
       const probabilities = await classify(
         trained,
-        modalityOfModel(trained).needsBackbone ? await embedFiles(files) : images,
+        getModelModality(trained).needsBackbone ? await embedFiles(files) : images,
         loadBackbone,
       )
       const width = Math.max(...files.map(({ length }) => length))

@@ -4,7 +4,13 @@
  * / between names, starting from the folder that somebody named or dropped.
  */
 
-import { byName, foldedName, LabError, named, shortened } from '../../../engine/index.ts'
+import {
+  compareNames,
+  foldName,
+  formatNameList,
+  LabError,
+  truncateText,
+} from '../../../engine/index.ts'
 
 /** Files and folders that operating systems, network drives and archives put beside pictures. */
 const OF_SYSTEMS =
@@ -93,7 +99,7 @@ export function classesIn(pictures: readonly string[]): FolderOfClasses {
   if (splits.length === 0 && folders.length > 1 && folders.every(({ name }) => SPLIT.test(name)))
     throw new LabError(
       'dataset',
-      `${named(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`,
+      `${formatNameList(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`,
     )
   const inClasses = new Set<number>()
   const pictureClasses = [...classes].map(([name, folders]) => {
@@ -102,7 +108,7 @@ export function classesIn(pictures: readonly string[]): FolderOfClasses {
     return { name, folder: name, pictures: own }
   })
   return {
-    classes: pictureClasses.sort((a, b) => byName(a.name, b.name)),
+    classes: pictureClasses.sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: true,
     base: commonFolder(folders.map(({ path }) => path)),
     outside: [...pictures.keys()].filter((position) => !inClasses.has(position)),
@@ -127,7 +133,7 @@ export function classesOfOwners(pictures: readonly string[]): FolderOfClasses | 
   return {
     classes: [...classes]
       .map(([name, own]) => ({ name, folder: name, pictures: own }))
-      .sort((a, b) => byName(a.name, b.name)),
+      .sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: true,
     base: around.path,
     outside: [...around.pictures, ...owners.flatMap((owner) => owner.pictures)],
@@ -217,12 +223,12 @@ function commonFolder(paths: readonly string[]): string {
 export function alikeNames(names: readonly string[], kind = 'classes'): string | null {
   const seen = new Map<string, string>()
   for (const name of names) {
-    const other = seen.get(foldedName(name))
+    const other = seen.get(foldName(name))
     if (other !== undefined) {
       const isCase = other.normalize('NFC') !== name.normalize('NFC')
       return `The ${kind} ${other} and ${name} differ only in ${isCase ? 'letter case' : 'how their accents are stored'}`
     }
-    seen.set(foldedName(name), name)
+    seen.set(foldName(name), name)
   }
   return null
 }
@@ -249,7 +255,7 @@ export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
   return [
     ...(noImages.length > 0
       ? [
-          `Left out ${counted(noImages)} that cannot be read as ${noImages.length === 1 ? 'an image' : 'images'}: ${named(noImages)}`,
+          `Left out ${counted(noImages)} that cannot be read as ${noImages.length === 1 ? 'an image' : 'images'}: ${formatNameList(noImages)}`,
         ]
       : []),
     ...(photos.length === 1
@@ -257,27 +263,29 @@ export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
       : []),
     ...(photos.length > 1
       ? [
-          `${photos.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${named(photos)}`,
+          `${photos.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(photos)}`,
         ]
       : []),
     ...(cutOff.length > 0
-      ? [`Left out ${counted(cutOff)} of which most is missing: ${named(cutOff)}`]
+      ? [`Left out ${counted(cutOff)} of which most is missing: ${formatNameList(cutOff)}`]
       : []),
     ...(unlabeled.length > 0
-      ? [`Left out ${counted(unlabeled)} whose class nothing says: ${named(unlabeled)}`]
+      ? [`Left out ${counted(unlabeled)} whose class nothing says: ${formatNameList(unlabeled)}`]
       : []),
     ...(outside.length > 0
-      ? [`Left out ${counted(outside)} beside the folders of the classes: ${named(outside)}`]
+      ? [
+          `Left out ${counted(outside)} beside the folders of the classes: ${formatNameList(outside)}`,
+        ]
       : []),
     ...(links.length > 0
-      ? [`Left out links to folders that are there already: ${named(links)}`]
+      ? [`Left out links to folders that are there already: ${formatNameList(links)}`]
       : []),
   ]
 }
 
 /** Returns a sentence about JPEG files that are read although they lack their end. */
 export const cutOffLine = (files: readonly string[]): string =>
-  `Read ${counted(files)} without ${files.length === 1 ? 'its' : 'their'} end, as far as ${files.length === 1 ? 'it goes' : 'they go'}: ${named(files.map(readable))}`
+  `Read ${counted(files)} without ${files.length === 1 ? 'its' : 'their'} end, as far as ${files.length === 1 ? 'it goes' : 'they go'}: ${formatNameList(files.map(readable))}`
 
 const counted = ({ length }: readonly string[]) => `${length} ${length === 1 ? 'file' : 'files'}`
 
@@ -288,7 +296,7 @@ const counted = ({ length }: readonly string[]) => `${length} ${length === 1 ? '
 function readable(file: string): string {
   const parts = file.split('/')
   const end = parts.findIndex((part) => OF_SYSTEMS.test(part))
-  return shortened((end < 0 ? file : parts.slice(0, end + 1).join('/')).replace(/\p{Cc}/gu, ''))
+  return truncateText((end < 0 ? file : parts.slice(0, end + 1).join('/')).replace(/\p{Cc}/gu, ''))
 }
 
 /**

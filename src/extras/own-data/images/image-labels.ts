@@ -7,12 +7,12 @@
  */
 
 import {
-  byName,
-  foldedName,
+  compareNames,
+  foldName,
   LabError,
-  named as listed,
-  shortened,
+  formatNameList as listed,
   TextError,
+  truncateText,
 } from '../../../engine/index.ts'
 import { classesIn, type FolderOfClasses, isSplit, type PictureClass } from './image-folder.ts'
 
@@ -85,7 +85,7 @@ async function withWords(
   const firstOf = (one: PictureClass) => wordsOf(one).split(',')[0]
   const isShared = (one: PictureClass, nameOf: typeof wordsOf) =>
     found.classes.some(
-      (other) => other !== one && foldedName(nameOf(other)) === foldedName(nameOf(one)),
+      (other) => other !== one && foldName(nameOf(other)) === foldName(nameOf(one)),
     )
   const classes = found.classes.map((one) => {
     // A crane is a bird and a machine. Such classes keep their synonyms, or get their number if
@@ -97,7 +97,11 @@ async function withWords(
         : `${firstOf(one)} (${one.folder})`
     return { ...one, name }
   })
-  return { ...found, classes: classes.sort((a, b) => byName(a.name, b.name)), used: [side.file] }
+  return {
+    ...found,
+    classes: classes.sort((a, b) => compareNames(a.name, b.name)),
+    used: [side.file],
+  }
 }
 
 /** What a table says about the images. */
@@ -139,7 +143,8 @@ async function classesInTables(
   if (labels.size === 0 && unclear) throw unclear
   if (labels.size === 0) return null
   const notes = read.map(
-    ({ file, column }) => `The column ${shortened(column)} of ${file} says the class of each image`,
+    ({ file, column }) =>
+      `The column ${truncateText(column)} of ${file} says the class of each image`,
   )
   const listedSplits = new Map(read.flatMap(({ splits }) => [...splits]))
   return { ...grouped(pictures, labels, notes), listedSplits, used: read.map(({ file }) => file) }
@@ -189,14 +194,14 @@ async function labelsIn(
     if (names.length > 1)
       throw new LabError(
         'dataset',
-        `${table.file} marks ${shortened(names.join(' and '))} in line ${line}; allowed: one class for each image`,
+        `${table.file} marks ${truncateText(names.join(' and '))} in line ${line}; allowed: one class for each image`,
       )
     return names[0] ?? ''
   }
   if (another !== undefined && !isOneHot)
     throw new LabError(
       'dataset',
-      `${table.file} has the columns ${shortened(columns.join(', '))}, and it is not clear which one says the class. Call it label, and no other column class or label`,
+      `${table.file} has the columns ${truncateText(columns.join(', '))}, and it is not clear which one says the class. Call it label, and no other column class or label`,
     )
   const [labels, splits] = [new Map<number, string>(), new Map<number, string>()]
   for (const { cells, line } of rows) {
@@ -217,7 +222,7 @@ async function labelsIn(
     if (meant.length !== 1)
       throw new LabError(
         'dataset',
-        `${table.file} names ${shortened(file)} in line ${line}, which could be ${places
+        `${table.file} names ${truncateText(file)} in line ${line}, which could be ${places
           .slice(0, 2)
           .map((place) => pictures[place])
           .join(' or ')}. Write the folder too`,
@@ -226,7 +231,7 @@ async function labelsIn(
     if (before !== undefined && before !== name)
       throw new LabError(
         'dataset',
-        `${table.file} names two classes of ${shortened(file)}: ${shortened(before)}, and in line ${line} ${shortened(name)}`,
+        `${table.file} names two classes of ${truncateText(file)}: ${truncateText(before)}, and in line ${line} ${truncateText(name)}`,
       )
     labels.set(meant[0], name.normalize())
     if (splitColumn !== undefined) splits.set(meant[0], cells[splitColumn])
@@ -319,13 +324,13 @@ function grouped(
   for (const position of pictures.keys()) {
     const label = labels.get(position)
     if (label === undefined) continue
-    const one = classes.get(foldedName(label)) ?? {
+    const one = classes.get(foldName(label)) ?? {
       pictures: [] as number[],
       spellings: new Map<string, number>(),
     }
     one.pictures.push(position)
     one.spellings.set(label, (one.spellings.get(label) ?? 0) + 1)
-    classes.set(foldedName(label), one)
+    classes.set(foldName(label), one)
   }
   const joined = [...classes.values()]
     .filter(({ spellings }) => spellings.size > 1)
@@ -335,7 +340,7 @@ function grouped(
     return { name, folder: name, pictures: own }
   })
   return {
-    classes: named.sort((a, b) => byName(a.name, b.name)),
+    classes: named.sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: false,
     base: '',
     outside: [...pictures.keys()].filter((position) => !labels.has(position)),
@@ -418,6 +423,6 @@ export async function readCells(
     const rows = header < 0 ? all : all.slice(1)
     return { columns, rows: rows.filter(({ cells }) => cells.some((cell) => cell !== '')) }
   } catch (error) {
-    throw new TextError(`is no table: ${shortened((error as Error).message)}`)
+    throw new TextError(`is no table: ${truncateText((error as Error).message)}`)
   }
 }

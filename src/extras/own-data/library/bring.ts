@@ -1,9 +1,9 @@
 import { isActive, type Tab } from '../../../cluster/index.ts'
-import { foldedName, PASSAGE_BYTES, type TableLayout } from '../../../engine/index.ts'
+import { foldName, PASSAGE_BYTES, type TableLayout } from '../../../engine/index.ts'
 import { tableSumsOf } from '../room/table-sums.ts'
 import { keyFor, nameClass } from '../room/taught-classes.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
-import type { Controls } from '../tables/table.ts'
+import type { OptionNames } from '../tables/table.ts'
 import { classesAmong, examplesFor, type OwnData } from './data.ts'
 
 /**
@@ -22,7 +22,7 @@ export async function bring(tab: Tab, data: OwnData): Promise<void> {
     if (JSON.stringify(classes) === counted) return
     counted = JSON.stringify(classes)
     const countOf = (name: string) =>
-      data.labels.filter((label) => foldedName(label) === foldedName(name)).length
+      data.labels.filter((label) => foldName(label) === foldName(name)).length
     coordinator.updateAbout({
       pictures: classes.map(({ key, name }) => ({ key, count: countOf(name) })),
     })
@@ -32,7 +32,7 @@ export async function bring(tab: Tab, data: OwnData): Promise<void> {
   // In a class, the teacher says which classes there are.
   if (room.getState().locked) return
   const hasClass = (name: string) =>
-    coordinator.getState().classes.some((other) => foldedName(other.name) === foldedName(name))
+    coordinator.getState().classes.some((other) => foldName(other.name) === foldName(name))
   for (const name of classesAmong(data.labels))
     if (!hasClass(name))
       await nameClass(coordinator, keyFor(coordinator.getState().classes, name), name).catch(
@@ -52,7 +52,7 @@ export const auditOf = (
   tab: Tab,
   data: OwnData | null,
   layout: TableLayout | undefined,
-  controls?: Controls,
+  controls?: OptionNames,
 ): string[] =>
   layout && data?.modality === 'tabular'
     ? [

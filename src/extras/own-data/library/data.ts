@@ -5,31 +5,31 @@
 
 import {
   backbone,
-  byName,
+  compareNames,
   countImageBytes,
   type Examples,
-  foldedName,
+  foldName,
+  getModality,
   type ImageShape,
   type LibraryInputFormat,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
-  modalityOf,
   PASSAGE_BYTES,
   parseTableLayout,
   type RunConfig,
   resolveOwnImageFormat,
-  shortened,
   splitIntoPassages,
+  truncateText,
   usesLegacyPipeline,
 } from '../../../engine/index.ts'
 import { createArgumentError } from '../../../library/index.ts'
 import type { Data, TextData } from '../../../library/tabswarm.d.ts'
 import { cropNotes, imageFor, type Pixels } from '../pipeline/scale.ts'
 import { encodeTable } from '../tables/encode.ts'
-import type { ColumnChoice } from '../tables/fit.ts'
+import type { ColumnChoice } from '../tables/match-tables.ts'
 import { isNamedAsId } from '../tables/outline.ts'
-import { finishColumns, type Wishes } from '../tables/read/wishes.ts'
-import { byNameIn, columnTypes, shortName, type Table } from '../tables/table.ts'
+import { type CellOptions, finishColumns } from '../tables/read/cell-options.ts'
+import { columnTypes, createNameLookup, type Table, truncateName } from '../tables/table.ts'
 import { asInFile, columnOf, controls, isList, isPicture, tableOfRows } from './rows.ts'
 import { scaledAsIn5 } from './version-5.ts'
 
@@ -83,15 +83,18 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   }
   const wishes = { ...wishesIn(data as Data, field), isLegacy }
   const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`, wishes)
-  const [find, names] = [byNameIn(table.columns), table.columns.map(({ name }) => shortName(name))]
+  const [find, names] = [
+    createNameLookup(table.columns),
+    table.columns.map(({ name }) => truncateName(name)),
+  ]
   const unknown = wishes.types?.find(({ name }) => !find(name))
   if (unknown)
     throw createArgumentError(
       `${field}.types`,
       unknown.name,
-      `the columns ${shortened(names.join(', '))}`,
+      `the columns ${truncateText(names.join(', '))}`,
     )
-  if (typeof column !== 'string' || shortName(column) === '' || find(column))
+  if (typeof column !== 'string' || truncateName(column) === '' || find(column))
     throw createArgumentError(`${field}.column`, column, 'a name that no column of the inputs has')
   const {
     columns: [label],
@@ -99,7 +102,7 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
   } = targetOf(column, all, (row) => `${field}.labels[${row}]`, wishes, isNumber)
   // A program has put each column there on purpose, so only its name can make it an identifier.
   const choice = {
-    label: shortName(column),
+    label: truncateName(column),
     isNumber,
     kept: names.filter((name) => isLegacy || !isNamedAsId(name)),
   }
@@ -123,7 +126,7 @@ function targetOf(
   name: string,
   labels: readonly unknown[],
   fieldOf: (row: number) => string,
-  wishes: Wishes,
+  wishes: CellOptions,
   isNumber?: boolean,
 ) {
   const missing = new Set(wishes.missing)
@@ -154,7 +157,7 @@ function targetOf(
   return { columns: [columnOf(name, known, fieldOf)], notes: [] }
 }
 
-function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): Wishes {
+function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): CellOptions {
   for (const [name, list] of Object.entries({ missing, notMissing }))
     if (!Array.isArray(list)) throw createArgumentError(`${field}.${name}`, list, 'an array')
   if (!(types instanceof Object))
@@ -188,12 +191,14 @@ export function checkedPicture(input: unknown, field: string): Pixels {
 
 /** The different names among labels, in any letter case, as people sort them. */
 export const classesAmong = (labels: readonly string[]): string[] =>
-  [...new Map(labels.toReversed().map((name) => [foldedName(name), name])).values()].sort(byName)
+  [...new Map(labels.toReversed().map((name) => [foldName(name), name])).values()].sort(
+    compareNames,
+  )
 
 /** The positions of the labels that are classes of a run. */
 export function knownAmong(labels: readonly string[], { classNames }: RunConfig): number[] {
-  const classes = new Set(classNames.map(foldedName))
-  return labels.flatMap((name, i) => (classes.has(foldedName(name)) ? [i] : []))
+  const classes = new Set(classNames.map(foldName))
+  return labels.flatMap((name, i) => (classes.has(foldName(name)) ? [i] : []))
 }
 
 /**
@@ -206,7 +211,7 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
     const layout = parseTableLayout(config.table)
     return layout ? encodeTable(data.table, layout) : undefined
   }
-  const classes = config.classNames.map(foldedName)
+  const classes = config.classNames.map(foldName)
   const known = knownAmong(data.labels, config)
   const isLegacy = usesLegacyPipeline(config)
   const scaled = (shape: ImageShape) => {
@@ -220,8 +225,8 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
   }
   return {
     images: scaled(resolveOwnImageFormat(config).imageShape),
-    labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))),
-    ...(modalityOf(config).needsBackbone &&
+    labels: Uint8Array.from(known, (i) => classes.indexOf(foldName(data.labels[i]))),
+    ...(getModality(config).needsBackbone &&
       !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
   }
 }

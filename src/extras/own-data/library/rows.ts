@@ -3,22 +3,27 @@
  * because CSV parsers give nothing else.
  */
 
-import { MAX_COLUMNS, named } from '../../../engine/index.ts'
+import { formatNameList, MAX_COLUMNS } from '../../../engine/index.ts'
 import { createArgumentError } from '../../../library/index.ts'
 import type { Pixels } from '../pipeline/scale.ts'
-import { meansMissing } from '../tables/read/cells.ts'
-import { emptyColumn, finishColumns, typeOf, type Wishes } from '../tables/read/wishes.ts'
+import {
+  type CellOptions,
+  createColumnBuilder,
+  findDeclaredType,
+  finishColumns,
+} from '../tables/read/cell-options.ts'
+import { isMissingMarker } from '../tables/read/cells.ts'
 import {
   type Column,
-  type Controls,
-  keyOfName,
-  MAX_CELLS,
-  MAX_ROWS,
-  shortName,
+  MAX_TABLE_CELLS,
+  MAX_TABLE_ROWS,
+  type OptionNames,
   type Table,
+  toNameKey,
+  truncateName,
 } from '../tables/table.ts'
 
-export const controls: Controls = {
+export const controls: OptionNames = {
   missing: 'data.missing',
   notMissing: 'data.notMissing',
   types: 'data.types',
@@ -34,10 +39,10 @@ export const isPicture = (input: unknown): input is Pixels =>
 export function tableOfRows(
   rows: readonly unknown[],
   fieldOf: (row: number) => string,
-  wishes: Wishes,
+  wishes: CellOptions,
 ): Table {
-  if (rows.length > MAX_ROWS)
-    throw createArgumentError(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
+  if (rows.length > MAX_TABLE_ROWS)
+    throw createArgumentError(fieldOf(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isPicture(cells))
@@ -53,11 +58,11 @@ export function tableOfRows(
         `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
       )
     for (const name of Object.keys(cells)) names.add(name)
-    if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_CELLS)
+    if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_TABLE_CELLS)
       throw createArgumentError(
         fieldOf(row),
         `${names.size} columns`,
-        `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`,
+        `${MAX_COLUMNS} columns with the label, and ${MAX_TABLE_CELLS} cells in all`,
       )
   }
   const cellsOf = (name: string) =>
@@ -67,9 +72,9 @@ export function tableOfRows(
   const isWord = (cell: unknown) =>
     typeof cell === 'string' &&
     !/\d/.test(cell) &&
-    !meansMissing(cell) &&
+    !isMissingMarker(cell) &&
     !wishes.missing?.includes(cell)
-  const [plain, toRead] = [[] as Column[], [] as ReturnType<typeof emptyColumn>[]]
+  const [plain, toRead] = [[] as Column[], [] as ReturnType<typeof createColumnBuilder>[]]
   for (const name of names) {
     const cells = cellsOf(name)
     const field = (row: number) => `${fieldOf(row)}[${JSON.stringify(name)}]`
@@ -77,13 +82,13 @@ export function tableOfRows(
     // `columnOf` refuses words among numbers, which are a mistake of the program.
     const isMixed =
       hasStrings &&
-      !typeOf(name, wishes) &&
+      !findDeclaredType(name, wishes) &&
       cells.some((cell) => Number.isFinite(cell)) &&
       cells.some(isWord)
     if (
       wishes.isLegacy ||
       isMixed ||
-      !(hasStrings || typeOf(name, wishes) || wishes.missing?.length)
+      !(hasStrings || findDeclaredType(name, wishes) || wishes.missing?.length)
     )
       plain.push(columnOf(name, cells, field))
     else toRead.push(asInFile(name, cells, field, wishes))
@@ -98,7 +103,7 @@ export function tableOfRows(
   )
   if (parsed.length > 0)
     notes.push(
-      `Read the strings in ${named(parsed.map(({ name }) => name))} as numbers or dates. For categories, use ${controls.types}.`,
+      `Read the strings in ${formatNameList(parsed.map(({ name }) => name))} as numbers or dates. For categories, use ${controls.types}.`,
     )
   return {
     name: 'the rows',
@@ -113,10 +118,10 @@ export function asInFile(
   name: string,
   cells: readonly unknown[],
   fieldOf: (row: number) => string,
-  wishes: Wishes,
+  wishes: CellOptions,
 ) {
-  if (shortName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
-  const column = emptyColumn(name, { ...wishes, keep: [name] })
+  if (truncateName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
+  const column = createColumnBuilder(name, { ...wishes, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = kindOf(cell)
@@ -126,7 +131,7 @@ export function asInFile(
         cell,
         'a finite number, a string, a boolean or a Date; null if it is missing',
       )
-    column.set(
+    column.setCell(
       row,
       kind === 'category'
         ? String(cell).trim()
@@ -158,7 +163,7 @@ export function columnOf(
   cells: readonly unknown[],
   fieldOf: (row: number) => string,
 ): Column {
-  if (shortName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
+  if (truncateName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
   const kind = kindOf(first)
@@ -183,8 +188,8 @@ export function columnOf(
     }
   const [categories, places] = [[] as string[], new Map<string, number>()]
   const codeOf = (cell: string) => {
-    if (!places.has(keyOfName(cell))) places.set(keyOfName(cell), categories.push(cell) - 1)
-    return places.get(keyOfName(cell)) as number
+    if (!places.has(toNameKey(cell))) places.set(toNameKey(cell), categories.push(cell) - 1)
+    return places.get(toNameKey(cell)) as number
   }
   return {
     name,

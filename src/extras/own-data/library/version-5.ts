@@ -3,7 +3,7 @@
  * 0.1.0 bit for bit.
  */
 
-import { type ImageShape, meanOf } from '../../../engine/index.ts'
+import { computeMean, type ImageShape } from '../../../engine/index.ts'
 import type { Pixels } from '../pipeline/scale.ts'
 
 /**
@@ -40,7 +40,7 @@ export function scaledAsIn5(
           sums[color] += opacity * data[at + color] + (1 - opacity) * 255
       }
     const means = sums.map((total) => total / ((bottom - top) * (right - left)))
-    scaled.set((channels === 1 ? [meanOf(means)] : means).map(Math.round), pixel * channels)
+    scaled.set((channels === 1 ? [computeMean(means)] : means).map(Math.round), pixel * channels)
   }
   return scaled
 }

@@ -5,17 +5,17 @@ import { simulate, toTrainedModel } from '../../../cluster/index.ts'
 import {
   buildTableRecipe,
   chooseBackend,
-  meanOf,
+  computeMean,
   openBackend,
   parseRunConfig,
 } from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
-import { aloneAndTogether } from '../tables/alone-and-together.ts'
+import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
 import { encodeTable } from '../tables/encode.ts'
 import { exampleTables } from '../tables/examples.ts'
 import type { TableModel } from '../tables/findings.ts'
 import { readTable } from '../tables/read/index.ts'
-import { byNameIn, type Column, tablesByOwner } from '../tables/table.ts'
+import { type Column, createNameLookup, splitTableByOwner } from '../tables/table.ts'
 import { ownDataSource } from './index.ts'
 
 it.each([
@@ -23,7 +23,7 @@ it.each([
   ['wine', 178, 3],
   ['breast-cancer', 569, 2],
 ])('the example %s is read without a guess, and has its classes', async (name, rows, classes) => {
-  const [{ file, label }] = exampleTables.filter((example) => example.name === name)
+  const [{ loadFile: file, label }] = exampleTables.filter((example) => example.name === name)
   const table = await readTable(await file(), name)
   expect(table).toMatchObject({ rows, notes: [] })
   expect(agreeHere([table], { label }).layout).toMatchObject({
@@ -33,9 +33,9 @@ it.each([
 })
 
 it('each made-up hospital does better together than alone', { timeout: 120_000 }, async () => {
-  const [{ file, label, owners = '' }] = exampleTables
+  const [{ loadFile: file, label, owners = '' }] = exampleTables
   const table = await readTable(await file(), 'hospitals')
-  const parts = tablesByOwner(table, byNameIn(table.columns)(owners) as Column, [
+  const parts = splitTableByOwner(table, createNameLookup(table.columns)(owners) as Column, [
     'City',
     'Hillside',
     'Lakeview',
@@ -55,7 +55,7 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
         if (insight.type === 'models') weights = insight.own
       },
     })
-    const found = await aloneAndTogether(
+    const found = await compareAloneAndTogether(
       toTrainedModel(config, weights) as TableModel,
       config,
       parts,
@@ -64,5 +64,5 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
       gains[i].push(together - (alone ?? 1))
   }
   for (const own of gains) expect(own.filter((gain) => gain > 0).length).toBeGreaterThanOrEqual(3)
-  expect(meanOf(gains.flat())).toBeGreaterThan(0.05)
+  expect(computeMean(gains.flat())).toBeGreaterThan(0.05)
 })

@@ -4,11 +4,11 @@
  */
 
 import type { DataSource } from '../../../cluster/index.ts'
-import { modalityOf, userDataOf } from '../../../engine/index.ts'
+import { findUserData, getModality } from '../../../engine/index.ts'
 import { embedderInThread } from '../embeddings/embed-in-threads.ts'
 
 export const ownDataSource: DataSource = {
-  isFor: (config) => userDataOf(config) !== undefined || modalityOf(config).needsBackbone,
+  isFor: (config) => findUserData(config) !== undefined || getModality(config).needsBackbone,
   open: async (run, place) => (await import('./loader.ts')).openOwnData(run, place),
   inThreads: embedderInThread,
 }

@@ -19,13 +19,13 @@ import {
   countExamplesByClass,
   createInMemoryClients,
   type Examples,
+  findUserData,
+  getDataNouns,
+  getModality,
   LabError,
-  modalityOf,
-  nounsOf,
   resolveInputFormat,
   resolveRawDataFormat,
   sum,
-  userDataOf,
   type WorkerData,
 } from '../../../engine/index.ts'
 import { imagesToEmbed } from '../embeddings/duration.ts'
@@ -35,13 +35,13 @@ import { splitExamples } from '../pipeline/split.ts'
 
 export function openOwnData(run: DataRun, place: DataAccess): RunData {
   const { config, brought, together } = run
-  const load: DataLoader = userDataOf(config)
+  const load: DataLoader = findUserData(config)
     ? async (request) => ({
         ...ownData(request, brought?.[request.worker] ?? undefined),
         loadWeights: place.loadBackbone,
       })
     : createDatasetLoader(place)
-  if (!modalityOf(config).needsBackbone) return { load }
+  if (!getModality(config).needsBackbone) return { load }
   const total = brought ? sum(brought.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
   const { embed, close } = openEmbedder(run, place, total)
   const counting = together
@@ -77,7 +77,7 @@ function ownData(request: DataRequest, examples: Examples | undefined): WorkerDa
     counts,
     checksum: computeJsonChecksum(layout ?? config.classNames),
     identity,
-    shown: userDataOf(config)?.isShown ? undefined : null,
+    shown: findUserData(config)?.isShown ? undefined : null,
   })
 }
 
@@ -90,7 +90,7 @@ function checkedIdentity(
 ): WorkerData['identity'] {
   const now = { count: examples.labels.length, fingerprint: fingerprintOf(examples) }
   if (!expected || expected.fingerprint === now.fingerprint) return now
-  const nouns = nounsOf(config.dataset).examples
+  const nouns = getDataNouns(config.dataset).examples
   const what =
     expected.count === now.count
       ? 'has other ones now, or another order'

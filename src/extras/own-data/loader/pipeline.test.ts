@@ -7,7 +7,7 @@ import { listClassNotes, simulate, toTrainedModel } from '../../../cluster/index
 import {
   BatchStream,
   chooseBackend,
-  meanOf,
+  computeMean,
   openBackend,
   type RunConfigInput,
   randomStream,
@@ -16,10 +16,10 @@ import { writeOnnx } from '../../models/export/onnx.ts'
 import { prepare } from '../pipeline/prepare.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { tableSource } from '../pipeline/table-source.ts'
-import { rowsSetAside } from '../tables/encode.ts'
-import { answersFor, type TableModel } from '../tables/findings.ts'
+import { selectHeldOutRows } from '../tables/encode.ts'
+import { predictTableRows, type TableModel } from '../tables/findings.ts'
 import { readTable } from '../tables/read/index.ts'
-import { labelsIn } from '../tables/sums.ts'
+import { readLabelColumn } from '../tables/sums.ts'
 import type { Table } from '../tables/table.ts'
 import { ownDataSource } from './index.ts'
 
@@ -67,19 +67,19 @@ describe('regression', () => {
   it('reports R², RMSE and MAE of the numbers themselves, also with a long tail', async () => {
     const tables = await owners((a, _, chance) => 1_000 * a + 100 / (chance + 0.005))
     const { config, summary, trained } = await train(tables, { steps: 100 })
-    const tests = tables.map((table) => rowsSetAside(table, trained.layout, config))
-    const truth = tests.flatMap((test) => [...labelsIn(test, trained.layout.label)])
-    const answers = (await Promise.all(tests.map((test) => answersFor(trained, test)))).flat()
+    const tests = tables.map((table) => selectHeldOutRows(table, trained.layout, config))
+    const truth = tests.flatMap((test) => [...readLabelColumn(test, trained.layout.label)])
+    const answers = (await Promise.all(tests.map((test) => predictTableRows(trained, test)))).flat()
     const errors = answers.map(
       (answer, i) => ('number' in answer ? answer.number : Number.NaN) - truth[i],
     )
-    const [squares, variance] = [errors, truth.map((value) => value - meanOf(truth))].map((all) =>
-      meanOf(all.map((one) => one * one)),
+    const [squares, variance] = [errors, truth.map((value) => value - computeMean(truth))].map(
+      (all) => computeMean(all.map((one) => one * one)),
     )
     expect(summary.regression).toMatchObject({
       r2: { averaged: expect.closeTo(1 - squares / variance, 4) },
       rmse: { averaged: expect.closeTo(Math.sqrt(squares), 1) },
-      mae: { averaged: expect.closeTo(meanOf(errors.map(Math.abs)), 1) },
+      mae: { averaged: expect.closeTo(computeMean(errors.map(Math.abs)), 1) },
     })
   })
 
@@ -211,13 +211,13 @@ it.each([
     const tables = (await owners(target)).map((table) => ({ ...table, isLegacy }))
     const { trained } = await train(tables, { model: 'mlp-ple', steps: 20, learningRate: 0.05 })
     const [table] = tables
-    const columns = trained.layout.columns.map((column) => labelsIn(table, column))
+    const columns = trained.layout.columns.map((column) => readLabelColumn(table, column))
     const cells = new Float32Array(3 * table.rows).map((_, i) => columns[i % 3][Math.floor(i / 3)])
     const session = await InferenceSession.create(writeOnnx(trained))
     const { value, probabilities = value } = await session.run({
       cells: new Tensor('float32', cells, [table.rows, 3]),
     })
-    const expected = (await answersFor(trained, table)).flatMap((answer) =>
+    const expected = (await predictTableRows(trained, table)).flatMap((answer) =>
       'number' in answer ? answer.number : answer.probabilities,
     )
     // The lab rounds features to a byte.

@@ -1,7 +1,7 @@
 import { Button, Group } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
-import { useLab, useTrained } from '../../../app/api/lab.ts'
-import { nounsOf, type TrainedModel } from '../../../engine/index.ts'
+import { useLab, useTrainedModel } from '../../../app/api/lab.ts'
+import { getDataNouns, type TrainedModel } from '../../../engine/index.ts'
 
 const hints = {
   images: 'Saves the model as a page. Open it, and it says what is in an image, also offline.',
@@ -11,7 +11,7 @@ const hints = {
 /** Offers what the finished run on screen has learned as a page. */
 export function TakeAlong() {
   const run = useLab((state) => state.run)
-  const model = useTrained(run)
+  const model = useTrainedModel(run)
   if (!model) return null
   return (
     <Group gap="6px 12px">
@@ -21,7 +21,7 @@ export function TakeAlong() {
         leftSection={<DownloadIcon />}
         onClick={() => void savePageLater(model.name, model.trained)}
       >
-        Try it on your own {nounsOf(run?.config.dataset).examples}
+        Try it on your own {getDataNouns(run?.config.dataset).examples}
       </Button>
       <span className="dim">{model.trained.layout ? hints.table : hints.images}</span>
     </Group>

@@ -1,6 +1,6 @@
 import { isEmbedded } from '../../../app/api/base.ts'
 import type { Session } from '../../../app/api/lab.ts'
-import { modalityOfModel } from '../../../engine/index.ts'
+import { getModelModality } from '../../../engine/index.ts'
 import { modelRelayOf } from '../room/model-relay.ts'
 import type { TableModel } from '../tables/findings.ts'
 import { keepTeaching, takeShared } from './images/teaching.ts'
@@ -27,5 +27,5 @@ export function connectOwnData({ tab, createBackgroundRun }: Session): void {
     text: takeWriter,
     tabular: takeTableModel,
   }
-  modelRelayOf(tab).listen((trained) => takers[modalityOfModel(trained).id](trained as TableModel))
+  modelRelayOf(tab).listen((trained) => takers[getModelModality(trained).id](trained as TableModel))
 }

@@ -6,7 +6,7 @@ import { ModelItem } from '../../../app/api/dashboard.ts'
 import type { PageExtra, PageState } from '../../../app/api/lab.ts'
 import {
   getShownOutcome,
-  hasOwnData,
+  isUserDataScreen,
   lazyExport,
   revealViews,
   showScreen,
@@ -14,14 +14,14 @@ import {
   waitForState,
 } from '../../../app/api/lab.ts'
 import { isShowingTextRun } from '../../../app/api/records.ts'
-import { Door } from '../../../app/api/widgets.ts'
+import { StartPageButton } from '../../../app/api/widgets.ts'
 import {
   asSentence,
+  findUserData,
+  getModality,
   isText,
-  modalityOf,
   type RunConfig,
   type TrainedModel,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../embeddings/duration.ts'
 import { modelRelayOf } from '../room/model-relay.ts'
@@ -71,11 +71,11 @@ async function openPacked(files: File[]) {
   showScreen('teach')
 }
 const collectsTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
-const isOfUse = (dataset: unknown) => userDataOf({ dataset }) !== undefined || isText(dataset)
+const isOfUse = (dataset: unknown) => findUserData({ dataset }) !== undefined || isText(dataset)
 
 /** Whether this tab or another one in its room has begun anything with own data. */
 const isWanted = ({ screen, room, draft, run }: PageState) =>
-  hasOwnData(screen) ||
+  isUserDataScreen(screen) ||
   [draft.dataset, run?.config.dataset].some(isOfUse) ||
   room.classes.length > 0 ||
   room.tabs.some(({ table, passages }) => table !== null || passages !== null)
@@ -86,16 +86,16 @@ export const ownDataPage: PageExtra = {
       name: 'teach',
       title: entryTexts.images.title,
       Content: lazy(connected(() => import('./images/Teach.tsx'))),
-      keepsTo: 'pictures',
-      follows: ({ dataset }) => dataset === 'own',
+      protectedActivity: 'pictures',
+      showsRun: ({ dataset }) => dataset === 'own',
       hasOwnSettings: true,
     },
     {
       name: 'table',
       title: entryTexts.table.title,
       Content: lazy(connected(() => import('./tables/TableScreen.tsx'))),
-      keepsTo: 'table',
-      follows: ({ dataset }) => dataset === 'own-table',
+      protectedActivity: 'table',
+      showsRun: ({ dataset }) => dataset === 'own-table',
     },
   ],
   views: [
@@ -109,14 +109,18 @@ export const ownDataPage: PageExtra = {
   parts: {
     doors: {
       Content: () => (
-        <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} />
+        <StartPageButton
+          icon={<UsersRoundIcon />}
+          text={entryTexts.door}
+          onClick={() => showScreen('teach')}
+        />
       ),
     },
     belowForm: { Content: OwnDataButtons },
     // Own images have their embeddings already.
     runLength: {
       Content: EmbeddingTime,
-      when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config),
+      when: (_, { config }) => getModality(config).needsBackbone && !findUserData(config),
     },
     belowCharts: {
       Content: TakeAlong,
@@ -137,30 +141,30 @@ export const ownDataPage: PageExtra = {
     modelExports: {
       Content: ({ config, model }) => (
         <ModelItem model={model} save={savePageLater}>
-          {entryTexts.pages[modalityOf(config).id]}
+          {entryTexts.pages[getModality(config).id]}
         </ModelItem>
       ),
     },
   },
   fileTypes: [
     // “Teach it together” accepts images on a class only. Dropped elsewhere, they are ignored.
-    { priority: 100, takes: (_, { screen }) => screen === 'teach', open() {} },
-    { priority: 80, takes: (_, { screen }) => screen === 'table', open: openTables },
+    { priority: 100, accepts: (_, { screen }) => screen === 'teach', open() {} },
+    { priority: 80, accepts: (_, { screen }) => screen === 'table', open: openTables },
     {
       priority: 60,
-      takes: (_, state) => collectsTexts(state),
+      accepts: (_, state) => collectsTexts(state),
       open: async (files) => (await textsCard()).takeTextFiles(files),
     },
-    { priority: 75, takes: hasPacked, open: openPacked },
+    { priority: 75, accepts: hasPacked, open: openPacked },
     {
       priority: 10,
-      takes: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)),
+      accepts: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)),
       open: openTables,
     },
   ],
-  hasBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),
+  hasActivityBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),
   beforeRun: (launch, tab) =>
-    userDataOf(launch.config) &&
+    findUserData(launch.config) &&
     connected(() => import('./own-examples.ts'))().then(({ withOwnData }) =>
       withOwnData(launch, tab),
     ),

@@ -1,15 +1,15 @@
-import type { Launch } from '../../../app/api/lab.ts'
+import type { LaunchRequest } from '../../../app/api/lab.ts'
 import { addToLog, pastRunTexts, useLab } from '../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../cluster/index.ts'
 import {
   type Examples,
-  modalityOf,
-  nounsOf,
+  findUserData,
+  getDataNouns,
+  getModality,
   parseRunConfig,
   type RunConfig,
   sum,
   type UserData,
-  userDataOf,
 } from '../../../engine/index.ts'
 import { shapeOf } from '../images/own-images.ts'
 import { deal } from '../pipeline/deal.ts'
@@ -29,7 +29,7 @@ interface OwnKind {
   ownedShards(config: RunConfig): Examples[] | null
 }
 
-const kinds: Readonly<Record<UserData['brought'], OwnKind>> = {
+const kinds: Readonly<Record<UserData['presenceField'], OwnKind>> = {
   pictures: {
     examplesFor: ownPicturesFor,
     ownedShards(config) {
@@ -49,7 +49,7 @@ const kinds: Readonly<Record<UserData['brought'], OwnKind>> = {
   passages: { examplesFor: ownPassages, ownedShards: () => null },
 }
 
-const kindOf = (config: RunConfig) => kinds[modalityOf(config).user.brought]
+const kindOf = (config: RunConfig) => kinds[getModality(config).user.presenceField]
 
 /** What this tab brings to a run with own data: its pictures, its texts or its rows. */
 export const ownExamplesFor = (config: RunConfig): Examples => kindOf(config).examplesFor(config)
@@ -63,7 +63,7 @@ export const simulatedExamplesFor = (config: RunConfig): Examples[] =>
  * owner.
  */
 export function dealtShards(config: RunConfig): Examples[] | undefined {
-  if (!userDataOf(config)) return undefined
+  if (!findUserData(config)) return undefined
   const owned = kindOf(config).ownedShards(config)
   if (owned) return owned
   const owners = config.dataset === 'own' ? ownersOfPictures(config) : undefined
@@ -83,7 +83,7 @@ function ownersOfPictures({ classNames }: RunConfig): Uint32Array | undefined {
 
 /** Settings go to everybody in a room, so only a simulation measures this tab's pictures. */
 async function formatOfPictures(
-  { classNames = [], pictureSize = 32, imageStatistics }: Launch['config'],
+  { classNames = [], pictureSize = 32, imageStatistics }: LaunchRequest['config'],
   simulated: boolean,
 ) {
   const pictures = picturesOf(classNames).map(({ bytes }) => bytes)
@@ -105,7 +105,7 @@ async function formatOfPictures(
 /**
  * As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset`
  */
-export async function withOwnData(launch: Launch, tab: Tab): Promise<Launch> {
+export async function withOwnData(launch: LaunchRequest, tab: Tab): Promise<LaunchRequest> {
   const { simulated, kind, earlierShards } = launch
   let { config } = launch
   if (config.dataset === 'own-table' && kind === 'new' && (simulated || !tab.haveShards))
@@ -120,7 +120,7 @@ export async function withOwnData(launch: Launch, tab: Tab): Promise<Launch> {
   if (!simulated) return { ...launch, config }
   const whole = parseRunConfig(config)
   if (earlierShards) refuseOtherData(whole, sum(earlierShards.flat()))
-  return { ...launch, config, brought: dealtShards(whole) }
+  return { ...launch, config, userExamples: dealtShards(whole) }
 }
 
 /**
@@ -131,6 +131,6 @@ function refuseOtherData(config: RunConfig, before: number): void {
   const now = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
   if (now !== before)
     throw new RunRefused(
-      pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, now),
+      pastRunTexts.interrupted.dataMissing(getDataNouns(config.dataset).examples, before, now),
     )
 }

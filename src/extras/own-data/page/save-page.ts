@@ -1,7 +1,7 @@
-import { download } from '../../../app/api/base.ts'
+import { downloadFile } from '../../../app/api/base.ts'
 import { addToLog } from '../../../app/api/lab.ts'
 import { fetchBackbone } from '../../../cluster/index.ts'
-import { messageOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
+import { getErrorMessage, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 import { writePage } from '../inference/write-page.ts'
 import { datasetsUrl } from './images/embeddings.ts'
 import { teachTexts } from './images/texts.ts'
@@ -11,8 +11,8 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
     const answer = await fetch(new URL('classifier.html', document.baseURI))
     if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
     const network = usesBackbone(trained) ? await fetchBackbone(datasetsUrl()) : undefined
-    download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
+    downloadFile(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
   } catch (error) {
-    addToLog('error', teachTexts.noPage(messageOf(error)))
+    addToLog('error', teachTexts.noPage(getErrorMessage(error)))
   }
 }

@@ -2,15 +2,15 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import {
-  differentialPrivacyOf,
   drawPartition,
   type Examples,
+  findDifferentialPrivacy,
+  getDataNouns,
   getOwnIndices,
   getRunBehavior,
   isOnnxFile,
   LabError,
   MIN_EXAMPLES,
-  nounsOf,
   type Provenance,
   parseProvenance,
   partitionByOwner,
@@ -60,7 +60,7 @@ export interface Dealt {
  */
 export function deal(pool: Pool, config: RunConfig): Dealt {
   const { parts } = pool
-  const { examples } = nounsOf(config.dataset)
+  const { examples } = getDataNouns(config.dataset)
   const areShards = staysDivided(pool, config)
   const all = joined(parts)
   const firsts = firstCopies(all, resolveRawDataFormat(config).layout)
@@ -105,7 +105,7 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
     firsts && aboutCopies(firsts, positions, testPositions(), examples),
     parent && aboutParent(parent, tests !== null, config),
   ].filter((note) => typeof note === 'string')
-  const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
+  const fingerprint = fingerprintFor(all, findDifferentialPrivacy(config) !== null)
   const indices = indicesAt(compact(dealt), pool.indices)
   return {
     shards,
@@ -132,7 +132,7 @@ function staysDivided({ parts, areShards }: Pool, config: RunConfig): boolean {
   if (partition === 'own-indices')
     throw new LabError(
       'partition',
-      `partition: got own-indices, but these ${nounsOf(config.dataset).examples} are divided already; allowed: all of them in one part`,
+      `partition: got own-indices, but these ${getDataNouns(config.dataset).examples} are divided already; allowed: all of them in one part`,
     )
   if (parts.length !== workers)
     throw new LabError(
@@ -191,7 +191,7 @@ function aboutParent(
   keepsTests: boolean,
   { dataset }: RunConfig,
 ): string | null {
-  const { examples } = nounsOf(dataset)
+  const { examples } = getDataNouns(dataset)
   if (keepsTests)
     return `The model has learned from these ${examples} before, so its test ${examples} stay the same.`
   if ((parent.dataset ?? dataset) !== dataset || isOnnxFile(parent.from?.file)) return null
@@ -320,7 +320,7 @@ function dealtPositions(
   const { workers, partition: scheme, seed } = config
   const [classes, things] = [
     resolveRawDataFormat(config).classNames.length,
-    nounsOf(config.dataset).examples,
+    getDataNouns(config.dataset).examples,
   ]
   if (scheme === 'owners' && !owners)
     throw new LabError(

@@ -7,10 +7,10 @@
  */
 
 import {
-  differentialPrivacyOf,
+  findDifferentialPrivacy,
+  getModality,
   listNoteTexts,
   MIN_SECURE_AGGREGATION_WORKERS,
-  modalityOf,
   NO_SECURE_AGGREGATION_NOTE,
   type ResolvedSettings,
   type ResolveOptions,
@@ -22,7 +22,7 @@ import {
   tryResolveConfig,
   type UserDataFacts,
 } from '../../../engine/index.ts'
-import { addedSums } from '../tables/sums.ts'
+import { addTableSums } from '../tables/sums.ts'
 import { type Dealt, deal, type Pool } from './deal.ts'
 import { aboutStatistics, measuredStatistics, type Sampler } from './statistics.ts'
 import { validatedModel, validationSums } from './validation.ts'
@@ -54,7 +54,7 @@ export async function prepare(
     const parts: bigint[][] = []
     for (const [rank, shard] of (await dealtFor(config)).shards.entries())
       parts.push(await validationSums(shard, config, rank))
-    return addedSums(parts)
+    return addTableSums(parts)
   }
   const { config: asked, notes, resolved } = await configure(source, chosen, options, validate)
   const measured =
@@ -104,7 +104,7 @@ export function leavesModelOpen(chosen: SettingValues): boolean {
   const training = ['model', 'algorithm', 'optimizer', 'learningRate', 'steps', 'epochs']
   return (
     !Object.keys(chosen).some((path) => training.includes(path.split('.')[0])) &&
-    !differentialPrivacyOf(tryResolveConfig(chosen).config)
+    !findDifferentialPrivacy(tryResolveConfig(chosen).config)
   )
 }
 
@@ -124,7 +124,7 @@ function notesAbout(
       `${NO_SECURE_AGGREGATION_NOTE} (a tab lacks Web Crypto, which browsers offer only over https).`,
     ]
   if (
-    modalityOf(config).whyNot.pixelSettings ||
+    getModality(config).whyNot.pixelSettings ||
     [origins.augment, origins.mirroring].includes('user')
   )
     return []

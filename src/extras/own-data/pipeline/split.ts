@@ -4,12 +4,12 @@ import {
   countExamplesByClass,
   countImageBytes,
   type Examples,
+  getDataNouns,
+  getModality,
   getRunBehavior,
   type InputSettings,
   LabError,
   MIN_EXAMPLES,
-  modalityOf,
-  nounsOf,
   type RunConfig,
   randomStream,
   resolveRawDataFormat,
@@ -43,7 +43,7 @@ export function setAside(
   const { labels, isTest } = examples
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
   const { length } = labels
-  const most = modalityOf(config).user.settings.includes('testImages')
+  const most = getModality(config).user.settings.includes('testImages')
     ? config.testImages / config.workers
     : length
   const share = Math.min(wanted, most / length)
@@ -117,7 +117,7 @@ export function splitExamples(
   const [classes, bytes, things] = [
     classNames.length,
     countImageBytes(imageShape),
-    nounsOf(config.dataset).examples,
+    getDataNouns(config.dataset).examples,
   ]
   const { length } = labels
   if (length < MIN_EXAMPLES)

@@ -1,19 +1,24 @@
 /* Tables that are all here as a source: they agree on their columns as tabs would. */
 
 import {
+  formatNameList,
   isRegressionLayout,
   LabError,
   MIN_EXAMPLES,
-  named,
   sum,
   type TableLayout,
 } from '../../../engine/index.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
 import { encodeTable } from '../tables/encode.ts'
-import { type ColumnChoice, type Fit, fitTables } from '../tables/fit.ts'
-import { MIN_OF_CATEGORY, outlineOf } from '../tables/outline.ts'
-import { addedSums, labeledRows, layoutOf, sumsOf } from '../tables/sums.ts'
-import { byNameIn, type Controls, keyOfName, type Table } from '../tables/table.ts'
+import { type ColumnChoice, matchTables, type TableMatch } from '../tables/match-tables.ts'
+import { getTableOutline, MIN_ROWS_PER_CATEGORY } from '../tables/outline.ts'
+import {
+  addTableSums,
+  buildTableLayout,
+  computeTableSums,
+  selectLabeledRows,
+} from '../tables/sums.ts'
+import { createNameLookup, type OptionNames, type Table, toNameKey } from '../tables/table.ts'
 import type { Source } from './prepare.ts'
 
 export type TableSource = Extract<Source, { modality: 'tabular' }> & {
@@ -32,7 +37,7 @@ interface Options {
   ownerColumn?: string
   /** of a trained model, whose weights only mean something with these scales and categories */
   layout?: TableLayout
-  controls?: Controls
+  controls?: OptionNames
 }
 
 /** @throws LabError `dataset` if nothing can be learned from them */
@@ -43,25 +48,25 @@ export function tableSource(
 ): TableSource {
   const { fit, members, layout: agreed } = agreeHere(all, choice)
   const { areOwned = all.length > 1, ownersOf, layout = agreed, controls } = options
-  const tables = members.map((table) => labeledRows(table, layout.label))
+  const tables = members.map((table) => selectLabeledRows(table, layout.label))
   const few = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
   if (few.length > 0)
     throw new LabError(
       'dataset',
-      `${named(few)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
+      `${formatNameList(few)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
   const unlabeled = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
   const why = isRegressionLayout(layout)
     ? 'is missing'
-    : `is missing, or a class that no table has ${MIN_OF_CATEGORY} times`
+    : `is missing, or a class that no table has ${MIN_ROWS_PER_CATEGORY} times`
   const notes = [
-    ...fit.outside.map((sentence) => `${sentence} So it does not take part.`),
+    ...fit.exclusionNotes.map((sentence) => `${sentence} So it does not take part.`),
     ...(unlabeled > 0
       ? [`Left out ${counted(unlabeled, 'row')} whose ${layout.label.name} ${why}.`]
       : []),
     ...columnLines(fit, layout, options.ownerColumn),
     ...auditSpellings(
-      members.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+      members.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
       layout,
     ),
     ...members.flatMap((table) =>
@@ -97,14 +102,14 @@ export const counted = (number: number, thing: string) =>
   `${number.toLocaleString('en-US')} ${thing}${number === 1 ? '' : 's'}`
 
 /** Columns that are left out for the same reason share a line. */
-function columnLines({ leftOut, used }: Fit, layout: TableLayout, owners = ''): string[] {
-  const isLearned = byNameIn(layout.columns)
+function columnLines({ leftOut, used }: TableMatch, layout: TableLayout, owners = ''): string[] {
+  const isLearned = createNameLookup(layout.columns)
   const idle = used
     .filter(({ name }) => !isLearned(name))
     .map(({ name }) => ({ name, reason: 'is the same in all rows' }))
   const reasons = new Map<string, string[]>()
   for (const { name, reason } of [...leftOut, ...idle])
-    if (keyOfName(name) !== keyOfName(owners))
+    if (toNameKey(name) !== toNameKey(owners))
       reasons.set(reason, [...(reasons.get(reason) ?? []), name])
   return [...reasons].map(
     ([reason, names]) =>
@@ -139,9 +144,9 @@ const listed = (names: readonly string[], between = ', ') =>
 export function agreeHere(
   tables: readonly Table[],
   choice: ColumnChoice,
-): { fit: Fit; layout: TableLayout; members: Table[] } {
-  const fit = fitTables(
-    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+): { fit: TableMatch; layout: TableLayout; members: Table[] } {
+  const fit = matchTables(
+    tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     choice,
   )
   const { wanted, problem } = fit
@@ -150,6 +155,9 @@ export function agreeHere(
   return {
     fit,
     members,
-    layout: layoutOf(wanted, addedSums(members.map((table) => sumsOf(table, wanted)))),
+    layout: buildTableLayout(
+      wanted,
+      addTableSums(members.map((table) => computeTableSums(table, wanted))),
+    ),
   }
 }

@@ -5,8 +5,12 @@
 
 import { z } from 'zod'
 import type { HostRequest, RoomExtra, RunCoordinator } from '../../../cluster/index.ts'
-import { MIN_EXAMPLES, parseTableLayout, sum, userDataOf } from '../../../engine/index.ts'
-import { type ColumnChoice, columnChoiceSchema, fitsLayout } from '../tables/fit.ts'
+import { findUserData, MIN_EXAMPLES, parseTableLayout, sum } from '../../../engine/index.ts'
+import {
+  type ColumnChoice,
+  columnChoiceSchema,
+  isCompatibleWithLayout,
+} from '../tables/match-tables.ts'
 import { outlineSchema } from '../tables/outline.ts'
 import { modelRelayOf } from './model-relay.ts'
 import {
@@ -97,14 +101,14 @@ export const ownDataInRoom: RoomExtra = {
   plan: { schema: plan, initial: { classes: [], columns: null } },
   requests: { nameClass: namingClass, removeClass: removingClass, chooseColumns: choosingColumns },
   hasDataFor(run, { pictures, passages, table }) {
-    const brought = userDataOf(run)?.brought
+    const brought = findUserData(run)?.presenceField
     if (brought !== 'table')
       return (
         (brought === 'pictures' ? sum(pictures.map(({ count }) => count)) : (passages ?? 0)) >=
         MIN_EXAMPLES
       )
     const layout = parseTableLayout(String(run.table))
-    return table !== null && layout !== null && fitsLayout(table.outline, layout)
+    return table !== null && layout !== null && isCompatibleWithLayout(table.outline, layout)
   },
   open: modelRelayOf,
 }

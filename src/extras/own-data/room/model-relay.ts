@@ -7,7 +7,7 @@ import {
   readSafetensors,
   writeSafetensors,
 } from '../../../cluster/index.ts'
-import { type TrainedModel, userDataOf } from '../../../engine/index.ts'
+import { findUserData, type TrainedModel } from '../../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../../p2p/index.ts'
 
 /**
@@ -54,7 +54,7 @@ export class ModelRelay {
   /** The room's latest run, if it is one with own data. */
   private get run(): RunStatus | null {
     const { run } = readRoomPlan(this.room.getState())
-    return run && userDataOf(run.config) ? run : null
+    return run && findUserData(run.config) ? run : null
   }
 
   private saidBy(id: PeerId): About['model'] {

@@ -19,9 +19,9 @@ import {
 } from '../../../cluster/index.ts'
 import {
   buildTableRecipe,
+  getErrorMessage,
   logIgnored,
   MIN_SECURE_AGGREGATION_WORKERS,
-  messageOf,
   modalities,
   parseRunConfig,
   parseTableLayout,
@@ -42,15 +42,20 @@ import { noValidation, validationSums } from '../pipeline/validation.ts'
 import { encodeTable } from '../tables/encode.ts'
 import {
   type ColumnChoice,
-  type Fit,
-  fitsLayout,
-  fitTables,
-  likelyLabel,
+  guessLabelColumn,
+  isCompatibleWithLayout,
+  matchTables,
   type NamedOutline,
-} from '../tables/fit.ts'
-import { outlineOf } from '../tables/outline.ts'
-import { layoutOf, piecesOf, sumsFrom, sumsOf } from '../tables/sums.ts'
-import { byNameIn, type Table } from '../tables/table.ts'
+  type TableMatch,
+} from '../tables/match-tables.ts'
+import { getTableOutline } from '../tables/outline.ts'
+import {
+  buildTableLayout,
+  computeTableSums,
+  recoverSumsFromLimbs,
+  splitSumsIntoLimbs,
+} from '../tables/sums.ts'
+import { createNameLookup, type Table } from '../tables/table.ts'
 
 /** Long enough to open channels over a slow network. */
 const TIMEOUT_MS = 30_000
@@ -71,7 +76,7 @@ export interface RoomTables {
   tabs: (NamedOutline & { id: PeerId })[]
   /** what somebody has chosen, or else a guess; null if there is nothing to predict */
   choice: ColumnChoice | null
-  fit: Fit | null
+  fit: TableMatch | null
   /**
    * whether sums and messages can be masked: there are enough tables, and all their browsers
    * encrypt
@@ -119,7 +124,7 @@ export class TableSums {
 
   /** Says which table this tab brings. @throws RunRefused if the room cannot take its outline */
   bring(table: Table | null): void {
-    const outline = table && outlineOf(table)
+    const outline = table && getTableOutline(table)
     const others = [...this.coordinator.getState().tabs].flatMap(([id, about]) =>
       id === this.room.selfId ? [] : (about.table ?? []),
     )
@@ -144,10 +149,11 @@ export class TableSums {
         (about.busy && id !== this.room.selfId)
       return isAway || !about.table ? [] : [{ id, name, ...about.table }]
     })
-    const isKnown = columns && here.some(({ outline }) => byNameIn(outline.columns)(columns.label))
-    const label = here.map(({ outline }) => likelyLabel(outline)).find((name) => name !== null)
+    const isKnown =
+      columns && here.some(({ outline }) => createNameLookup(outline.columns)(columns.label))
+    const label = here.map(({ outline }) => guessLabelColumn(outline)).find((name) => name !== null)
     const choice = isKnown ? columns : label ? { label } : null
-    const fit = choice && fitTables(here, choice)
+    const fit = choice && matchTables(here, choice)
     const members = fit?.members.map((position) => here[position]) ?? []
     const isMasked =
       members.length >= MIN_SECURE_AGGREGATION_WORKERS && members.every(({ canMask }) => canMask)
@@ -199,7 +205,7 @@ export class TableSums {
         'The tabs are already agreeing on their columns. A run begins in a moment.',
       )
     try {
-      const layout = layoutOf(wanted, await this.ask({ about }))
+      const layout = buildTableLayout(wanted, await this.ask({ about }))
       if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
       return await use(layout, about)
     } finally {
@@ -220,7 +226,7 @@ export class TableSums {
           else if (this.hasRun) refuse('Another tab has started a run.')
           else if (this.summing?.id === id)
             this.summing.sums.then(resolve, (error) =>
-              refuse(`The sums were lost: ${messageOf(error)}.`),
+              refuse(`The sums were lost: ${getErrorMessage(error)}.`),
             )
         })
         stop = () => {
@@ -295,7 +301,9 @@ export class TableSums {
     if (!wanted || (owners.includes(self) && !table)) return
     const own =
       table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
-    const part = validation ? validated(own, validation, owners.indexOf(self)) : sumsOf(own, wanted)
+    const part = validation
+      ? validated(own, validation, owners.indexOf(self))
+      : computeTableSums(own, wanted)
     const partners = listGatherPartners(members.indexOf(self), members.length).map(
       (rank) => members[rank],
     )
@@ -330,9 +338,9 @@ export class TableSums {
       rosterChanged: (number) => new RosterChanged(number),
     })
     const sums = Promise.resolve(part).then(async (own) => {
-      const values = piecesOf(own)
+      const values = splitSumsIntoLimbs(own)
       await exchange.average([{ kind: 'evaluation', values }])
-      return sumsFrom(values, members.length)
+      return recoverSumsFromLimbs(values, members.length)
     })
     // Only the tab that asks waits for them.
     sums.catch(logIgnored('data', 'adding up the tables’ statistics'))
@@ -369,7 +377,11 @@ async function validated(
   rank: number,
 ): Promise<bigint[]> {
   const layout = parseTableLayout(table)
-  if (!layout || !shouldCrossValidate(layout) || !fitsLayout(outlineOf(own), layout))
+  if (
+    !layout ||
+    !shouldCrossValidate(layout) ||
+    !isCompatibleWithLayout(getTableOutline(own), layout)
+  )
     return noValidation()
   return validationSums(
     encodeTable(own, layout),

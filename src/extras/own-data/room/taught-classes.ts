@@ -5,7 +5,7 @@ import {
   type RunCoordinator,
   RunRefused,
 } from '../../../cluster/index.ts'
-import { foldedName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
+import { foldName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
 import { sanitizeName } from '../../../p2p/index.ts'
 
 /** The largest number of classes that a room can be taught, each with a card on the screen. */
@@ -52,7 +52,7 @@ export function withClass(
   if (problem) return problem
   const name = sanitizeName(typed)
   const alike = classes.find(
-    (other) => other.key !== key && foldedName(other.name) === foldedName(name),
+    (other) => other.key !== key && foldName(other.name) === foldName(name),
   )
   if (alike) return `There already is a class “${alike.name}”.`
   if (classes.some((other) => other.key === key))

@@ -1,104 +1,115 @@
 /*
- * What the owners of tables gain from each other: each trains once more alone, and both models are
- * tested on the rows that the owner has set aside.
+ * Measures what the owners of tables gain from federated training. A second model is trained on
+ * each owner's table alone, and both models are scored on that owner's held-out rows.
  */
 
 import { simulate } from '../../../cluster/index.ts'
 import {
   buildTableRecipe,
   chooseBackend,
+  computeMean,
   countImagesPerWorker,
-  meanOf,
   openBackend,
   parseRunConfig,
   type RunConfig,
   type TableLayout,
 } from '../../../engine/index.ts'
 import { ownDataSource } from '../loader/index.ts'
-import { encodeTable, rowsSetAside } from './encode.ts'
+import { encodeTable, selectHeldOutRows } from './encode.ts'
 import {
-  differBeyondChance,
-  guessingScore,
-  importantColumns,
-  scoreOn,
+  computeColumnImportance,
+  isSignificantDifference,
+  scoreBaseline,
+  scoreTableModel,
   type TableModel,
   type TableScore,
 } from './findings.ts'
 import type { Table } from './table.ts'
 
+/**
+ * Three scores on the same held-out rows: accuracy for classes, mean absolute error for numbers.
+ */
 export interface Comparison {
-  /** number of rows that were set aside */
+  /** the number of held-out rows */
   rows: number
-  /** as in `TableScore` */
+  /** the score of the baseline that always predicts the commonest class, or the mean */
   guessing: number
+  /** the score of the model that all owners trained together */
   together: number
-  /** null if nobody else took part */
+  /** the score of the owner's own model; null if the run had only one worker */
   alone: number | null
-  /** whether alone and together differ by more than chance */
-  isClear: boolean
+  /** whether `alone` and `together` differ significantly */
+  isSignificant: boolean
 }
 
 export interface TableFindings {
-  /** on the rows of all these tables */
+  /** the comparison on the held-out rows of all tables */
   all: Comparison
   owners: (Comparison & { name: string })[]
+  /** the permutation importance of each column, highest first */
   columns: { name: string; share: number }[]
 }
 
-/** @param tables those of the run's tables that are here */
-export async function aloneAndTogether(
-  trained: TableModel,
+/**
+ * Compares the run's model with models that are trained on one table each.
+ * @param tables the tables of the run that this tab or process holds
+ */
+export async function compareAloneAndTogether(
+  trainedModel: TableModel,
   config: RunConfig,
   tables: readonly Table[],
 ): Promise<TableFindings> {
-  const { layout } = trained
+  const { layout } = trainedModel
   const scores: Scores[] = []
-  const asides = tables.map((table) => rowsSetAside(table, layout, config))
-  for (const [i, aside] of asides.entries()) {
-    const alone =
-      config.workers > 1
-        ? await scoreOn(
-            { ...trained, weights: await weightsAlone(config, tables[i], layout) },
-            aside,
-          )
-        : null
+  const heldOutTables = tables.map((table) => selectHeldOutRows(table, layout, config))
+  for (const [i, heldOutTable] of heldOutTables.entries()) {
+    let alone: TableScore | null = null
+    if (config.workers > 1) {
+      const weights = await trainAlone(config, tables[i], layout)
+      alone = await scoreTableModel({ ...trainedModel, weights }, heldOutTable)
+    }
     scores.push({
-      guessing: guessingScore(layout, aside),
-      together: await scoreOn(trained, aside),
+      guessing: scoreBaseline(layout, heldOutTable),
+      together: await scoreTableModel(trainedModel, heldOutTable),
       alone,
     })
   }
-  const joined = (kind: keyof Scores): TableScore => {
-    const byRow = scores.flatMap((own) => own[kind]?.byRow ?? [])
-    return { value: meanOf(byRow), byRow }
+  const poolScores = (kind: keyof Scores): TableScore => {
+    const byRow = scores.flatMap((ownerScores) => ownerScores[kind]?.byRow ?? [])
+    return { value: computeMean(byRow), byRow }
   }
-  const largest = tables.reduce((most, table) => (table.rows > most.rows ? table : most))
+  const largestTable = tables.reduce((largestSoFar, table) =>
+    table.rows > largestSoFar.rows ? table : largestSoFar,
+  )
   return {
-    all: compared({
-      guessing: joined('guessing'),
-      together: joined('together'),
-      alone: config.workers > 1 ? joined('alone') : null,
+    all: toComparison({
+      guessing: poolScores('guessing'),
+      together: poolScores('together'),
+      alone: config.workers > 1 ? poolScores('alone') : null,
     }),
-    owners: scores.map((own, i) => ({ name: tables[i].name, ...compared(own) })),
-    columns: await importantColumns(trained, largest),
+    owners: scores.map((ownerScores, i) => ({
+      name: tables[i].name,
+      ...toComparison(ownerScores),
+    })),
+    columns: await computeColumnImportance(trainedModel, largestTable),
   }
 }
 
 type Scores = Record<'guessing' | 'together', TableScore> & { alone: TableScore | null }
 
-const compared = ({ guessing, together, alone }: Scores): Comparison => ({
+const toComparison = ({ guessing, together, alone }: Scores): Comparison => ({
   rows: together.byRow.length,
   guessing: guessing.value,
   together: together.value,
   alone: alone?.value ?? null,
-  isClear: alone !== null && differBeyondChance(alone, together),
+  isSignificant: alone !== null && isSignificantDifference(alone, together),
 })
 
 /**
- * Trains the run's model on one table, for as many steps, and with an epoch as long as each worker
- * had it.
+ * Trains the run's model on one table, with the run's number of steps and epoch length, and returns
+ * its weights.
  */
-async function weightsAlone(
+async function trainAlone(
   config: RunConfig,
   table: Table,
   layout: TableLayout,
@@ -116,7 +127,7 @@ async function weightsAlone(
     clipNorm,
     layers,
   } = config
-  const own = {
+  const sharedSettings = {
     model,
     steps,
     batchSize,
@@ -134,7 +145,7 @@ async function weightsAlone(
     run: 'alone',
     config: parseRunConfig({
       ...buildTableRecipe(layout, 1),
-      ...own,
+      ...sharedSettings,
       trainImages: Math.max(10, countImagesPerWorker(config)),
       evaluateEvery: 0,
     }),

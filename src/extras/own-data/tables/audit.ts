@@ -1,208 +1,245 @@
 /*
- * What an owner should know before trusting a model of its table: cells that are imputed or
- * clipped, classes that are spelled in two ways, and columns that leak the target. It is worked out
- * where the rows are, and sent nowhere.
+ * Writes the warnings that an owner should see before trusting a model of its table: cells that are
+ * imputed or clipped, classes that are spelled in two ways, and columns that leak the target. The
+ * audit runs where the rows are, and its results are not sent to anybody.
  */
 
 import {
+  computeMean,
   dequantizeFeature,
   didYouMean,
-  meanOf,
-  named,
+  formatNameList,
   quoteValue,
   randomStream,
-  shortened,
   shuffle,
   sum,
   type TableLayout,
+  truncateText,
 } from '../../../engine/index.ts'
-import type { NamedOutline, Wanted, WantedColumn } from './fit.ts'
-import { bulkOf, sampledRows, sentinelIn } from './outliers.ts'
-import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'
-import { labeledRows, labelsIn } from './sums.ts'
+import type { ColumnSelection, NamedOutline, SelectedColumn } from './match-tables.ts'
+import { findOutliers, findSentinel, sampleRowIndices } from './outliers.ts'
+import { getTableOutline, MIN_ROWS_PER_CATEGORY } from './outline.ts'
+import { readLabelColumn, selectLabeledRows } from './sums.ts'
 import {
-  byNameIn,
   type Column,
-  type Controls,
-  codesAmong,
-  flagControls,
-  keyOfName,
-  numbersOf,
-  rowsAt,
+  createNameLookup,
+  flagOptionNames,
+  type OptionNames,
+  readCategoryCodes,
+  readColumnNumbers,
+  selectTableRows,
   type Table,
+  toNameKey,
 } from './table.ts'
-import { conversion } from './units.ts'
+import { findConversionFactor } from './units.ts'
 
 /** Returns warnings about a table that a run learns from. */
 export function auditTable(
   table: Table,
-  { label, columns }: Wanted,
-  controls = flagControls,
+  { label, columns }: ColumnSelection,
+  controls = flagOptionNames,
 ): string[] {
-  const [find, outlined] = [byNameIn(table.columns), byNameIn(outlineOf(table).columns)]
-  const rare = `these categories are too rare to learn (a table needs ${MIN_OF_CATEGORY} rows of each), and count as missing`
+  const findColumn = createNameLookup(table.columns)
+  const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
+  const sampleRows = shuffle(sampleRowIndices(table.rows), randomStream(0, 'audit'))
+  const sample = selectLabeledRows(selectTableRows(table, sampleRows), label)
+  const rareCategoryText = `these categories are too rare to learn (a table needs ${MIN_ROWS_PER_CATEGORY} rows of each), and count as missing`
   return [
-    ...relations(
-      labeledRows(rowsAt(table, shuffle(sampledRows(table.rows), randomStream(0, 'audit'))), label),
-      { label, columns },
-      controls,
-    ),
+    ...auditTargetRelations(sample, { label, columns }, controls),
     ...[label, ...columns].flatMap(({ name }) =>
-      oddValues(find(name), name === label.name, controls),
+      auditExtremeValues(findColumn(name), name === label.name, controls),
     ),
     ...columns.flatMap(({ name }) =>
-      outlined(name)?.isId ? [`${name} is used, although it seems to number the rows.`] : [],
+      findOutlinedColumn(name)?.isId
+        ? [`${name} is used, although it seems to number the rows.`]
+        : [],
     ),
-    ...cellNotes(table, columns, rare),
+    ...auditCells(table, columns, rareCategoryText),
   ]
 }
 
-/** Names the model's columns that new rows lack, with the nearest names that they have instead. */
-export function missingColumns(table: Table, { columns }: Pick<TableLayout, 'columns'>): string[] {
-  const [find, learned] = [byNameIn(table.columns), byNameIn(columns)]
-  const others = table.columns.map(({ name }) => name).filter((name) => !learned(name))
+/**
+ * Returns a warning for each column of the model that new rows lack, and suggests a similar name.
+ */
+export function auditMissingColumns(
+  table: Table,
+  { columns }: Pick<TableLayout, 'columns'>,
+): string[] {
+  const findColumn = createNameLookup(table.columns)
+  const findModelColumn = createNameLookup(columns)
+  const unusedNames = table.columns.map(({ name }) => name).filter((name) => !findModelColumn(name))
   return columns.flatMap(({ name }) =>
-    find(name)
+    findColumn(name)
       ? []
-      : `There is no column ${name}, so it counts as unknown${didYouMean(name, others) || '.'}`,
+      : `There is no column ${name}, so it counts as unknown${didYouMean(name, unusedNames) || '.'}`,
   )
 }
 
-/** Returns sentences on what a model cannot use of new rows. */
+/**
+ * Returns warnings about the cells of new rows that are missing, clipped or unknown to the model.
+ */
 export function auditNewRows(table: Table, { columns }: TableLayout): string[] {
-  const find = byNameIn(table.columns)
-  const reach = dequantizeFeature(255)
+  const findColumn = createNameLookup(table.columns)
+  // Features are stored as bytes, so the largest byte is where they are clipped.
+  const clipDeviations = dequantizeFeature(255)
   const notes = columns.flatMap((column) => {
     const { name } = column
-    if (!find(name) || column.kind === 'category') return []
-    const far = numbersOf(find(name), table.rows, column.unit).find(
-      (value) => Math.abs(value - column.mean) > reach * column.deviation,
+    if (!findColumn(name) || column.kind === 'category') return []
+    const clippedValue = readColumnNumbers(findColumn(name), table.rows, column.unit).find(
+      (value) => Math.abs(value - column.mean) > clipDeviations * column.deviation,
     )
-    return far === undefined
+    return clippedValue === undefined
       ? []
       : [
-          `In ${name}, ${far} is far from all that the model has seen, and is clipped to ${reach} standard deviations.`,
+          `In ${name}, ${clippedValue} is far from all that the model has seen, and is clipped to ${clipDeviations} standard deviations.`,
         ]
   })
   return [
-    ...missingColumns(table, { columns }),
+    ...auditMissingColumns(table, { columns }),
     ...notes,
-    ...cellNotes(table, columns, 'these are new to the model, and count as unknown'),
+    ...auditCells(table, columns, 'these are new to the model, and count as unknown'),
   ]
 }
 
-function cellNotes(
-  { rows, columns: own }: Table,
-  columns: readonly WantedColumn[],
-  aboutUnknown: string,
+/**
+ * Returns warnings about unknown categories, converted units and imputed cells.
+ * @param unknownCategoryText the clause that introduces the list of unknown categories
+ */
+function auditCells(
+  { rows, columns: tableColumns }: Table,
+  columns: readonly SelectedColumn[],
+  unknownCategoryText: string,
 ): string[] {
-  const find = byNameIn(own)
-  const [notes, gaps]: string[][] = [[], []]
-  for (const wanted of columns) {
-    const column = find(wanted.name)
+  const findColumn = createNameLookup(tableColumns)
+  const notes: string[] = []
+  const gaps: string[] = []
+  for (const modelColumn of columns) {
+    const column = findColumn(modelColumn.name)
     if (!column) continue
-    let missing = 0
-    if (wanted.kind === 'category') {
-      const unknown = new Set<string>()
-      codesAmong(column, wanted.categories, rows).forEach((code, row) => {
+    let missingCount = 0
+    if (modelColumn.kind === 'category') {
+      const unknownCategories = new Set<string>()
+      readCategoryCodes(column, modelColumn.categories, rows).forEach((code, row) => {
         if (code >= 0) return
-        const cell =
-          'codes' in column
-            ? column.categories[column.codes[row]]
-            : 'values' in column
-              ? column.values[row]
-              : undefined
-        if (cell === undefined || Number.isNaN(cell)) missing++
-        else unknown.add(shortened(String(cell)))
+        const cell = readCell(column, row)
+        if (cell === undefined || Number.isNaN(cell)) missingCount++
+        else unknownCategories.add(truncateText(String(cell)))
       })
-      if (unknown.size > 0)
-        notes.push(`In ${wanted.name}, ${aboutUnknown}: ${named([...unknown])}.`)
+      if (unknownCategories.size > 0)
+        notes.push(
+          `In ${modelColumn.name}, ${unknownCategoryText}: ${formatNameList([...unknownCategories])}.`,
+        )
     } else {
-      for (const value of numbersOf(column, rows, wanted.unit)) if (Number.isNaN(value)) missing++
+      for (const value of readColumnNumbers(column, rows, modelColumn.unit))
+        if (Number.isNaN(value)) missingCount++
       const unit = 'unit' in column ? column.unit : undefined
-      const factor = conversion(unit, wanted.unit)
+      const factor = findConversionFactor(unit, modelColumn.unit)
       if (factor !== 1)
         notes.push(
-          `${wanted.name} is in ${unit}, which ${factor ? 'is' : 'cannot be'} converted to ${wanted.unit}.`,
+          `${modelColumn.name} is in ${unit}, which ${factor ? 'is' : 'cannot be'} converted to ${modelColumn.unit}.`,
         )
     }
-    if (missing > 0) gaps.push(`${missing.toLocaleString('en-US')} in ${wanted.name}`)
+    if (missingCount > 0)
+      gaps.push(`${missingCount.toLocaleString('en-US')} in ${modelColumn.name}`)
   }
   return gaps.length > 0
-    ? [...notes, `Missing cells are imputed with the mean of their column: ${named(gaps)}.`]
+    ? [
+        ...notes,
+        `Missing cells are imputed with the mean of their column: ${formatNameList(gaps)}.`,
+      ]
     : notes
 }
 
-function oddValues(column: Column | undefined, isTarget: boolean, controls: Controls): string[] {
+function readCell(column: Column, row: number): string | number | undefined {
+  if ('codes' in column) return column.categories[column.codes[row]]
+  return 'values' in column ? column.values[row] : undefined
+}
+
+/** Returns a warning if a numeric column has outliers, or a sentinel such as -999. */
+function auditExtremeValues(
+  column: Column | undefined,
+  isTarget: boolean,
+  controls: OptionNames,
+): string[] {
   if (column?.kind !== 'number') return []
   const { name, values } = column
   const advice = `If that stands for a missing value, say so with ${controls.missing}.`
-  const sentinel = sentinelIn(values)
+  const sentinel = findSentinel(values)
   if (sentinel !== undefined)
     return [
       `${name} has ${sentinel} in ${values.filter((value) => value === sentinel).length} rows, apart from all other values. ${advice}`,
     ]
-  const { low, high, far, areSlips } = bulkOf(values)
-  const effect = isTarget
-    ? 'They count in full, and weigh heavily in R² and RMSE.'
-    : areSlips
-      ? 'They are clipped, and do not count for its scale.'
-      : `So many count as a long tail, which is clipped at ${dequantizeFeature(255)} standard deviations. If they are mistakes, correct them.`
-  return far.length === 0
+  const { low, high, outliers, areTypos } = findOutliers(values)
+  let effect = `So many count as a long tail, which is clipped at ${dequantizeFeature(255)} standard deviations. If they are mistakes, correct them.`
+  if (isTarget) effect = 'They count in full, and weigh heavily in R² and RMSE.'
+  else if (areTypos) effect = 'They are clipped, and do not count for its scale.'
+  return outliers.length === 0
     ? []
     : [
-        `${name} is mostly from ${low} to ${high}, but has outliers: ${named(far.map(String))}. ${effect}`,
+        `${name} is mostly from ${low} to ${high}, but has outliers: ${formatNameList(outliers.map(String))}. ${effect}`,
       ]
 }
 
-/** Fewer rows show any relation by chance. */
-const MIN_ROWS = 40
-/** A column leaks if it leaves less than this share of the target's variation. */
-const MAX_UNEXPLAINED = 0.01
+/** With fewer rows, a column could predict the target by chance. */
+const MIN_RELATION_ROWS = 40
+/** A column leaks the target if it leaves less than this share of its variation unexplained. */
+const MAX_UNEXPLAINED_SHARE = 0.01
+/** A numeric column with more distinct values is not suspected of holding category codes. */
 const MAX_CODES = 100
 
-/** Looks at each column's relation to the target, in rows of random order. */
-function relations(sample: Table, { label, columns }: Wanted, controls: Controls): string[] {
-  if (sample.rows < MIN_ROWS) return []
-  const targets = [...labelsIn(sample, label)]
+/**
+ * Warns of columns that leak the target, and of numeric columns that seem to hold category codes.
+ * Variation is the sum of distances between the targets of consecutive rows. It drops nearly to 0
+ * if the rows are sorted by a column that determines the target.
+ * @param sample rows in random order
+ */
+function auditTargetRelations(
+  sample: Table,
+  { label, columns }: ColumnSelection,
+  controls: OptionNames,
+): string[] {
+  if (sample.rows < MIN_RELATION_ROWS) return []
+  const targets = [...readLabelColumn(sample, label)]
   const isClass = label.kind === 'category'
-  const distance = (a: number, b: number) => (isClass ? Number(a !== b) : (a - b) * (a - b))
-  const variation = (rows: readonly number[]) =>
-    sum(rows.slice(1).map((row, i) => distance(targets[row], targets[rows[i]])))
-  const byChance = variation([...targets.keys()])
-  const classes = isClass ? new Set(targets).size : 0
-  if (byChance <= 5 * classes) return []
-  const find = byNameIn(sample.columns)
-  // Ranks, so that a single large target makes no jump.
+  const measureDistance = (a: number, b: number) => (isClass ? Number(a !== b) : (a - b) * (a - b))
+  const measureVariation = (rows: readonly number[]) =>
+    sum(rows.slice(1).map((row, i) => measureDistance(targets[row], targets[rows[i]])))
+  const baselineVariation = measureVariation([...targets.keys()])
+  const classCount = isClass ? new Set(targets).size : 0
+  if (baselineVariation <= 5 * classCount) return []
+  const findColumn = createNameLookup(sample.columns)
+  // Numeric targets are replaced by ranks, so that a single outlier does not look like a jump.
   const ranks = new Map(targets.toSorted((a, b) => a - b).map((target, rank) => [target, rank]))
-  const effects = targets.map((target) =>
+  const targetScores = targets.map((target) =>
     isClass ? Number(target === targets[0]) : Number(ranks.get(target)),
   )
   return columns.flatMap((column) => {
-    // Whether a cell is missing can leak too.
+    // Missing cells form a group of their own, because missingness can leak the target too.
     const values = Array.from(
-      labelsIn({ ...sample, columns: [find(column.name) ?? []].flat() }, column),
+      readLabelColumn({ ...sample, columns: [findColumn(column.name) ?? []].flat() }, column),
       (value) => (Number.isNaN(value) ? -Number.MAX_VALUE : value),
     )
-    const sorted = [...values.keys()].sort((a, b) => values[a] - values[b])
+    const sortedRows = [...values.keys()].sort((a, b) => values[a] - values[b])
     const groups: number[][] = []
-    for (const row of sorted)
+    for (const row of sortedRows)
       if (values[row] === values[groups.at(-1)?.[0] ?? -1]) groups[groups.length - 1].push(row)
       else groups.push([row])
-    const areFew = 5 * groups.length <= sample.rows
-    // Neighbors in this column have the same target (von Neumann's ratio).
-    const left = areFew ? sum(groups.map(variation)) : variation(sorted) - classes
-    if (columns.length > 1 && left < MAX_UNEXPLAINED * byChance)
+    const hasFewValues = 5 * groups.length <= sample.rows
+    // Von Neumann's ratio test: do rows with neighboring values have the same target?
+    const unexplainedVariation = hasFewValues
+      ? sum(groups.map(measureVariation))
+      : measureVariation(sortedRows) - classCount
+    if (columns.length > 1 && unexplainedVariation < MAX_UNEXPLAINED_SHARE * baselineVariation)
       return [
         `The column “${column.name}” predicts “${label.name}” almost perfectly. If it is not known beforehand, that is target leakage: leave it out.`,
       ]
     const mayBeCodes =
       column.kind === 'number' &&
-      !find(column.name)?.isTyped &&
-      areFew &&
+      !findColumn(column.name)?.isTyped &&
+      hasFewValues &&
       groups.length <= MAX_CODES &&
       values.every(Number.isInteger)
-    return mayBeCodes && zigzags(groups.map((rows) => rows.map((row) => effects[row])))
+    return mayBeCodes && hasZigzagMeans(groups.map((rows) => rows.map((row) => targetScores[row])))
       ? [
           `${column.name} counts as an amount, but ${label.name} jumps up and down along it. If its numbers are codes, make it a category with ${controls.types}.`,
         ]
@@ -210,19 +247,22 @@ function relations(sample: Table, { label, columns }: Wanted, controls: Controls
   })
 }
 
-/** Whether the means of neighboring groups both rise and fall by more than 3.5 standard errors. */
-function zigzags(groups: readonly number[][]): boolean {
-  const means = groups.map((own) => meanOf(own))
-  const variance = meanOf(
-    groups.flatMap((own, i) => own.map((value) => (value - means[i]) * (value - means[i]))),
+/**
+ * Returns whether the means of neighboring groups both rise and fall by more than 3.5 standard
+ * errors.
+ */
+function hasZigzagMeans(groups: readonly number[][]): boolean {
+  const means = groups.map((group) => computeMean(group))
+  const variance = computeMean(
+    groups.flatMap((group, i) => group.map((value) => (value - means[i]) * (value - means[i]))),
   )
-  const steps = groups
+  const zScores = groups
     .slice(1)
     .map(
-      (own, i) =>
-        (means[i + 1] - means[i]) / Math.sqrt(variance * (1 / own.length + 1 / groups[i].length)),
+      (group, i) =>
+        (means[i + 1] - means[i]) / Math.sqrt(variance * (1 / group.length + 1 / groups[i].length)),
     )
-  return steps.some((step) => step > 3.5) && steps.some((step) => step < -3.5)
+  return zScores.some((zScore) => zScore > 3.5) && zScores.some((zScore) => zScore < -3.5)
 }
 
 const SYNONYMS = [
@@ -234,44 +274,53 @@ const SYNONYMS = [
   /^neg(?:ative)?$/,
 ]
 
-/** Returns warnings about categories that may be one, within a table or between owners. */
+/**
+ * Returns warnings about categories that may be two spellings of one, within a table or across
+ * tables.
+ */
 export function auditSpellings(
   tables: readonly NamedOutline[],
-  { label, columns }: Wanted,
+  { label, columns }: ColumnSelection,
 ): string[] {
-  const finders = tables.map(({ outline }) => byNameIn(outline.columns))
+  const columnFinders = tables.map(({ outline }) => createNameLookup(outline.columns))
   return [label, ...columns].flatMap((column) => {
     if (column.kind !== 'category') return []
-    const seen = new Map<string, string>()
+    const categoryByKey = new Map<string, string>()
     const pairs = column.categories.flatMap((name) => {
-      const bare = keyOfName(name)
+      const plainName = toNameKey(name)
         .normalize('NFKD')
         .replace(/[\u0300-\u036f]|(?<=\p{L})[.'’-](?=\p{L})|\.$/gu, '')
-      // Plurals, doubled letters and swapped letters.
-      const letters = /^[a-z]{4,}$/.test(bare)
-        ? [...bare.replace(/s$/, '').replace(/(.)\1/g, '$1')]
-        : [bare]
+      // The key ignores plurals, doubled letters and, in long words, the order of the letters.
+      const letters = /^[a-z]{4,}$/.test(plainName)
+        ? [...plainName.replace(/s$/, '').replace(/(.)\1/g, '$1')]
+        : [plainName]
       const key = String(
-        SYNONYMS.find((words) => words.test(bare)) ??
+        SYNONYMS.find((words) => words.test(plainName)) ??
           (letters.length > 5 ? letters.sort() : letters).join(''),
       )
-      const other = seen.get(key)
-      seen.set(key, name)
-      return other === undefined ? [] : [`${quoteValue(other)} and ${quoteValue(name)}`]
+      const earlierSpelling = categoryByKey.get(key)
+      categoryByKey.set(key, name)
+      return earlierSpelling === undefined
+        ? []
+        : [`${quoteValue(earlierSpelling)} and ${quoteValue(name)}`]
     })
     if (pairs.length > 0)
       return [
-        `In ${column.name}, these count as different: ${named(pairs)}. If they mean the same, spell them alike.`,
+        `In ${column.name}, these count as different: ${formatNameList(pairs)}. If they mean the same, spell them alike.`,
       ]
-    const own = finders.map((find) => find(column.name)?.categories?.map(keyOfName) ?? [])
-    const apart = own.findIndex(
+    const categoryKeysByTable = columnFinders.map(
+      (findColumn) => findColumn(column.name)?.categories?.map(toNameKey) ?? [],
+    )
+    const disjointTableIndex = categoryKeysByTable.findIndex(
       (keys, i) =>
         keys.length > 1 &&
-        own.every((others, k) => k === i || !keys.some((key) => others.includes(key))),
+        categoryKeysByTable.every(
+          (otherKeys, k) => k === i || !keys.some((key) => otherKeys.includes(key)),
+        ),
     )
-    return tables.length > 1 && apart >= 0
+    return tables.length > 1 && disjointTableIndex >= 0
       ? [
-          `In ${column.name}, ${tables[apart].name} has no value in common with the others. Check that all spell them alike.`,
+          `In ${column.name}, ${tables[disjointTableIndex].name} has no value in common with the others. Check that all spell them alike.`,
         ]
       : []
   })

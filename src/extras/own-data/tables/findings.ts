@@ -1,18 +1,19 @@
 /*
- * What a model of a table says about rows, how good it is on those that were set aside, and which
- * columns it depends on.
+ * Uses a trained model of a table: predicts rows, scores the predictions, and measures the
+ * permutation importance of the columns. The model's `layout` lists its columns, with their scales
+ * and categories.
  */
 
 import {
   asSentence,
   buildTrainedModel,
   type ColumnLayout,
+  computeMean,
   countColumnFeatures,
   countTableFeatures,
   isRegressionLayout,
-  meanOf,
   randomStream,
-  readAllowed,
+  readNumberInRange,
   shuffle,
   steppedTargetValues,
   sum,
@@ -20,157 +21,168 @@ import {
   type TrainedModel,
 } from '../../../engine/index.ts'
 import { classify } from '../inference/classify.ts'
-import { inputsIn } from './encode.ts'
-import { labelsIn } from './sums.ts'
-import { type Column, rowsAt, type Table } from './table.ts'
+import { encodeFeatures } from './encode.ts'
+import { readLabelColumn } from './sums.ts'
+import { type Column, selectTableRows, type Table } from './table.ts'
 
 export type TableModel = TrainedModel & { layout: TableLayout }
 
-export const isTableModel = (trained: TrainedModel): trained is TableModel =>
-  trained.layout !== undefined
+export const isTableModel = (trainedModel: TrainedModel): trainedModel is TableModel =>
+  trainedModel.layout !== undefined
 
-/** The probability of each class, or the number. */
-export type RowAnswer = { probabilities: number[] } | { number: number }
+/** The prediction for one row: the probability of each class, or the number in a regression. */
+export type RowPrediction = { probabilities: number[] } | { number: number }
 
-/** Returns a model's answer for each row of a table. */
-export async function answersFor(trained: TableModel, table: Table): Promise<RowAnswer[]> {
-  const { label } = trained.layout
-  return (await probabilitiesOf(trained, inputsIn(table, trained.layout))).map((own) =>
-    label.kind === 'category'
-      ? { probabilities: [...own] }
-      : { number: label.mean + label.deviation * targetOf(own) },
+/** Returns a model's prediction for each row of a table. */
+export async function predictTableRows(
+  trainedModel: TableModel,
+  table: Table,
+): Promise<RowPrediction[]> {
+  const { label } = trainedModel.layout
+  return (await computeOutputs(trainedModel, encodeFeatures(table, trainedModel.layout))).map(
+    (outputs) =>
+      label.kind === 'category'
+        ? { probabilities: [...outputs] }
+        : { number: label.mean + label.deviation * decodeTarget(outputs) },
   )
 }
 
-async function probabilitiesOf(trained: TableModel, rows: Uint8Array): Promise<Float32Array[]> {
-  const all = await classify(trained, rows)
-  const { classes } = buildTrainedModel(trained)
-  return Array.from({ length: all.length / classes }, (_, row) =>
-    all.subarray(row * classes, (row + 1) * classes),
+async function computeOutputs(trainedModel: TableModel, rows: Uint8Array): Promise<Float32Array[]> {
+  const flatOutputs = await classify(trainedModel, rows)
+  const { classes } = buildTrainedModel(trainedModel)
+  return Array.from({ length: flatOutputs.length / classes }, (_, row) =>
+    flatOutputs.subarray(row * classes, (row + 1) * classes),
   )
 }
 
 /**
- * The standardized target: the model's only output, or in a layout of version 1 the mean of its
- * steps.
+ * Returns the predicted target, standardized. It is the model's only output, except with a layout
+ * of version 1, where the outputs are the probabilities of bins and the target is their
+ * expectation.
  */
-const targetOf = (outputs: Float32Array) =>
+const decodeTarget = (outputs: Float32Array) =>
   outputs.length === 1
     ? outputs[0]
-    : outputs.reduce((mean, share, step) => mean + share * steppedTargetValues[step], 0)
+    : outputs.reduce((mean, probability, bin) => mean + probability * steppedTargetValues[bin], 0)
 
-/** How good answers are on some rows. */
+/** The quality of the predictions for some rows. */
 export interface TableScore {
-  /**
-   * for classes: the share of right answers. For a number: the mean error, in the unit of its
-   * column
-   */
+  /** the accuracy, or in a regression the mean absolute error in the unit of the target */
   value: number
-  /** of each row: 1 if right and 0 if wrong, or its error */
+  /** for each row, 1 if it is right and 0 if it is wrong, or in a regression its absolute error */
   byRow: number[]
 }
 
-/** Scores a model on rows whose labels are known, such as `rowsSetAside`. */
-export async function scoreOn(trained: TableModel, table: Table): Promise<TableScore> {
-  const answers = await answersFor(trained, table)
-  return scoreOf(trained.layout, table, (row) => answers[row])
+/** Scores a model on labeled rows, such as the held-out ones. */
+export async function scoreTableModel(trainedModel: TableModel, table: Table): Promise<TableScore> {
+  const predictions = await predictTableRows(trainedModel, table)
+  return scorePredictions(trainedModel.layout, table, (row) => predictions[row])
 }
 
-/** Scores the best guess without any column: the commonest class, or the mean. */
-export function guessingScore(layout: TableLayout, table: Table): TableScore {
+/** Scores the baseline that always predicts the commonest class, or the mean. */
+export function scoreBaseline(layout: TableLayout, table: Table): TableScore {
   const { label } = layout
-  return scoreOf(layout, table, () =>
+  return scorePredictions(layout, table, () =>
     label.kind === 'category' ? { probabilities: label.shares } : { number: label.mean },
   )
 }
 
-function scoreOf(
+function scorePredictions(
   { label }: TableLayout,
   table: Table,
-  answerAt: (row: number) => RowAnswer,
+  predictRow: (row: number) => RowPrediction,
 ): TableScore {
-  const byRow = Array.from(labelsIn(table, label), (truth, row) => {
-    const answer = answerAt(row)
-    return 'number' in answer
-      ? Math.abs(answer.number - truth)
-      : Number(answer.probabilities.indexOf(Math.max(...answer.probabilities)) === truth)
+  const byRow = Array.from(readLabelColumn(table, label), (truth, row) => {
+    const prediction = predictRow(row)
+    return 'number' in prediction
+      ? Math.abs(prediction.number - truth)
+      : Number(prediction.probabilities.indexOf(Math.max(...prediction.probabilities)) === truth)
   })
-  return { value: meanOf(byRow), byRow }
+  return { value: computeMean(byRow), byRow }
 }
 
 /**
- * Whether two scores on the same rows differ by more than twice the standard error of their
- * difference.
+ * Returns whether two scores on the same rows differ by more than twice the standard error of their
+ * paired difference.
  */
-export function differBeyondChance(a: TableScore, b: TableScore): boolean {
-  const mean = a.value - b.value
+export function isSignificantDifference(a: TableScore, b: TableScore): boolean {
+  const meanDifference = a.value - b.value
   const squares = sum(
-    a.byRow.map((own, row) => (own - b.byRow[row] - mean) * (own - b.byRow[row] - mean)),
+    a.byRow.map(
+      (score, row) =>
+        (score - b.byRow[row] - meanDifference) * (score - b.byRow[row] - meanDifference),
+    ),
   )
   const rows = a.byRow.length
-  return rows > 1 && Math.abs(mean) > 2 * Math.sqrt(squares / (rows - 1) / rows)
+  return rows > 1 && Math.abs(meanDifference) > 2 * Math.sqrt(squares / (rows - 1) / rows)
 }
 
-/** The model is asked about this many numbers at most, in all rows for all columns. */
-const MAX_ASKED = 30_000_000
-const [MIN_ASKED_ROWS, MAX_ASKED_ROWS] = [16, 300]
+/** Limits the work for the permutation importance: rows × features × columns. */
+const MAX_PERMUTED_FEATURES = 30_000_000
+const MIN_PERMUTED_ROWS = 16
+const MAX_PERMUTED_ROWS = 300
 
 /**
- * Returns the columns by how much the model's answers change when that column is shuffled among
- * some rows, as shares of all changes. This says what the model relies on, and not what causes
- * what.
+ * Returns the permutation importance of the columns, highest first, as shares that sum to 1. It
+ * measures how much the predictions for a sample of rows change when a column is shuffled, so it
+ * shows what the model relies on, and not what causes what.
  */
-export async function importantColumns(
-  trained: TableModel,
+export async function computeColumnImportance(
+  trainedModel: TableModel,
   table: Table,
 ): Promise<{ name: string; share: number }[]> {
-  const { layout } = trained
-  const width = countTableFeatures(layout)
-  const count = Math.max(
-    MIN_ASKED_ROWS,
-    Math.min(MAX_ASKED_ROWS, Math.floor(MAX_ASKED / (width * layout.columns.length))),
+  const { layout } = trainedModel
+  const featureCount = countTableFeatures(layout)
+  const sampleSize = Math.max(
+    MIN_PERMUTED_ROWS,
+    Math.min(
+      MAX_PERMUTED_ROWS,
+      Math.floor(MAX_PERMUTED_FEATURES / (featureCount * layout.columns.length)),
+    ),
   )
-  const some = shuffle(
+  const sampleRows = shuffle(
     Array.from({ length: table.rows }, (_, row) => row),
     randomStream(0, 'columns'),
-  ).slice(0, count)
-  const images = inputsIn(rowsAt(table, some), layout)
-  const usual = await probabilitiesOf(trained, images)
-  const distance = (a: Float32Array, b: Float32Array) =>
+  ).slice(0, sampleSize)
+  const features = encodeFeatures(selectTableRows(table, sampleRows), layout)
+  const baselineOutputs = await computeOutputs(trainedModel, features)
+  const measureChange = (a: Float32Array, b: Float32Array) =>
     isRegressionLayout(layout)
-      ? Math.abs(targetOf(a) - targetOf(b))
+      ? Math.abs(decodeTarget(a) - decodeTarget(b))
       : a.reduce((total, share, i) => total + Math.abs(share - b[i]), 0)
   const changes: number[] = []
-  let place = 0
+  let columnOffset = 0
   for (const column of layout.columns) {
-    const mixed = images.slice()
+    const permutedFeatures = features.slice()
     // The rows are in random order, so each can take the cell of the next.
-    for (let row = 0; row < usual.length; row++) {
-      const from = ((row + 1) % usual.length) * width + place
-      mixed.set(images.subarray(from, from + countColumnFeatures(column)), row * width + place)
+    for (let row = 0; row < baselineOutputs.length; row++) {
+      const sourceOffset = ((row + 1) % baselineOutputs.length) * featureCount + columnOffset
+      permutedFeatures.set(
+        features.subarray(sourceOffset, sourceOffset + countColumnFeatures(column)),
+        row * featureCount + columnOffset,
+      )
     }
+    const permutedOutputs = await computeOutputs(trainedModel, permutedFeatures)
     changes.push(
-      sum(
-        (await probabilitiesOf(trained, mixed)).map((answer, row) => distance(answer, usual[row])),
-      ),
+      sum(permutedOutputs.map((outputs, row) => measureChange(outputs, baselineOutputs[row]))),
     )
-    place += countColumnFeatures(column)
+    columnOffset += countColumnFeatures(column)
   }
-  const all = sum(changes) || 1
+  const totalChange = sum(changes) || 1
   return layout.columns
-    .map(({ name }, i) => ({ name, share: changes[i] / all }))
+    .map(({ name }, i) => ({ name, share: changes[i] / totalChange }))
     .sort((a, b) => b.share - a.share)
 }
 
-/** A predicted number as pages show it, such as 12,300. */
-export const shownFor = (number: number, layout: TableLayout): string =>
-  roundedFor(number, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })
+/** Formats a predicted number for a page, such as 12,300. */
+export const formatPrediction = (number: number, layout: TableLayout): string =>
+  roundPrediction(number, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })
 
 /**
- * Rounds a predicted number to the second digit of its column's deviation, because more digits
- * would say nothing.
+ * Rounds a predicted number to the second significant digit of the target's standard deviation,
+ * because further digits carry no information.
  */
-export function roundedFor(number: number, { label }: TableLayout): number {
+export function roundPrediction(number: number, { label }: TableLayout): number {
   const [, exponent] = ('deviation' in label ? label.deviation : 1).toExponential().split('e')
   return Number(number.toFixed(Math.max(0, Math.min(100, 1 - Number(exponent)))))
 }
@@ -178,26 +190,26 @@ export function roundedFor(number: number, { label }: TableLayout): number {
 const DAY_MS = 86_400_000
 
 /**
- * Turns what somebody typed into a form into a table of one row, with the problems by field. An
- * empty field is missing.
- * @param cells by name of the column. Dates are written as a browser's field gives them: 2024-02-01
+ * Parses the fields of a form into a table of one row, and returns an error message for each
+ * invalid field. An empty field is a missing cell.
+ * @param cells the text of each field, by column name. Dates look like 2024-02-01
  */
-export function typedRow(
+export function parseFormRow(
   { columns }: TableLayout,
   cells: ReadonlyMap<string, string>,
 ): { row: Table; problems: Map<string, string> } {
   const problems = new Map<string, string>()
-  const typedColumn = ({ name, kind }: ColumnLayout): Column => {
-    const typed = cells.get(name)?.trim() ?? ''
-    if (typed === '') return { name, kind: 'text' }
-    if (kind === 'category') return { name, kind, categories: [typed], codes: Int32Array.of(0) }
-    if (kind === 'date') return { name, kind, values: Float64Array.of(Date.parse(typed) / DAY_MS) }
-    const { value, said } = readAllowed(typed, {})
+  const parseField = ({ name, kind }: ColumnLayout): Column => {
+    const text = cells.get(name)?.trim() ?? ''
+    if (text === '') return { name, kind: 'text' }
+    if (kind === 'category') return { name, kind, categories: [text], codes: Int32Array.of(0) }
+    if (kind === 'date') return { name, kind, values: Float64Array.of(Date.parse(text) / DAY_MS) }
+    const { value, message: said } = readNumberInRange(text, {})
     if (value === null) problems.set(name, asSentence(String(said)))
     return { name, kind, values: Float64Array.of(value ?? Number.NaN) }
   }
   return {
-    row: { name: 'The form', rows: 1, columns: columns.map(typedColumn), notes: [] },
+    row: { name: 'The form', rows: 1, columns: columns.map(parseField), notes: [] },
     problems,
   }
 }

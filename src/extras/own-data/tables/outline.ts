@@ -1,77 +1,86 @@
 /*
- * What a table tells the others about itself: its number of rows, the names and kinds of its
- * columns, and the categories that several of its rows share. No cell is in it, and no number but
- * those that serve as categories, such as 0 and 1.
+ * The outline of a table is what its owner tells the other tabs about it: the number of rows, the
+ * names and kinds of the columns, and the categories that several rows share. It contains no cell,
+ * and no number except those that serve as categories, such as 0 and 1.
  */
 
 import { z } from 'zod'
-import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_COLUMNS } from '../../../engine/index.ts'
-import { byNameIn, type Column, shortName, type Table } from './table.ts'
+import {
+  compareNames,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
+  MAX_COLUMNS,
+} from '../../../engine/index.ts'
+import { type Column, createNameLookup, type Table, truncateName } from './table.ts'
 
-/** A category that fewer rows have could be a person, so it is not named. */
-export const MIN_OF_CATEGORY = 3
+/** A category with fewer rows could identify a person, so the outline does not list it. */
+export const MIN_ROWS_PER_CATEGORY = 3
 /** Whole numbers may be categories if there are no more than this many different ones. */
-const MAX_AS_CATEGORIES = 20
-/** Categories of all columns together, so that an outline stays a short message. */
-const MAX_NAMED = 4_000
-/** Larger numbers are those of credit cards or bar codes, and their sums would not fit. */
+const MAX_INTEGER_CATEGORIES = 20
+/** Limits the categories of all columns together, so that an outline stays a short message. */
+const MAX_LISTED_CATEGORIES = 4_000
+/** Larger numbers are credit card numbers or bar codes, and their sums would overflow. */
 const MAX_MAGNITUDE = 1e18
 
-const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
+const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
-const outlined = z.object({
-  name,
+const outlinedColumnSchema = z.object({
+  name: nameSchema,
   kind: z.enum(['number', 'date', 'category', 'text']),
   /** absent for numbers that cannot serve as categories */
-  categories: z.array(name).max(MAX_CLASSES).optional(),
+  categories: z.array(nameSchema).max(MAX_CLASSES).optional(),
   /** whether it seems to number the rows, or the people in them */
   isId: z.boolean().optional(),
-  unit: name.optional(),
+  unit: nameSchema.optional(),
 })
 
-/** `version` is that of the layout for which the table was read. */
+/** `version` is absent if the table was read by the legacy rules (`Table.isLegacy`). */
 export const outlineSchema = z.object({
   version: z.literal(2).optional(),
   rows: z.int().min(0),
-  columns: z.array(outlined).max(MAX_COLUMNS),
+  columns: z.array(outlinedColumnSchema).max(MAX_COLUMNS),
 })
 
 export type Outline = z.output<typeof outlineSchema>
-export type OutlinedColumn = z.output<typeof outlined>
+export type OutlinedColumn = z.output<typeof outlinedColumnSchema>
 
-/** An outline takes a look at every cell, and is asked for at each step towards a run. */
-const outlines = new WeakMap<Table, Outline>()
+/**
+ * Outlines are cached, because building one reads every cell, and each step toward a run needs it.
+ */
+const outlineCache = new WeakMap<Table, Outline>()
 
-export function outlineOf(table: Table): Outline {
-  const outline = outlines.get(table) ?? newOutline(table)
-  outlines.set(table, outline)
+export function getTableOutline(table: Table): Outline {
+  const outline = outlineCache.get(table) ?? buildOutline(table)
+  outlineCache.set(table, outline)
   return outline
 }
 
-function newOutline({ rows, columns, isLegacy }: Table): Outline {
-  const most = Math.min(
+function buildOutline({ rows, columns, isLegacy }: Table): Outline {
+  const maxCategories = Math.min(
     MAX_CLASSES,
-    Math.floor(MAX_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)),
+    Math.floor(
+      MAX_LISTED_CATEGORIES / Math.max(1, columns.filter(({ kind }) => kind === 'category').length),
+    ),
   )
-  const find = byNameIn(columns)
+  const findColumn = createNameLookup(columns)
   return {
     ...(!isLegacy && { version: 2 }),
     rows,
     columns: columns
-      .filter((column) => find(column.name) === column)
-      .map((column) => outlineOfColumn(column, most, isLegacy)),
+      .filter((column) => findColumn(column.name) === column)
+      .map((column) => outlineColumn(column, maxCategories, isLegacy)),
   }
 }
 
-function outlineOfColumn(column: Column, most: number, isLegacy = false): OutlinedColumn {
-  const name = shortName(column.name)
+function outlineColumn(column: Column, maxCategories: number, isLegacy = false): OutlinedColumn {
+  const name = truncateName(column.name)
   if (column.kind === 'text') return { name, kind: 'text' }
   if (column.kind === 'category') {
     const counts = new Uint32Array(column.categories.length)
     for (const code of column.codes) if (code >= 0) counts[code]++
-    const categories = commonest(
-      column.categories.map((category, code) => [shortName(category), counts[code]]),
-      most,
+    const categories = selectCommonCategories(
+      column.categories.map((category, code) => [truncateName(category), counts[code]]),
+      maxCategories,
     )
     return categories.length > 0 ? { name, kind: 'category', categories } : { name, kind: 'text' }
   }
@@ -80,71 +89,79 @@ function outlineOfColumn(column: Column, most: number, isLegacy = false): Outlin
     return { name, kind: 'text' }
   if (kind === 'date') return { name, kind }
   const { unit, isTyped } = column
-  if (!unit && !isTyped && (isId(name, values) || (!isLegacy && isShuffledId(name, values))))
+  if (!unit && !isTyped && (isIdColumn(name, values) || (!isLegacy && isShuffledId(name, values))))
     return { name, kind, isId: true }
-  const categories = asCategories(values)
+  const categories = listIntegerCategories(values)
   return { name, kind, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
 }
 
-const commonest = (counted: [name: string, count: number][], most: number) =>
-  counted
-    .filter(([name, count]) => count >= MIN_OF_CATEGORY && name !== '')
-    .sort(([a, many], [b, other]) => other - many || byName(a, b))
-    .slice(0, most)
+/** Returns the commonest of the categories that have enough rows, sorted by name. */
+const selectCommonCategories = (
+  categoryCounts: [name: string, count: number][],
+  maxCategories: number,
+) =>
+  categoryCounts
+    .filter(([name, count]) => count >= MIN_ROWS_PER_CATEGORY && name !== '')
+    .sort(([a, countA], [b, countB]) => countB - countA || compareNames(a, b))
+    .slice(0, maxCategories)
     .map(([name]) => name)
-    // The order would say which is commonest.
-    .sort(byName)
+    // An order by count would reveal which category is commonest.
+    .sort(compareNames)
 
 /** Returns the numbers of a column as categories; none if they are too many or not whole. */
-function asCategories(values: Float64Array): string[] {
+function listIntegerCategories(values: Float64Array): string[] {
   const counts = new Map<number, number>()
   for (const value of values) {
     if (Number.isNaN(value)) continue
     counts.set(value, (counts.get(value) ?? 0) + 1)
-    if (!Number.isInteger(value) || counts.size > MAX_AS_CATEGORIES) return []
+    if (!Number.isInteger(value) || counts.size > MAX_INTEGER_CATEGORIES) return []
   }
-  return commonest(
+  return selectCommonCategories(
     [...counts].map(([value, count]) => [String(value), count]),
-    MAX_AS_CATEGORIES,
+    MAX_INTEGER_CATEGORIES,
   )
 }
 
 const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
 
 /**
- * Whole numbers that are all different, and that are called like an id, or rise from row to row in
- * small steps.
+ * Returns whether the values are distinct integers that are named like an id, or that rise from row
+ * to row in small steps.
  */
-function isId(name: string, values: Float64Array): boolean {
+function isIdColumn(name: string, values: Float64Array): boolean {
   if (values.length < 5 || !values.every(Number.isInteger)) return false
   if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')))
     return new Set(values).size === values.length
-  // A part of a numbered table has gaps.
+  // Gaps are allowed, because the rows may be a subset of a numbered table.
   const span = values[values.length - 1] - values[0]
   return (
     span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
   )
 }
 
-/** Also what pandas and R call the column of a saved index. */
+/** Also recognizes the names that pandas and R give to a saved index. */
 export const isNamedAsId = (name: string): boolean =>
   ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) ||
   /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
 
-/** If chance would repeat so many values and none is repeated, somebody has handed them out. */
+/** If random values would collide this often and none do, they were assigned as identifiers. */
 const MIN_EXPECTED_REPEATS = 10
 
 /**
- * Identifiers in any order: whole numbers that never repeat although they lie close together, or
- * mostly differ and are called an id.
+ * Detects identifiers in any order: integers that never repeat although they lie close together, or
+ * that have many distinct values and are named like an id.
  */
 function isShuffledId(name: string, values: Float64Array): boolean {
   if (!values.every((value) => Number.isInteger(value) || Number.isNaN(value))) return false
-  const known = values.filter((value) => !Number.isNaN(value)).sort()
-  const { length } = known
-  const different = known.reduce((count, value, i) => count + Number(value !== known[i - 1]), 0)
-  if (different <= MAX_AS_CATEGORIES) return false
+  const presentValues = values.filter((value) => !Number.isNaN(value)).sort()
+  const { length } = presentValues
+  const distinctCount = presentValues.reduce(
+    (count, value, i) => count + Number(value !== presentValues[i - 1]),
+    0,
+  )
+  if (distinctCount <= MAX_INTEGER_CATEGORIES) return false
   if (/(?:^|[\s_.-])(?:id|ID|Id)$|[a-z]I[dD]$|^Unnamed: 0$/.test(name)) return true
-  const expectedRepeats = (length * length) / (2 * (known[length - 1] - known[0] + 1))
-  return different === length && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)
+  const expectedRepeats =
+    (length * length) / (2 * (presentValues[length - 1] - presentValues[0] + 1))
+  return distinctCount === length && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)
 }

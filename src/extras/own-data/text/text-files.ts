@@ -6,7 +6,13 @@
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
-import { decodeAs, named, shortened, TextError, textStream } from '../../../engine/index.ts'
+import {
+  createTextStream,
+  decodeAs,
+  formatNameList,
+  TextError,
+  truncateText,
+} from '../../../engine/index.ts'
 import { olderEncoding } from './older-encodings.ts'
 
 /** Why a file is not among the texts. */
@@ -102,7 +108,7 @@ async function* textIn(file: Blob, encoding?: string): AsyncGenerator<string, vo
   // White space that is at the end unless more text follows.
   let held = ''
   let isBegun = false
-  for await (const piece of piecesIn(file.stream().pipeThrough(textStream(encoding)))) {
+  for await (const piece of piecesIn(file.stream().pipeThrough(createTextStream(encoding)))) {
     const text = isBegun ? piece : piece.trimStart()
     const end = text.trimEnd().length
     if (end > 0) {
@@ -180,10 +186,10 @@ const whys = {
  */
 export function leftOutTextLines(leftOut: readonly LeftOutText[]): string[] {
   return Object.entries(whys).flatMap(([reason, [one, several]]) => {
-    const files = leftOut.filter(({ why }) => why === reason).map(({ file }) => shortened(file))
+    const files = leftOut.filter(({ why }) => why === reason).map(({ file }) => truncateText(file))
     return files.length === 0
       ? []
-      : [`Left out ${named(files)}, ${files.length === 1 ? one : several}`]
+      : [`Left out ${formatNameList(files)}, ${files.length === 1 ? one : several}`]
   })
 }
 
@@ -192,7 +198,7 @@ export function guessedTextLines(guessed: readonly { file: string; encoding: str
   return [...new Set(guessed.map(({ encoding }) => encoding))].map((encoding) => {
     const files = guessed
       .filter((one) => one.encoding === encoding)
-      .map(({ file }) => shortened(file))
-    return `Read ${named(files)} as ${encoding}, which is a guess. If letters are wrong, save ${files.length === 1 ? 'it' : 'them'} again with the encoding UTF-8`
+      .map(({ file }) => truncateText(file))
+    return `Read ${formatNameList(files)} as ${encoding}, which is a guess. If letters are wrong, save ${files.length === 1 ? 'it' : 'them'} again with the encoding UTF-8`
   })
 }

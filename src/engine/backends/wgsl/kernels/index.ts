@@ -4,7 +4,7 @@
  * workgroup memory.
  */
 
-import { parametersIn } from '../../../models/groups.ts'
+import { listLayerParameters } from '../../../models/groups.ts'
 import {
   type ConvShape,
   getParameterSource,
@@ -200,7 +200,8 @@ export function generateKernels(
   // Workgroup kernels finish their gradients only at the end of the step, but a tied one is needed
   // on the way.
   const canUseWorkgroups = (...someOperations: Operation[]) =>
-    tiles.usesWorkgroupMemory && !someOperations.flatMap(parametersIn).some(({ isTied }) => isTied)
+    tiles.usesWorkgroupMemory &&
+    !someOperations.flatMap(listLayerParameters).some(({ isTied }) => isTied)
   const generateForOperation = (operation: Operation): Kernel[] => {
     const { op } = operation
     const workgroupKernels = canUseWorkgroups(operation)

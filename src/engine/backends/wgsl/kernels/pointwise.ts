@@ -4,8 +4,8 @@
  * `dx` that of its input.
  */
 
-import { activate, arithmeticOf } from '../../../models/activations.ts'
-import { dropoutOf } from '../../../models/dropout.ts'
+import { activate, createArithmetic } from '../../../models/activations.ts'
+import { toDropoutConstants } from '../../../models/dropout.ts'
 import type { OperationOf, Region } from '../../../plan/operations.ts'
 import { chooseVectorWidth, type Kernel, vectorType } from '../kernel.ts'
 
@@ -32,7 +32,7 @@ const operatorSymbols: Record<string, string> = { add: '+', sub: '-', mul: '*', 
 export function activation(operation: OperationOf<'activation' | 'activation-gradient'>): Kernel {
   const { fn, x } = operation
   const formula = (dy?: string) => (type: string) => {
-    const arithmetic = arithmeticOf<string>(
+    const arithmetic = createArithmetic<string>(
       (name, ...operands) => {
         const [a, b] = operands.map((operand) =>
           typeof operand === 'number' ? `${type}(${operand.toExponential()})` : operand,
@@ -82,7 +82,7 @@ const normalCdf = (x: string) => {
  * Each thread computes one value. Its random bits are the same as on the CPU (models/dropout.ts).
  */
 export function dropout({ batch, rate, index, period, x, y }: OperationOf<'dropout'>): Kernel {
-  const { threshold, factor } = dropoutOf(rate)
+  const { threshold, factor } = toDropoutConstants(rate)
   const hashInPlace = (name: string) => `
 ${name} = (${name} ^ (${name} >> 16u)) * 0x85ebca6bu;
 ${name} = (${name} ^ (${name} >> 13u)) * 0xc2b2ae35u;

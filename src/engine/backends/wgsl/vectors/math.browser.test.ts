@@ -1,13 +1,13 @@
 import fc from 'fast-check'
 import { beforeAll, expect, it } from 'vitest'
-import { decode } from '../../../base/message.ts'
+import { decodeMessage } from '../../../base/message.ts'
 import { orthogonalize } from '../../../base/orthogonal.ts'
 import { relativeError } from '../../../base/sums.ts'
 import type { Vector, VectorSpace } from '../../../base/vector.ts'
 import { compressorSchema, createCompressor } from '../../../compression/index.ts'
-import { quantizer } from '../../../compression/quantizer.ts'
+import { createQuantizer } from '../../../compression/quantizer.ts'
 import { shapes10 } from '../../../data/shapes10.ts'
-import { buildModel, innerMatrices } from '../../../models/index.ts'
+import { buildModel, listInnerMatrices } from '../../../models/index.ts'
 import { initialParameters } from '../../../models/initialize.ts'
 import { chooseBackend } from '../../choose.ts'
 import { openBackend } from '../../index.ts'
@@ -62,7 +62,7 @@ it.each(['top-k', 'sampled-top-k', 'block'])(
 
 it.each(['byte', 'sign'])('%s quantizes as on the CPU, and does not hide NaN', async (id) => {
   for (const values of [[0, 0, 0], [-3], initialParameters(resnet, 1)]) {
-    const [found, expected] = (await compressed({ id }, values)).map(decode)
+    const [found, expected] = (await compressed({ id }, values)).map(decodeMessage)
     expect(relativeError(found, expected)).toBeLessThan(1e-3)
   }
   expect((await compressed({ id }, [1, Number.NaN]))[0]).toMatchObject({ scale: Number.NaN })
@@ -71,7 +71,7 @@ it.each(['byte', 'sign'])('%s quantizes as on the CPU, and does not hide NaN', a
 it.each([16, 8, 4, 2, 1] as const)(
   'writes and reads values of %i bits as the CPU does, and does not hide NaN',
   async (bits) => {
-    const { compress } = quantizer(bits)
+    const { compress } = createQuantizer(bits)
     for (const values of [
       [0, 0, 0],
       [-3],
@@ -82,21 +82,21 @@ it.each([16, 8, 4, 2, 1] as const)(
         await compress(vectorOf(values), 0),
         await compress(vectorOf(values, createPlainVectorSpace(values.length)), 0),
       ]
-      expect(relativeError(decode(found), decode(expected))).toBeLessThan(2e-3)
+      expect(relativeError(decodeMessage(found), decodeMessage(expected))).toBeLessThan(2e-3)
       expect(
         relativeError(
           await vectorOf(values).zero().addMessage(1, expected).read(),
-          decode(expected),
+          decodeMessage(expected),
         ),
       ).toBeLessThan(1e-6)
     }
-    expect(decode(await compress(vectorOf([1, Number.NaN]), 0))).toContainEqual(Number.NaN)
+    expect(decodeMessage(await compress(vectorOf([1, Number.NaN]), 0))).toContainEqual(Number.NaN)
   },
 )
 
 it('orthogonalizes the matrices of ResNet20 as float64 does, also one of rank 1 and one of zeros', async () => {
   const values = initialParameters(resnet, 1)
-  const matrices = innerMatrices(resnet)
+  const matrices = listInnerMatrices(resnet)
   const partOf = (all: Float32Array, k: number) =>
     all.subarray(matrices[k].offset, matrices[k].offset + matrices[k].rows * matrices[k].columns)
   partOf(values, 1).fill(0)

@@ -127,7 +127,7 @@ export class BufferMath implements GpuMath {
    * Top-k by radix selection: finds the magnitude with this rank four bits at a time, and then the
    * entries that reach it.
    */
-  reachingRank(
+  findEntriesByRank(
     rank: number,
     maxCount: number,
     sampling: Sampling = { start: 0, stride: 1, count: this.size },

@@ -2,13 +2,13 @@
  * Compares every shader for vectors with plain arrays, through the functions that training calls.
  */
 
-import { decode, type Message } from '../../../base/message.ts'
+import { decodeMessage, type Message } from '../../../base/message.ts'
 import { orthogonalize } from '../../../base/orthogonal.ts'
 import { randomStream } from '../../../base/random.ts'
-import { lengthOf, relativeError } from '../../../base/sums.ts'
+import { euclideanNorm, relativeError } from '../../../base/sums.ts'
 import type { Matrix, Vector } from '../../../base/vector.ts'
 import { createCompressor } from '../../../compression/index.ts'
-import { quantizer } from '../../../compression/quantizer.ts'
+import { createQuantizer } from '../../../compression/quantizer.ts'
 import { largestEntries } from '../../../compression/select.ts'
 import { createPlainVectorSpace } from '../../plain/vector.ts'
 import type { VectorKernels } from './kernels.ts'
@@ -31,7 +31,7 @@ const toSparseMessage = (values: Float32Array): Message => ({
   ...largestEntries(values, 300),
 })
 const quantizeAndDecode = async (id: 'byte' | 'sign', v: Vector) =>
-  decode(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
+  decodeMessage(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
 
 const checks: Record<string, Check> = {
   scale: (v) => v.scale(0.7).scalePart(-2, 5, 1_001).read(),
@@ -51,18 +51,20 @@ const checks: Record<string, Check> = {
   ...Object.fromEntries(
     ([16, 8, 4, 2, 1] as const).map((bits): [string, Check] => [
       `a message with ${bits}-bit values`,
-      async (v, w) => v.addMessage(0.7, await quantizer(bits).compress(w, 0)).read(),
+      async (v, w) => v.addMessage(0.7, await createQuantizer(bits).compress(w, 0)).read(),
     ]),
   ),
   async 'top-k'(v, _, zeros) {
-    const entries = v.gpu ? await v.gpu.reachingRank(300, 300) : largestEntries(await v.read(), 300)
-    return entries ? decode({ kind: 'sparse', size: SIZE, ...entries }) : zeros.read()
+    const entries = v.gpu
+      ? await v.gpu.findEntriesByRank(300, 300)
+      : largestEntries(await v.read(), 300)
+    return entries ? decodeMessage({ kind: 'sparse', size: SIZE, ...entries }) : zeros.read()
   },
   async clipping(v, w) {
     if (!v.gpu || !w.gpu)
       return v
-        .scale(3 / lengthOf(await v.read()))
-        .add(2 / lengthOf(await w.read()), w)
+        .scale(3 / euclideanNorm(await v.read()))
+        .add(2 / euclideanNorm(await w.read()), w)
         .read()
     v.gpu.clip(3)
     w.gpu.addClippedTo(v, 2)

@@ -4,7 +4,7 @@
  * block.
  */
 
-import { GROUP } from '../../../base/codes.ts'
+import { CODE_GROUP_SIZE } from '../../../base/codes.ts'
 import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { repeatLines, WORKGROUP_SIZE } from '../kernel.ts'
@@ -226,8 +226,8 @@ if (place < g.count) { atomicStore(&out[1u + 2u * place], i); atomicStore(&out[2
    */
   quantize: defineShader(
     { out: 'u32', v: 'u32' },
-    `let first = i * ${GROUP}u;
-let end = min(first + ${GROUP}u, g.size);
+    `let first = i * ${CODE_GROUP_SIZE}u;
+let end = min(first + ${CODE_GROUP_SIZE}u, g.size);
 let size = f32(end - first);
 var largest = 0u;
 var sum = 0.0;
@@ -263,7 +263,7 @@ for (var k = first; k < end; k += each) {
     { v: 'f32', codes: 'u32' },
     `let at = g.start + i * g.count;
 let code = bitcast<i32>(codes[at / 32u] << (32u - g.count - at % 32u)) >> (32u - g.count);
-let level = select(i / ${GROUP}u * 2u + u32(code < 0), i / ${GROUP}u, g.count == 1u);
+let level = select(i / ${CODE_GROUP_SIZE}u * 2u + u32(code < 0), i / ${CODE_GROUP_SIZE}u, g.count == 1u);
 let header = codes[level / 2u];
 let withSign = ((header >> (level % 2u * 16u)) << 16u) ^ (bitcast<u32>(code) << 31u);
 v[i] = v[i] + g.a * select(bitcast<f32>(withSign), bitcast<f32>(header) * f32(code) / max(g.b, 1.0), g.count > 2u);`,

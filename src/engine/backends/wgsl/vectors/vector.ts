@@ -3,13 +3,13 @@
  * algorithms do with them.
  */
 
-import { codesStart, GROUP, isCoded, largestCode } from '../../../base/codes.ts'
+import { CODE_GROUP_SIZE, codesStart, isCoded, largestCode } from '../../../base/codes.ts'
 import {
-  type Coded,
-  decode,
-  type FewerBits,
+  type CodedMessage,
+  decodeMessage,
+  listBlockPositions,
   type Message,
-  positionsIn,
+  type QuantizedBits,
 } from '../../../base/message.ts'
 import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import type { Entries, Vector } from '../../../base/vector.ts'
@@ -56,7 +56,7 @@ export class GpuVector implements Vector {
     if (isCoded(m)) return this.addCodes(a, m)
     if (m.kind === 'dense' && m.terms)
       return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
-    const values = 'values' in m ? m.values : decode(m)
+    const values = 'values' in m ? m.values : decodeMessage(m)
     return this.runWithUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, {
       a,
       words,
@@ -64,9 +64,9 @@ export class GpuVector implements Vector {
     })
   }
 
-  async codes(bits: FewerBits): Promise<Uint8Array> {
+  async codes(bits: QuantizedBits): Promise<Uint8Array> {
     const { kernels, size } = this
-    const groups = Math.ceil(size / GROUP)
+    const groups = Math.ceil(size / CODE_GROUP_SIZE)
     const bytes = 4 * groups + Math.ceil((size * bits) / 8)
     const out = kernels.getScratch('result', Math.ceil(bytes / 4))
     kernels.run('quantize', [out, this.buffer], groups, {
@@ -128,7 +128,7 @@ export class GpuVector implements Vector {
     kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, { start, count })
   }
 
-  reaching(threshold: number, maxCount: number): Promise<Entries | null> {
+  findLargeEntries(threshold: number, maxCount: number): Promise<Entries | null> {
     const buffer = this.kernels.getScratch('threshold', 1)
     this.kernels.commands.write(Float32Array.of(Math.max(0, threshold)), { buffer })
     return this.gpu.reaching(buffer, maxCount)
@@ -148,7 +148,7 @@ export class GpuVector implements Vector {
     this.kernels.commands.destroy(this.buffer)
   }
 
-  private addCodes(a: number, { size, bits, codes }: Coded): this {
+  private addCodes(a: number, { size, bits, codes }: CodedMessage): this {
     const buffer = this.kernels.getScratch('codes', Math.ceil(codes.length / 4))
     this.kernels.commands.write(codes, { buffer })
     this.kernels.run('addCodes', [this.buffer, buffer], size, {
@@ -193,7 +193,7 @@ export class GpuVector implements Vector {
     if (m.size !== this.size)
       throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
     if (m.kind === 'sparse') return m.indices
-    return m.kind === 'blocks' ? positionsIn(m.edges) : undefined
+    return m.kind === 'blocks' ? listBlockPositions(m.edges) : undefined
   }
 
   private requireSameSize(w: Vector): GPUBuffer {

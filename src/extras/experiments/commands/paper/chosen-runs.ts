@@ -7,7 +7,7 @@ import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import { writeFileAtomically } from '../../../../cli/runs/results.ts'
-import { allowedNames } from '../../../../engine/index.ts'
+import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
 import { isRow, rowOf } from '../../sweep/rows.ts'
 import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
@@ -47,9 +47,10 @@ export function parseOnly(text: string): Only {
 export function issueOfOnly(only: Only, rows: readonly { settings: Settings }[]): string | null {
   const names = settingNames(rows)
   for (const [name, value] of only) {
-    if (!names.includes(name)) return `got "${name}"; ${allowedNames(name, names)}`
+    if (!names.includes(name)) return `got "${name}"; ${describeAllowedNames(name, names)}`
     const values = [...new Set(rows.flatMap(({ settings }) => settings[name] ?? []))].map(String)
-    if (!values.includes(value)) return `got "${name}=${value}"; ${allowedNames(value, values)}`
+    if (!values.includes(value))
+      return `got "${name}=${value}"; ${describeAllowedNames(value, values)}`
   }
   return rows.some(({ settings }) => isWanted(settings, only))
     ? null

@@ -18,6 +18,8 @@ import {
 } from '../../../../cluster/index.ts'
 import {
   BackendSelector,
+  findUserData,
+  getErrorMessage,
   getMaxWorkersForClients,
   getProgressUnit,
   hasClients,
@@ -26,11 +28,9 @@ import {
   LabError,
   logIgnored,
   type MetricEvent,
-  messageOf,
   type Provenance,
   parseProvenance,
   type RunConfig,
-  userDataOf,
   usesBackbone,
 } from '../../../../engine/index.ts'
 import { stateDictBeside } from '../../../models/export/state-dict.ts'
@@ -227,7 +227,7 @@ async function carryOut(
   const workers =
     hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
-  const user = userDataOf(config)
+  const user = findUserData(config)
   // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
   // fail one run after another.
   const placement = await placeSimulation(
@@ -314,7 +314,7 @@ async function outcomeOf(
   } catch (error) {
     if (error instanceof ResultsError || error instanceof QueueError) throw error
     if (signal.aborted) return null
-    const message = messageOf(error)
+    const message = getErrorMessage(error)
     return {
       status: 'failed',
       message,

@@ -3,11 +3,11 @@
 import { Button, Checkbox, Group, NativeSelect, TextInput } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
-import { fieldLabel, headerTexts } from '../../../../app/api/base.ts'
-import { checkRun, countTabWorkers, useActions, useLab } from '../../../../app/api/lab.ts'
+import { getFieldLabel, headerTexts } from '../../../../app/api/base.ts'
+import { checkRunDraft, countTabWorkers, useActions, useLab } from '../../../../app/api/lab.ts'
 import { formatRunTitle, formatSettingValue } from '../../../../app/api/records.ts'
 import { Card, Choice } from '../../../../app/api/widgets.ts'
-import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
+import { findUserData, type RunConfig } from '../../../../engine/index.ts'
 import { toDraft } from '../../../../library/index.ts'
 import { type ControlId, controlIds } from '../../sweep/controls.ts'
 import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
@@ -19,8 +19,8 @@ import { comparisonTexts as words } from './texts.ts'
 
 /** Varies the settings of the form. */
 export function NewComparison() {
-  const config = useLab((state) => checkRun(state.draft, countTabWorkers(state)).config)
-  const refusal = config ? userDataOf(config) && words.ownData : headerTexts.controls.invalidHint
+  const config = useLab((state) => checkRunDraft(state.draft, countTabWorkers(state)).config)
+  const refusal = config ? findUserData(config) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card
       className="new-comparison"
@@ -85,7 +85,7 @@ function Variations({ config }: { config: RunConfig }) {
         <NativeSelect
           label={words.setting}
           value={field.path}
-          data={fields.map(({ path }) => ({ value: path, label: fieldLabel(path) }))}
+          data={fields.map(({ path }) => ({ value: path, label: getFieldLabel(path) }))}
           onChange={({ currentTarget }) => vary(currentTarget.value)}
         />
         {field.kind === 'number' && (

@@ -5,10 +5,10 @@ import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useMemo, useRef } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
 import { WhereChoice } from '../../../../app/api/dashboard.ts'
-import { copySettingsToForm, useActions, useKeptRuns, useLab } from '../../../../app/api/lab.ts'
+import { copySettingsToForm, useActions, useLab, useStoredRuns } from '../../../../app/api/lab.ts'
 import { listFreeTabs } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
-import { messageOf, type RunConfig } from '../../../../engine/index.ts'
+import { getErrorMessage, type RunConfig } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { countRuns, expectedRuns, type Records, wantedRuns } from '../../sweep/tuning.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
@@ -39,7 +39,7 @@ export function OpenComparison({ comparison }: { comparison: Comparison }) {
 function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan }) {
   const actions = useActions()
   const { simulated, isRunning } = comparison
-  const kept = useKeptRuns(({ runs }) => runs)
+  const kept = useStoredRuns(({ runs }) => runs)
   const tabs = useLab(({ room, run }) => (isActive(run) ? null : listFreeTabs(room).length))
   const records = useAwaited(
     useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]),
@@ -142,7 +142,7 @@ function readReported(
   try {
     return code === undefined ? {} : { reported: reportedIn(code, plan) }
   } catch (error) {
-    return { problem: messageOf(error) }
+    return { problem: getErrorMessage(error) }
   }
 }
 

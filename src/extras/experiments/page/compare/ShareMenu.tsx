@@ -1,11 +1,11 @@
 import { Button, Menu } from '@mantine/core'
 import { Share2Icon } from 'lucide-react'
-import { download, fileNameOf } from '../../../../app/api/base.ts'
+import { buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
 import { exportTexts, saveCsvTable } from '../../../../app/api/dashboard.ts'
 import { addToLog, loadMetrics } from '../../../../app/api/lab.ts'
 import { saveTensorBoard } from '../../../../app/api/records.ts'
 import { CopyButton } from '../../../../app/api/widgets.ts'
-import { messageOf } from '../../../../engine/index.ts'
+import { getErrorMessage } from '../../../../engine/index.ts'
 import { escapeText, svgOf } from '../../figures/drawing.ts'
 import { drawFigure } from '../../figures/figure.ts'
 import { figureOf, nameOf } from '../../figures/methods.ts'
@@ -51,7 +51,7 @@ export function ShareMenu(props: Props) {
 }
 
 function Items({ comparison, name, curves, shown, own }: Props) {
-  const file = fileNameOf(name, Date.now())
+  const file = buildRunFileName(name, Date.now())
   const link = linkWith(comparison, shown)
   const fits = link.length <= MAX_LINK
   const saveEvents = () => {
@@ -60,7 +60,7 @@ function Items({ comparison, name, curves, shown, own }: Props) {
       endedAtMs: run.endedAtMs,
       read: () => loadMetrics(run),
     }))
-    saveTensorBoard(file, runs).catch((error: unknown) => addToLog('error', messageOf(error)))
+    saveTensorBoard(file, runs).catch((error: unknown) => addToLog('error', getErrorMessage(error)))
   }
   return (
     <>
@@ -75,14 +75,14 @@ function Items({ comparison, name, curves, shown, own }: Props) {
       </CopyButton>
       <Menu.Item
         disabled={shown.length === 0}
-        onClick={() => download(`${file}.html`, new Blob([pageOf(name, curves, link)]))}
+        onClick={() => downloadFile(`${file}.html`, new Blob([pageOf(name, curves, link)]))}
       >
         {words.savePage}
       </Menu.Item>
       <Menu.Item disabled={shown.length === 0} onClick={() => saveCsvTable(file, sheetOf(curves))}>
         {words.saveTable}
       </Menu.Item>
-      <Menu.Item onClick={() => download(`${file}.yaml`, new Blob([comparison.text]))}>
+      <Menu.Item onClick={() => downloadFile(`${file}.yaml`, new Blob([comparison.text]))}>
         {words.saveFile}
       </Menu.Item>
       <Menu.Item disabled={own.length === 0} onClick={saveEvents}>

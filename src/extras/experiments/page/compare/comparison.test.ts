@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it } from 'vitest'
-import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { loadStoredRuns, storeRun } from '../../../../app/lab/past-runs/stored-runs.ts'
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
 import { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
 import { toImportedRun } from '../../../../app/record/past-runs/stored-run.ts'
@@ -9,7 +9,7 @@ import { createMetricHeader } from '../../../../cluster/index.ts'
 import { runCluster } from '../../../../cluster/worker/cluster.fixture.ts'
 import {
   algorithms,
-  optimizerOf,
+  getEffectiveOptimizer,
   parseRunConfig,
   type RunConfig,
   resolveConfig,
@@ -56,7 +56,7 @@ it('controls take one thing away from the run, even if its own value is not tick
     planFor(mainJob, { values: ['d-sum'], controls: controlIds }),
   )
   const { steps, learningRate, batchSize } = mainJob
-  const optimizer = optimizerOf(mainJob)
+  const optimizer = getEffectiveOptimizer(mainJob)
   expect(iid).toMatchObject({
     partition: 'iid',
     algorithm: mainJob.algorithm,

@@ -3,12 +3,12 @@
 import { algorithmChoices, isBasicField } from '../../../../app/api/lab.ts'
 import {
   ConfigError,
+  findUserData,
   isImported,
   isSettingKept,
   LabError,
   type RunConfig,
-  readAllowed,
-  userDataOf,
+  readNumberInRange,
 } from '../../../../engine/index.ts'
 import {
   type FieldSpec,
@@ -127,12 +127,12 @@ export function offeredValues(field: FieldSpec, config: RunConfig): string[] {
   if (field.path === 'algorithm.id')
     return algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))
   if ('options' in field)
-    return field.options.filter((dataset) => field.path !== 'dataset' || !userDataOf({ dataset }))
+    return field.options.filter((dataset) => field.path !== 'dataset' || !findUserData({ dataset }))
   if (field.kind !== 'number') return ['false', 'true']
   const own = Number(toDraft(config)[field.path])
   const around = [0.25, 0.5, 2, 4].map((factor) => factor * (own || (field.integer ? 4 : 0.2)))
   const others = (field.path === 'alpha' ? [0.05, 0.1, 0.5, 1, 100] : around).filter(
-    (value) => readAllowed(String(value), field).value !== null,
+    (value) => readNumberInRange(String(value), field).value !== null,
   )
   return [...new Set([own, ...others])].sort((a, b) => a - b).map(String)
 }

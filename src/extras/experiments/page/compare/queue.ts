@@ -7,19 +7,19 @@ import { isActive, takeLock } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
 import {
   addToLog,
-  findInterrupted,
+  compareOnlyRuns,
   type LabState,
   loadStoredRuns,
-  selectRuns,
+  offerNewestInterruptedRun,
   showView,
-  useInterrupted,
+  useInterruptedRun,
   useLab,
   waitForState,
   waitUntilRunsStored,
 } from '../../../../app/api/lab.ts'
 import { hasDiverged, listFreeTabs } from '../../../../app/api/records.ts'
 import { RunRefused } from '../../../../cluster/index.ts'
-import { logIgnored, messageOf, sleep } from '../../../../engine/index.ts'
+import { getErrorMessage, logIgnored, sleep } from '../../../../engine/index.ts'
 import { keyOf, type PlannedRun, type SweepPlan } from '../../sweep/plan.ts'
 import { possibleChoices, wantedRuns } from '../../sweep/tuning.ts'
 import { planOfText, tabsOf } from './definition.ts'
@@ -65,7 +65,7 @@ export async function runComparison(
     if (plan) await trainMissing(plan, comparison.simulated, actions, own.signal)
   } catch (error) {
     // A refusal is in the log already.
-    if (!(error instanceof RunRefused)) addToLog('error', messageOf(error))
+    if (!(error instanceof RunRefused)) addToLog('error', getErrorMessage(error))
   } finally {
     release?.()
     if (underWay === own) cancelComparison()
@@ -84,7 +84,8 @@ async function trainMissing(
   for (;;) {
     await waitUntilRunsStored()
     const records = await recordsFor(plan, simulated, await loadStoredRuns())
-    if (!useLab.getState().lesson) await selectRuns([...records.values()].map(({ run }) => run))
+    if (!useLab.getState().lesson)
+      await compareOnlyRuns([...records.values()].map(({ run }) => run))
     const missing = wantedRuns(plan, records).filter(({ key }) => !records.has(key))
     const [next] = missing.filter(({ key }) => !tried.has(key)).sort((a, b) => a.turn - b.turn)
     if (!next)
@@ -112,8 +113,8 @@ async function train(
 ): Promise<boolean> {
   const before = useLab.getState().run?.id
   if (isSimulated)
-    await findInterrupted().catch(logIgnored('storage', 'finding an interrupted run'))
-  const { interrupted } = useInterrupted.getState()
+    await offerNewestInterruptedRun().catch(logIgnored('storage', 'finding an interrupted run'))
+  const { interrupted } = useInterruptedRun.getState()
   if (isSimulated && interrupted && keyOf(interrupted.run.config) === key) {
     await actions.continueRun(interrupted)
     showView('compare')

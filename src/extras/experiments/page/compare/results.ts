@@ -10,7 +10,7 @@ import {
   runLineStyles,
 } from '../../../../app/api/records.ts'
 import { buildAveragedCurve, summarizeRun } from '../../../../cluster/index.ts'
-import { hasClients, type RunConfig, userDataOf } from '../../../../engine/index.ts'
+import { findUserData, hasClients, type RunConfig } from '../../../../engine/index.ts'
 import { overSeeds } from '../../figures/methods.ts'
 import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
 import { resultsIn, tableOf } from '../../sweep/table.ts'
@@ -134,7 +134,7 @@ function perWorker(curves: SweepCurve[]): SweepCurve[] {
  * Gives each row the color that its runs have in the charts, as long as there are enough of those.
  */
 export function useColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
-  const earlier = useLab((state) => state.earlier)
+  const earlier = useLab((state) => state.earlierRuns)
   if (curves.length > runLineStyles.length) return curves
   const known = curves.map(
     ({ method }) =>
@@ -161,7 +161,7 @@ export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepC
     const { isDisturbed } = outcome
     // Own data may have changed in between.
     const group =
-      isDisturbed || userDataOf(config) ? key : `${keyOf({ ...config, seed: 0 })} ${simulated}`
+      isDisturbed || findUserData(config) ? key : `${keyOf({ ...config, seed: 0 })} ${simulated}`
     const record = {
       ...outcome.results,
       key,

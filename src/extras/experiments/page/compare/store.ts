@@ -15,7 +15,7 @@ import {
   writeUrl,
 } from '../../../../app/api/lab.ts'
 import type { StoredRun } from '../../../../app/api/records.ts'
-import { decodeText, messageOf } from '../../../../engine/index.ts'
+import { decodeText, getErrorMessage } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
 
 const comparisonSchema = z.object({
@@ -102,7 +102,7 @@ export async function openSweepFile(file: File): Promise<void> {
       )
     openSweep(decodeText(new Uint8Array(await file.arrayBuffer())))
   } catch (error) {
-    addToLog('error', `${file.name}: ${messageOf(error)}`)
+    addToLog('error', `${file.name}: ${getErrorMessage(error)}`)
   }
 }
 

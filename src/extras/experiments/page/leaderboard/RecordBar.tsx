@@ -3,7 +3,7 @@ import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'rea
 import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, useActions, useLab } from '../../../../app/api/lab.ts'
 import { formatRunTitle } from '../../../../app/api/records.ts'
-import { type ConfigIssue, messageOf } from '../../../../engine/index.ts'
+import { type ConfigIssue, getErrorMessage } from '../../../../engine/index.ts'
 import { outcomeOf, settingsOf, whyUnrepeatable } from '../../leaderboard/outcome.ts'
 import { MAX_NAME_LENGTH, type RunRecord } from '../../leaderboard/record.ts'
 import { whyNoEntry } from '../../leaderboard/tables.ts'
@@ -94,7 +94,7 @@ function Making({ run }: { run: WantedRecord }) {
     event.preventDefault()
     setIsSaving(true)
     saveRecord(run, name)
-      .catch((error: unknown) => addToLog('error', messageOf(error)))
+      .catch((error: unknown) => addToLog('error', getErrorMessage(error)))
       .finally(() => setIsSaving(false))
   }
   return (

@@ -1,11 +1,11 @@
 /* Saves and checks the record that the dashboard shows. */
 
-import { download, isActive } from '../../../../app/api/base.ts'
+import { downloadFile, isActive } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
 import { addToLog, showView, useLab } from '../../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../../app/api/threads.ts'
 import { type RunSummary, summarizeRun } from '../../../../cluster/index.ts'
-import { messageOf } from '../../../../engine/index.ts'
+import { getErrorMessage } from '../../../../engine/index.ts'
 import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'
 import { recordOf, recordText } from '../../leaderboard/record.ts'
 import type { jobs } from './jobs.ts'
@@ -20,7 +20,7 @@ const dataOf = (dataset: string) =>
 export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
   const made = recordOf(run, { by, dataSha256: null })
   const text = recordText({ ...made, dataSha256: await dataOf(made.config.dataset) })
-  download(`${run.name} record.json`, new Blob([text], { type: 'application/json' }))
+  downloadFile(`${run.name} record.json`, new Blob([text], { type: 'application/json' }))
   closeRecord()
 }
 
@@ -56,7 +56,7 @@ export async function checkRecord(
         : 'stopped',
     )
   } catch (error) {
-    addToLog('error', messageOf(error))
+    addToLog('error', getErrorMessage(error))
     show('waiting')
   }
 }

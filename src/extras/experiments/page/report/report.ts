@@ -1,12 +1,12 @@
 import {
-  atStep,
-  classNamesOf,
-  fileNameOf,
+  buildRunFileName,
   formatBytes,
   formatCount,
   formatDuration,
   formatNumber,
   formatPercent,
+  formatStep,
+  listClassNames,
   pageTexts,
 } from '../../../../app/api/base.ts'
 import { chartTexts } from '../../../../app/api/charts.ts'
@@ -31,13 +31,13 @@ import {
 } from '../../../../cluster/index.ts'
 import {
   findPartnerKind,
+  getDataNouns,
+  getPrivacyUnit,
+  getTask,
   hasClients,
-  isChanging,
-  nounsOf,
+  isTimeVarying,
   payloadKinds,
-  privacyUnitOf,
   type RunConfig,
-  taskOf,
 } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
 import { type Facts, figure, heatTable, htmlPage, keyTable, section } from './html.ts'
@@ -75,7 +75,7 @@ ${section(reportTexts.charts, `<div class="charts">${charts.map(({ title, svg })
 ${classSection(run.config, metrics, run.seats)}
 ${shardSection(run)}
 ${section(reportTexts.settings, settingsTable(listFormattedSettings(run.config)))}
-${section(reportTexts.metrics, `<p><a download="${escapeText(`${fileNameOf(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${base64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
+${section(reportTexts.metrics, `<p><a download="${escapeText(`${buildRunFileName(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${base64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
   )
 }
 
@@ -110,7 +110,7 @@ function resultOf(
     classification,
   } = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const names = reportTexts.facts
-  const results = chartTexts.results[taskOf(config)]
+  const results = chartTexts.results[getTask(config)]
   const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
   const kinds = payloadKinds
@@ -132,11 +132,11 @@ function resultOf(
       names.rcc,
       relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
     ],
-    [names.epsilon(privacyUnitOf(config)), formatRunEpsilon(config, simulated, metrics)],
+    [names.epsilon(getPrivacyUnit(config)), formatRunEpsilon(config, simulated, metrics)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
     [
-      names.rate(nounsOf(config.dataset)),
+      names.rate(getDataNouns(config.dataset)),
       imagesPerSecond === null ? null : formatNumber(imagesPerSecond),
     ],
     [
@@ -146,7 +146,7 @@ function resultOf(
     [names.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
     [names.parameters, parameters === null ? null : formatCount(parameters)],
     [
-      isChanging(config.topology) ? names.meanGap : names.gap,
+      isTimeVarying(config.topology) ? names.meanGap : names.gap,
       gap === null ? null : formatNumber(gap),
     ],
     [names.sha256, parametersSha256],
@@ -157,7 +157,7 @@ function resultOf(
 
 function classSection(config: RunConfig, metrics: MetricsStore, seats: StoredRun['seats']): string {
   const latest = findLatestClassAccuracies(metrics)
-  if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification')
+  if (!latest || latest.workers[0].accuracies.length === 0 || getTask(config) !== 'classification')
     return ''
   const { step, workers, averaged } = latest
   const columns = [
@@ -170,13 +170,13 @@ function classSection(config: RunConfig, metrics: MetricsStore, seats: StoredRun
     ...(averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []),
   ]
   const table = heatTable(
-    classNamesOf(config, workers[0].accuracies.length),
+    listClassNames(config, workers[0].accuracies.length),
     columns,
     (value) => String(Math.round(100 * value)),
     1,
   )
   return section(
-    `${shardTexts.accuracyTitle} (${getShardTexts(config).accuracyUnit(atStep(config, step))})`,
+    `${shardTexts.accuracyTitle} (${getShardTexts(config).accuracyUnit(formatStep(config, step))})`,
     table,
   )
 }
@@ -190,7 +190,7 @@ function shardSection({ shards, seats, config }: StoredRun): string {
   return section(
     getShardTexts(config).label,
     heatTable(
-      classNamesOf(config, shards[0].length),
+      listClassNames(config, shards[0].length),
       columns,
       formatCount,
       Math.max(1, ...shards.flat()),

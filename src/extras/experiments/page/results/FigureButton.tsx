@@ -2,9 +2,9 @@ import './figure.css'
 import { Button, type ButtonProps, Group, NativeSelect, SimpleGrid } from '@mantine/core'
 import { DownloadIcon, ImageIcon } from 'lucide-react'
 import { useState } from 'react'
-import { axisNames, download, fileNameOf } from '../../../../app/api/base.ts'
+import { adaptAxisNames, buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
 import { CopyButton, Dialog } from '../../../../app/api/widgets.ts'
-import { messageOf } from '../../../../engine/index.ts'
+import { getErrorMessage } from '../../../../engine/index.ts'
 import { svgOf } from '../../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
 import { loadFont, printable } from '../../figures/font.ts'
@@ -89,18 +89,18 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
   const [width, setWidth] = useState<Width>('column')
   const [problem, setProblem] = useState<string | null>(null)
   const drawn = methods.slice(0, MAX_LINES)
-  const axes = axisNames(texts.axes, countedByAll(drawn))
+  const axes = adaptAxisNames(texts.axes, countedByAll(drawn))
   const { figure, caption, note } = figureOf(drawn, axis)
   const drawing = drawFigure(figure, figureWidths[width])
   const svg = svgOf(drawing)
   const save = (ending: string, content: BlobPart, type: string) =>
-    download(`${fileNameOf(name, Date.now())}.${ending}`, new Blob([content], { type }))
+    downloadFile(`${buildRunFileName(name, Date.now())}.${ending}`, new Blob([content], { type }))
   const savePdf = async () => {
     setProblem(null)
     try {
       save('pdf', pdfOf(drawing, await loadFont()), 'application/pdf')
     } catch (error) {
-      setProblem(texts.failed(messageOf(error)))
+      setProblem(texts.failed(getErrorMessage(error)))
     }
   }
   return (

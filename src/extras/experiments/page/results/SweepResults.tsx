@@ -1,8 +1,8 @@
 import { Group, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { hasWords } from '../../../../app/api/base.ts'
+import { matchesSearch } from '../../../../app/api/base.ts'
 import { Card } from '../../../../app/api/widgets.ts'
-import { readAllowed } from '../../../../engine/index.ts'
+import { readNumberInRange } from '../../../../engine/index.ts'
 import {
   commonText,
   type SweepCurve,
@@ -32,13 +32,13 @@ export function SweepResults({
   const [order, setOrder] = useState({ column: 'row', descending: false })
   const [filter, setFilter] = useState('')
   const [typed, setTyped] = useState('')
-  const { value: target } = readAllowed(typed, { min: 0, max: 100 })
+  const { value: target } = readNumberInRange(typed, { min: 0, max: 100 })
   const usual = usualTarget(curves)
   const columns = columnsOf(curves, target ?? usual)
   // Other results may not have the column by which the table was sorted.
   const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
   const found = curves.filter(({ method, row }) =>
-    hasWords(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
+    matchesSearch(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
   )
   const shown = sorted(found, sortBy, order.descending)
   const verdict = [verdictOn(found), unlikeText(found)].filter(Boolean).join(' ')

@@ -5,7 +5,7 @@
 
 import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
 import { Marker } from '../../../../app/api/widgets.ts'
-import { bitsPerCharacter, isText, meanOf } from '../../../../engine/index.ts'
+import { bitsPerCharacter, computeMean, isText } from '../../../../engine/index.ts'
 import { axisLabelOf } from '../../figures/methods.ts'
 import { settingNames, settingsText } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
@@ -46,7 +46,7 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
   const reached = ({ points }: SweepCurve) => points.find(({ mean }) => 100 * mean >= target - 1e-9)
   const isOfText = ({ method: { config } }: SweepCurve) => config !== null && isText(config.dataset)
   const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) =>
-    runs.length > 0 ? meanOf(runs.map(of)) : null
+    runs.length > 0 ? computeMean(runs.map(of)) : null
   const bitsOf = ({ curve }: RunRecord) =>
     bitsPerCharacter(curve.at(-1)?.loss ?? Number.POSITIVE_INFINITY)
   return [

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { tabStorage } from '../../../../app/api/base.ts'
-import { decodeText, messageOf } from '../../../../engine/index.ts'
+import { decodeText, getErrorMessage } from '../../../../engine/index.ts'
 import { FOLLOWED_SWEEP, readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { texts } from './texts.ts'
 
@@ -57,7 +57,7 @@ export function useSweepFile() {
         setProblem(null)
         shownVersion = version
       } catch (error) {
-        setProblem(messageOf(error))
+        setProblem(getErrorMessage(error))
       }
     }
     const open = async (file: File) => {
@@ -70,7 +70,7 @@ export function useSweepFile() {
         setProblem(null)
         tabStorage.setItem(KEPT, JSON.stringify({ text, writtenMs }))
       } catch (error) {
-        setProblem(texts.refused(file.name, messageOf(error)))
+        setProblem(texts.refused(file.name, getErrorMessage(error)))
       }
     }
     const drop = (event: DragEvent) => {

@@ -1,7 +1,7 @@
 import '../../../../app/dashboard/run/form.css'
 import { Button, Checkbox, Slider, Stack, TextInput } from '@mantine/core'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
-import { adviceIn, type ConfigIssue, readNumber } from '../../../../engine/index.ts'
+import { type ConfigIssue, extractAdvice, readNumber } from '../../../../engine/index.ts'
 import {
   defaultTexts,
   type Experiment,
@@ -25,7 +25,7 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
   const filled = { ...defaultTexts(preset), ...typed }
   const issueOf = (field: keyof Experiment) => {
     const issue = issues.find((issue) => issue.field === field)
-    return issue && adviceIn(issue.message)
+    return issue && extractAdvice(issue.message)
   }
   const change = (field: keyof Experiment, text: string) => onChange({ ...typed, [field]: text })
   const text = (field: 'k' | 'beta' | 'learningRate' | 'steps' | 'seed', description?: string) => (

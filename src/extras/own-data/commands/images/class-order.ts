@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
 import type { RunStart } from '../../../../cli/extras.ts'
-import { joinNames, LabError, shortened, splitNames } from '../../../../engine/index.ts'
+import { joinNames, LabError, splitNames, truncateText } from '../../../../engine/index.ts'
 import type { FolderOfClasses, PictureClass } from '../../images/image-folder.ts'
 
 /*
@@ -63,7 +63,7 @@ export function inOrder(
   if (folders)
     throw new LabError(
       'dataset',
-      `${place} has the classes ${shortened(joinNames(classes.map(({ folder }) => folder)))}, but the run that goes on has ${shortened(joinNames(folders))}`,
+      `${place} has the classes ${truncateText(joinNames(classes.map(({ folder }) => folder)))}, but the run that goes on has ${truncateText(joinNames(folders))}`,
     )
   return isOld ? classes.toSorted((a, b) => (a.folder < b.folder ? -1 : 1)) : [...classes]
 }

@@ -1,5 +1,11 @@
 import { readTextFile } from '../../../../cli/system/read-files.ts'
-import { foldedName, LabError, named, shortened, TextError } from '../../../../engine/index.ts'
+import {
+  foldName,
+  formatNameList,
+  LabError,
+  TextError,
+  truncateText,
+} from '../../../../engine/index.ts'
 import { readCells, roughCells } from '../../images/image-labels.ts'
 
 /** Somebody who owns pictures. */
@@ -16,15 +22,15 @@ export interface Owner {
 export function joinedOwners(owners: readonly Owner[]): { owners: Owner[]; notes: string[] } {
   const people = new Map<string, Owner[]>()
   for (const owner of owners)
-    people.set(foldedName(owner.name), [...(people.get(foldedName(owner.name)) ?? []), owner])
+    people.set(foldName(owner.name), [...(people.get(foldName(owner.name)) ?? []), owner])
   const joined = [...people.values()].map((same) => ({
     name: same.reduce((a, b) => (b.pictures.length > a.pictures.length ? b : a)).name,
     pictures: same.flatMap(({ pictures }) => pictures).sort((a, b) => a - b),
   }))
   const alike = [...people.values()]
     .filter(({ length }) => length > 1)
-    .map((same) => same.map(({ name }) => shortened(name)).join(' and '))
-  const note = `Took ${named(alike)} for one owner${alike.length > 1 ? ' each' : ''}. If they are different people, give them names that differ in more than capitals`
+    .map((same) => same.map(({ name }) => truncateText(name)).join(' and '))
+  const note = `Took ${formatNameList(alike)} for one owner${alike.length > 1 ? ' each' : ''}. If they are different people, give them names that differ in more than capitals`
   return { owners: joined, notes: alike.length > 0 ? [note] : [] }
 }
 
@@ -77,19 +83,19 @@ function ownersIn(entries: OwnerEntry[], files: readonly string[], most: number)
     const position = file.startsWith(outer) ? placeOf(file.slice(outer.length)) : undefined
     if (position === undefined)
       throw new TextError(
-        `names ${shortened(file)} in line ${line}, and there is no such image; one that is there: ${shortened(files[0])}`,
+        `names ${truncateText(file)} in line ${line}, and there is no such image; one that is there: ${truncateText(files[0])}`,
       )
     const other = ownerOf.get(position)
-    if (other !== undefined && foldedName(other) !== foldedName(owner))
+    if (other !== undefined && foldName(other) !== foldName(owner))
       throw new TextError(
-        `names two owners of ${shortened(file)}: ${shortened(other)}, and in line ${line} ${shortened(owner)}`,
+        `names two owners of ${truncateText(file)}: ${truncateText(other)}, and in line ${line} ${truncateText(owner)}`,
       )
     ownerOf.set(position, other ?? owner)
   }
   const owners = new Map<string, Owner>()
   for (const [position, file] of files.entries()) {
     const name = ownerOf.get(position)
-    if (name === undefined) throw new TextError(`names no owner of ${shortened(file)}`)
+    if (name === undefined) throw new TextError(`names no owner of ${truncateText(file)}`)
     const known = owners.get(name)
     if (known) known.pictures.push(position)
     else owners.set(name, { name, pictures: [position] })
@@ -125,7 +131,7 @@ async function entriesOf(text: string): Promise<OwnerEntry[]> {
     const [file, owner] = [cells[fileColumn], cells[ownerColumn]]
     if (!file || !owner)
       throw new TextError(
-        `has no ${file ? 'owner' : 'file'} in line ${line}: ${shortened(cells.join(' '))}`,
+        `has no ${file ? 'owner' : 'file'} in line ${line}: ${truncateText(cells.join(' '))}`,
       )
     if (cells.slice(columns.length).some((cell) => cell !== ''))
       throw new TextError(

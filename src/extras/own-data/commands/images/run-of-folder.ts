@@ -9,20 +9,20 @@ import {
   countImageBytes,
   didYouMean,
   getFrontEndBehavior,
+  getModality,
   getRunBehavior,
   joinNames,
   LabError,
   MAX_WORKERS,
   MIN_EXAMPLES,
   modalities,
-  modalityOf,
   type RunConfig,
   resolveOwnImageFormat,
   type SettingValues,
   selectExamples,
-  shortened,
   type TrainedModel,
   toOwnImageSettings,
+  truncateText,
   usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import { parseFieldNumber } from '../../../../library/index.ts'
@@ -100,7 +100,7 @@ export async function runOfFolder(
   const areDealt = Boolean(ofOwners) || given.partition === 'owners'
   const owners = isIndexed || (folder.isPacked && !areDealt) ? null : folder.owners
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
-    const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
+    const message = `got ${truncateText(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
   }
   const split = givenSplitOf(folder.splits)
@@ -162,7 +162,7 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
     throw new ConfigError([
       {
         field: '--owners',
-        message: `got ${shortened(String(owners))}; allowed only with --dataset folder:PATH or table:FILE`,
+        message: `got ${truncateText(String(owners))}; allowed only with --dataset folder:PATH or table:FILE`,
       },
     ])
 }
@@ -223,7 +223,7 @@ async function readFolder(
       `${turnedGray} color images were turned gray, because the model or --image-statistics has one channel`,
     )
   for (const note of cropNotes(sizes)) tell(note)
-  const rows = modalityOf(config).needsBackbone
+  const rows = getModality(config).needsBackbone
     ? await embedFiles(paths, { threads, tell: progress.print }, report, isLegacy)
     : undefined
   const refused = [...unreadable].map(
@@ -278,6 +278,6 @@ function refuseFew(owners: readonly Owner[]): void {
   const others = owners.flatMap(({ name }) => (name === few.name ? [] : [name]))
   throw new LabError(
     'dataset',
-    `${shortened(few.name)} has ${count} that the lab can read; each owner needs at least ${MIN_EXAMPLES}${didYouMean(few.name, others)}`,
+    `${truncateText(few.name)} has ${count} that the lab can read; each owner needs at least ${MIN_EXAMPLES}${didYouMean(few.name, others)}`,
   )
 }

@@ -6,8 +6,8 @@
 import { type Command, Option } from 'commander'
 import { suggestNames } from '../../../../cli/flags/flag-values.ts'
 import {
-  allowedNames,
   ConfigError,
+  describeAllowedNames,
   didYouMean,
   joinNames,
   modalities,
@@ -16,11 +16,17 @@ import {
   type TableLayout,
 } from '../../../../engine/index.ts'
 import { toFlag } from '../../../../library/index.ts'
-import { type ColumnChoice, likelyLabel } from '../../tables/fit.ts'
-import { outlineOf } from '../../tables/outline.ts'
+import { type ColumnChoice, guessLabelColumn } from '../../tables/match-tables.ts'
+import { getTableOutline } from '../../tables/outline.ts'
 import type { ReadOptions } from '../../tables/read/index.ts'
-import { byNameIn, columnTypes, keyOfName, shortName, type Table } from '../../tables/table.ts'
-import { type TableWords, tableWords } from '../../tables/table-words.ts'
+import {
+  columnTypes,
+  createNameLookup,
+  type Table,
+  toNameKey,
+  truncateName,
+} from '../../tables/table.ts'
+import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
 
 export const TABLE = modalities.tabular.user.prefix
 
@@ -83,7 +89,7 @@ export function addCellFlags(command: Command): Command {
 export const listIn = (text = ''): string[] => splitNames(text).filter((name) => name !== '')
 
 /** How the words ask for the cells to be read. @throws ConfigError */
-export function wishesOf({ types, missing, notMissing, sheet }: TableWords): ReadOptions {
+export function wishesOf({ types, missing, notMissing, sheet }: TableFlagValues): ReadOptions {
   const pairs = listIn(types).map((pair) => {
     const [, name, typed] = /^(.+?)\s*[=:]\s*(\w+)$/.exec(pair) ?? []
     const type = columnTypes.find((known) => known === typed?.toLowerCase())
@@ -104,7 +110,7 @@ export function refuseTableFlags(
   flags: Record<string, unknown>,
   allowed = 'allowed only with --dataset table:FILE',
 ): void {
-  const given = tableWords.filter((word) => word !== 'owners' && flags[word] !== undefined)
+  const given = tableFlagNames.filter((word) => word !== 'owners' && flags[word] !== undefined)
   if (given.length > 0)
     throw new ConfigError(
       given.map((word) => ({
@@ -115,8 +121,11 @@ export function refuseTableFlags(
 }
 
 /** What an earlier run has chosen, unless the user chooses another label. */
-export function wordsOfLayout({ label, columns }: TableLayout, typed: TableWords): TableWords {
-  if (typed.label !== undefined && keyOfName(typed.label) !== keyOfName(label.name)) return {}
+export function wordsOfLayout(
+  { label, columns }: TableLayout,
+  typed: TableFlagValues,
+): TableFlagValues {
+  if (typed.label !== undefined && toNameKey(typed.label) !== toNameKey(label.name)) return {}
   const chosen = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
   return { ...chosen, columns: joinNames(columns.map(({ name }) => name)) }
 }
@@ -128,27 +137,27 @@ const MAX_LISTED = 40
  * Returns the columns that the words mean. The column of owners is among the ignored ones.
  * @throws ConfigError for a column that no table has
  */
-export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnChoice {
+export function choiceOf(words: TableFlagValues, tables: readonly Table[]): ColumnChoice {
   const all = tables.flatMap(({ columns }) => columns)
-  const find = byNameIn(all)
+  const find = createNameLookup(all)
   const names = all
     .filter((column) => find(column.name) === column)
-    .map(({ name }) => shortName(name))
+    .map(({ name }) => truncateName(name))
   const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
-  const refuse = (word: keyof TableWords, message: string) =>
+  const refuse = (word: keyof TableFlagValues, message: string) =>
     new ConfigError([{ field: toFlag(word), message }])
-  const column = (word: keyof TableWords, typed: string) => {
+  const column = (word: keyof TableFlagValues, typed: string) => {
     const found = find(typed)
     if (!found)
       throw refuse(word, `got ${quoteValue(typed)}; ${allowed}${didYouMean(typed, names)}`)
-    return shortName(found.name)
+    return truncateName(found.name)
   }
   // The name of a single column may have a comma.
   const several = (word: 'ignore' | 'columns', typed = words[word] ?? '') =>
     (find(typed) ? [typed] : listIn(typed)).map((one) => column(word, one))
 
   if (words.label === undefined) {
-    const likely = likelyLabel(outlineOf(tables[0]))
+    const likely = guessLabelColumn(getTableOutline(tables[0]))
     throw refuse(
       'label',
       `expected the column to predict; ${allowed}${likely ? `. Did you mean ${likely}?` : ''}`,
@@ -156,7 +165,10 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   }
   const { predict } = words
   if (predict !== undefined && !PREDICTED.includes(predict))
-    throw refuse('predict', `got ${quoteValue(predict)}; ${allowedNames(predict, PREDICTED)}`)
+    throw refuse(
+      'predict',
+      `got ${quoteValue(predict)}; ${describeAllowedNames(predict, PREDICTED)}`,
+    )
   const label = column('label', words.label)
   for (const { name } of wishesOf(words).types ?? []) column('types', name)
   const owners = words.owners === undefined ? [] : [column('owners', words.owners)]

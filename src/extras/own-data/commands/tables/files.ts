@@ -7,7 +7,7 @@ import { existsSync, openAsBlob } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
-import { byName, didYouMean, LabError, quoteValue } from '../../../../engine/index.ts'
+import { compareNames, didYouMean, LabError, quoteValue } from '../../../../engine/index.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { type ReadOptions, readTable } from '../../tables/read/index.ts'
 import type { Table } from '../../tables/table.ts'
@@ -32,7 +32,7 @@ export const exampleAt = (place: string): ExampleTable | undefined =>
  */
 export async function readTables(place: string, options: ReadOptions): Promise<Table[]> {
   const example = exampleAt(place)
-  if (example) return [await readTable(await example.file(), example.name, options)]
+  if (example) return [await readTable(await example.loadFile(), example.name, options)]
   const places = existsSync(place)
     ? [place]
     : place.split(',').map((one) => resolveInputPath(one.trim()))
@@ -66,7 +66,7 @@ async function filesAt(place: string): Promise<string[]> {
   if (!entry.isDirectory()) return [place]
   const names = (await readdir(place))
     .filter((name) => SPREADSHEET.test(name) && !HIDDEN.test(name))
-    .sort(byName)
+    .sort(compareNames)
   if (names.length === 0)
     throw new LabError('dataset', `${place} has no file that ends in .csv, .tsv or .xlsx`)
   return names.map((name) => path.join(place, name))

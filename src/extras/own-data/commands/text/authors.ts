@@ -7,7 +7,7 @@ import {
   createPassageSplitter,
   LabError,
   MAX_CLASSES,
-  shortened,
+  truncateText,
   unpackZip,
 } from '../../../../engine/index.ts'
 import { isOfSystem } from '../../images/image-folder.ts'
@@ -112,9 +112,9 @@ export async function readAuthors(place: string): Promise<Found> {
   for (const author of authors.values()) add(author, author.write('', true))
   const found = [...authors.values()].filter(({ bytes }) => bytes > 0)
   const short = [...authors.values()].flatMap(({ name, bytes }) =>
-    bytes === 0 ? [shortened(name)] : [],
+    bytes === 0 ? [truncateText(name)] : [],
   )
-  const silent = [...names].filter((name) => !authors.has(name)).map(shortened)
+  const silent = [...names].filter((name) => !authors.has(name)).map(truncateText)
   const notes = [
     ...leftOutTextLines(leftOut),
     ...guessedTextLines(guessed),

@@ -1,14 +1,14 @@
 import type { RunStart } from '../../../../cli/extras.ts'
 import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
 import {
-  byName,
   ConfigError,
+  compareNames,
   countEpochExamples,
   type Examples,
+  formatNameList,
   joinNames,
   MIN_EXAMPLES,
   modalities,
-  named,
   PASSAGE_BYTES,
   type RunConfig,
 } from '../../../../engine/index.ts'
@@ -72,7 +72,7 @@ export async function runOfTexts(
       const message = `got ${config.classNames.length} names for ${authors.length} authors: ${joinNames(authors.map(({ name }) => name))}`
       throw new ConfigError([{ field: '--class-names', message }])
     }
-    const line = `Authors: ${named(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`
+    const line = `Authors: ${formatNameList(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`
     if (!notes.includes(line)) notes.unshift(line)
     return { parts: [all], areShards: false, owners: Uint32Array.from(all.labels) }
   }
@@ -101,7 +101,7 @@ const classesOf = (authors: readonly Author[]): PictureClass[] =>
  * @throws LabError `dataset` if that had others
  */
 function ordered(place: string, authors: readonly Author[], order: ClassOrder): Author[] {
-  const sorted = classesOf(authors).sort((a, b) => byName(a.name, b.name))
+  const sorted = classesOf(authors).sort((a, b) => compareNames(a.name, b.name))
   const places = new Map(inOrder(place, sorted, order).map(({ folder }, i) => [folder, i]))
   return authors.toSorted((a, b) => (places.get(a.name) ?? 0) - (places.get(b.name) ?? 0))
 }

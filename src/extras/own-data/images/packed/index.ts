@@ -5,12 +5,12 @@
  */
 
 import {
-  byName,
+  compareNames,
+  formatNameList,
+  getErrorMessage,
   LabError,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
-  messageOf,
-  named,
   quoteValue,
   TextError,
 } from '../../../../engine/index.ts'
@@ -66,12 +66,15 @@ export async function readPacked(
   const { parts, notes } = await readParts(folder, packed, options)
   const seen = new Set(parts.flatMap(({ labels }) => labels).filter((label) => label !== null))
   const names = [
-    ...new Set([...parts.flatMap(({ classNames = [] }) => classNames), ...[...seen].sort(byName)]),
+    ...new Set([
+      ...parts.flatMap(({ classNames = [] }) => classNames),
+      ...[...seen].sort(compareNames),
+    ]),
   ].filter((name) => seen.has(name))
   if (names.length < 2 || names.length > MAX_CLASSES)
     throw new LabError(
       'dataset',
-      `${folder} has ${names.length} classes (${named(names) || 'no labeled images'}); allowed: 2 to ${MAX_CLASSES}`,
+      `${folder} has ${names.length} classes (${formatNameList(names) || 'no labeled images'}); allowed: 2 to ${MAX_CLASSES}`,
     )
   const long = names.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
   if (long)
@@ -99,7 +102,7 @@ async function readParts(
   // SVHN has extra_32x32.mat beside its splits, and LEAF the files from which they were drawn.
   const ofSplits = packed.filter(({ path }) => splitIn(path))
   const chosen = (ofSplits.length > 0 ? ofSplits : packed).toSorted((a, b) =>
-    byName(a.path, b.path),
+    compareNames(a.path, b.path),
   )
   const files = chosen.map(({ path }) => path)
   const format = formatOf(files[0])
@@ -122,7 +125,7 @@ async function readParts(
       if (cause instanceof LabError && cause.message.includes(file)) throw cause
       throw new LabError(
         'dataset',
-        `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${messageOf(cause)})`}`,
+        `${file} ${cause instanceof TextError ? cause.message : `cannot be read (${getErrorMessage(cause)})`}`,
         {
           cause,
         },
@@ -137,7 +140,7 @@ async function readParts(
     refuseSeveral(folder, files, true)
   const isLabeled = ({ labels }: Part) => labels.some((label) => label !== null)
   const leftOut = (some: readonly string[], why: string) =>
-    some.length > 0 ? [`Left out ${named(some)}, ${why}`] : []
+    some.length > 0 ? [`Left out ${formatNameList(some)}, ${why}`] : []
   const used = new Set(files)
   const notes = [
     ...parts.flatMap((part) => part.notes),

@@ -3,7 +3,7 @@
  * in `x`, as flat lists, and their labels in `y`.
  */
 
-import { decodeText, quoteValue, shortened, TextError } from '../../../../engine/index.ts'
+import { decodeText, quoteValue, TextError, truncateText } from '../../../../engine/index.ts'
 import { extentOf, rangeOf } from './pixel-range.ts'
 import { bytesOf, imagesInArray, labelsFor, type PackedImages, type Reader } from './reader.ts'
 
@@ -19,9 +19,9 @@ export const readLeaf: Reader = async (file, reserve) => {
   const users = Object.entries<{ x?: unknown; y?: unknown } | null>(data).map(([user, own]) => {
     const [x, y] = [own?.x, own?.y]
     if (!Array.isArray(x) || !Array.isArray(y))
-      throw new TextError(`has no lists x and y for ${shortened(user)}`)
+      throw new TextError(`has no lists x and y for ${truncateText(user)}`)
     reserve({ images: x.length })
-    return { user, x, labels: labelsFor(x.length, `y of ${shortened(user)}`, y) }
+    return { user, x, labels: labelsFor(x.length, `y of ${truncateText(user)}`, y) }
   })
   const rows: number[][] = users.flatMap(({ x }) => x)
   if (rows.length === 0) return []

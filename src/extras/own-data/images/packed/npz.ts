@@ -5,7 +5,7 @@
 
 import { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from '../../../../cluster/index.ts'
 import {
-  named,
+  formatNameList,
   numpyArrayGlobals,
   parsePickledArray,
   quoteValue,
@@ -77,20 +77,20 @@ export const readNpz: Reader = async (file, reserve, ownersArray) => {
   })
   if (parts.length === 0)
     throw new TextError(
-      `has the arrays ${named(names)}; allowed: x_train and y_train, train_images and train_labels, the same for test, or x and y`,
+      `has the arrays ${formatNameList(names)}; allowed: x_train and y_train, train_images and train_labels, the same for test, or x and y`,
     )
   const unused = names.filter(
     (name) => !parts.some(({ images, labels, owners }) => [images, labels, owners].includes(name)),
   )
   const read = (name: string) =>
     arrays.get(name)?.() ??
-    Promise.reject(new TextError(`has no array ${quoteValue(name)}, only ${named(names)}`))
+    Promise.reject(new TextError(`has no array ${quoteValue(name)}, only ${formatNameList(names)}`))
   const all: PackedImages[] = []
   for (const { split, images, labels, owners } of parts) {
     const classes = await read(labels)
     reserve({ images: classes.shape[0] })
     const { count, notes, ...pixels } = imagesIn((await read(images)) as NumberArray)
-    if (unused.length > 0) notes.push(`Left out the arrays ${named(unused)}`)
+    if (unused.length > 0) notes.push(`Left out the arrays ${formatNameList(unused)}`)
     const whose =
       owners === undefined ? undefined : labelsFor(count, owners, (await read(owners)).values)
     all.push({

@@ -12,7 +12,13 @@ import {
 } from 'hyparquet'
 import { compressors } from 'hyparquet-compressors'
 import { z } from 'zod'
-import { LabError, messageOf, named, quoteValue, TextError } from '../../../../engine/index.ts'
+import {
+  formatNameList,
+  getErrorMessage,
+  LabError,
+  quoteValue,
+  TextError,
+} from '../../../../engine/index.ts'
 import { labelsFor, type Reader } from './reader.ts'
 
 /** A row group is in memory at once. `datasets` writes about 100 images into one. */
@@ -57,7 +63,7 @@ export const readParquet: Reader = async (
   const { image, label, classNames, others } = columnsOf(metadata)
   if (ownersColumn !== undefined && ![...others, label].includes(ownersColumn))
     throw new TextError(
-      `has no column ${quoteValue(ownersColumn)} for the owners; allowed: ${named([...others, label])}`,
+      `has no column ${quoteValue(ownersColumn)} for the owners; allowed: ${formatNameList([...others, label])}`,
     )
   const owners =
     ownersColumn === undefined
@@ -92,7 +98,7 @@ export const readParquet: Reader = async (
     // Other files follow, so this one must not keep its last group.
     if (row === labels.length - 1) group = null
     const all = await cells.catch((cause: unknown) => {
-      throw new LabError('dataset', `${name} cannot be read (${messageOf(cause)})`, { cause })
+      throw new LabError('dataset', `${name} cannot be read (${getErrorMessage(cause)})`, { cause })
     })
     const cell = all[row - start] as Uint8Array | { bytes?: unknown } | null
     const bytes = cell instanceof Uint8Array ? cell : cell?.bytes
@@ -106,7 +112,7 @@ export const readParquet: Reader = async (
       classNames,
       imageAt,
       notes: [
-        `The column ${image} has the images, and ${label} their classes${unused.length > 0 ? `; not used: ${named(unused)}` : ''}`,
+        `The column ${image} has the images, and ${label} their classes${unused.length > 0 ? `; not used: ${formatNameList(unused)}` : ''}`,
       ],
     },
   ]
@@ -130,7 +136,7 @@ function columnsOf(metadata: FileMetaData) {
   const label = LABEL_COLUMNS.find((name) => names.includes(name)) ?? only(names.filter(classesIn))
   if (image === undefined || label === undefined)
     throw new TextError(
-      `has the columns ${named(names)}; allowed: one with the bytes of images, and one called label or of the type ClassLabel`,
+      `has the columns ${formatNameList(names)}; allowed: one with the bytes of images, and one called label or of the type ClassLabel`,
     )
   return {
     image,

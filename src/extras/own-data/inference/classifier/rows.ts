@@ -3,8 +3,13 @@
  * is typed.
  */
 
-import { type ColumnLayout, messageOf } from '../../../../engine/index.ts'
-import { answersFor, shownFor, type TableModel, typedRow } from '../../tables/findings.ts'
+import { type ColumnLayout, getErrorMessage } from '../../../../engine/index.ts'
+import {
+  formatPrediction,
+  parseFormRow,
+  predictTableRows,
+  type TableModel,
+} from '../../tables/findings.ts'
 import { addRows, find } from './images.ts'
 
 /** A screen reader should not speak after every digit. */
@@ -32,7 +37,7 @@ export function answerRows(trained: TableModel): void {
   let [asked, timer] = [0, 0]
   const answer = async () => {
     const own = ++asked
-    const { row, problems } = typedRow(
+    const { row, problems } = parseFormRow(
       layout,
       new Map(fields.map(({ column, control }) => [column.name, control.value])),
     )
@@ -52,13 +57,13 @@ export function answerRows(trained: TableModel): void {
       message.textContent = `Correct ${[...problems.keys()].join(', ')} to get an answer.`
       return
     }
-    const [found] = await answersFor(trained, row)
+    const [found] = await predictTableRows(trained, row)
     if (own !== asked) return
     const known = fields.filter(({ control }) => control.value.trim() !== '').length
     find('#known').textContent =
       `From ${known} of ${fields.length} fields. Empty ones count as unknown.`
     if ('number' in found) {
-      message.textContent = `About ${shownFor(found.number, layout)}`
+      message.textContent = `About ${formatPrediction(found.number, layout)}`
       return
     }
     const { probabilities } = found
@@ -70,7 +75,7 @@ export function answerRows(trained: TableModel): void {
     clearTimeout(timer)
     timer = window.setTimeout(() => {
       answer().catch((error: unknown) => {
-        message.textContent = `There is no answer: ${messageOf(error)}`
+        message.textContent = `There is no answer: ${getErrorMessage(error)}`
       })
     }, ms)
   }

@@ -1,15 +1,15 @@
 import { Button, FileButton, Group, Progress, SimpleGrid, Stack, Tooltip } from '@mantine/core'
 import { CameraIcon, DownloadIcon, ImageIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
-import { download } from '../../../../app/api/base.ts'
+import { downloadFile } from '../../../../app/api/base.ts'
 import { addToLog, Slot, useLab } from '../../../../app/api/lab.ts'
 import { Picture } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
 import {
   countImageBytes,
+  getErrorMessage,
   getInputShape,
   type ImageShape,
-  messageOf,
   type TrainedModel,
   usesBackbone,
 } from '../../../../engine/index.ts'
@@ -167,7 +167,7 @@ function useAnswers(models: TaughtModels | null, picture: Uint8Array | null): An
       isAsking.current = true
       await answersOf(...asked).then(
         (answers) => wanted.current?.[0] === asked[0] && setAnswers(answers),
-        (error: unknown) => addToLog('error', words.noAnswer(messageOf(error))),
+        (error: unknown) => addToLog('error', words.noAnswer(getErrorMessage(error))),
       )
       isAsking.current = false
       if (wanted.current !== asked) void ask()
@@ -311,7 +311,7 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
     .replace(/[^\p{L}\p{N}-]+/gu, '-')
     .slice(0, MAX_FILE_NAME_LENGTH)
   const save = (ending: string, content: BlobPart) =>
-    download(`${name}.${ending}`, new Blob([content]))
+    downloadFile(`${name}.${ending}`, new Blob([content]))
   return (
     <Group component="section" gap={8} mt={14} aria-label={words.take}>
       <h3>{words.take}</h3>
@@ -335,7 +335,7 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
           </Button>
         </Tooltip>
       )}
-      <Slot name="modelButtons" given={{ name, trained }} />
+      <Slot name="modelButtons" slotProps={{ name, trained }} />
       <Button
         variant="default"
         leftSection={<DownloadIcon />}

@@ -5,7 +5,7 @@
 
 import { proxy } from 'comlink'
 import { create } from 'zustand'
-import { messageOf } from '../../../../engine/index.ts'
+import { getErrorMessage } from '../../../../engine/index.ts'
 import { shapeOf } from '../../images/own-images.ts'
 import { startThread } from '../threads.ts'
 
@@ -54,7 +54,7 @@ async function open() {
 function giveUp(thread: ReturnType<typeof startThread>, error: unknown): never {
   thread.end()
   opening = null
-  usePhotos.setState({ network: { phase: 'missing', reason: messageOf(error) } })
+  usePhotos.setState({ network: { phase: 'missing', reason: getErrorMessage(error) } })
   throw error
 }
 

@@ -1,4 +1,4 @@
-import { foldedName, LabError } from '../../../../engine/index.ts'
+import { foldName, LabError } from '../../../../engine/index.ts'
 import { alikeNames, type FolderOfClasses, type LeftOut } from '../../images/image-folder.ts'
 import { findClasses } from '../../images/image-labels.ts'
 import { MAX_TAUGHT, nameProblem, type TaughtClass } from '../../room/taught-classes.ts'
@@ -38,7 +38,7 @@ export async function folderClasses(
   if (typeof folders === 'string') return folders
   if (folders.classes.length === 0) return pictures.length > 0 ? words.noFolders : words.noPictures
   const classes = folders.classes.map(({ name, folder, pictures: positions }) => ({
-    key: known.find((taught) => foldedName(taught.name) === foldedName(name))?.key ?? null,
+    key: known.find((taught) => foldName(taught.name) === foldName(name))?.key ?? null,
     name,
     folder,
     pictures: positions.map((position) => pictures[position].bytes),

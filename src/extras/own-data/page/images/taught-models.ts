@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { fetchBackbone, readSafetensors, writeSafetensors } from '../../../../cluster/index.ts'
-import { modalityOfModel, type TrainedModel } from '../../../../engine/index.ts'
+import { getModelModality, type TrainedModel } from '../../../../engine/index.ts'
 import { classify } from '../../inference/classify.ts'
 import { datasetsUrl, rowOf } from './embeddings.ts'
 
@@ -52,7 +52,7 @@ export async function answersOf(
   { together, own, alone }: TaughtModels,
   picture: Uint8Array,
 ): Promise<Answers> {
-  const images = modalityOfModel(together).needsBackbone ? await rowOf(picture) : picture
+  const images = getModelModality(together).needsBackbone ? await rowOf(picture) : picture
   const ask = async (weights: Float32Array | null) =>
     weights &&
     (await classify({ ...together, weights }, images, () => fetchBackbone(datasetsUrl())))

@@ -1,8 +1,8 @@
 import type { LabState } from '../../../../app/api/lab.ts'
 import {
   countEpochExamples,
-  loraOf,
   MIN_EXAMPLES,
+  pickLoraSettings,
   type RunConfig,
   type RunConfigInput,
   type TrainedModel,
@@ -215,7 +215,7 @@ export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedMode
         ...config,
         model: opened.model,
         layers: opened.layers,
-        ...loraOf(opened),
+        ...pickLoraSettings(opened),
         ...(!opened.kind && toOwnImageSettings(opened)),
         workers,
       }

@@ -1,4 +1,4 @@
-import { atMostEvery, isActive, type ShownRoom, type ShownRun } from '../../../../app/api/base.ts'
+import { isActive, type ShownRoom, type ShownRun, throttle } from '../../../../app/api/base.ts'
 import type { SimulationControls } from '../../../../app/api/lab.ts'
 import {
   addToLog,
@@ -10,11 +10,11 @@ import {
   useInsight,
   useLab,
 } from '../../../../app/api/lab.ts'
-import { inThread } from '../../../../app/api/threads.ts'
+import { runInThread } from '../../../../app/api/threads.ts'
 import { countTrainedExamples, type RunCoordinator, type Tab } from '../../../../cluster/index.ts'
 import {
+  getErrorMessage,
   logIgnored,
-  messageOf,
   parseRunConfig,
   type RunConfig,
   type TrainedModel,
@@ -75,7 +75,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     // drawn.
     if (kept.classes.length > 0) leaveStartPage()
   }
-  const report = atMostEvery(REPORT_EVERY_MS, () => {
+  const report = throttle(REPORT_EVERY_MS, () => {
     coordinator.updateAbout({
       pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes),
       photos: photosSaid(),
@@ -140,7 +140,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
         workers: 1,
         backend: 'simd',
       })
-      inThread((jobs) => jobs.measurePace(large, { kind: 'simulated' }, 1)).then(
+      runInThread((jobs) => jobs.measurePace(large, { kind: 'simulated' }, 1)).then(
         ({ speed }) =>
           coordinator.updateAbout({
             largePicturesSeconds: countTrainedExamples(large) * speed.secondsPerImage,
@@ -174,7 +174,7 @@ const aloneIn = (config: RunConfig): RunConfig => ({
 function showSolo(solo: SimulationControls): void {
   solo.listen({
     onState(run) {
-      useLab.setState({ trainsAside: isActive(run) })
+      useLab.setState({ hasBackgroundRun: isActive(run) })
       useTaught.setState(({ aloneProgress }) => ({
         aloneProgress: isActive(run) ? (aloneProgress ?? 0) : null,
       }))
@@ -210,7 +210,7 @@ function bringBackModels(kept: KeptModels): void {
     useTaught.setState({ models })
     if (newer) takeShared(newer.together)
   } catch (error) {
-    addToLog('info', teachTexts.modelLost(messageOf(error)))
+    addToLog('info', teachTexts.modelLost(getErrorMessage(error)))
   }
 }
 

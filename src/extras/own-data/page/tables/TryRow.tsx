@@ -1,19 +1,19 @@
 import { Button, Group, NativeSelect, TextInput, Tooltip } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
-import { download, fileNameOf } from '../../../../app/api/base.ts'
+import { buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
 import { addToLog } from '../../../../app/api/lab.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { writeSafetensors } from '../../../../cluster/index.ts'
-import { type ColumnLayout, messageOf } from '../../../../engine/index.ts'
+import { type ColumnLayout, getErrorMessage } from '../../../../engine/index.ts'
 import {
-  answersFor,
-  type RowAnswer,
-  shownFor,
+  formatPrediction,
+  parseFormRow,
+  predictTableRows,
+  type RowPrediction,
   type TableModel,
-  typedRow,
 } from '../../tables/findings.ts'
-import { byNameIn, type Table } from '../../tables/table.ts'
+import { createNameLookup, type Table } from '../../tables/table.ts'
 import { teachTexts } from '../images/texts.ts'
 import { savePage } from '../save-page.ts'
 import { Shares } from './Findings.tsx'
@@ -32,16 +32,16 @@ export function TryRow({ trained }: { trained: TableModel }) {
   const findings = useLearned((state) => state.findings)
   const [cells, setCells] = useState<ReadonlyMap<string, string>>(new Map())
   const [showsAll, showAll] = useState(false)
-  const { row, problems } = useMemo(() => typedRow(layout, cells), [layout, cells])
+  const { row, problems } = useMemo(() => parseFormRow(layout, cells), [layout, cells])
   const answer = useAnswer(trained, row)
   // Those that matter most come first, if not all are shown.
-  const find = byNameIn(layout.columns)
+  const find = createNameLookup(layout.columns)
   const isLong = layout.columns.length > FIRST_SHOWN
   const columns =
     isLong && findings && findings !== 'under way'
       ? findings.columns.flatMap(({ name }) => find(name) ?? [])
       : layout.columns
-  const name = fileNameOf(layout.label.name, Date.now())
+  const name = buildRunFileName(layout.label.name, Date.now())
   return (
     <Card title={words.title} help={words.help} gap={10}>
       <section className="table-answer" aria-label={words.answer(layout.label.name)}>
@@ -78,7 +78,7 @@ export function TryRow({ trained }: { trained: TableModel }) {
         <Button
           variant="default"
           leftSection={<DownloadIcon />}
-          onClick={() => download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}
+          onClick={() => downloadFile(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}
         >
           safetensors
         </Button>
@@ -87,13 +87,13 @@ export function TryRow({ trained }: { trained: TableModel }) {
   )
 }
 
-function useAnswer(trained: TableModel, row: Table): RowAnswer | null {
-  const [answer, setAnswer] = useState<RowAnswer | null>(null)
+function useAnswer(trained: TableModel, row: Table): RowPrediction | null {
+  const [answer, setAnswer] = useState<RowPrediction | null>(null)
   useEffect(() => {
     let isCurrent = true
-    answersFor(trained, row).then(
+    predictTableRows(trained, row).then(
       ([first]) => isCurrent && setAnswer(first),
-      (error: unknown) => addToLog('error', teachTexts.noAnswer(messageOf(error))),
+      (error: unknown) => addToLog('error', teachTexts.noAnswer(getErrorMessage(error))),
     )
     return () => {
       isCurrent = false
@@ -106,7 +106,7 @@ function Answer({
   answer,
   trained: { classNames, layout },
 }: {
-  answer: RowAnswer | null
+  answer: RowPrediction | null
   trained: TableModel
 }) {
   const shares =
@@ -118,7 +118,7 @@ function Answer({
     <>
       <p role="status" dir="auto">
         {answer && 'number' in answer
-          ? shownFor(answer.number, layout)
+          ? formatPrediction(answer.number, layout)
           : (likeliest[0]?.name ?? '–')}
       </p>
       <Shares shares={shares.filter((one) => likeliest.includes(one))} />

@@ -4,7 +4,7 @@ import { create } from 'zustand'
 import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, buildShownModel, useInsight, useLab } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
-import { logIgnored, messageOf, sum } from '../../../../engine/index.ts'
+import { getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
 import { modelRelayOf } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { isTableModel, type TableModel } from '../../tables/findings.ts'
@@ -47,7 +47,7 @@ export function keepTables(tab: Tab): void {
       (findings) => useLearned.setState((now) => (now.trained === trained ? { findings } : {})),
       (error: unknown) => {
         useLearned.setState({ findings: null })
-        addToLog('error', tableTexts.findings.failed(messageOf(error)))
+        addToLog('error', tableTexts.findings.failed(getErrorMessage(error)))
       },
     )
   })

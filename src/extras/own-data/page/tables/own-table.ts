@@ -8,17 +8,22 @@ import { create } from 'zustand'
 import { isActive } from '../../../../app/api/base.ts'
 import { changeWithUndo, showScreen, useLab } from '../../../../app/api/lab.ts'
 import {
-  byName,
+  compareNames,
   type Examples,
-  messageOf,
+  getErrorMessage,
   parseTableLayout,
   type RunConfig,
 } from '../../../../engine/index.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import type { ExampleTable } from '../../tables/examples.ts'
-import { outlineOf } from '../../tables/outline.ts'
-import type { Wishes } from '../../tables/read/wishes.ts'
-import { byNameIn, type Table, tablesByOwner, tablesInTurns } from '../../tables/table.ts'
+import { getTableOutline } from '../../tables/outline.ts'
+import type { CellOptions } from '../../tables/read/cell-options.ts'
+import {
+  createNameLookup,
+  splitTableByOwner,
+  splitTableRoundRobin,
+  type Table,
+} from '../../tables/table.ts'
 import { inThread } from '../threads.ts'
 import { tableTexts } from './texts.ts'
 
@@ -45,7 +50,7 @@ export interface ChosenFiles {
    * has stored, which is read as it was then
    */
   notMissing?: string
-  types?: Wishes['types']
+  types?: CellOptions['types']
   version?: 2
   sheet: string
   /** the column that says whose each row is, or IN_TURNS; empty if the rows are not divided */
@@ -109,7 +114,7 @@ export async function readSource(source: ChosenFiles): Promise<boolean> {
     useOwnTable.setState({ ...tablesOf(source, read), progress: null })
     return true
   } catch (error) {
-    return refuse(messageOf(error))
+    return refuse(getErrorMessage(error))
   }
 }
 
@@ -125,12 +130,16 @@ export async function openTables(files: readonly File[]): Promise<void> {
   showScreen('table')
   if (isActive(useLab.getState().run)) refuse(words.whileTraining)
   else if (files.length > 0)
-    await readSource({ ...plain, files: files.toSorted((a, b) => byName(a.name, b.name)) })
+    await readSource({ ...plain, files: files.toSorted((a, b) => compareNames(a.name, b.name)) })
 }
 
 /** Takes an example. In company, each tab gets another part of it. */
-export async function openExample({ name, owners = IN_TURNS, file }: ExampleTable): Promise<void> {
-  const content = await file().catch((error: unknown) => refuse(messageOf(error)))
+export async function openExample({
+  name,
+  owners = IN_TURNS,
+  loadFile: file,
+}: ExampleTable): Promise<void> {
+  const content = await file().catch((error: unknown) => refuse(getErrorMessage(error)))
   if (
     !content ||
     !(await readSource({
@@ -157,19 +166,19 @@ export const removeTable = (): void =>
 
 /** The columns by which a table can be divided, with the owners in each. */
 export const ownerColumns = (table: Table): { name: string; owners: string[] }[] =>
-  outlineOf(table).columns.flatMap(({ name, categories: owners = [] }) =>
+  getTableOutline(table).columns.flatMap(({ name, categories: owners = [] }) =>
     owners.length > 1 && owners.length <= MAX_OWNERS ? [{ name, owners }] : [],
   )
 
 function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
   const [first] = read
-  const column = read.length === 1 ? byNameIn(first.columns)(source.owners) : undefined
+  const column = read.length === 1 ? createNameLookup(first.columns)(source.owners) : undefined
   const owners = column && ownerColumns(first).find(({ name }) => name === source.owners)?.owners
   const isInTurns = read.length === 1 && source.owners === IN_TURNS
   const parts = owners
-    ? tablesByOwner(first, column, owners)
+    ? splitTableByOwner(first, column, owners)
     : isInTurns
-      ? tablesInTurns(first, [1, 2, 3].map(words.part))
+      ? splitTableRoundRobin(first, [1, 2, 3].map(words.part))
       : read
   const only = parts.find(({ name }) => name === source.only)
   const whole = owners

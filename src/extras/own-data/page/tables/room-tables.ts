@@ -7,8 +7,8 @@ import { create } from 'zustand'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../../cluster/index.ts'
 import {
+  getErrorMessage,
   MIN_SECURE_AGGREGATION_WORKERS,
-  messageOf,
   type RunConfig,
   type RunConfigInput,
   type TableLayout,
@@ -16,8 +16,8 @@ import {
 import { prepare } from '../../pipeline/prepare.ts'
 import { agreeHere, tableSource } from '../../pipeline/table-source.ts'
 import { type RoomTables, tableSumsOf } from '../../room/table-sums.ts'
-import { type ColumnChoice, fitTables } from '../../tables/fit.ts'
-import { outlineOf } from '../../tables/outline.ts'
+import { type ColumnChoice, matchTables } from '../../tables/match-tables.ts'
+import { getTableOutline } from '../../tables/outline.ts'
 import type { Table } from '../../tables/table.ts'
 import { mayBeTakenAlong } from '../taken-along.ts'
 import { refuse, useOwnTable } from './own-table.ts'
@@ -78,14 +78,14 @@ export function keepNextTables(tab: Tab): void {
   const bring = ({ held, brought } = useOwnTable.getState()) => {
     parts =
       held.length > 1
-        ? held.map((table) => ({ id: '', name: table.name, outline: outlineOf(table) }))
+        ? held.map((table) => ({ id: '', name: table.name, outline: getTableOutline(table) }))
         : []
     known = ''
     useNextTables.setState({ notes: [] })
     try {
       tables.bring(brought)
     } catch (error) {
-      refuse(messageOf(error))
+      refuse(getErrorMessage(error))
     }
     show()
   }
@@ -94,7 +94,7 @@ export function keepNextTables(tab: Tab): void {
 }
 
 function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
-  const fit = choice && fitTables(tabs, choice)
+  const fit = choice && matchTables(tabs, choice)
   return {
     tabs,
     choice,
@@ -150,8 +150,8 @@ export function tablesIn(simulated: number | null): readonly Table[] | null {
   const { choice } = useNextTables.getState()
   const fit =
     choice && held.length > 1
-      ? fitTables(
-          held.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+      ? matchTables(
+          held.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
           choice,
         )
       : null

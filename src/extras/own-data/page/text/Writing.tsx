@@ -1,5 +1,11 @@
 import './writing.css'
-import { atStep, formatBits, isActive, pageTexts, type ShownRun } from '../../../../app/api/base.ts'
+import {
+  formatBits,
+  formatStep,
+  isActive,
+  pageTexts,
+  type ShownRun,
+} from '../../../../app/api/base.ts'
 import { chartTexts } from '../../../../app/api/charts.ts'
 import { Shards } from '../../../../app/api/dashboard.ts'
 import { useInsight, useLab, useLiveMetrics } from '../../../../app/api/lab.ts'
@@ -7,10 +13,10 @@ import type { MetricsStore, TextSample } from '../../../../app/api/records.ts'
 import { Card, Marker } from '../../../../app/api/widgets.ts'
 import {
   bitsPerCharacter,
-  canaryOf,
   type Exposure,
   getProgressUnit,
   isText,
+  parseCanary,
 } from '../../../../engine/index.ts'
 import { writingTexts as words } from './texts.ts'
 import { WriteCard } from './WriteCard.tsx'
@@ -118,13 +124,13 @@ function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics 
       )
     )
   }
-  const code = canaryOf(run.config.secret)?.code
+  const code = parseCanary(run.config.secret)?.code
   const likelier = (of: Exposure | null | undefined) =>
     code && of && <p className="likelier">{words.likelier(code, of)}</p>
   const name = run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (
     <li>
-      <h3 className="wide">{words.after(atStep(run.config, step))}</h3>
+      <h3 className="wide">{words.after(formatStep(run.config, step))}</h3>
       <div className="sample-text">
         <h4>
           {run.workers.length > 1 ? words.everyone : name} {bits('averagedLoss')}

@@ -3,8 +3,8 @@ import { offerUndo, removeWithUndo } from '../../../../app/api/lab.ts'
 import {
   asSentence,
   type Examples,
+  formatNameList,
   LabError,
-  named,
   PASSAGE_BYTES,
   splitIntoPassages,
   unpackZip,
@@ -141,7 +141,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   return [
     ...problems,
     ...[...leftOutTextLines(leftOut), ...guessedTextLines(guessed)].map(asSentence),
-    ...(tooLong.length > 0 ? [words.noRoom(named(tooLong), MAX_CHARACTERS)] : []),
+    ...(tooLong.length > 0 ? [words.noRoom(formatNameList(tooLong), MAX_CHARACTERS)] : []),
   ]
 }
 

@@ -1,6 +1,6 @@
 import { isActive } from '../../../../app/api/base.ts'
 import {
-  addText,
+  addGeneratedText,
   addToLog,
   findDistinctLocalModel,
   type ShownModels,
@@ -8,7 +8,7 @@ import {
   useLab,
 } from '../../../../app/api/lab.ts'
 import { toTrainedModel } from '../../../../cluster/index.ts'
-import { canaryOf, isText, messageOf, type RunConfig } from '../../../../engine/index.ts'
+import { getErrorMessage, isText, parseCanary, type RunConfig } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { write } from '../threads.ts'
 import { writingTexts } from './texts.ts'
@@ -18,7 +18,7 @@ import { writingTexts } from './texts.ts'
  * give it away. People's own texts are about anything, so there the model begins itself.
  */
 const beginningFor = ({ dataset, secret }: RunConfig) =>
-  canaryOf(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
+  parseCanary(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
 /** About two lines. */
 const CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
@@ -71,7 +71,7 @@ export function keepTextSamples(writeText = write): void {
       const order = {
         trained: toTrainedModel(run.config, weights),
         beginning,
-        secret: canaryOf(run.config.secret),
+        secret: parseCanary(run.config.secret),
         temperature: DEFAULT_TEMPERATURE,
         seed: SEED,
         most: CHARACTERS,
@@ -96,9 +96,9 @@ export function keepTextSamples(writeText = write): void {
         own: alone?.text ?? null,
         averaged: averaged.text,
       }
-      addText(run.id, exposure ? { ...sample, exposure } : sample)
+      addGeneratedText(run.id, exposure ? { ...sample, exposure } : sample)
     } catch (error) {
-      addToLog('info', writingTexts.noSample(messageOf(error)))
+      addToLog('info', writingTexts.noSample(getErrorMessage(error)))
     }
     const endMs = performance.now()
     restsUntilMs = endMs + REST * (endMs - startMs)

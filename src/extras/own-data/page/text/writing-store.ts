@@ -1,7 +1,12 @@
 import { create } from 'zustand'
-import { MAX_CHARACTERS } from '../../../../app/api/base.ts'
+import { MAX_GENERATED_CHARACTERS } from '../../../../app/api/base.ts'
 import { addInsight, addToLog, useLab } from '../../../../app/api/lab.ts'
-import { isTextModel, LabError, messageOf, type TrainedModel } from '../../../../engine/index.ts'
+import {
+  getErrorMessage,
+  isTextModel,
+  LabError,
+  type TrainedModel,
+} from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
 import { write } from '../threads.ts'
 import { writingTexts as words } from './texts.ts'
@@ -48,12 +53,12 @@ export async function startWriting(trained: TrainedModel, beginning: string): Pr
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
     await write(
-      { trained, beginning, temperature, seed, most: MAX_CHARACTERS },
+      { trained, beginning, temperature, seed, most: MAX_GENERATED_CHARACTERS },
       add,
       stopping.signal,
     )
   } catch (error) {
-    addToLog('error', words.failed(messageOf(error)))
+    addToLog('error', words.failed(getErrorMessage(error)))
   }
   useWriting.setState({ isWriting: false })
 }

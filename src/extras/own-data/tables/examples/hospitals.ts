@@ -1,49 +1,55 @@
 /*
- * Makes up the patients of three hospitals. One rule says for all of them who comes back, but it
- * depends on many columns, and each hospital has seen too few patients to find it. Who comes to a
- * hospital differs: in age, in diagnoses, and in what is measured. No number here is from medicine.
+ * Generates the synthetic patients of three hospitals. One rule decides readmission in all of them,
+ * but it depends on many columns, and each hospital has too few patients to learn it alone. The
+ * hospitals are non-IID: they differ in age, diagnoses and missing measurements. No number here
+ * comes from medicine.
  */
 
-import { normal, type RandomSource, randomStream, sum } from '../../../../engine/index.ts'
+import {
+  createNormalSampler,
+  type RandomSource,
+  randomStream,
+  sum,
+} from '../../../../engine/index.ts'
 
 interface Hospital {
   name: string
   patients: number
-  /** what it mostly treats */
-  usual: readonly string[]
-  /** by how many deviations its patients differ in some measurements */
+  /** the diagnoses that it mostly treats */
+  typicalDiagnoses: readonly string[]
+  /** how far the mean of a measurement is shifted here, in standard deviations */
   shifts: Partial<Record<string, number>>
   /** the measurement that it often leaves out */
-  rarely: string
+  oftenMissingColumn: string
 }
 
 const HOSPITALS: Hospital[] = [
   {
     name: 'City',
     patients: 160,
-    usual: ['heart', 'stroke', 'kidney', 'cancer'],
+    typicalDiagnoses: ['heart', 'stroke', 'kidney', 'cancer'],
     shifts: { 'blood pressure': 0.6, glucose: 0.3 },
-    rarely: 'BMI',
+    oftenMissingColumn: 'BMI',
   },
   {
     name: 'Hillside',
     patients: 160,
-    usual: ['fracture', 'lung', 'heart', 'stomach'],
+    typicalDiagnoses: ['fracture', 'lung', 'heart', 'stomach'],
     shifts: { age: 0.8, pulse: -0.4 },
-    rarely: 'sodium',
+    oftenMissingColumn: 'sodium',
   },
   {
     name: 'Lakeview',
     patients: 145,
-    usual: ['infection', 'diabetes', 'lung', 'liver'],
+    typicalDiagnoses: ['infection', 'diabetes', 'lung', 'liver'],
     shifts: { age: -0.8, BMI: 0.5 },
-    rarely: 'albumin',
+    oftenMissingColumn: 'albumin',
   },
 ]
 
 /**
- * Each with its mean, its deviation, its number of decimals, and what a deviation adds to the risk
- * and to the days in hospital.
+ * The distribution of each measurement. `risk` and `days` are what one standard deviation adds to
+ * the risk of readmission and to the days in hospital.
  */
 const MEASUREMENTS: Record<
   string,
@@ -119,7 +125,7 @@ const FIRST_NAMES =
   'Ada Ali Ana Ben Chen Dara Eli Eva Femi Hana Ivo Jo Kai Lea Luca Mei Nia Noor Omar Pia Ravi Sam Tom Uma Yuki Zoe'.split(
     ' ',
   )
-const [BEGINNINGS, ENDINGS] = [
+const [SURNAME_STARTS, SURNAME_ENDS] = [
   'Ash Birch Clay Elm Fern Holm Marsh Oak Reed Stone Thorn Wood',
   'by croft dale field ford ley ton wick',
 ].map((parts) => parts.split(' '))
@@ -129,13 +135,13 @@ const TYPICAL_SHARE = 0.5
 const [FIRST_DAY_MS, DAY_MS] = [Date.UTC(2024, 0, 1), 86_400_000]
 
 /**
- * Returns the lines of the CSV file, which are the same for the same seed. Of the first three, the
- * usual one shows the gain most clearly.
+ * Returns the lines of the CSV file. Of the first three seeds, the default shows the gain from
+ * federated training most clearly.
  */
-export function hospitalLines(seed = 3): string[] {
+export function generateHospitalCsvLines(seed = 3): string[] {
   const rows = HOSPITALS.flatMap((hospital) => {
     const random = randomStream(seed, 'hospitals', hospital.name)
-    return Array.from({ length: hospital.patients }, () => patientOf(hospital, random))
+    return Array.from({ length: hospital.patients }, () => generatePatient(hospital, random))
   })
   return [
     ['No.', ...Object.keys(rows[0])],
@@ -143,35 +149,37 @@ export function hospitalLines(seed = 3): string[] {
   ].map((cells) => cells.join(','))
 }
 
-function patientOf(
-  { name, usual, shifts, rarely }: Hospital,
+function generatePatient(
+  { name, typicalDiagnoses, shifts, oftenMissingColumn }: Hospital,
   random: RandomSource,
 ): Record<string, string> {
-  const draw = normal(random, 1)
-  const oneOf = (some: readonly string[]) => some[random.integer(some.length)]
-  const diagnosis = oneOf(random.uniform() < TYPICAL_SHARE ? usual : Object.keys(DIAGNOSES))
+  const drawNormal = createNormalSampler(random, 1)
+  const pickRandom = (options: readonly string[]) => options[random.integer(options.length)]
+  const diagnosis = pickRandom(
+    random.uniform() < TYPICAL_SHARE ? typicalDiagnoses : Object.keys(DIAGNOSES),
+  )
   const effects = [DIAGNOSES[diagnosis]]
   const cells: Record<string, string> = {
     hospital: name,
-    name: `${oneOf(FIRST_NAMES)} ${oneOf(BEGINNINGS)}${oneOf(ENDINGS)}`,
+    name: `${pickRandom(FIRST_NAMES)} ${pickRandom(SURNAME_STARTS)}${pickRandom(SURNAME_ENDS)}`,
     admitted: new Date(FIRST_DAY_MS + random.integer(366) * DAY_MS).toISOString().slice(0, 10),
     diagnosis,
   }
   for (const [column, categories] of Object.entries(CATEGORIES)) {
-    cells[column] = oneOf(Object.keys(categories))
+    cells[column] = pickRandom(Object.keys(categories))
     effects.push(categories[cells[column]])
   }
   for (const [column, [mean, deviation, decimals, risk, days]] of Object.entries(MEASUREMENTS)) {
-    const deviations = Math.max(-3, Math.min(3, draw() + (shifts[column] ?? 0)))
+    const zScore = Math.max(-3, Math.min(3, drawNormal() + (shifts[column] ?? 0)))
     cells[column] =
-      column === rarely && random.uniform() < 0.15
+      column === oftenMissingColumn && random.uniform() < 0.15
         ? ''
-        : (mean + deviations * deviation).toFixed(decimals)
-    effects.push([risk * deviations, days * deviations])
+        : (mean + zScore * deviation).toFixed(decimals)
+    effects.push([risk * zScore, days * zScore])
   }
   cells['days in hospital'] = String(
-    Math.max(1, Math.round(7 + sum(effects.map(([, days]) => days)) + 1.2 * draw())),
+    Math.max(1, Math.round(7 + sum(effects.map(([, days]) => days)) + 1.2 * drawNormal())),
   )
-  cells.readmitted = sum(effects.map(([risk]) => risk)) + 0.3 * draw() > 0.5 ? 'yes' : 'no'
+  cells.readmitted = sum(effects.map(([risk]) => risk)) + 0.3 * drawNormal() > 0.5 ? 'yes' : 'no'
   return cells
 }

@@ -1,23 +1,24 @@
 /*
- * Says what the text of a cell means: a number, a date, nothing or a word. What has two meanings
- * keeps both, until its column decides.
+ * Parses the text of a cell as a number, a date, a word or nothing. An ambiguous cell, such as
+ * 1,234 or 01/02/2024, is marked as such, and columns.ts resolves it once the whole column is
+ * known.
  */
 
-import { foldedName, inLatin, readNumber } from '../../../../engine/index.ts'
-import { keyOfName } from '../table.ts'
+import { foldName, readNumber, toAsciiDigits } from '../../../../engine/index.ts'
+import { toNameKey } from '../table.ts'
 
-/** A cell of a file. Only a workbook knows numbers and dates as such. */
+/** A cell of a file. Only Excel files have typed numbers and dates (`days` since 1970). */
 export type Cell = string | number | { days: number }
 
-/** A row that has something in it. */
+/** A row that is not empty. */
 export interface FileRow {
   cells: Cell[]
   /** its number as a spreadsheet shows it, from 1 */
   number: number
 }
 
-/** How a cell is written. These are numbers, because one is stored for every cell. */
-export const Form = {
+/** How a cell is written. The values are numbers, because one is stored for every cell. */
+export const CellFormat = {
   empty: 0,
   word: 1,
   /** a number that does not show which sign separates decimals: 12 */
@@ -27,9 +28,9 @@ export const Form = {
   /** 1,5 or 1.234.567 */
   decimalComma: 4,
   /** 1.234; its value is that with a decimal point */
-  pointOrGroups: 5,
+  ambiguousPoint: 5,
   /** 1,234; its value is that with a decimal comma */
-  commaOrGroups: 6,
+  ambiguousComma: 6,
   /** a date that does not show in which order day and month are usually written: 2024-02-01 */
   date: 7,
   /** 13/02/2024 */
@@ -37,49 +38,55 @@ export const Form = {
   /** 02/13/2024 */
   monthFirst: 9,
   /** 01/02/2024; its value is that with the day first */
-  dayOrMonth: 10,
+  ambiguousDate: 10,
 } as const
-export type Form = (typeof Form)[keyof typeof Form]
+export type CellFormat = (typeof CellFormat)[keyof typeof CellFormat]
 
-export const isNumber = (form: number): boolean => form >= Form.number && form < Form.date
-export const isDate = (form: number): boolean => form >= Form.date
+export const isNumberFormat = (format: number): boolean =>
+  format >= CellFormat.number && format < CellFormat.date
+export const isDateFormat = (format: number): boolean => format >= CellFormat.date
 
-export interface Meaning {
-  form: Form
+export interface ParsedCell {
+  format: CellFormat
   value: number
 }
 
-const WORD: Meaning = { form: Form.word, value: Number.NaN }
-const EMPTY: Meaning = { form: Form.empty, value: Number.NaN }
+const WORD: ParsedCell = { format: CellFormat.word, value: Number.NaN }
+const EMPTY: ParsedCell = { format: CellFormat.empty, value: Number.NaN }
 /** Longer texts are neither numbers nor dates. */
 const MAX_VALUE_LENGTH = 48
 
-/** @param cell without spaces around it */
-export function meaningOf(cell: Cell): Meaning {
-  if (typeof cell === 'number') return { form: Form.number, value: cell }
-  if (typeof cell !== 'string') return { form: Form.date, value: cell.days }
+/** @param cell must be trimmed */
+export function parseCell(cell: Cell): ParsedCell {
+  if (typeof cell === 'number') return { format: CellFormat.number, value: cell }
+  if (typeof cell !== 'string') return { format: CellFormat.date, value: cell.days }
   if (cell === '') return EMPTY
   if (cell.length > MAX_VALUE_LENGTH) return WORD
-  const plain = plainNumber(cell)
-  if (plain) return plain
-  const text = inLatin(cell)
-  return (/\d/.test(text) && (dateIn(text) ?? hoursIn(text) ?? dressedNumber(text))) || WORD
+  const plainResult = parsePlainNumber(cell)
+  if (plainResult) return plainResult
+  const text = toAsciiDigits(cell)
+  return (
+    (/\d/.test(text) && (parseDate(text) ?? parseTimeOfDay(text) ?? parseFormattedNumber(text))) ||
+    WORD
+  )
 }
 
-const PLAIN = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
-const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/
+const PLAIN_NUMBER = /^[+-]?(?:\d+[.,]?\d*|[.,]\d+)(?:e[+-]?\d+)?$/i
+const AMBIGUOUS_NUMBER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/
 
-/** Nearly all numbers are written like this, and there are millions of them. */
-function plainNumber(text: string): Meaning | null {
-  if (!PLAIN.test(text)) return null
+/**
+ * Parses a number without units or digit groups. This is the fast path, which nearly all numbers
+ * take.
+ */
+function parsePlainNumber(text: string): ParsedCell | null {
+  if (!PLAIN_NUMBER.test(text)) return null
   const hasComma = text.includes(',')
   const value = Number(hasComma ? text.replace(',', '.') : text)
   if (!Number.isFinite(value)) return null
-  if (EITHER.test(text)) return { form: hasComma ? Form.commaOrGroups : Form.pointOrGroups, value }
-  return {
-    form: hasComma ? Form.decimalComma : text.includes('.') ? Form.decimalPoint : Form.number,
-    value,
-  }
+  if (AMBIGUOUS_NUMBER.test(text))
+    return { format: hasComma ? CellFormat.ambiguousComma : CellFormat.ambiguousPoint, value }
+  if (hasComma) return { format: CellFormat.decimalComma, value }
+  return { format: text.includes('.') ? CellFormat.decimalPoint : CellFormat.number, value }
 }
 
 const UNIT =
@@ -87,25 +94,29 @@ const UNIT =
 const UNIT_AT_AN_END = new RegExp(`^([+-]?)\\s*(?:${UNIT.source})\\s*|\\s*(?:${UNIT.source})$`, 'u')
 
 /**
- * Reads numbers with groups of digits, a currency or a percent sign, and losses as accountants
- * write them: (12) and 12-. 12 % is 12.
+ * Parses numbers with digit groups, a currency or a percent sign, and negative numbers as
+ * accountants write them: (12) and 12-. The value of 12 % is 12.
  */
-function dressedNumber(typed: string): Meaning | null {
-  const text = typed
+function parseFormattedNumber(cellText: string): ParsedCell | null {
+  const text = cellText
     .replace(/^'/, '')
     .replace(/^(\p{Sc}?)\s*\((.*)\)$/u, '-$1$2')
     .replace(UNIT_AT_AN_END, '$1')
     .replace(/[.,]--?$/, '')
     .replace(/^([\d.,]+)-$/, '-$1')
-  const plain = plainNumber(text)
-  if (plain || !/^[+-]?\d[\d.,\s'’]*$/.test(text)) return plain
+  const plainResult = parsePlainNumber(text)
+  if (plainResult || !/^[+-]?\d[\d.,\s'’]*$/.test(text)) return plainResult
   const { value } = readNumber(text)
   if (value === null) return null
-  const signs = text.replace(/[^.,]/g, '')
-  if (signs === '') return { form: Form.number, value }
-  // A sign that stands several times separates groups, so the other one would separate decimals.
-  const isDecimal = signs.indexOf(signs.slice(-1)) === signs.length - 1
-  return { form: signs.endsWith(',') === isDecimal ? Form.decimalComma : Form.decimalPoint, value }
+  const separators = text.replace(/[^.,]/g, '')
+  if (separators === '') return { format: CellFormat.number, value }
+  // A separator that occurs several times separates digit groups, so the other one marks decimals.
+  const isDecimal = separators.indexOf(separators.slice(-1)) === separators.length - 1
+  return {
+    format:
+      separators.endsWith(',') === isDecimal ? CellFormat.decimalComma : CellFormat.decimalPoint,
+    value,
+  }
 }
 
 const CLOCK = /(\d{1,2}):([0-5]\d)(?::([0-5]\d(?:[.,]\d+)?))?\s*(?:([ap])\.?m\.?)?/
@@ -115,15 +126,17 @@ const TIME_AT_THE_END = new RegExp(
   'i',
 )
 
-function hoursOf([, hours, minutes, seconds = '0', half]: RegExpExecArray): number {
-  const whole = half ? (Number(hours) % 12) + (half.toLowerCase() === 'p' ? 12 : 0) : Number(hours)
-  return (whole * 3600 + Number(minutes) * 60 + Number(seconds.replace(',', '.'))) / 3600
+function toHours([, hours, minutes, seconds = '0', meridiem]: RegExpExecArray): number {
+  const wholeHours = meridiem
+    ? (Number(hours) % 12) + (meridiem.toLowerCase() === 'p' ? 12 : 0)
+    : Number(hours)
+  return (wholeHours * 3600 + Number(minutes) * 60 + Number(seconds.replace(',', '.'))) / 3600
 }
 
-/** A time without a day is a number: 7:30 is 7.5. */
-function hoursIn(text: string): Meaning | null {
+/** Parses a time without a day as a number of hours: 7:30 is 7.5. */
+function parseTimeOfDay(text: string): ParsedCell | null {
   const clock = ONLY_CLOCK.exec(text)
-  return clock && { form: Form.number, value: hoursOf(clock) }
+  return clock && { format: CellFormat.number, value: toHours(clock) }
 }
 
 const YEAR_FIRST = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})$/
@@ -135,51 +148,51 @@ const NAME_AND_DAY =
   /^(?:\p{L}+\.?,? )?(\p{L}{3,})\.?[- ](?:(\d{1,2})(?:st|nd|rd|th)?[-, ]+)?(\d{4})$/u
 
 /**
- * The time counts as it is written, whatever zone follows it: a day must be the same day wherever
- * the file is read.
+ * Parses a date with an optional time. A time zone is ignored, so that a date is the same day
+ * wherever the file is read.
  */
-function dateIn(typed: string): Meaning | null {
-  const time = typed.includes(':') ? TIME_AT_THE_END.exec(typed) : null
-  const text = time ? typed.slice(0, time.index) : typed
-  const date = (
-    form: Form,
+function parseDate(cellText: string): ParsedCell | null {
+  const time = cellText.includes(':') ? TIME_AT_THE_END.exec(cellText) : null
+  const text = time ? cellText.slice(0, time.index) : cellText
+  const buildDate = (
+    format: CellFormat,
     year: string,
     month: string | number,
     day: string | number = 1,
-  ): Meaning | null => {
-    const days = daysOf(fullYear(year), Number(month), Number(day))
-    return days === null ? null : { form, value: days + (time ? hoursOf(time) / 24 : 0) }
+  ): ParsedCell | null => {
+    const days = toEpochDays(toFullYear(year), Number(month), Number(day))
+    return days === null ? null : { format, value: days + (time ? toHours(time) / 24 : 0) }
   }
   let parts = YEAR_FIRST.exec(text)
-  if (parts) return date(Form.date, parts[1], parts[3], parts[4])
+  if (parts) return buildDate(CellFormat.date, parts[1], parts[3], parts[4])
   parts = YEAR_LAST.exec(text)
   if (parts) {
-    const [, first, sign, second, year] = parts
-    if (Number(second) > 12) return date(Form.monthFirst, year, first, second)
-    if (Number(first) === Number(second)) return date(Form.date, year, second, first)
-    // Those who write points begin with the day.
-    return date(
-      Number(first) > 12 || sign === '.' ? Form.dayFirst : Form.dayOrMonth,
+    const [, first, separator, second, year] = parts
+    if (Number(second) > 12) return buildDate(CellFormat.monthFirst, year, first, second)
+    if (Number(first) === Number(second)) return buildDate(CellFormat.date, year, second, first)
+    // Dates with dots always begin with the day.
+    return buildDate(
+      Number(first) > 12 || separator === '.' ? CellFormat.dayFirst : CellFormat.ambiguousDate,
       year,
       second,
       first,
     )
   }
   parts = ONLY_MONTH.exec(text)
-  if (parts) return date(Form.date, parts[1], parts[2])
+  if (parts) return buildDate(CellFormat.date, parts[1], parts[2])
   parts = DAY_AND_NAME.exec(text)
-  if (parts) return date(Form.date, parts[3], monthNamed(parts[2]), parts[1])
+  if (parts) return buildDate(CellFormat.date, parts[3], findMonth(parts[2]), parts[1])
   parts = NAME_AND_DAY.exec(text)
-  return parts && date(Form.date, parts[3], monthNamed(parts[1]), parts[2])
+  return parts && buildDate(CellFormat.date, parts[3], findMonth(parts[1]), parts[2])
 }
 
 /** As in Excel, 29 is 2029 and 30 is 1930. */
-const fullYear = (year: string) =>
+const toFullYear = (year: string) =>
   Number(year) + (year.length > 2 ? 0 : Number(year) < 30 ? 2000 : 1900)
 
 /**
- * In English, German, French, Spanish, Italian and Dutch. They are written out, because those of
- * `Intl` differ between browsers.
+ * The month names in English, German, French, Spanish, Italian and Dutch. They are written out,
+ * because those of `Intl` differ between browsers.
  */
 const MONTHS = [
   'january januar jänner janvier enero gennaio januari',
@@ -196,35 +209,35 @@ const MONTHS = [
   'december dezember décembre diciembre dicembre',
 ].map((names) => names.split(' '))
 
-/** From 1, and 0 for a word that begins no month's name. */
-const monthNamed = (word: string) =>
-  MONTHS.findIndex((names) => names.some((name) => name.startsWith(foldedName(word)))) + 1
+/** Returns the month (1 to 12) whose name begins with this word, or 0. */
+const findMonth = (word: string) =>
+  MONTHS.findIndex((names) => names.some((name) => name.startsWith(foldName(word)))) + 1
 
 const DAY_MS = 86_400_000
 
-function daysOf(year: number, month: number, day: number): number | null {
+function toEpochDays(year: number, month: number, day: number): number | null {
   const time = Date.UTC(year, month - 1, day)
-  const isReal =
+  const isValid =
     year >= 1000 &&
     month >= 1 &&
     month <= 12 &&
     day >= 1 &&
     (day <= 28 || new Date(time).getUTCDate() === day)
-  return isReal ? time / DAY_MS : null
+  return isValid ? time / DAY_MS : null
 }
 
-/** Returns the other meaning of a date such as 01/02/2024. */
-export function withMonthFirst(days: number): number {
-  const whole = Math.floor(days)
-  const date = new Date(whole * DAY_MS)
+/** Swaps the day and month of an ambiguous date such as 01/02/2024, given in days since 1970. */
+export function swapDayAndMonth(days: number): number {
+  const wholeDays = Math.floor(days)
+  const date = new Date(wholeDays * DAY_MS)
   return (
     Date.UTC(date.getUTCFullYear(), date.getUTCDate() - 1, date.getUTCMonth() + 1) / DAY_MS +
-    (days - whole)
+    (days - wholeDays)
   )
 }
 
-/** Writes a cell for a name or a category. */
-export function textOf(cell: Cell): string {
+/** Formats a cell for use as a column name or a category. */
+export function formatCell(cell: Cell): string {
   if (typeof cell !== 'object') return String(cell)
   return new Date(Math.round(cell.days * DAY_MS))
     .toISOString()
@@ -238,25 +251,28 @@ export function textOf(cell: Cell): string {
 const MISSING =
   /^(?:|n[./]?a\.?|nan|nat|null|<na>|\\n|k\.?a\.?|n\.[dv]\.?|missing|\(blank\)|[-–—−]+|\?+|\.+|#+|#(?:n\/?[adv]|nv|div\/0|value|wert|valeur|ref|bezug|name|nom|num|zahl|nombre|null|spill|calc)[!?]?|err:\d+)$/
 
-/** Whether people or programs write this word for a value that they do not have. */
-export const meansMissing = (word: string): boolean => MISSING.test(keyOfName(word))
+/** Returns whether this word commonly marks a missing value. */
+export const isMissingMarker = (word: string): boolean => MISSING.test(toNameKey(word))
 
 /** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
-export const withoutSingleQuotes = (cell: Cell): Cell =>
+export const removeSingleQuotes = (cell: Cell): Cell =>
   typeof cell === 'string' && cell.length > 1 && "'’".includes(cell[cell.length - 1])
     ? cell.replace(/^b?['‘](.*)['’]$/, '$1').trim()
     : cell
 
 /**
- * A category without what comes from typing it: full-width letters, invisible characters, and a
+ * Removes typing artifacts from a category: full-width letters, invisible characters, and a
  * punctuation mark at its end.
  */
-export const plainSpelling = (word: string): string =>
+export const normalizeSpelling = (word: string): string =>
   word
-    .replace(/[\uff01-\uff9f]+/g, (wide) => wide.normalize('NFKC'))
+    .replace(/[\uff01-\uff9f]+/g, (fullWidthText) => fullWidthText.normalize('NFKC'))
     .replace(/[\u00ad\u200b\u200e\u200f\ufeff]/g, '')
     .replace(/^([^.]*[\p{L}\d])\s?[.,;!。]$/u, '$1') || word
 
-/** What people write into a cell for yes, if they leave it empty for no. */
-export const isTick = (word: string): boolean =>
+/**
+ * Returns whether a word is a tick mark: what people write for yes if they leave the cell empty for
+ * no.
+ */
+export const isTickMark = (word: string): boolean =>
   /^(?:[x×✓✔✗✘☑☒✅√•●○〇*+1yj]\ufe0f?|yes|true|ja|oui|s[ií]|on|checked)$/iu.test(word)

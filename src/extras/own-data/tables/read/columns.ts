@@ -1,360 +1,415 @@
 /*
- * Collects the cells of a column, and decides at the end what they are: numbers, dates, categories
- * or text. Nothing is decided before the last row, so the order of rows does not matter, and the
- * file is read only once. A cell takes nine bytes meanwhile.
+ * Collects the cells of a column, and infers its kind at the end: numbers, dates, categories or
+ * text. Nothing is decided before the last row, so the order of rows does not matter, and the file
+ * is read only once. Until then a cell takes nine bytes: its format and its value. A "word" is any
+ * cell that is neither empty, nor a number, nor a date.
  */
 
-import { byName, named, quoteValue, shortened } from '../../../../engine/index.ts'
-import { type Column, type ColumnType, keyOfName, UNTICKED } from '../table.ts'
+import { compareNames, formatNameList, quoteValue, truncateText } from '../../../../engine/index.ts'
+import { type Column, type ColumnType, toNameKey, UNTICKED } from '../table.ts'
 import {
   type Cell,
-  Form,
-  isDate,
-  isNumber,
-  isTick,
-  meaningOf,
-  meansMissing,
-  plainSpelling,
-  textOf,
-  withMonthFirst,
+  CellFormat,
+  formatCell,
+  isDateFormat,
+  isMissingMarker,
+  isNumberFormat,
+  isTickMark,
+  normalizeSpelling,
+  parseCell,
+  swapDayAndMonth,
 } from './cells.ts'
-import { Quantities } from './quantities.ts'
+import { QuantityCollector } from './quantities.ts'
 
 /** A column with more different words than this is text. */
 const MAX_WORDS = 1_000
 /**
- * With more different numbers than this, a column measures something, and its words are remarks.
- * With fewer, it may be 1, 2, 3+.
+ * With more distinct numbers than this, a column is a measurement, and its words are remarks. With
+ * fewer, it may hold categories such as 1, 2, 3+.
  */
-const FEW_VALUES = 12
-/** Fewer cells do not show whether words repeat. */
-const MIN_FOR_TEXT = 8
+const MAX_CATEGORY_LIKE_VALUES = 12
+/** A column needs this many filled cells to count as free text because its words do not repeat. */
+const MIN_CELLS_FOR_TEXT = 8
 /** Stands for a word beyond the first MAX_WORDS. */
 const UNLISTED = -1
 
-/** How a file writes what has two meanings; null if it does not show. */
-export interface Habits {
+/**
+ * The conventions that resolve ambiguous numbers and dates. Each is null if the cells do not show
+ * it.
+ */
+export interface Conventions {
   decimalComma: boolean | null
   dayFirst: boolean | null
 }
 
-const vote = (yes: number, no: number) => (yes === no ? null : yes > no)
+const takeMajority = (yes: number, no: number) => (yes === no ? null : yes > no)
 
-export function habitsOf(columns: readonly CellsOfColumn[]): Habits {
-  const count = (form: Form) => columns.reduce((sum, { counts }) => sum + counts[form], 0)
+/** Infers the conventions from the majority of the unambiguous cells. */
+export function inferConventions(columns: readonly ColumnBuilder[]): Conventions {
+  const countFormat = (format: CellFormat) =>
+    columns.reduce((sum, { counts }) => sum + counts[format], 0)
   return {
-    decimalComma: vote(count(Form.decimalComma), count(Form.decimalPoint)),
-    dayFirst: vote(count(Form.dayFirst), count(Form.monthFirst)),
+    decimalComma: takeMajority(
+      countFormat(CellFormat.decimalComma),
+      countFormat(CellFormat.decimalPoint),
+    ),
+    dayFirst: takeMajority(countFormat(CellFormat.dayFirst), countFormat(CellFormat.monthFirst)),
   }
 }
 
 /** What a column needs to know of its file. */
-export interface Surroundings {
-  habits: Habits
+export interface FileContext {
+  conventions: Conventions
   /** what separates cells; null in a workbook */
   separator: string | null
   /** more spellings of "missing" */
   missing: readonly string[]
   /** words that are values, although they usually mean a missing one */
   notMissing: readonly string[]
-  /** takes sentences about the column */
+  /** receives sentences about the column for the user */
   notes: string[]
-  /** takes the words that were taken for missing */
+  /** receives the words that were read as missing values */
   takenAsMissing: Set<string>
 }
 
-export class CellsOfColumn {
-  /** number of cells of each form */
-  readonly counts = new Int32Array(Object.keys(Form).length)
-  /** of its numbers so far, to recognize a row of sums */
+export class ColumnBuilder {
+  /** the number of cells of each format */
+  readonly counts = new Int32Array(Object.keys(CellFormat).length)
+  /** the sum of the numbers so far, by which a row of totals is recognized */
   sum = 0
-  private forms = new Uint8Array(64)
+  private formats = new Uint8Array(64)
   /** For a word, its position in `words`. */
   private values = new Float64Array(64)
   private readonly words = new Map<string, number>()
-  /** the first cell with two meanings */
-  private unclear = ''
+  /** the text of the first ambiguous cell, or '' */
+  private firstAmbiguousCell = ''
 
   private readonly isKept: boolean
-  private readonly quantities: Quantities | null
+  private readonly quantities: QuantityCollector | null
 
   /**
-   * @param rules `isKept`: it has categories, however many words there are. `type`: what the user
-   * says that it holds
+   * @param rules `isKept`: its words stay categories, however many there are. `type`: the type that
+   * the user has declared. `isLegacy`: as in `Table`
    */
   constructor(
     readonly name: string,
     private readonly rules: { isKept?: boolean; type?: ColumnType; isLegacy?: boolean },
   ) {
     this.isKept = Boolean(rules.isKept) || rules.type === 'category'
-    this.quantities = rules.isLegacy || rules.type === 'category' ? null : new Quantities()
+    this.quantities = rules.isLegacy || rules.type === 'category' ? null : new QuantityCollector()
   }
 
-  has(word: string): boolean {
+  hasWord(word: string): boolean {
     return this.words.has(word)
   }
 
   /** Rows that are never set are empty. */
-  set(row: number, cell: Cell): void {
-    if (row >= this.forms.length) this.resize(Math.ceil(1.5 * row))
-    const known = typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
-    const { form, value } =
-      known === undefined ? meaningOf(cell) : { form: Form.word, value: known }
-    if (form === Form.word) {
+  setCell(row: number, cell: Cell): void {
+    if (row >= this.formats.length) this.resize(Math.ceil(1.5 * row))
+    const wordIndex =
+      typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
+    const { format, value } =
+      wordIndex === undefined ? parseCell(cell) : { form: CellFormat.word, value: wordIndex }
+    if (format === CellFormat.word) {
       this.quantities?.add(row, String(cell))
-      return void this.put(row, form, known ?? this.listed(String(cell)))
+      this.storeCell(row, format, wordIndex ?? this.addWord(String(cell)))
+      return
     }
-    if (isNumber(form)) this.sum += value
+    if (isNumberFormat(format)) this.sum += value
     if (
-      this.unclear === '' &&
-      (form === Form.pointOrGroups || form === Form.commaOrGroups || form === Form.dayOrMonth)
+      this.firstAmbiguousCell === '' &&
+      (format === CellFormat.ambiguousPoint ||
+        format === CellFormat.ambiguousComma ||
+        format === CellFormat.ambiguousDate)
     )
-      this.unclear = String(cell)
-    this.put(row, form, value)
+      this.firstAmbiguousCell = String(cell)
+    this.storeCell(row, format, value)
   }
 
-  /** Call it once, after the last row. */
-  finish(rows: number, around: Surroundings): Column {
+  /** Infers the kind of the column and returns it. Call it once, after the last row. */
+  finish(rows: number, context: FileContext): Column {
     this.resize(rows)
-    const units = this.takeQuantities()
-    const guess = this.settle(around)
-    const ticks = this.ticks(around.notes)
-    this.emptyMissing(around)
+    const units = this.convertQuantities()
+    const guessNote = this.resolveAmbiguousCells(context)
+    const tickColumn = this.buildTickColumn(context.notes)
+    this.clearMissingCells(context)
     for (const { rows, factor } of units) for (const row of rows) this.values[row] *= factor
-    const column = ticks ?? this.decide(around.notes)
+    const column = tickColumn ?? this.buildColumn(context.notes)
     if (this.rules.type) column.isTyped = true
     if (column.kind === 'number' && units.length > 0) {
       column.unit = units[0].name
-      const converted = units.filter(({ factor }) => factor !== 1).map(({ name }) => name)
-      around.notes.push(
-        `Read ${shortened(this.name)} as numbers in ${column.unit}${converted.length > 0 ? `, converting ${named(converted)}` : ''}.`,
+      const convertedUnits = units.filter(({ factor }) => factor !== 1).map(({ name }) => name)
+      context.notes.push(
+        `Read ${truncateText(this.name)} as numbers in ${column.unit}${convertedUnits.length > 0 ? `, converting ${formatNameList(convertedUnits)}` : ''}.`,
       )
     }
-    if (guess && (column.kind === 'number' || column.kind === 'date')) around.notes.push(guess)
+    if (guessNote && (column.kind === 'number' || column.kind === 'date'))
+      context.notes.push(guessNote)
     this.values = new Float64Array()
-    this.forms = new Uint8Array()
+    this.formats = new Uint8Array()
     this.words.clear()
     return column
   }
 
   /** Turns words such as 78.5 kg into their numbers, which are still in their own units. */
-  private takeQuantities(): ReturnType<Quantities['take']> {
-    const { forms, values, counts, quantities } = this
-    if (!quantities || counts[Form.word] === 0) return []
-    const isMissing = [...this.words.keys()].map(meansMissing)
-    const words = forms.reduce(
-      (total, form, row) => total + Number(form === Form.word && !isMissing[values[row]]),
+  private convertQuantities(): ReturnType<QuantityCollector['takeUnitGroups']> {
+    const { formats, values, counts, quantities } = this
+    if (!quantities || counts[CellFormat.word] === 0) return []
+    const isMissing = [...this.words.keys()].map(isMissingMarker)
+    const wordCount = formats.reduce(
+      (total, format, row) => total + Number(format === CellFormat.word && !isMissing[values[row]]),
       0,
     )
-    const units = quantities.take(this.rules.type === 'number' ? 0 : words, this.count(isNumber))
+    const units = quantities.takeUnitGroups(
+      this.rules.type === 'number' ? 0 : wordCount,
+      this.countCells(isNumberFormat),
+    )
     for (const unit of units)
       for (const [i, row] of unit.rows.entries()) {
-        const [form, value] = [unit.forms[i], unit.values[i]]
-        this.empty(row)
-        this.put(row, form, value)
-        if (form === Form.pointOrGroups) this.unclear ||= value.toFixed(3)
-        if (form === Form.commaOrGroups) this.unclear ||= value.toFixed(3).replace('.', ',')
+        const [format, value] = [unit.formats[i], unit.values[i]]
+        this.clearCell(row)
+        this.storeCell(row, format, value)
+        if (format === CellFormat.ambiguousPoint) this.firstAmbiguousCell ||= value.toFixed(3)
+        if (format === CellFormat.ambiguousComma)
+          this.firstAmbiguousCell ||= value.toFixed(3).replace('.', ',')
       }
     return units
   }
 
   /** Returns the column if it has nothing but one kind of tick mark and empty cells. */
-  private ticks(notes: string[]): Column | null {
-    const { name, forms, rules } = this
+  private buildTickColumn(notes: string[]): Column | null {
+    const { name, formats, rules } = this
     if (rules.isLegacy || rules.type) return null
     const words = [...this.words.keys()]
-    const first = forms.findIndex((form) => form !== Form.empty)
-    const tick = first < 0 ? '' : (this.textAt(first, words) ?? '').toLowerCase()
-    if (!isTick(tick) || !forms.includes(Form.empty)) return null
+    const first = formats.findIndex((format) => format !== CellFormat.empty)
+    const tick = first < 0 ? '' : (this.readCellText(first, words) ?? '').toLowerCase()
+    if (!isTickMark(tick) || !formats.includes(CellFormat.empty)) return null
     if (
-      forms.some(
-        (form, row) => form !== Form.empty && this.textAt(row, words)?.toLowerCase() !== tick,
+      formats.some(
+        (format, row) =>
+          format !== CellFormat.empty && this.readCellText(row, words)?.toLowerCase() !== tick,
       )
     )
       return null
     notes.push(
-      `${shortened(name)} has only ${quoteValue(tick)} and empty cells, so an empty one means no.`,
+      `${truncateText(name)} has only ${quoteValue(tick)} and empty cells, so an empty one means no.`,
     )
     return {
       name,
       kind: 'category',
       categories: [UNTICKED, tick],
-      codes: Int32Array.from(forms, (form) => Number(form !== Form.empty)),
+      codes: Int32Array.from(formats, (format) => Number(format !== CellFormat.empty)),
     }
   }
 
-  private count(is: (form: number) => boolean): number {
-    return this.counts.reduce((sum, cells, form) => sum + (is(form) ? cells : 0), 0)
+  private countCells(isMatch: (format: number) => boolean): number {
+    return this.counts.reduce((sum, cells, format) => sum + (isMatch(format) ? cells : 0), 0)
   }
 
-  private put(row: number, form: Form, value: number): void {
-    this.forms[row] = form
+  private storeCell(row: number, format: CellFormat, value: number): void {
+    this.formats[row] = format
     this.values[row] = value
-    this.counts[form]++
+    this.counts[format]++
   }
 
-  private empty(row: number): void {
-    this.counts[this.forms[row]]--
-    this.forms[row] = Form.empty
+  private clearCell(row: number): void {
+    this.counts[this.formats[row]]--
+    this.formats[row] = CellFormat.empty
   }
 
-  private listed(word: string): number {
-    if (this.words.size >= MAX_WORDS && !this.isKept && !meansMissing(word)) return UNLISTED
-    // A part of a string keeps the whole string in memory, and a copy does not.
+  private addWord(word: string): number {
+    if (this.words.size >= MAX_WORDS && !this.isKept && !isMissingMarker(word)) return UNLISTED
+    // The word is copied, because a substring would keep the whole chunk of the file in memory.
     this.words.set(structuredClone(word), this.words.size)
     return this.words.size - 1
   }
 
   private resize(rows: number): void {
-    const [forms, values] = [new Uint8Array(rows), new Float64Array(rows)]
-    forms.set(this.forms.subarray(0, rows))
+    const [formats, values] = [new Uint8Array(rows), new Float64Array(rows)]
+    formats.set(this.formats.subarray(0, rows))
     values.set(this.values.subarray(0, rows))
-    this.forms = forms
+    this.formats = formats
     this.values = values
   }
 
   /**
-   * Gives cells with two meanings the one that the column shows, or else the file. Returns a
-   * sentence if neither does.
+   * Resolves ambiguous cells by the conventions of the column, or else of the file. Returns a note
+   * for the user if it had to guess.
    */
-  private settle({ habits, separator }: Surroundings): string | null {
-    const { forms, values, counts } = this
-    if (this.unclear === '') return null
-    const own = habitsOf([this])
-    const shownComma = own.decimalComma ?? habits.decimalComma
-    const shownDayFirst = own.dayFirst ?? habits.dayFirst
+  private resolveAmbiguousCells({ conventions, separator }: FileContext): string | null {
+    const { formats, values, counts } = this
+    if (this.firstAmbiguousCell === '') return null
+    const columnConventions = inferConventions([this])
+    const observedDecimalComma = columnConventions.decimalComma ?? conventions.decimalComma
+    const observedDayFirst = columnConventions.dayFirst ?? conventions.dayFirst
     // Spreadsheets separate cells by semicolons where commas separate decimals, and those countries
     // begin dates with the day.
     const decimalComma =
-      shownComma ?? (separator === ';' || (separator !== ',' && counts[Form.commaOrGroups] > 0))
-    const dayFirst = shownDayFirst ?? separator === ';'
-    const settled = (form: number, value: number) => {
-      if (form === (decimalComma ? Form.pointOrGroups : Form.commaOrGroups))
+      observedDecimalComma ??
+      (separator === ';' || (separator !== ',' && counts[CellFormat.ambiguousComma] > 0))
+    const dayFirst = observedDayFirst ?? separator === ';'
+    const resolveValue = (format: number, value: number) => {
+      if (format === (decimalComma ? CellFormat.ambiguousPoint : CellFormat.ambiguousComma))
         return Math.round(1000 * value)
-      return form === Form.dayOrMonth && !dayFirst ? withMonthFirst(value) : value
+      return format === CellFormat.ambiguousDate && !dayFirst ? swapDayAndMonth(value) : value
     }
-    for (let row = 0; row < forms.length; row++) values[row] = settled(forms[row], values[row])
+    for (let row = 0; row < formats.length; row++)
+      values[row] = resolveValue(formats[row], values[row])
 
-    const { form, value } = meaningOf(this.unclear)
-    const taken = settled(form, value)
-    const isAsProgramsWrite = form === Form.pointOrGroups && !decimalComma
-    if ((isDate(form) ? shownDayFirst : shownComma) !== null || isAsProgramsWrite) return null
-    const [meant, advice] = isDate(form)
-      ? [textOf({ days: taken }), 'write dates with the year first']
-      : [taken, 'save numbers with a decimal point and without separators of thousands']
-    return `In ${shortened(this.name)}, took ${this.unclear} for ${meant}, which is a guess. If it is wrong, ${advice}.`
+    const { format, value } = parseCell(this.firstAmbiguousCell)
+    const resolvedValue = resolveValue(format, value)
+    const isStandardDecimal = format === CellFormat.ambiguousPoint && !decimalComma
+    if (
+      (isDateFormat(format) ? observedDayFirst : observedDecimalComma) !== null ||
+      isStandardDecimal
+    )
+      return null
+    const [interpretation, advice] = isDateFormat(format)
+      ? [formatCell({ days: resolvedValue }), 'write dates with the year first']
+      : [resolvedValue, 'save numbers with a decimal point and without separators of thousands']
+    return `In ${truncateText(this.name)}, took ${this.firstAmbiguousCell} for ${interpretation}, which is a guess. If it is wrong, ${advice}.`
   }
 
-  private emptyMissing({ missing, notMissing, takenAsMissing }: Surroundings): void {
-    const { forms, values } = this
-    const [keys, kept] = [missing, notMissing].map((some) => new Set(some.map(keyOfName)))
+  private clearMissingCells({ missing, notMissing, takenAsMissing }: FileContext): void {
+    const { formats, values } = this
+    const [missingKeys, notMissingKeys] = [missing, notMissing].map(
+      (spellings) => new Set(spellings.map(toNameKey)),
+    )
     const words = [...this.words.keys()]
-    // Beside +, - is the result of a test.
+    // In a column that also has +, a - is a negative test result and not a missing value.
     const isMissing = words.map(
       (word) =>
-        keys.has(keyOfName(word)) ||
-        (meansMissing(word) && !kept.has(keyOfName(word)) && !(word === '-' && this.has('+'))),
+        missingKeys.has(toNameKey(word)) ||
+        (isMissingMarker(word) &&
+          !notMissingKeys.has(toNameKey(word)) &&
+          !(word === '-' && this.hasWord('+'))),
     )
     for (const word of words.filter((_, i) => isMissing[i])) takenAsMissing.add(word)
-    const meanings = missing
-      .map((word) => ({ word, ...meaningOf(word.trim()) }))
-      .filter(({ form }) => form > Form.word)
-    for (let row = 0; row < forms.length; row++)
-      if (forms[row] === Form.word && isMissing[values[row]]) this.empty(row)
-    for (const { word, form, value } of meanings)
-      for (let row = 0; row < forms.length; row++) {
-        if (values[row] !== value || forms[row] <= Form.word || isDate(forms[row]) !== isDate(form))
+    const missingValues = missing
+      .map((word) => ({ word, ...parseCell(word.trim()) }))
+      .filter(({ format }) => format > CellFormat.word)
+    for (let row = 0; row < formats.length; row++)
+      if (formats[row] === CellFormat.word && isMissing[values[row]]) this.clearCell(row)
+    for (const { word, format, value } of missingValues)
+      for (let row = 0; row < formats.length; row++) {
+        if (
+          values[row] !== value ||
+          formats[row] <= CellFormat.word ||
+          isDateFormat(formats[row]) !== isDateFormat(format)
+        )
           continue
-        this.empty(row)
+        this.clearCell(row)
         takenAsMissing.add(word)
       }
   }
 
-  private decide(notes: string[]): Column {
-    const { name, forms, values, counts } = this
+  private buildColumn(notes: string[]): Column {
+    const { name, formats, values, counts } = this
     const { type } = this.rules
-    const [numbers, dates] = [this.count(isNumber), this.count(isDate)]
-    const filled = numbers + dates + counts[Form.word]
-    if (filled === 0) return { name, kind: 'text' }
-    const [kind, fits, fitting] = (type ? type === 'date' : dates > numbers)
-      ? (['date', isDate, dates] as const)
-      : (['number', isNumber, numbers] as const)
-    const strays = filled - fitting
+    const [numbers, dates] = [this.countCells(isNumberFormat), this.countCells(isDateFormat)]
+    const filledCount = numbers + dates + counts[CellFormat.word]
+    if (filledCount === 0) return { name, kind: 'text' }
+    const holdsDates = type ? type === 'date' : dates > numbers
+    const kind = holdsDates ? 'date' : 'number'
+    const isOfKind = holdsDates ? isDateFormat : isNumberFormat
+    const matchingCount = holdsDates ? dates : numbers
+    // Strays are the filled cells that are not of this kind.
+    const strayCount = filledCount - matchingCount
     const words = [...this.words.keys()]
-    const [different, strayTexts] = [new Set<number>(), new Set<string>()]
-    for (let row = 0; strays > 0 && row < forms.length; row++) {
-      if (fits(forms[row])) {
-        if (different.size <= FEW_VALUES) different.add(values[row])
-      } else if (forms[row] !== Form.empty && strayTexts.size <= FEW_VALUES)
-        strayTexts.add(this.textAt(row, words) ?? '…')
+    const distinctValues = new Set<number>()
+    const strayTexts = new Set<string>()
+    for (let row = 0; strayCount > 0 && row < formats.length; row++) {
+      if (isOfKind(formats[row])) {
+        if (distinctValues.size <= MAX_CATEGORY_LIKE_VALUES) distinctValues.add(values[row])
+      } else if (formats[row] !== CellFormat.empty && strayTexts.size <= MAX_CATEGORY_LIKE_VALUES)
+        strayTexts.add(this.readCellText(row, words) ?? '…')
     }
-    const measures = different.size > FEW_VALUES && (fitting >= strays || strayTexts.size <= 3)
-    const areSlips =
+    const isMeasurement =
+      distinctValues.size > MAX_CATEGORY_LIKE_VALUES &&
+      (matchingCount >= strayCount || strayTexts.size <= 3)
+    // Strays are typing errors if they are at most 2% of the cells, or at most 20% and all
+    // distinct.
+    const areTypos =
       !this.isKept &&
-      (50 * strays <= filled || (5 * strays <= filled && strays === strayTexts.size))
-    if (type ? type === 'category' : strays > 0 && !measures && !areSlips)
-      return this.categories(words, filled, notes)
+      (50 * strayCount <= filledCount ||
+        (5 * strayCount <= filledCount && strayCount === strayTexts.size))
+    const holdsCategories = type
+      ? type === 'category'
+      : strayCount > 0 && !isMeasurement && !areTypos
+    if (holdsCategories) return this.buildCategoryColumn(words, filledCount, notes)
 
-    for (let row = 0; row < forms.length; row++) if (!fits(forms[row])) values[row] = Number.NaN
-    if (strays > 0) {
-      const what =
-        strays === 1
+    for (let row = 0; row < formats.length; row++)
+      if (!isOfKind(formats[row])) values[row] = Number.NaN
+    if (strayCount > 0) {
+      const strayClause =
+        strayCount === 1
           ? `1 cell is no ${kind} and counts`
-          : `${strays.toLocaleString('en-US')} cells are no ${kind}s and count`
+          : `${strayCount.toLocaleString('en-US')} cells are no ${kind}s and count`
       const examples = [...strayTexts].slice(0, 3).map(quoteValue)
       notes.push(
-        `In ${shortened(name)}, ${what} as missing: ${named(examples)}${strayTexts.size > 3 ? ' and others' : ''}.`,
+        `In ${truncateText(name)}, ${strayClause} as missing: ${formatNameList(examples)}${strayTexts.size > 3 ? ' and others' : ''}.`,
       )
     }
     return { name, kind, values }
   }
 
-  private textAt(row: number, words: readonly string[]): string | undefined {
-    const [form, value] = [this.forms[row], this.values[row]]
-    return form === Form.word ? words[value] : textOf(isDate(form) ? { days: value } : value)
+  private readCellText(row: number, words: readonly string[]): string | undefined {
+    const [format, value] = [this.formats[row], this.values[row]]
+    return format === CellFormat.word
+      ? words[value]
+      : formatCell(isDateFormat(format) ? { days: value } : value)
   }
 
-  /** Categories are sorted by name, and each is written as most of its cells are. */
-  private categories(words: readonly string[], filled: number, notes: string[]): Column {
-    const { name, forms } = this
+  /**
+   * Builds a column of categories, sorted by name, each in its commonest spelling. Returns a text
+   * column instead if there are too many words, or if most occur only once.
+   */
+  private buildCategoryColumn(
+    words: readonly string[],
+    filledCount: number,
+    notes: string[],
+  ): Column {
+    const { name, formats } = this
     const cells = new Map<string, number>()
-    for (let row = 0; row < forms.length; row++) {
-      if (forms[row] === Form.empty) continue
-      const text = this.textAt(row, words)
+    for (let row = 0; row < formats.length; row++) {
+      if (formats[row] === CellFormat.empty) continue
+      const text = this.readCellText(row, words)
       if (text === undefined || (cells.size > MAX_WORDS && !this.isKept))
         return { name, kind: 'text' }
       cells.set(text, (cells.get(text) ?? 0) + 1)
     }
-    const spelled = this.rules.isLegacy ? String : plainSpelling
+    const normalize = this.rules.isLegacy ? String : normalizeSpelling
     const groups = new Map<string, { name: string; spellings: string[]; cells: number }>()
     for (const [text, count] of [...cells].sort(
-      ([a, ofA], [b, ofB]) => ofB - ofA || (a < b ? -1 : 1),
+      ([a, countA], [b, countB]) => countB - countA || (a < b ? -1 : 1),
     )) {
-      const plain = spelled(text)
-      const group = groups.get(keyOfName(plain)) ?? {
-        name: plain.normalize().replace(/\s+/g, ' '),
+      const normalizedText = normalize(text)
+      const group = groups.get(toNameKey(normalizedText)) ?? {
+        name: normalizedText.normalize().replace(/\s+/g, ' '),
         spellings: [],
         cells: 0,
       }
       group.spellings.push(text)
       group.cells += count
-      groups.set(keyOfName(plain), group)
+      groups.set(toNameKey(normalizedText), group)
     }
-    const singles = [...groups.values()].filter((group) => group.cells === 1).length
-    if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled)
+    const singletonCount = [...groups.values()].filter((group) => group.cells === 1).length
+    if (!this.isKept && filledCount >= MIN_CELLS_FOR_TEXT && 2 * singletonCount > filledCount)
       return { name, kind: 'text' }
 
-    const changed = [...cells.keys()]
-      .filter((text) => spelled(text) !== text)
-      .map((text) => `${quoteValue(text)} as ${quoteValue(spelled(text))}`)
-    if (changed.length > 0) notes.push(`In ${shortened(name)}, read ${named(changed)}.`)
-    const sorted = [...groups.values()].sort((a, b) => byName(a.name, b.name))
-    const codeOf = new Map(
-      sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)),
+    const respellings = [...cells.keys()]
+      .filter((text) => normalize(text) !== text)
+      .map((text) => `${quoteValue(text)} as ${quoteValue(normalize(text))}`)
+    if (respellings.length > 0)
+      notes.push(`In ${truncateText(name)}, read ${formatNameList(respellings)}.`)
+    const sortedGroups = [...groups.values()].sort((a, b) => compareNames(a.name, b.name))
+    const codeBySpelling = new Map(
+      sortedGroups.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)),
     )
-    const codes = new Int32Array(forms.length).fill(-1)
-    for (let row = 0; row < forms.length; row++)
-      if (forms[row] !== Form.empty) codes[row] = codeOf.get(this.textAt(row, words) ?? '') ?? -1
-    return { name, kind: 'category', categories: sorted.map((group) => group.name), codes }
+    const codes = new Int32Array(formats.length).fill(-1)
+    for (let row = 0; row < formats.length; row++)
+      if (formats[row] !== CellFormat.empty)
+        codes[row] = codeBySpelling.get(this.readCellText(row, words) ?? '') ?? -1
+    return { name, kind: 'category', categories: sortedGroups.map((group) => group.name), codes }
   }
 }

@@ -1,0 +1,76 @@
+/*
+ * Converts the Unicode letters and symbols of papers, Word, chats and other keyboards to the ASCII
+ * notation of update rules:
+ *
+ *     𝑥ₜ₊₁ ← 𝑥ₜ − η⋅m̂        becomes        x_{t+1} = x_{t} - eta*m_hat
+ */
+
+import { toAsciiDigits } from '../text/typed-number.ts'
+
+/**
+ * Greek letters by the names that LaTeX gives them, in the order of Unicode. Sigma has a second
+ * form.
+ */
+export const greekLetterNames =
+  'alpha beta gamma delta epsilon zeta eta theta iota kappa lambda mu nu xi omicron pi rho sigma sigma tau upsilon phi chi psi omega'.split(
+    ' ',
+  )
+
+/** The Greek letters, without the capital sigma, which is a sum. */
+const GREEK = 'α-ωΑ-ΡΤ-Ω'
+const ACCENT = '\u0302-\u0305'
+/**
+ * Matches a Greek or accented letter. The groups are the character before, the letter, its accent,
+ * its index, and the character after.
+ */
+const LETTERS = new RegExp(
+  String.raw`(?<=([\w${GREEK}]?))([${GREEK}]|[A-Za-z](?=[${ACCENT}]))([${ACCENT}]?)((?:\d+(?![.,]?\d))?)(?=([\w${GREEK}]?))`,
+  'g',
+)
+
+/** The suffixes that replace combining accents. */
+const accents = new Map([
+  ['\u0302', '_hat'],
+  ['\u0303', '_tilde'],
+  ['\u0304', '_bar'],
+  ['\u0305', '_bar'],
+])
+
+const symbolReplacements: readonly [RegExp, string][] = [
+  [/[·⋅∙•∗×]/g, '*'],
+  [/[⁄∕÷]/g, '/'],
+  [/[←⟵⇐≔]|:=|<-/g, '='],
+  [/[‘’′]/g, "'"],
+  [/[、،]/g, ','],
+  [/。/g, '.'],
+]
+
+const spellLetter = (letter: string): string => {
+  const lowerCase = letter.toLowerCase()
+  const name = greekLetterNames[lowerCase.charCodeAt(0) - 'α'.charCodeAt(0)]
+  if (name === undefined) return letter
+  return lowerCase === letter ? name : name[0].toUpperCase() + name.slice(1)
+}
+
+/** Converts a line to ASCII. Subscripts and superscripts get the braces of LaTeX. */
+export function convertUnicode(line: string): string {
+  const text = toAsciiDigits(
+    line
+      .replace(/[\u2080-\u209c\u1d62-\u1d6a\u2c7c]+/g, (below) => `_{${below.normalize('NFKC')}}`)
+      .replace(
+        /[²³¹\u2070-\u207f\u02b0-\u02b8\u1d2c-\u1d61]+/g,
+        (above) => `^{${above.normalize('NFKC')}}`,
+      )
+      // MathML has an invisible multiplication sign between factors.
+      .replace(/\u2062/g, ' '),
+  ).normalize('NFKD')
+  // A spelled-out letter is separated from adjacent letters by spaces. A number after a letter is
+  // its index, which PDF files copy without an underscore.
+  return symbolReplacements
+    .reduce((result, [sign, replacement]) => result.replace(sign, replacement), text)
+    .replace(
+      LETTERS,
+      (_, before: string, letter: string, accent: string, index: string, next: string) =>
+        `${/^[^_]/.test(before) ? ' ' : ''}${spellLetter(letter)}${accents.get(accent) ?? ''}${index && `_${index}`}${/^[^_]/.test(next) ? ' ' : ''}`,
+    )
+}

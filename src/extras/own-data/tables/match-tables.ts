@@ -1,0 +1,383 @@
+/*
+ * Matches the columns of several owners' tables: finds those from which all can learn together, and
+ * says why the others are left out. It needs only each table's outline (row count, column names,
+ * kinds and common categories, but no cells), and is deterministic, so every tab gets the same
+ * result.
+ *
+ *     const { wanted, leftOut, problem } = matchTables([{ name: 'Ada', outline }], { label: 'ill' })
+ */
+
+import { z } from 'zod'
+import {
+  type ColumnLayout,
+  compareNames,
+  didYouMean,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
+  MAX_COLUMNS,
+  MAX_FEATURES,
+  sum,
+  type TableLayout,
+} from '../../../engine/index.ts'
+import { isNamedAsId, MIN_ROWS_PER_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
+import { createNameLookup, MAX_ENCODED_TABLE_BYTES, toNameKey } from './table.ts'
+import { findConversionFactor } from './units.ts'
+
+const nameSchema = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
+
+/** The user's choices about the columns. */
+export const columnChoiceSchema = z.object({
+  /** the column to predict */
+  label: nameSchema,
+  /** whether to predict a number rather than a class; guessed from the column if absent */
+  isNumber: z.boolean().optional(),
+  /** columns to leave out */
+  ignored: z.array(nameSchema).max(MAX_COLUMNS).optional(),
+  /** columns to use although they look like ids */
+  kept: z.array(nameSchema).max(MAX_COLUMNS).optional(),
+})
+
+export type ColumnChoice = z.output<typeof columnChoiceSchema>
+
+const selectedColumnSchema = z.union([
+  z.object({ name: nameSchema, kind: z.enum(['number', 'date']), unit: nameSchema.optional() }),
+  z.object({
+    name: nameSchema,
+    kind: z.literal('category'),
+    categories: z.array(nameSchema).max(MAX_CLASSES),
+  }),
+])
+
+/** The target (`label`) and the feature columns of a run, before their scales are known. */
+export const columnSelectionSchema = z.object({
+  version: z.literal(2).optional(),
+  label: selectedColumnSchema,
+  columns: z.array(selectedColumnSchema).max(MAX_COLUMNS),
+})
+
+export type SelectedColumn = z.output<typeof selectedColumnSchema>
+export type ColumnSelection = z.output<typeof columnSelectionSchema>
+
+/** A table's outline, with the name of its owner or file. */
+export interface NamedOutline {
+  name: string
+  outline: Outline
+}
+
+export interface LeftOutColumn {
+  name: string
+  /**
+   * The user can undo `ignored` and `id`. `same` is a constant column. `lacking` means that some
+   * table does not have the column, and `differs` that its kind or unit differs between tables.
+   */
+  why: 'ignored' | 'id' | 'text' | 'same' | 'lacking' | 'differs'
+  /** the explanation for the user: the rest of a sentence that begins with the column's name */
+  reason: string
+}
+
+export interface TableMatch {
+  /** the indices of the tables that can take part */
+  members: number[]
+  /** the target and the feature columns; null if there is a `problem` */
+  wanted: ColumnSelection | null
+  /** the feature columns, which are listed even if there is a `problem` */
+  used: SelectedColumn[]
+  leftOut: LeftOutColumn[]
+  /** a sentence for each table that cannot take part */
+  exclusionNotes: string[]
+  /** why nothing can be learned, as a sentence */
+  problem: string | null
+}
+
+/** Fewest rows with which a table takes part. */
+export const MIN_TABLE_ROWS = 10
+/** Whole numbers are taken for classes if there are no more than this many. */
+const MAX_GUESSED_CLASSES = 10
+
+export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoice): TableMatch {
+  const candidates = tables.map(({ name, outline }, position) => ({
+    name,
+    position,
+    ...outline,
+    find: createNameLookup(outline.columns),
+  }))
+  const exclusionNotes: string[] = []
+  const eligibleTables = candidates.filter(({ name, rows, find }) => {
+    const reason = explainExcludedTable(rows, find(choice.label), choice.label)
+    if (reason) exclusionNotes.push(`${name} ${reason}.`)
+    return !reason
+  })
+  const members = eligibleTables.map(({ position }) => position)
+  if (eligibleTables.length === 0) {
+    const names = candidates.flatMap(({ columns }) => columns.map(({ name }) => name))
+    const hint = candidates.some(({ find }) => find(choice.label))
+      ? ''
+      : didYouMean(choice.label, [...new Set(names)]).slice(1)
+    return {
+      members,
+      wanted: null,
+      used: [],
+      leftOut: [],
+      exclusionNotes,
+      problem: `${exclusionNotes[0] ?? 'There is no table.'}${hint}`,
+    }
+  }
+
+  const collectVersions = (name: string): ColumnVersion[] =>
+    eligibleTables.map((table) => ({ owner: table.name, column: table.find(name) }))
+  const names = new Map(
+    eligibleTables
+      .toReversed()
+      .flatMap(({ columns }) => columns.map(({ name }) => [toNameKey(name), name])),
+  )
+  const keys = new Set(
+    eligibleTables.flatMap(({ columns }) => columns.map(({ name }) => toNameKey(name))),
+  )
+  const [ignoredKeys, keptKeys] = [choice.ignored, choice.kept].map(
+    (columnNames = []) => new Set(columnNames.map(toNameKey)),
+  )
+  const labelKey = toNameKey(choice.label)
+  keys.delete(labelKey)
+  const selectColumns = (isNeeded: (name: string) => boolean) =>
+    [...keys].map((key) => {
+      const name = names.get(key) as string
+      return selectColumn(name, collectVersions(name), {
+        isIgnored: ignoredKeys.has(key),
+        isKept: keptKeys.has(key) || isNeeded(name),
+      })
+    })
+  const strictResults = selectColumns(() => false)
+  // A column of years from 1 to 30 looks like row numbers. If no other column is usable, such
+  // columns are kept, unless they are named like an id.
+  const results = strictResults.some((column) => 'kind' in column)
+    ? strictResults
+    : selectColumns((name) => !isNamedAsId(name))
+  const used = results.filter((column) => 'kind' in column)
+  const leftOut = results.filter((column) => 'why' in column)
+
+  const label = selectLabelColumn(
+    names.get(labelKey) as string,
+    collectVersions(choice.label),
+    choice.isNumber,
+  )
+  const problem =
+    typeof label === 'string'
+      ? label
+      : explainUnusableColumns(used, leftOut, Math.max(...eligibleTables.map(({ rows }) => rows)))
+  return {
+    members,
+    used,
+    leftOut,
+    exclusionNotes,
+    problem,
+    wanted:
+      typeof label === 'string' || problem
+        ? null
+        : {
+            ...(eligibleTables.every(({ version }) => version) && { version: 2 }),
+            label,
+            columns: used,
+          },
+  }
+}
+
+/** Returns why a table cannot take part, as the rest of a sentence that begins with its name. */
+function explainExcludedTable(
+  rows: number,
+  label: OutlinedColumn | undefined,
+  name: string,
+): string | null {
+  if (rows < MIN_TABLE_ROWS)
+    return `has ${rows} ${rows === 1 ? 'row' : 'rows'}, and needs at least ${MIN_TABLE_ROWS}`
+  if (!label) return `has no column “${name}”`
+  if (label.kind === 'date')
+    return `has dates in “${name}”, and only classes and numbers can be predicted`
+  return label.kind === 'text'
+    ? `has nothing to predict in “${name}”: no numbers, and no value that ${MIN_ROWS_PER_CATEGORY} rows share`
+    : null
+}
+
+/** Returns a sentence if there are no feature columns, or too many features. */
+function explainUnusableColumns(
+  used: readonly SelectedColumn[],
+  leftOut: readonly LeftOutColumn[],
+  rows: number,
+): string | null {
+  if (used.length === 0)
+    return [
+      'No column is left to learn from.',
+      ...leftOut.slice(0, 3).map(({ name, reason }) => `“${name}” ${reason}.`),
+    ].join(' ')
+  const featureCount = sum(
+    used.map((column) => (column.kind === 'category' ? column.categories.length : 2)),
+  )
+  if (rows * featureCount > MAX_ENCODED_TABLE_BYTES)
+    return `${rows} rows with ${featureCount} categories and numbers each are too many; allowed: ${MAX_ENCODED_TABLE_BYTES} in all. Leave out columns with many categories.`
+  return featureCount > MAX_FEATURES
+    ? `These columns have ${featureCount} categories and numbers; allowed: ${MAX_FEATURES}. Leave some of them out.`
+    : null
+}
+
+/** One owner's version of a column. `column` is undefined if that owner's table lacks it. */
+interface ColumnVersion {
+  owner: string
+  column: OutlinedColumn | undefined
+}
+
+const KIND_DESCRIPTIONS = {
+  number: 'numbers',
+  date: 'dates',
+  category: 'categories',
+  text: 'free text or nothing',
+}
+
+/** Returns the column as the run will use it, or why it is left out. */
+function selectColumn(
+  name: string,
+  versions: readonly ColumnVersion[],
+  { isIgnored, isKept }: Record<'isIgnored' | 'isKept', boolean>,
+): SelectedColumn | LeftOutColumn {
+  const leaveOut = (why: LeftOutColumn['why'], reason: string) => ({ name, why, reason })
+  const columns = versions.flatMap(({ column }) => column ?? [])
+  const areAllOfKind = (kind: OutlinedColumn['kind']) =>
+    columns.every((column) => column.kind === kind)
+  if (columns.length < versions.length)
+    return leaveOut(
+      'lacking',
+      `is in the table of ${listOwners(versions, Boolean)}, but not in that of ${listOwners(versions, (column) => !column)}`,
+    )
+  if (areAllOfKind('text')) return leaveOut('text', 'has names, free text or nothing')
+  const isNumeric = areAllOfKind('number') || areAllOfKind('date')
+  if (!isNumeric && columns.some(({ categories }) => !categories))
+    return leaveOut('differs', describeKinds(versions))
+  if (columns.every(({ categories, kind }) => kind === 'category' && categories?.length === 1))
+    return leaveOut(
+      'same',
+      `is the same in nearly all rows of ${versions.length > 1 ? 'each' : 'the'} table`,
+    )
+  if (isIgnored) return leaveOut('ignored', 'was left out by choice')
+  if (!isKept && columns.some(({ isId }) => isId)) return leaveOut('id', 'seems to number the rows')
+  if (!isNumeric) return { name, kind: 'category', categories: mergeCategories(versions) }
+  const columnOrProblem = areAllOfKind('date')
+    ? { name, kind: 'date' as const }
+    : mergeNumericColumn(name, versions)
+  return typeof columnOrProblem === 'string'
+    ? leaveOut('differs', columnOrProblem)
+    : columnOrProblem
+}
+
+/**
+ * Returns a numeric column in the first unit that a table names, or why the units are incompatible.
+ */
+function mergeNumericColumn(
+  name: string,
+  versions: readonly ColumnVersion[],
+): SelectedColumn | string {
+  const [unit, ...otherUnits] = versions.flatMap(({ column }) => column?.unit ?? [])
+  const incompatibleUnit = otherUnits.find(
+    (otherUnit) => findConversionFactor(otherUnit, unit) === null,
+  )
+  return incompatibleUnit
+    ? `is in ${unit} in one table, and in ${incompatibleUnit} in another`
+    : { name, kind: 'number', ...(unit && { unit }) }
+}
+
+/** Returns the column to predict, or a sentence on why it cannot be. */
+function selectLabelColumn(
+  name: string,
+  versions: readonly ColumnVersion[],
+  isNumber: boolean | undefined,
+): SelectedColumn | string {
+  const areNumbers = versions.every(({ column }) => column?.kind === 'number')
+  const areClasses = versions.every(({ column }) => column?.categories)
+  const categories = mergeCategories(versions)
+  if (!areNumbers && !areClasses)
+    return `“${name}” ${describeKinds(versions)}, so it cannot be predicted.`
+  const looksNumeric = areNumbers && (!areClasses || categories.length > MAX_GUESSED_CLASSES)
+  if (isNumber ?? looksNumeric) {
+    const columnOrProblem = areNumbers
+      ? mergeNumericColumn(name, versions)
+      : describeKinds(versions)
+    return typeof columnOrProblem === 'string'
+      ? `“${name}” ${columnOrProblem}, so it cannot be predicted as a number.`
+      : columnOrProblem
+  }
+  if (!areClasses)
+    return `“${name}” has too many different numbers for classes. Predict it as a number.`
+  return categories.length > 1
+    ? { name, kind: 'category', categories }
+    : `“${name}” has only one class, “${categories[0]}”. Each class needs ${MIN_ROWS_PER_CATEGORY} rows in some table.`
+}
+
+/**
+ * Returns the categories of all tables, as the first table spells them. If there are too many, it
+ * keeps those that the most tables have.
+ */
+function mergeCategories(versions: readonly ColumnVersion[]): string[] {
+  const categoryByKey = new Map<string, { name: string; tables: number }>()
+  for (const name of versions.flatMap(({ column }) => column?.categories ?? [])) {
+    const category = categoryByKey.get(toNameKey(name)) ?? { name, tables: 0 }
+    categoryByKey.set(toNameKey(name), { ...category, tables: category.tables + 1 })
+  }
+  return [...categoryByKey.values()]
+    .sort((a, b) => b.tables - a.tables)
+    .slice(0, MAX_CLASSES)
+    .map(({ name }) => name)
+    .sort(compareNames)
+}
+
+/** Returns a clause such as "has numbers in the table of Ada, and dates in that of Ben". */
+function describeKinds(versions: readonly ColumnVersion[]): string {
+  const kinds = [...new Set(versions.flatMap(({ column }) => column?.kind ?? []))]
+  if (kinds.length === 1) return `has ${KIND_DESCRIPTIONS[kinds[0]]}`
+  const parts = kinds.map(
+    (kind, i) =>
+      `${KIND_DESCRIPTIONS[kind]} in ${i === 0 ? 'the table' : 'that'} of ${listOwners(versions, (column) => column?.kind === kind)}`,
+  )
+  return `has ${parts.join(', and ')}`
+}
+
+/** Sentences name this many owners, and count the others. */
+const MAX_OWNERS_NAMED = 4
+
+function listOwners(
+  versions: readonly ColumnVersion[],
+  isMatch: (column: OutlinedColumn | undefined) => boolean,
+): string {
+  const owners = versions.filter(({ column }) => isMatch(column)).map(({ owner }) => owner)
+  const names =
+    owners.length > MAX_OWNERS_NAMED
+      ? [...owners.slice(0, MAX_OWNERS_NAMED - 1), `${owners.length - MAX_OWNERS_NAMED + 1} others`]
+      : owners
+  return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : names[0]
+}
+
+/**
+ * Returns whether a table has all columns of a run, of the same kinds, so that it can take part.
+ */
+export function isCompatibleWithLayout(
+  { rows, columns: tableColumns }: Outline,
+  { label, columns }: TableLayout,
+): boolean {
+  const findColumn = createNameLookup(tableColumns)
+  const hasColumn = ({ name, kind }: ColumnLayout) =>
+    kind === 'category'
+      ? findColumn(name)?.categories !== undefined
+      : findColumn(name)?.kind === kind
+  const classes = new Set(findColumn(label.name)?.categories?.map(toNameKey))
+  const hasClass =
+    label.kind !== 'category' || label.categories.some((name) => classes.has(toNameKey(name)))
+  return rows >= MIN_TABLE_ROWS && hasClass && [label, ...columns].every(hasColumn)
+}
+
+const LABEL_NAME = /^(label|class|target|outcome|result|y)$/i
+
+/** Guesses the column to predict: one with a name such as "label", or else the last usable one. */
+export function guessLabelColumn({ columns }: Outline): string | null {
+  const usableColumns = columns.filter(
+    ({ kind, isId, categories }) => (kind === 'number' && !isId) || (categories?.length ?? 0) > 1,
+  )
+  return (
+    (usableColumns.find(({ name }) => LABEL_NAME.test(name)) ?? usableColumns.at(-1))?.name ?? null
+  )
+}
