@@ -127,12 +127,8 @@ module.exports = {
     ),
     forbid('product-without-scripts', { path: '^src/', pathNot: tests }, { path: '^scripts/' }),
     forbid('setup-below-everything', { path: '^setup/' }, { path: '^(src|scripts)/' }),
-    forbid(
-      'no-cycles-of-types',
-      { path: '^src/(app/lab|cluster/(simulation|threads|worker)|p2p/exchange)/' },
-      { circular: true },
-    ),
-    forbid('no-cycles', {}, { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } }),
+    // Imports of types count too.
+    forbid('no-cycles', {}, { circular: true }),
     forbid('no-orphans', { orphan: true, pathNot: ['[.]d[.]m?ts$', tests, '^e2e/'] }, {}),
     // This entry imports the package by its own name, which dependency-cruiser takes for an
     // undeclared one.

@@ -35,7 +35,7 @@ export {
   type ShownLesson,
   shownLesson,
 } from './coordinator/plan.ts'
-export { createOncePerTab, type HostRequest, type RoomExtra } from './coordinator/room-extras.ts'
+export type { HostRequest } from './coordinator/room-extras.ts'
 export {
   type Run,
   type RunPhase,
@@ -143,6 +143,7 @@ export type { AutomationState, LabAutomation } from './tab/automation.ts'
 export { type Faults, noFaults } from './tab/fault-injection.ts'
 export type { Platform } from './tab/platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './tab/protocol.ts'
+export { createOncePerTab, type RoomExtra } from './tab/room-extra.ts'
 export { readSettingsResponse } from './tab/settings-file.ts'
 export { type CheckpointFileStore, estimateBytes } from './tab/stored-simulation.ts'
 export { Tab, type TabLink } from './tab/tab.ts'

@@ -8,7 +8,7 @@ import { logIgnored, type MetricEvent, type RunConfigInput, sum } from '../../en
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { concatenateBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/types.ts'
-import type { RunCoordinator } from './coordinator.ts'
+import type { CoordinatorState } from './coordinator-state.ts'
 import { readRoomPlan } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
@@ -24,6 +24,18 @@ function checkPackedSize(pieces: Uint8Array[]): number {
   )
 }
 
+/** What the relay needs of this tab's `RunCoordinator`. */
+interface RunControls {
+  getState(): CoordinatorState
+  subscribe(listener: () => void): () => void
+  pause(): Promise<void>
+  resume(): Promise<void>
+  setSaving(order: { isSaving: boolean }): void
+  startFromCheckpoint(config: RunConfigInput, workerCount: number, events?: MetricEvent[]): void
+  restoreOwn(worker: SimulatedWorkerState): void
+  onTransferProgress(from: PeerId, stage: string, fraction: number): void
+}
+
 export class CheckpointRelay {
   /** On the host: workers that have arrived for the current save. */
   private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
@@ -33,7 +45,7 @@ export class CheckpointRelay {
 
   constructor(
     private readonly room: Room,
-    private readonly coordinator: RunCoordinator,
+    private readonly coordinator: RunControls,
   ) {
     room.setReceiver('worker', {
       allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),

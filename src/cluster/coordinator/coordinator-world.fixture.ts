@@ -10,7 +10,7 @@ import { advanceTime, RoomWorld as Rooms } from '../../p2p/room/room-world.fixtu
 import { createSlowNetwork, type FakeNetwork } from '../../p2p/room/signaling.fixture.ts'
 import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
-import type { RoomExtra } from './room-extras.ts'
+import type { RoomExtraFields } from './room-extras.ts'
 import type { WorkerOrder } from './worker-machine.ts'
 
 export const backend = {
@@ -50,7 +50,7 @@ export class Page {
   constructor(
     readonly rooms: Rooms,
     readonly storage = new Map<string, string>(),
-    extras: readonly RoomExtra[] = [],
+    extras: readonly RoomExtraFields[] = [],
   ) {
     const kept = {
       getItem: (key: string) => storage.get(key) ?? null,
@@ -139,7 +139,7 @@ class CoordinatorWorld {
   rooms = new Rooms()
   pages: Page[] = []
 
-  constructor(private readonly extras: readonly RoomExtra[]) {}
+  constructor(private readonly extras: readonly RoomExtraFields[]) {}
 
   begin(network?: FakeNetwork): void {
     this.rooms = new Rooms(network)
@@ -237,7 +237,7 @@ class CoordinatorWorld {
  * Creates a new world before each test of a file, with a clock that stands still until it is
  * advanced.
  */
-export function freshWorld(...extras: RoomExtra[]): CoordinatorWorld {
+export function freshWorld(...extras: RoomExtraFields[]): CoordinatorWorld {
   const world = new CoordinatorWorld(extras)
   beforeEach(() => {
     vi.useFakeTimers()

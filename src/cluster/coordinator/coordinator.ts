@@ -33,7 +33,7 @@ import {
   type RunRequest,
   readMessage,
 } from './plan.ts'
-import { type RoomExtra, RoomFields } from './room-extras.ts'
+import { type RoomExtraFields, RoomFields } from './room-extras.ts'
 import { type Run, RunRefused } from './run.ts'
 import { RunHost } from './run-host.ts'
 import { KnownSentBytes } from './sent-so-far.ts'
@@ -77,7 +77,7 @@ export class RunCoordinator implements Run {
     private readonly room: Room,
     private readonly postOrder: (order: WorkerOrder) => void,
     storage?: TabStorage,
-    extras: readonly RoomExtra[] = [],
+    extras: readonly RoomExtraFields[] = [],
   ) {
     this.fields = new RoomFields(extras)
     const sentBytes = new KnownSentBytes(storage)

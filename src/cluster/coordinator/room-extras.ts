@@ -1,13 +1,13 @@
 /*
- * The seam through which an extra takes part in a room. It declares its fields and its requests to
- * the host here, and opens its channels when a tab is made. Their types are added to `ExtraAbout`
- * and `ExtraPlan` by declaration merging; extras/classroom/room.ts is the shortest example.
+ * The fields and requests that extras, the optional features in src/extras, add to a room. Each tab
+ * publishes an `About` of itself, and the host a `RoomPlan` for all. The types of an extra's fields
+ * are added to `ExtraAbout` and `ExtraPlan` by declaration merging; extras/classroom/room.ts is the
+ * shortest example.
  */
 
 import type { z } from 'zod'
 import { type DataChoice, findUserData } from '../../engine/index.ts'
 import type { RoomState } from '../../p2p/index.ts'
-import type { Tab } from '../tab/tab.ts'
 import {
   type About,
   createReader,
@@ -19,7 +19,7 @@ import {
   readRoomPlan,
 } from './plan.ts'
 
-export interface RoomExtra {
+export interface RoomExtraFields {
   /** What each tab says about itself. */
   about?: Fields<About>
   /** What the host decides for all. */
@@ -28,11 +28,7 @@ export interface RoomExtra {
   requests?: Record<string, HostRequest>
   /** Whether a tab that says this about itself has enough data of its own for a run. */
   hasDataFor?(run: DataChoice, about: About): boolean
-  /** Opens channels that must listen from the start. */
-  open?(tab: InRoom): void
 }
-
-type InRoom = Pick<Tab, 'room' | 'coordinator'>
 
 export interface Fields<Whole> {
   schema: z.ZodType<Partial<Whole>>
@@ -63,7 +59,7 @@ export class RoomFields {
   readonly readAbout: (about: unknown) => About
   private readonly readPlanOfExtras: (decided: unknown) => Partial<RoomPlan>
 
-  constructor(readonly extras: readonly RoomExtra[]) {
+  constructor(readonly extras: readonly RoomExtraFields[]) {
     const readAboutOfExtras = combineReaders(extras.map(({ about }) => about))
     this.readAbout = memoizeByObject(
       (about) => ({ ...readAboutOfExtras(about), ...readAbout(about) }) as About,
@@ -123,10 +119,3 @@ function combineReaders<Whole>(
   )
   return (value) => Object.assign({}, ...readers.map((read) => read(value)))
 }
-
-/**
- * Returns a function that makes one thing for each tab, such as a relay, and returns the same one
- * from then on.
- */
-export const createOncePerTab = <Thing>(make: (tab: InRoom) => Thing): ((tab: InRoom) => Thing) =>
-  memoizeByObject(make)

@@ -20,9 +20,9 @@ import {
   type RoomOptions,
 } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/coordinator.ts'
-import type { RoomExtra } from '../coordinator/room-extras.ts'
 import type { WorkerOrder } from '../coordinator/worker-machine.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
+import type { RoomExtra } from './room-extra.ts'
 import { listTransferables } from './worker-states.ts'
 
 const FLUSH_MS = 250

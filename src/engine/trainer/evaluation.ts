@@ -13,7 +13,6 @@ import { Drift, type EvaluatedModels } from './drift.ts'
 import { type EvaluatedVectors, readEvaluatedVectors } from './evaluated-vectors.ts'
 import { asEvaluationArray, averageWhatDiffers } from './evaluation-average.ts'
 import type { EvaluationEvent } from './events.ts'
-import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions } from './insight.ts'
 import {
   clientsNotTested,
@@ -52,6 +51,11 @@ export interface JointEvaluation {
     models: { own: Float32Array; averaged: Float32Array }
   } | null
 }
+
+/** Fine-tunes, tests the result, and leaves the worker as it was. */
+export type FineTuning = <T extends object>(
+  test: (runner: ModelRunner, at: Vector) => Promise<T>,
+) => Promise<T & { tuned: Snapshot }>
 
 export interface EvaluatorParts extends JointTestParts {
   /** whether all workers always have the same model, so that none tests it alone */

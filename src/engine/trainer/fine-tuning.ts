@@ -1,27 +1,21 @@
 /* Local fine-tuning: after a run, each worker trains a copy of its model on its own shard. */
 
-import type { ModelRunner } from '../backends/types.ts'
 import { LabError } from '../base/errors.ts'
 import { Memory } from '../base/memory.ts'
-import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { BatchSource } from '../data/batches.ts'
 import { sizeOfGroup } from '../models/groups.ts'
 import { listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
+import type { DeviceObjects } from './device-objects.ts'
+import type { FineTuning } from './evaluation.ts'
 import { applyClippingAndDecay } from './gradient.ts'
 import { getBatchNormMode } from './model-state.ts'
 import { createLocalOptimizer } from './personal-tensors.ts'
-import type { DeviceObjects, Snapshot } from './worker-state.ts'
 
 /** Tensors that belong to no other group are shared between the workers. */
 const SHARED_GROUP = undefined
-
-/** Fine-tunes, tests the result, and leaves the worker as it was. */
-export type FineTuning = <T extends object>(
-  test: (runner: ModelRunner, at: Vector) => Promise<T>,
-) => Promise<T & { tuned: Snapshot }>
 
 export const createFineTuning =
   (

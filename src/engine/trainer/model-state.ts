@@ -14,9 +14,10 @@ import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { freezesBatchNorm } from '../settings/versions/versions.ts'
 import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
+import type { DeviceObjects } from './device-objects.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
-import type { DeviceObjects, Snapshot } from './worker-state.ts'
+import type { Snapshot } from './worker-state.ts'
 
 /**
  * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which

@@ -6,22 +6,14 @@
 
 import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
-import { Memory, type SavedMemory } from '../base/memory.ts'
+import { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import { getSharedPart, sizeOfGroup } from '../models/groups.ts'
 import { createLocalStep, listOptimizerTensors } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
-import { SNAPSHOT_INTERVAL_MS } from './recoverable-device.ts'
-import type { Snapshot } from './worker-state.ts'
-
-/** As plain data. */
-export interface PersonalState {
-  /** the personal tensors and their optimizer; absent before the first step */
-  memory?: SavedMemory
-  /** all of the model's state */
-  state: Float32Array | null
-}
+import type { PersonalState, Snapshot } from './worker-state.ts'
+import { SNAPSHOT_INTERVAL_MS } from './worker-state.ts'
 
 /**
  * Steps outside of the algorithm. They have its momentum, for which the run's learning rate is

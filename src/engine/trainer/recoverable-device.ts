@@ -1,13 +1,8 @@
 import { REPEATED_LOSS_MS } from '../backends/gpu.ts'
 import { LabError } from '../base/errors.ts'
 import type { Vector } from '../base/vector.ts'
-import type { DeviceObjects, Recovery, Snapshot } from './worker-state.ts'
-
-/**
- * Time between copies of the model to the host when no round brings it there. Steps since the last
- * copy are lost with a device.
- */
-export const SNAPSHOT_INTERVAL_MS = 1_000
+import type { DeviceObjects, Recovery } from './device-objects.ts'
+import { SNAPSHOT_INTERVAL_MS, type Snapshot } from './worker-state.ts'
 
 /**
  * The part of a worker that lives on a device. If the device is lost, the worker continues on

@@ -3,10 +3,11 @@ import type { BatchSource } from '../data/batches.ts'
 import type { ClientBatches } from '../data/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import type { Communicator, DryRounds } from './communicator.ts'
+import type { DeviceObjects, Recovery } from './device-objects.ts'
 import type { DatasetCopy, MetricEvent, StepEvent } from './events.ts'
 import type { Insight } from './insight.ts'
 import type { SharedDevice } from './shared-device.ts'
-import type { DeviceObjects, Recovery, Snapshot, WorkerState } from './worker-state.ts'
+import type { Snapshot, WorkerState } from './worker-state.ts'
 
 /** How a worker came into the current roster, which is the list of the workers that train now. */
 export type JoinKind =

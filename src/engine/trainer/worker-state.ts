@@ -1,45 +1,29 @@
-import type { Algorithm } from '../algorithms/types.ts'
-import type { ModelRunner } from '../backends/types.ts'
-import type { Memory, SavedMemory } from '../base/memory.ts'
-import type { Vector } from '../base/vector.ts'
+/* A worker's state as plain data, which can be saved, sent to another tab, and restored. */
+
+import type { SavedMemory } from '../base/memory.ts'
 import type { BatchPosition } from '../data/batches.ts'
 import type { Totals } from './counters.ts'
 import type { EvaluatedModels } from './drift.ts'
-import type { Evaluator } from './evaluation.ts'
 import type { DatasetCopy } from './events.ts'
-import type { PersonalState, PersonalTensors } from './personal-tensors.ts'
-import type { Sketcher } from './sketcher.ts'
-
-/** The part of a worker that lives on its backend's device. */
-export interface DeviceObjects {
-  runner: ModelRunner
-  /** the algorithm's memory, which includes the model */
-  memory: Memory
-  algorithm: Algorithm
-  evaluator: Evaluator
-  /** takes the algorithm's steps, if the run has sketches */
-  sketcher?: Sketcher
-  /** Present with parameter groups. `runner` then has only the shared tensors. */
-  personal?: PersonalTensors
-  /**
-   * Measures BatchNorm's statistics for a model again, by default with all other workers
-   * (calibration.ts). Absent if the run does not.
-   */
-  calibrate?(at: Vector, options?: CalibrationOptions): Promise<void>
-  /** False once the device is lost. */
-  usable(): boolean
-}
-
-export interface CalibrationOptions {
-  /** Uses only this worker's examples, and sends nothing. */
-  isLocal?: boolean
-  maxExamples?: number
-}
 
 /** A copy of a model in main memory, which remains when a device is lost. */
 export interface Snapshot {
   parameters: Float32Array
   /** BatchNorm's statistics and whitening filters; null without any, and for an initial model */
+  state: Float32Array | null
+}
+
+/**
+ * Time between copies of the model to the host when no round brings it there. Steps since the last
+ * copy are lost with a device.
+ */
+export const SNAPSHOT_INTERVAL_MS = 1_000
+
+/** The tensors that a worker trains but never sends (personal-tensors.ts). */
+export interface PersonalState {
+  /** the personal tensors and their optimizer; absent before the first step */
+  memory?: SavedMemory
+  /** all of the model's state */
   state: Float32Array | null
 }
 
@@ -80,17 +64,4 @@ export interface WorkerState {
     ofAll: Record<string, number>
     refusals: Record<string, number>
   }
-}
-
-/** How to replace a lost device. */
-export interface Recovery {
-  /** the model with which the run begins */
-  start: Snapshot
-  /** whether a GPU that is lost repeatedly is replaced by the CPU */
-  fallsBack?: boolean
-  /**
-   * Creates a worker with this model on another device. Resolves when it is in a roster in which it
-   * has to settle. The reason is shown to the user.
-   */
-  replace(model: Snapshot, reason: string): Promise<DeviceObjects>
 }

@@ -4,8 +4,8 @@ import { buildModel } from '../../models/index.ts'
 import { compilePlan } from '../../plan/compile.ts'
 import { listRegions } from '../../plan/operations.ts'
 import { markFloat16Regions } from './float16-storage.ts'
-import { generateShader } from './kernel.ts'
 import { generateKernels } from './kernels/index.ts'
+import { generateShader } from './shader.ts'
 import { hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
 
 describe('a plan with 16-bit floats', () => {

@@ -1,6 +1,8 @@
 /*
- * Describes a kernel, which is one dispatch of a compute shader, and generates its WGSL. The files
- * in kernels/ return such descriptions. Their shader code has these names:
+ * Describes a kernel, which is one dispatch of a compute shader. The files in kernels/ return such
+ * descriptions, and shader.ts turns them into WGSL.
+ *
+ * Their shader code has these names:
  * - `i` is the number of the thread. With workgroup memory, `group` is the workgroup, and `lane`
  *   the thread within it.
  * - `g.name` is one of the kernel's integers, from a uniform block.
@@ -11,7 +13,6 @@
  */
 
 import type { Region } from '../../plan/operations.ts'
-import { generateAccessors, getStoredType, isFloat16 } from './float16-storage.ts'
 
 /**
  * Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan
@@ -105,55 +106,7 @@ export interface Kernel {
 
 export const WORKGROUP_SIZE = 64
 /** number of workgroups in a row of the grid; WebGPU allows 65,535 in each dimension */
-const WORKGROUPS_PER_ROW = 32_768
-const THREADS_PER_ROW = WORKGROUPS_PER_ROW * WORKGROUP_SIZE
-
-/** Returns the complete shader. Kernels that differ only in their integers have the same one. */
-export function generateShader({
-  buffers,
-  integers,
-  body,
-  workgroup,
-  networkStrides,
-}: Kernel): string {
-  const fields = [
-    'threads',
-    ...Object.keys(integers),
-    ...Object.keys(networkStrides ?? {}).map((name) => `apart_${name}`),
-  ]
-  const accessingCode = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
-  const declarations = Object.entries(buffers).flatMap(([name, binding], index) => [
-    `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${getStoredType(binding)}>;`,
-    ...generateAccessors(name, binding, accessingCode, networkStrides !== undefined),
-  ])
-  const extension = Object.values(buffers).some(({ memory: at }) => isFloat16(at))
-    ? 'enable f16;\n'
-    : ''
-  const subgroupCode = workgroup?.hasSubgroups
-    ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32']
-    : ['', '']
-  const header = `${extension}${subgroupCode[0]}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
-@group(0) @binding(0) var<uniform> g: Integers;
-${networkStrides ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
-  const networkSelection = networkStrides ? 'network = i32(id.z);\n' : ''
-  if (workgroup)
-    return `${header}
-${Object.entries(workgroup.shared)
-  .map(([name, type]) => `var<workgroup> ${name}: ${type};`)
-  .join('\n')}
-@compute @workgroup_size(${workgroup.size}) fn main(@builtin(workgroup_id) id: vec3u, @builtin(local_invocation_index) index: u32${subgroupCode[1]}) {
-${networkSelection}let group = i32(id.x + id.y * ${WORKGROUPS_PER_ROW}u);
-let lane = i32(index);
-if (group * ${workgroup.size} >= g.threads) { return; }
-${body}
-}`
-  return `${header}
-@compute @workgroup_size(${WORKGROUP_SIZE}) fn main(@builtin(global_invocation_id) id: vec3u) {
-${networkSelection}let i = i32(id.x + id.y * ${THREADS_PER_ROW}u);
-if (i >= g.threads) { return; }
-${body}
-}`
-}
+export const WORKGROUPS_PER_ROW = 32_768
 
 /** Returns the uniform block of a kernel. */
 export function packIntegers({

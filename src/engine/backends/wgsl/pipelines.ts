@@ -1,7 +1,8 @@
 import { logIgnored } from '../../base/debug-log.ts'
 import { getErrorMessage, LabError } from '../../base/errors.ts'
 import { Deadline } from '../deadline.ts'
-import { generateShader, type Kernel } from './kernel.ts'
+import type { Kernel } from './kernel.ts'
+import { generateShader } from './shader.ts'
 
 /** A compiled shader with the layout of its bind group. */
 export interface Pipeline {
