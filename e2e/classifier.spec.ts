@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
-import { pictureOf } from '../src/app/base/pen.ts'
+import { rasterizeStrokes } from '../src/app/base/pen.ts'
 import { toTrainedModel } from '../src/cluster/index.ts'
 import {
   buildModel,
@@ -19,7 +19,11 @@ import { classify } from '../src/extras/own-data/inference/classify.ts'
 import { writePage } from '../src/extras/own-data/inference/write-page.ts'
 import { agreeHere } from '../src/extras/own-data/pipeline/table-source.ts'
 import { exampleTables } from '../src/extras/own-data/tables/examples.ts'
-import { answersFor, roundedFor, type TableModel } from '../src/extras/own-data/tables/findings.ts'
+import {
+  predictTableRows,
+  roundPrediction,
+  type TableModel,
+} from '../src/extras/own-data/tables/findings.ts'
 import { readTable } from '../src/extras/own-data/tables/read/index.ts'
 import { continueText } from '../src/extras/own-data/text/continue-text.ts'
 import { violations } from './axe.ts'
@@ -80,7 +84,7 @@ test('the page that people take along gives the answers of the lab, from a disk,
   await page.getByRole('button', { name: 'Draw' }).click()
   const paper = page.getByRole('img', { name: 'Paper to draw on' })
   await paper.click()
-  const dot = await classify(many.trained, pictureOf([[[0.5, 0.5]]], 32))
+  const dot = await classify(many.trained, rasterizeStrokes([[[0.5, 0.5]]], 32))
   await expect(page.getByRole('status')).toContainText(
     `This looks like thing ${dot.indexOf(Math.max(...dot))}`,
   )
@@ -143,7 +147,7 @@ test('the same page with the model of a table has a form, which gives the answer
   context,
 }, info) => {
   const strange = '</script><img src=x>'
-  const csv = (await (await exampleTables[0].file()).text())
+  const csv = (await (await exampleTables[0].loadFile()).text())
     .replace('smoker', strange)
     .replaceAll(',heart,', ',<b>heart,')
   const table = await readTable(new Blob([csv]), 'hospitals')
@@ -183,13 +187,13 @@ test('the same page with the model of a table has a form, which gives the answer
     await page.getByLabel('creatinine').fill('1,75')
     await page.keyboard.press('Enter')
     await expect(page.getByText('From 4 of 26 fields')).toBeVisible()
-    const [answer] = await answersFor(trained, typed)
+    const [answer] = await predictTableRows(trained, typed)
     return { layout, answer }
   }
 
   const { layout, answer } = await tryWith('days in hospital')
   await expect(status).toHaveText(
-    `About ${'number' in answer && roundedFor(answer.number, layout)}`,
+    `About ${'number' in answer && roundPrediction(answer.number, layout)}`,
   )
   await expect(page.getByRole('progressbar')).toHaveCount(0)
 

@@ -12,7 +12,7 @@ import { countSent, recordSent } from './sent-bytes.ts'
  * hospital.
  */
 async function hospitals(): Promise<string[][][]> {
-  const [header, ...rows] = (await (await exampleTables[0].file()).text())
+  const [header, ...rows] = (await (await exampleTables[0].loadFile()).text())
     .trim()
     .split('\n')
     .map((line) => line.split(','))

@@ -7,10 +7,10 @@ import { chooseBackend, openBackend } from '../../src/engine/index.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
 import { prepare } from '../../src/extras/own-data/pipeline/prepare.ts'
 import { tableSource } from '../../src/extras/own-data/pipeline/table-source.ts'
-import { answersFor, type TableModel } from '../../src/extras/own-data/tables/findings.ts'
+import { predictTableRows, type TableModel } from '../../src/extras/own-data/tables/findings.ts'
+import { buildCellOptionsForLayout } from '../../src/extras/own-data/tables/read/cell-options.ts'
 import { type ReadOptions, readTable } from '../../src/extras/own-data/tables/read/index.ts'
-import { wishesFor } from '../../src/extras/own-data/tables/read/wishes.ts'
-import { tablesInTurns } from '../../src/extras/own-data/tables/table.ts'
+import { splitTableRoundRobin } from '../../src/extras/own-data/tables/table.ts'
 
 const folder = path.join(process.argv[2], 'splits')
 const splits: { id: string; label: string; isNumber: boolean }[] = JSON.parse(
@@ -22,7 +22,7 @@ const read = async (file: string, options?: ReadOptions) =>
 
 const runs = []
 for (const split of splits) {
-  const owners = tablesInTurns(await read(`${split.id}-train.csv`), ['A', 'B', 'C', 'D'])
+  const owners = splitTableRoundRobin(await read(`${split.id}-train.csv`), ['A', 'B', 'C', 'D'])
   const { config, shards } = await prepare(tableSource(owners, split), {})
   let averaged: Float32Array = new Float32Array()
   await simulate({
@@ -37,7 +37,10 @@ for (const split of splits) {
   })
   const trained = toTrainedModel(config, averaged) as TableModel
   const answers = (
-    await answersFor(trained, await read(`${split.id}-test.csv`, wishesFor(trained.layout)))
+    await predictTableRows(
+      trained,
+      await read(`${split.id}-test.csv`, buildCellOptionsForLayout(trained.layout)),
+    )
   ).map((answer) =>
     'number' in answer
       ? answer.number

@@ -4,7 +4,7 @@ import type { ResolveOptions, RunConfig } from '../../../engine/index.ts'
 import type { Draft } from '../../../library/index.ts'
 import type { Imported } from '../../models/import/index.ts'
 import type { Dealt } from '../../own-data/pipeline/deal.ts'
-import type { TableWords } from '../../own-data/tables/table-words.ts'
+import type { TableFlagValues } from '../../own-data/tables/table-flags.ts'
 import type { ControlId } from './controls.ts'
 
 /** The settings at one place in the file, by their paths in a draft. */
@@ -43,7 +43,7 @@ export interface SweepFile {
   source?: {
     prefix: string
     place: string
-    words: TableWords
+    words: TableFlagValues
     placesOfWords: Record<string, string>
   }
   /** that data, once `withUserData` has read it */

@@ -15,7 +15,7 @@ import {
 } from '../../../engine/index.ts'
 import { auditOf, bring } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'
-import type { TableWords } from '../tables/table-words.ts'
+import type { TableFlagValues } from '../tables/table-flags.ts'
 import { addCellFlags, choiceOf, refuseTableFlags, TABLE, wishesOf } from './tables/choice.ts'
 import { readTables } from './tables/files.ts'
 import { findUserFiles } from './user-data.ts'
@@ -61,7 +61,7 @@ export async function openWorkerData(
 }
 
 /** @throws ConfigError, LabError `dataset` */
-async function readOwnData(dataset: string, words: TableWords): Promise<OwnData> {
+async function readOwnData(dataset: string, words: TableFlagValues): Promise<OwnData> {
   const refuse = (allowed: string) =>
     new ConfigError([
       { field: '--dataset', message: `got ${quoteValue(dataset)}; allowed: ${allowed}` },

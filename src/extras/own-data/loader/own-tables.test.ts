@@ -20,16 +20,16 @@ import {
 } from '../../../engine/index.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
-import { aloneAndTogether } from '../tables/alone-and-together.ts'
-import { encodeTable, rowsSetAside } from '../tables/encode.ts'
+import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
+import { encodeTable, selectHeldOutRows } from '../tables/encode.ts'
 import {
-  differBeyondChance,
-  guessingScore,
-  importantColumns,
-  scoreOn,
+  computeColumnImportance,
+  isSignificantDifference,
+  scoreBaseline,
+  scoreTableModel,
   type TableModel,
 } from '../tables/findings.ts'
-import type { ColumnChoice } from '../tables/fit.ts'
+import type { ColumnChoice } from '../tables/match-tables.ts'
 import { flats } from '../tables/tables.fixture.ts'
 import { ownDataSource } from './index.ts'
 
@@ -67,8 +67,8 @@ it.each(['logistic', 'mlp'] as const)(
     )
     expect(trained).toMatchObject({ kind: 'rows', layout, classNames: ['no', 'yes'] })
     expect(accuracy).toBeGreaterThan(0.92)
-    expect((await scoreOn(trained, fresh)).value).toBeGreaterThan(0.92)
-    expect((await importantColumns(trained, fresh)).map(({ name }) => name)).toEqual([
+    expect((await scoreTableModel(trained, fresh)).value).toBeGreaterThan(0.92)
+    expect((await computeColumnImportance(trained, fresh)).map(({ name }) => name)).toEqual([
       'area',
       'district',
       'floor',
@@ -84,7 +84,7 @@ it.each(['logistic', 'mlp'] as const)(
 
 it('compares each owner alone with all together, on the rows that it has set aside', async () => {
   const { config, trained } = await train({ label: 'rent', ignored: ['dear'] })
-  const { all, owners, columns } = await aloneAndTogether(trained, config, towns)
+  const { all, owners, columns } = await compareAloneAndTogether(trained, config, towns)
   expect(owners.map(({ name }) => name)).toEqual(['Ada', 'Ben', 'Cem'])
   expect(all.rows).toBe(sum(owners.map(({ rows }) => rows)))
   expect(all.rows).toBeGreaterThan(140)
@@ -96,13 +96,13 @@ it('compares each owner alone with all together, on the rows that it has set asi
 
 it('learns a number as least squares do, and reports the explained variance in place of the accuracy', async () => {
   const { config, layout, trained, accuracy } = await train({ label: 'rent', ignored: ['dear'] })
-  const [score, guessing] = [await scoreOn(trained, fresh), guessingScore(layout, fresh)]
+  const [score, guessing] = [await scoreTableModel(trained, fresh), scoreBaseline(layout, fresh)]
   // The rent is up to 50 more or less by chance, so the best mean error is 25.
   expect(score.value).toBeLessThan(28)
-  expect(differBeyondChance(score, guessing)).toBe(true)
-  expect(differBeyondChance(score, score)).toBe(false)
+  expect(isSignificantDifference(score, guessing)).toBe(true)
+  expect(isSignificantDifference(score, score)).toBe(false)
   expect(accuracy).toBeGreaterThan(0.96)
-  const rows = rowsSetAside(towns[0], layout, config)
+  const rows = selectHeldOutRows(towns[0], layout, config)
   const { test } = splitExamples(encodeTable(towns[0], layout), config, 2)
   expect([...encodeTable(rows, layout).images].sort()).toEqual([...test.images].sort())
 

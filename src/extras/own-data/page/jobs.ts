@@ -1,11 +1,11 @@
 /* Work with own data that would keep a page waiting. See app/lab/threads/jobs.ts. */
 
 import { transfer } from 'comlink'
-import { inWords } from '../../../app/api/base.ts'
+import { groupIntoWords } from '../../../app/api/base.ts'
 import { fetchBackbone } from '../../../cluster/index.ts'
 import type { Canary, ImageShape, TrainedModel } from '../../../engine/index.ts'
 import { type Embed, openBackbone } from '../embeddings/embed.ts'
-import { aloneAndTogether } from '../tables/alone-and-together.ts'
+import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
 import { type ReadOptions, readTable } from '../tables/read/index.ts'
 import type { Table } from '../tables/table.ts'
 import { continueText, type WritingOptions } from '../text/continue-text.ts'
@@ -24,7 +24,7 @@ export interface WritingOrder extends WritingOptions {
 let embed: Embed
 
 export const jobs = {
-  aloneAndTogether,
+  aloneAndTogether: compareAloneAndTogether,
 
   async readTables(
     files: readonly File[],
@@ -69,7 +69,7 @@ export const jobs = {
     { trained, beginning, most, secret, ...options }: WritingOrder,
     onWord: (word: string) => boolean | Promise<boolean>,
   ) {
-    for await (const word of inWords(continueText(trained, beginning, options), most))
+    for await (const word of groupIntoWords(continueText(trained, beginning, options), most))
       if (!(await onWord(word))) return null
     return secret ? exposureOf(trained, secret) : null
   },

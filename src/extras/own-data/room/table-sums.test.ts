@@ -104,7 +104,7 @@ it('uses the columns that any tab has chosen, and trains only with tables that h
   void chooseColumns(pages[2].coordinator, { label: 'RENT', ignored: ['dear'] })
   await world.settle(3_000)
   const name = pages[3].room.getState().tabs[3].name
-  expect(pages[1].sums.tables.fit?.outside).toEqual([`${name} has no column “RENT”.`])
+  expect(pages[1].sums.tables.fit?.exclusionNotes).toEqual([`${name} has no column “RENT”.`])
   const layout = (await agreed(pages[1])) as TableLayout
   expect([layout.label, ...layout.columns].map((column) => column.name)).toEqual([
     'rent',

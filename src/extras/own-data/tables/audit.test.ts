@@ -7,9 +7,9 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { randomStream } from '../../../engine/index.ts'
 import { tableSource } from '../pipeline/table-source.ts'
 import { auditNewRows } from './audit.ts'
-import { inputsIn } from './encode.ts'
+import { encodeFeatures } from './encode.ts'
+import { buildCellOptionsForLayout } from './read/cell-options.ts'
 import { type ReadOptions, readTable } from './read/index.ts'
-import { wishesFor } from './read/wishes.ts'
 import { header, workbook } from './read/workbook.fixture.ts'
 import { type Table, UNTICKED } from './table.ts'
 
@@ -217,10 +217,10 @@ describe('the notes of a run', () => {
     })
     const [plain, pounds, odd] = await Promise.all(
       [`90.72,${UNTICKED},1`, '200 lbs,,1', '7 cm,maybe,1'].map((cells) =>
-        read(`weight,a,z\n${cells}`, wishesFor(layout)),
+        read(`weight,a,z\n${cells}`, buildCellOptionsForLayout(layout)),
       ),
     )
-    expect(inputsIn(pounds, layout)).toEqual(inputsIn(plain, layout))
+    expect(encodeFeatures(pounds, layout)).toEqual(encodeFeatures(plain, layout))
     expect(auditNewRows(odd, layout).join(' ')).toMatch(
       /cm, which cannot be converted to kg.*count as unknown: maybe.*1 in weight/,
     )

@@ -1,6 +1,8 @@
 /*
- * Turns the cells of a table into the rows that a model learns from. Everything is centered, so a
- * missing cell, which becomes 0, is an average one.
+ * Encodes the cells of a table as the features and labels of a model, following a `TableLayout`
+ * (the columns of a run, with their scales and categories). Numbers are standardized, categories
+ * are one-hot encoded and centered, and every feature is quantized to a byte. A missing cell
+ * becomes 0, which imputes the mean.
  */
 
 import {
@@ -15,56 +17,70 @@ import {
   type TableLayout,
 } from '../../../engine/index.ts'
 import { setAside } from '../pipeline/split.ts'
-import { labeledRows, labelsIn } from './sums.ts'
-import { byNameIn, codesAmong, MAX_ROW_BYTES, numbersOf, rowsAt, type Table } from './table.ts'
+import { readLabelColumn, selectLabeledRows } from './sums.ts'
+import {
+  createNameLookup,
+  MAX_ENCODED_TABLE_BYTES,
+  readCategoryCodes,
+  readColumnNumbers,
+  selectTableRows,
+  type Table,
+} from './table.ts'
 
 /**
- * Returns all rows of a table as a model takes them. Columns that the table lacks count as missing.
+ * Returns the features of all rows, row after row. Columns that the table lacks count as missing.
  * @throws LabError `dataset` if they would take too much memory
  */
-export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
+export function encodeFeatures(table: Table, layout: TableLayout): Uint8Array {
   const { rows } = table
-  const width = countTableFeatures(layout)
-  if (rows * width > MAX_ROW_BYTES)
+  const featureCount = countTableFeatures(layout)
+  if (rows * featureCount > MAX_ENCODED_TABLE_BYTES)
     throw new LabError(
       'dataset',
-      `${table.name} has ${rows} rows of ${width} numbers, with one for each category; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`,
+      `${table.name} has ${rows} rows of ${featureCount} numbers, with one for each category; allowed: ${MAX_ENCODED_TABLE_BYTES} in all. Leave out columns with many categories.`,
     )
-  const bytes = new Uint8Array(rows * width).fill(quantizeFeature(0))
-  const find = byNameIn(table.columns)
-  let place = 0
+  const bytes = new Uint8Array(rows * featureCount).fill(quantizeFeature(0))
+  const findColumn = createNameLookup(table.columns)
+  let columnOffset = 0
   for (const column of layout.columns) {
     if (column.kind === 'category') {
-      const absent = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
-      const present = column.shares.map((share) => quantizeFeature(1 - share))
-      for (const [row, code] of codesAmong(find(column.name), column.categories, rows).entries()) {
+      const coldFeatures = Uint8Array.from(column.shares, (share) => quantizeFeature(-share))
+      const hotFeatures = column.shares.map((share) => quantizeFeature(1 - share))
+      for (const [row, code] of readCategoryCodes(
+        findColumn(column.name),
+        column.categories,
+        rows,
+      ).entries()) {
         if (code < 0) continue
-        bytes.set(absent, row * width + place)
-        bytes[row * width + place + code] = present[code]
+        bytes.set(coldFeatures, row * featureCount + columnOffset)
+        bytes[row * featureCount + columnOffset + code] = hotFeatures[code]
       }
     } else {
-      const values = numbersOf(find(column.name), rows, column.unit)
-      for (let row = 0, at = place; row < rows; row++, at += width) {
-        bytes[at] = quantizeFeature((values[row] - column.mean) / column.deviation)
-        if (column.hasGaps && Number.isNaN(values[row])) bytes[at + 1] = quantizeFeature(1)
+      const values = readColumnNumbers(findColumn(column.name), rows, column.unit)
+      for (let row = 0, offset = columnOffset; row < rows; row++, offset += featureCount) {
+        bytes[offset] = quantizeFeature((values[row] - column.mean) / column.deviation)
+        if (column.hasGaps && Number.isNaN(values[row])) bytes[offset + 1] = quantizeFeature(1)
       }
     }
-    place += countColumnFeatures(column)
+    columnOffset += countColumnFeatures(column)
   }
   return bytes
 }
 
-/** Returns the rows whose label is known, with their classes. @throws as `inputsIn` */
-export function encodeTable(whole: Table, layout: TableLayout): Examples {
-  const table = labeledRows(whole, layout.label)
+/**
+ * Returns the labeled rows as examples. `images` holds the features, as in every modality.
+ * @throws as `encodeFeatures`
+ */
+export function encodeTable(fullTable: Table, layout: TableLayout): Examples {
+  const table = selectLabeledRows(fullTable, layout.label)
   const { label, version } = layout
   const examples = {
-    images: inputsIn(table, layout),
-    labels: classesIn(table, layout),
-    fingerprints: fingerprintsOf(table, layout),
+    images: encodeFeatures(table, layout),
+    labels: encodeClasses(table, layout),
+    fingerprints: computeRowFingerprints(table, layout),
   }
   if (label.kind === 'category' || !version) return examples
-  const values = labelsIn(table, label)
+  const values = readLabelColumn(table, label)
   return {
     ...examples,
     targets: new Float32Array(table.rows).map(
@@ -73,32 +89,36 @@ export function encodeTable(whole: Table, layout: TableLayout): Examples {
   }
 }
 
-function fingerprintsOf({ rows, columns }: Table, layout: TableLayout): Uint8Array {
-  const [hashes, find] = [new Uint32Array(rows), byNameIn(columns)]
+/** Hashes the unquantized numbers of each row to 4 bytes, for the search for duplicates. */
+function computeRowFingerprints({ rows, columns }: Table, layout: TableLayout): Uint8Array {
+  const hashes = new Uint32Array(rows)
+  const findColumn = createNameLookup(columns)
   const bits = new DataView(new ArrayBuffer(8))
   for (const { name } of layout.columns.filter(({ kind }) => kind !== 'category'))
-    numbersOf(find(name), rows).forEach((value, row) => {
-      // NaN has many bit patterns.
+    readColumnNumbers(findColumn(name), rows).forEach((value, row) => {
+      // NaN is hashed as 0, because it has many bit patterns.
       bits.setFloat64(0, value || 0)
       hashes[row] = mixBits(mixBits(hashes[row] ^ bits.getUint32(0)) ^ bits.getUint32(4))
     })
   return new Uint8Array(hashes.buffer)
 }
 
-/** Returns the rows that a run only evaluates on. */
-export function rowsSetAside(whole: Table, layout: TableLayout, config: RunConfig): Table {
-  const table = labeledRows(whole, layout.label)
-  return rowsAt(table, [...setAside(encodeTable(table, layout), config, 0)])
+/** Returns the held-out rows, on which a run evaluates and does not train. */
+export function selectHeldOutRows(fullTable: Table, layout: TableLayout, config: RunConfig): Table {
+  const table = selectLabeledRows(fullTable, layout.label)
+  return selectTableRows(table, [...setAside(encodeTable(table, layout), config, 0)])
 }
 
-/** A number gets its nearest bin. */
-function classesIn(table: Table, layout: TableLayout): Uint8Array {
+/** Returns the class of each row. The class of a numeric target is its nearest bin. */
+function encodeClasses(table: Table, layout: TableLayout): Uint8Array {
   const { label } = layout
-  const cells = labelsIn(table, label)
+  const cells = readLabelColumn(table, label)
   if (label.kind === 'category') return new Uint8Array(cells)
   const bins = getTargetBins(layout)
-  const [lowest, second] = bins
-  const stepOf = (value: number) =>
-    Math.max(0, Math.min(bins.length - 1, Math.round((value - lowest) / (second - lowest))))
-  return new Uint8Array(cells.map((value) => stepOf((value - label.mean) / label.deviation)))
+  const [firstBin, secondBin] = bins
+  const findNearestBin = (value: number) =>
+    Math.max(0, Math.min(bins.length - 1, Math.round((value - firstBin) / (secondBin - firstBin))))
+  return new Uint8Array(
+    cells.map((value) => findNearestBin((value - label.mean) / label.deviation)),
+  )
 }

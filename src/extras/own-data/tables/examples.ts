@@ -1,33 +1,32 @@
 /*
- * Tables to start with. Each is a CSV file like anybody's own, and is loaded only when somebody
- * asks for it.
+ * The example tables. Each is a CSV file that is read like a user's own, and is loaded on demand.
  */
 
 export interface ExampleTable {
-  /** for `--dataset table:NAME`, and for its file */
+  /** the NAME in `--dataset table:NAME`, and the name of the file */
   name: string
   title: string
   description: string
-  /** who made it; this must be shown with it */
+  /** the attribution, which must be shown with the table */
   credit: string
   license: { name: string; url?: string }
   /** the column to predict */
   label: string
-  /** another one, with a number to predict */
+  /** a numeric column that can be predicted instead, for regression */
   numberLabel?: string
-  /** the column that says whose each row is */
+  /** the column that names the owner of each row, by which the table is split among workers */
   owners?: string
   /** Returns the file, for `readTable` or to be saved. */
-  file(): Promise<Blob>
+  loadFile(): Promise<Blob>
 }
 
 const CC_BY = { name: 'CC BY 4.0', url: 'https://creativecommons.org/licenses/by/4.0/' }
 
-const fileOf = (lines: readonly string[]) =>
+const toCsvBlob = (lines: readonly string[]) =>
   new Blob([`${lines.join('\n')}\n`], { type: 'text/csv' })
 
-// The lines of the files are kept as JSON, which the bundlers of the pages and of the command line
-// both take along.
+// The lines of the files are stored as JSON, because the bundlers of both the pages and the command
+// line can import that.
 export const exampleTables: readonly ExampleTable[] = [
   {
     name: 'hospitals',
@@ -39,7 +38,8 @@ export const exampleTables: readonly ExampleTable[] = [
     label: 'readmitted',
     numberLabel: 'days in hospital',
     owners: 'hospital',
-    file: async () => fileOf((await import('./examples/hospitals.ts')).hospitalLines()),
+    loadFile: async () =>
+      toCsvBlob((await import('./examples/hospitals.ts')).generateHospitalCsvLines()),
   },
   {
     name: 'wine',
@@ -50,7 +50,7 @@ export const exampleTables: readonly ExampleTable[] = [
       'S. Aeberhard and M. Forina, UCI Machine Learning Repository, doi:10.24432/C5PC7J; from scikit-learn, with named columns and classes',
     license: CC_BY,
     label: 'cultivar',
-    file: async () => fileOf((await import('./examples/wine.json')).default),
+    loadFile: async () => toCsvBlob((await import('./examples/wine.json')).default),
   },
   {
     name: 'breast-cancer',
@@ -61,6 +61,6 @@ export const exampleTables: readonly ExampleTable[] = [
       'W. Wolberg, O. Mangasarian and W. N. Street, UCI Machine Learning Repository, doi:10.24432/C5DW2B; from scikit-learn, with named columns and classes',
     license: CC_BY,
     label: 'diagnosis',
-    file: async () => fileOf((await import('./examples/breast-cancer.json')).default),
+    loadFile: async () => toCsvBlob((await import('./examples/breast-cancer.json')).default),
   },
 ]

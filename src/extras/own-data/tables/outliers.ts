@@ -1,53 +1,65 @@
 /*
- * Finds cells that lie far from all others of their column. Each owner does that by itself, so no
- * quantile is sent.
+ * Finds outliers in a numeric column. Each owner of a table does that locally, so that no quantile
+ * of its data is sent.
  */
 
-const MAX_SAMPLE = 2_000
+const MAX_SAMPLE_SIZE = 2_000
+/** A column with fewer values is not searched. */
 const MIN_VALUES = 20
 /** Share of the values at either end that may be outliers. */
-const TAIL = 0.02
-/** An outlier lies so many times the range of the other values beyond them. */
-const FAR = 5
-/** More different outliers are a long tail, from which the model should learn. */
-const [MAX_SLIPS, ROWS_PER_SLIP] = [3, 1_000]
+const TAIL_SHARE = 0.02
+/**
+ * An outlier lies beyond the bulk (the values without both tails) by this multiple of its range.
+ */
+const OUTLIER_RANGE_FACTOR = 5
+/**
+ * This many distinct outliers, and one more for every ROWS_PER_TYPO rows, count as typing errors.
+ * More are a long tail, from which the model should learn.
+ */
+const MAX_TYPOS = 3
+const ROWS_PER_TYPO = 1_000
 
-/** Evenly spaced rows, which stand for a long table. */
-export function sampledRows(rows: number): number[] {
-  const length = Math.min(rows, MAX_SAMPLE)
+/** Returns the indices of at most MAX_SAMPLE_SIZE evenly spaced rows. */
+export function sampleRowIndices(rows: number): number[] {
+  const length = Math.min(rows, MAX_SAMPLE_SIZE)
   return Array.from({ length }, (_, i) => Math.floor((i * rows) / length))
 }
 
-const sortedSample = (values: Float64Array) =>
-  Float64Array.from(sampledRows(values.length), (row) => values[row])
+const takeSortedSample = (values: Float64Array) =>
+  Float64Array.from(sampleRowIndices(values.length), (row) => values[row])
     .filter((value) => !Number.isNaN(value))
     .sort()
 
 /**
- * The range of the usual values, the different outliers, and whether they are few enough to be
- * mistakes.
+ * Returns the range of the bulk, the distinct outliers, and whether they are few enough to be
+ * typing errors.
  */
-export function bulkOf(values: Float64Array) {
-  const sorted = sortedSample(values)
-  const tail = Math.ceil(TAIL * sorted.length)
-  const [low, high] = [sorted[tail], sorted[sorted.length - 1 - tail]]
-  const reach =
-    sorted.length >= MIN_VALUES && high > low ? FAR * (high - low) : Number.POSITIVE_INFINITY
-  const isOutlier = (value: number) => value < low - reach || value > high + reach
-  const far = [...new Set(values.filter(isOutlier))]
+export function findOutliers(values: Float64Array) {
+  const sortedValues = takeSortedSample(values)
+  const tail = Math.ceil(TAIL_SHARE * sortedValues.length)
+  const [low, high] = [sortedValues[tail], sortedValues[sortedValues.length - 1 - tail]]
+  const margin =
+    sortedValues.length >= MIN_VALUES && high > low
+      ? OUTLIER_RANGE_FACTOR * (high - low)
+      : Number.POSITIVE_INFINITY
+  const isOutlier = (value: number) => value < low - margin || value > high + margin
+  const outliers = [...new Set(values.filter(isOutlier))]
   return {
     low,
     high,
     isOutlier,
-    far,
-    areSlips: far.length > 0 && far.length <= MAX_SLIPS + values.length / ROWS_PER_SLIP,
+    outliers,
+    areTypos: outliers.length > 0 && outliers.length <= MAX_TYPOS + values.length / ROWS_PER_TYPO,
   }
 }
 
-/** Winsorizes the outliers, for a mean and a deviation that one typing error cannot spoil. */
-export function withoutOutliers(values: Float64Array): Float64Array {
-  const { low, high, isOutlier, areSlips } = bulkOf(values)
-  return areSlips
+/**
+ * Winsorizes outliers that look like typing errors, so that they cannot spoil the mean and
+ * variance.
+ */
+export function winsorizeOutliers(values: Float64Array): Float64Array {
+  const { low, high, isOutlier, areTypos } = findOutliers(values)
+  return areTypos
     ? values.map((value) => (isOutlier(value) ? Math.max(low, Math.min(high, value)) : value))
     : values
 }
@@ -56,16 +68,20 @@ export function withoutOutliers(values: Float64Array): Float64Array {
  * Returns a value at either end that looks like a sentinel for missing cells: -999, 9999, or a
  * frequent -1 or 0 well below all others.
  */
-export function sentinelIn(values: Float64Array): number | undefined {
-  const sorted = sortedSample(values)
-  return [sorted[0], sorted[sorted.length - 1]].find((end) => {
-    const others = sorted.filter((value) => value !== end)
-    if (others.length < MIN_VALUES || sorted.length - others.length < 2) return false
-    const [low, high] = [others[0], others[others.length - 1]]
-    const gap = Math.max(low - end, end - high)
+export function findSentinel(values: Float64Array): number | undefined {
+  const sortedValues = takeSortedSample(values)
+  return [sortedValues[0], sortedValues[sortedValues.length - 1]].find((extreme) => {
+    const otherValues = sortedValues.filter((value) => value !== extreme)
+    if (otherValues.length < MIN_VALUES || sortedValues.length - otherValues.length < 2)
+      return false
+    const [low, high] = [otherValues[0], otherValues[otherValues.length - 1]]
+    const gap = Math.max(low - extreme, extreme - high)
     if (low === high) return false
-    if (/^-?9{2,}(?:\.9+)?$/.test(String(end)) || end === -1 || end === -9)
-      return (end < 0 && low >= 0 && high > 2) || 2 * gap > high - low
-    return new Set(others).size > 5 && gap > (end === 0 ? 0.5 : 2) * (high - low)
+    const isCommonSentinel =
+      /^-?9{2,}(?:\.9+)?$/.test(String(extreme)) || extreme === -1 || extreme === -9
+    const isOnlyNegative = extreme < 0 && low >= 0 && high > 2
+    if (isCommonSentinel) return isOnlyNegative || 2 * gap > high - low
+    // Any other value needs a wider gap to the rest.
+    return new Set(otherValues).size > 5 && gap > (extreme === 0 ? 0.5 : 2) * (high - low)
   })
 }

@@ -1,172 +1,201 @@
 /*
- * Scales for several tables from sums over all of them: of counts, values and squares. Sums are
- * whole numbers, so they are the same in any order, and can be added up under masks. Smallest and
- * largest values are not used, because each of them is a cell of somebody's row.
+ * Computes the scales of the columns (means, standard deviations and category shares) over the
+ * tables of all owners. Each owner contributes only counts, sums and sums of squares. They are
+ * fixed-point integers, so the total is the same in any order, and secure aggregation can add them.
+ * Minima and maxima are not used, because each would reveal a cell of somebody's row.
  */
 
 import { type ColumnLayout, LabError, type TableLayout } from '../../../engine/index.ts'
-import type { Wanted, WantedColumn } from './fit.ts'
-import { withoutOutliers } from './outliers.ts'
-import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'
-import { byNameIn, codesAmong, keyOfName, numbersOf, rowsAt, type Table } from './table.ts'
+import type { ColumnSelection, SelectedColumn } from './match-tables.ts'
+import { winsorizeOutliers } from './outliers.ts'
+import { getTableOutline, MIN_ROWS_PER_CATEGORY } from './outline.ts'
+import {
+  createNameLookup,
+  readCategoryCodes,
+  readColumnNumbers,
+  selectTableRows,
+  type Table,
+  toNameKey,
+} from './table.ts'
 
-/** Values are counted in units of 1 / UNIT. */
-const UNIT = 1n << 64n
+/** The fixed-point number that stands for 1. */
+const FIXED_POINT_ONE = 1n << 64n
 
-const whole = (value: number) => BigInt(Math.round(value * Number(UNIT)))
+const toFixedPoint = (value: number) => BigInt(Math.round(value * Number(FIXED_POINT_ONE)))
 
-/**
- * Returns what is to be predicted for each row: the place of its class or -1, or its number or NaN.
- */
-export function labelsIn(table: Table, label: WantedColumn): Int32Array | Float64Array {
-  const column = byNameIn(table.columns)(label.name)
+/** Returns the label of each row: its class index or -1, or in a regression its number or NaN. */
+export function readLabelColumn(table: Table, label: SelectedColumn): Int32Array | Float64Array {
+  const column = createNameLookup(table.columns)(label.name)
   return label.kind === 'category'
-    ? codesAmong(column, label.categories, table.rows)
-    : numbersOf(column, table.rows, label.unit)
+    ? readCategoryCodes(column, label.categories, table.rows)
+    : readColumnNumbers(column, table.rows, label.unit)
 }
 
-/** Returns the rows from which something can be learned, because their label is known. */
-export function labeledRows(table: Table, label: WantedColumn): Table {
-  const cells = labelsIn(table, label)
+/** Returns the table without the rows whose label is missing. */
+export function selectLabeledRows(table: Table, label: SelectedColumn): Table {
+  const cells = readLabelColumn(table, label)
   const isKnown = (cell: number) => (label.kind === 'category' ? cell >= 0 : !Number.isNaN(cell))
   return cells.every(isKnown)
     ? table
-    : rowsAt(
+    : selectTableRows(
         table,
         [...cells.keys()].filter((row) => isKnown(cells[row])),
       )
 }
 
 /**
- * Returns a table's part of the sums. Of categories, it counts only those in its own outline, so
- * that nobody can ask it for a name.
+ * Returns a table's contribution to the sums: its row count, then for the label and each column the
+ * count of each category, or three moments. It counts only categories that the table's own outline
+ * lists, so that nobody can probe it for a rare value such as a name.
  */
-export function sumsOf(table: Table, { version, label, columns }: Wanted): bigint[] {
-  const { rows, columns: own } = labeledRows(table, label)
-  const [find, outlined] = [byNameIn(own), byNameIn(outlineOf(table).columns)]
+export function computeTableSums(
+  table: Table,
+  { version, label, columns }: ColumnSelection,
+): bigint[] {
+  const { rows, columns: labeledColumns } = selectLabeledRows(table, label)
+  const findColumn = createNameLookup(labeledColumns)
+  const findOutlinedColumn = createNameLookup(getTableOutline(table).columns)
   const parts = [label, ...columns].flatMap((column) => {
     if (column.kind !== 'category') {
-      const values = numbersOf(find(column.name), rows, column.unit)
-      return moments(version && column !== label ? withoutOutliers(values) : values)
+      const values = readColumnNumbers(findColumn(column.name), rows, column.unit)
+      return computeMoments(version && column !== label ? winsorizeOutliers(values) : values)
     }
-    const named = new Set(outlined(column.name)?.categories?.map(keyOfName))
+    const listedKeys = new Set(findOutlinedColumn(column.name)?.categories?.map(toNameKey))
     const counts = new Uint32Array(column.categories.length)
-    for (const code of codesAmong(find(column.name), column.categories, rows))
+    for (const code of readCategoryCodes(findColumn(column.name), column.categories, rows))
       if (code >= 0) counts[code]++
     return column.categories.map((name, code) =>
-      BigInt(named.has(keyOfName(name)) ? counts[code] : 0),
+      BigInt(listedKeys.has(toNameKey(name)) ? counts[code] : 0),
     )
   })
   return [BigInt(rows), ...parts]
 }
 
 /**
- * The count, the sum and the sum of squares. Squares are taken around the mean, because floats
- * would lose a small spread of large numbers.
+ * Returns the count, the sum and the sum of squares. Squares are first taken around the mean,
+ * because floats would lose a small spread of large numbers.
  */
-function moments(cells: Float64Array): bigint[] {
-  // Plain loops, because a page waits for this.
+function computeMoments(cells: Float64Array): bigint[] {
+  // Plain loops are used for speed, because this blocks the page.
   const first = cells.find((value) => !Number.isNaN(value))
   if (first === undefined) return [0n, 0n, 0n]
-  let [known, above, squares] = [0, 0, 0]
+  let presentCount = 0
+  let offsetSum = 0
+  let squares = 0
   for (let row = 0; row < cells.length; row++)
     if (!Number.isNaN(cells[row])) {
-      known++
-      above += cells[row] - first
+      presentCount++
+      offsetSum += cells[row] - first
     }
-  const mean = first + above / known
+  const mean = first + offsetSum / presentCount
   for (let row = 0; row < cells.length; row++)
     if (!Number.isNaN(cells[row])) squares += (cells[row] - mean) * (cells[row] - mean)
-  const [count, center] = [BigInt(known), whole(mean)]
+  const [count, center] = [BigInt(presentCount), toFixedPoint(mean)]
   return [
     count,
     count * center,
-    BigInt(Math.round(squares * Number(UNIT * UNIT))) + count * center * center,
+    BigInt(Math.round(squares * Number(FIXED_POINT_ONE * FIXED_POINT_ONE))) +
+      count * center * center,
   ]
 }
 
-export const addedSums = (parts: readonly bigint[][]): bigint[] =>
+export const addTableSums = (parts: readonly bigint[][]): bigint[] =>
   parts[0].map((_, i) => parts.reduce((total, part) => total + part[i], 0n))
 
-const rounded = (value: number, digits: number) => Number(value.toPrecision(digits))
+const roundToDigits = (value: number, digits: number) => Number(value.toPrecision(digits))
 
 /**
- * Returns the layout for the sums of all tables. Columns that are the same in all rows are left
- * out.
+ * Builds the layout (the columns with their scales) from the sums over all tables. Constant columns
+ * are left out.
  * @throws LabError `dataset` if nothing is left to learn
  */
-export function layoutOf(wanted: Wanted, sums: readonly bigint[]): TableLayout {
+export function buildTableLayout(selection: ColumnSelection, sums: readonly bigint[]): TableLayout {
   const rows = Number(sums[0])
-  let next = 1
-  const [label, ...columns] = [wanted.label, ...wanted.columns].map(
+  let offset = 1
+  const [label, ...columns] = [selection.label, ...selection.columns].map(
     (column): ColumnLayout | null => {
       const { name } = column
-      const own = sums.slice(
-        next,
-        next + (column.kind === 'category' ? column.categories.length : 3),
+      const columnSums = sums.slice(
+        offset,
+        offset + (column.kind === 'category' ? column.categories.length : 3),
       )
-      next += own.length
+      offset += columnSums.length
       if (column.kind === 'category') {
         const { kind, categories } = column
         return categories.length < 2
           ? null
-          : { name, kind, categories, shares: own.map((count) => rounded(Number(count) / rows, 3)) }
+          : {
+              name,
+              kind,
+              categories,
+              shares: columnSums.map((count) => roundToDigits(Number(count) / rows, 3)),
+            }
       }
-      const [count, total, squares] = own
+      const [count, total, squares] = columnSums
       if (count <= 0n) return null
       const deviation =
-        Math.sqrt(Number((squares * count - total * total) / (count * count))) / Number(UNIT)
-      const mean = Number(total / count) / Number(UNIT)
-      const hasGaps = rows - Number(count) >= MIN_OF_CATEGORY
+        Math.sqrt(Number((squares * count - total * total) / (count * count))) /
+        Number(FIXED_POINT_ONE)
+      const mean = Number(total / count) / Number(FIXED_POINT_ONE)
+      const hasGaps = rows - Number(count) >= MIN_ROWS_PER_CATEGORY
       return deviation > 0
         ? {
             name,
             kind: column.kind,
-            mean: rounded(mean, 12),
-            deviation: rounded(deviation, 4),
+            mean: roundToDigits(mean, 12),
+            deviation: roundToDigits(deviation, 4),
             hasGaps,
             ...(column.unit && { unit: column.unit }),
           }
         : null
     },
   )
-  const varying = columns.filter((column) => column !== null)
+  const varyingColumns = columns.filter((column) => column !== null)
   if (!label)
     throw new LabError(
       'dataset',
-      `“${wanted.label.name}” is the same in all rows, so there is nothing to predict.`,
+      `“${selection.label.name}” is the same in all rows, so there is nothing to predict.`,
     )
-  if (varying.length === 0)
+  if (varyingColumns.length === 0)
     throw new LabError('dataset', 'Each column to learn from is the same in all rows.')
-  return { ...(wanted.version && { version: wanted.version }), rows, label, columns: varying }
+  return {
+    ...(selection.version && { version: selection.version }),
+    rows,
+    label,
+    columns: varyingColumns,
+  }
 }
 
 /**
- * Sums travel in pieces of 16 bits. The mean of 128 of those is so exact in float32 that their sum
- * follows from it.
+ * Sums are sent as limbs (digits) of 16 bits, because workers can only average floats. The mean of
+ * a limb over up to 128 workers is precise enough in float32 to recover its exact sum.
  */
-const PIECE_BITS = 16
-/** Enough for the squares of a hundred million values of 10^18. */
-const PIECES = 18
+const LIMB_BITS = 16
+/** This many limbs hold the sum of squares of a hundred million values of 10^18. */
+const LIMBS_PER_SUM = 18
 
-/** Returns sums as floats that workers can average. */
-export function piecesOf(sums: readonly bigint[]): Float32Array {
-  const pieces = new Float32Array(PIECES * sums.length)
-  for (let i = 0; i < pieces.length; i++)
-    pieces[i] = Number(
-      BigInt.asUintN(PIECE_BITS, sums[Math.floor(i / PIECES)] >> BigInt(PIECE_BITS * (i % PIECES))),
+/** Splits the sums into limbs, as floats that workers can average. */
+export function splitSumsIntoLimbs(sums: readonly bigint[]): Float32Array {
+  const limbs = new Float32Array(LIMBS_PER_SUM * sums.length)
+  for (let i = 0; i < limbs.length; i++)
+    limbs[i] = Number(
+      BigInt.asUintN(
+        LIMB_BITS,
+        sums[Math.floor(i / LIMBS_PER_SUM)] >> BigInt(LIMB_BITS * (i % LIMBS_PER_SUM)),
+      ),
     )
-  return pieces
+  return limbs
 }
 
-/** Returns the sums of all workers, from the mean of their pieces. */
-export function sumsFrom(means: Float32Array, workers: number): bigint[] {
-  return Array.from({ length: means.length / PIECES }, (_, i) => {
-    const pieces = means.subarray(i * PIECES, (i + 1) * PIECES)
-    const total = pieces.reduceRight(
-      (higher, mean) => (higher << BigInt(PIECE_BITS)) + BigInt(Math.round(mean * workers) || 0),
+/** Recovers the sums over all workers from the means of their limbs. */
+export function recoverSumsFromLimbs(means: Float32Array, workers: number): bigint[] {
+  return Array.from({ length: means.length / LIMBS_PER_SUM }, (_, i) => {
+    const limbs = means.subarray(i * LIMBS_PER_SUM, (i + 1) * LIMBS_PER_SUM)
+    const total = limbs.reduceRight(
+      (higherLimbs, mean) =>
+        (higherLimbs << BigInt(LIMB_BITS)) + BigInt(Math.round(mean * workers) || 0),
       0n,
     )
-    return BigInt.asIntN(PIECES * PIECE_BITS, total)
+    return BigInt.asIntN(LIMBS_PER_SUM * LIMB_BITS, total)
   })
 }

@@ -11,17 +11,17 @@ import {
 } from '../../../engine/index.ts'
 import { agreeHere } from '../pipeline/table-source.ts'
 import { encodeTable } from './encode.ts'
-import { type ColumnChoice, fitTables, likelyLabel } from './fit.ts'
-import { outlineOf, outlineSchema } from './outline.ts'
-import { addedSums, piecesOf, sumsFrom, sumsOf } from './sums.ts'
-import { rowsAt, type Table } from './table.ts'
+import { type ColumnChoice, guessLabelColumn, matchTables } from './match-tables.ts'
+import { getTableOutline, outlineSchema } from './outline.ts'
+import { addTableSums, computeTableSums, recoverSumsFromLimbs, splitSumsIntoLimbs } from './sums.ts'
+import { selectTableRows, type Table } from './table.ts'
 import { flats, tableOf } from './tables.fixture.ts'
 
 const twelve = <Cell>(...cells: Cell[]) =>
   Array.from({ length: 12 }, (_, row) => cells[row % cells.length])
 const fitOf = (tables: Table[], choice: ColumnChoice) =>
-  fitTables(
-    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+  matchTables(
+    tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     choice,
   )
 
@@ -47,7 +47,7 @@ describe('a number in a row', () => {
 describe('the outline of a table', () => {
   it('names no category that fewer than three rows have, and no measured number', () => {
     const town = [...twelve('Oslo', 'Bergen').slice(2), 'Å', 'Å']
-    const outline = outlineOf(
+    const outline = getTableOutline(
       tableOf('Ada', {
         town,
         pulse: twelve(61.5, 70),
@@ -66,14 +66,16 @@ describe('the outline of a table', () => {
   })
 
   it('finds the columns that number the rows, also in a third of a table', () => {
-    const table = rowsAt(
+    const table = selectTableRows(
       flats('Ada', 90, 1),
       Array.from({ length: 30 }, (_, i) => 3 * i),
     )
     const mixed = tableOf('Ben', { PatientID: [71, 5, 903, 12, 44], weight: [71, 50, 93, 82, 44] })
-    const ids = [table, mixed].flatMap((one) => outlineOf(one).columns.filter(({ isId }) => isId))
+    const ids = [table, mixed].flatMap((one) =>
+      getTableOutline(one).columns.filter(({ isId }) => isId),
+    )
     expect(ids.map(({ name }) => name)).toEqual(['id', 'PatientID'])
-    expect(likelyLabel(outlineOf(table))).toBe('dear')
+    expect(guessLabelColumn(getTableOutline(table))).toBe('dear')
   })
 })
 
@@ -152,7 +154,7 @@ describe('several tables', () => {
 
   it('count no category for a stranger who asks for a rare one', () => {
     const table = tableOf('Ada', { town: [...twelve('Oslo').slice(1), 'Å'], ill: twelve(0, 1) })
-    const sums = sumsOf(table, {
+    const sums = computeTableSums(table, {
       label: { name: 'ill', kind: 'category', categories: ['0', '1'] },
       columns: [{ name: 'town', kind: 'category', categories: ['Oslo', 'Å'] }],
     })
@@ -165,13 +167,15 @@ describe('several tables', () => {
       fc.property(
         fc.array(fc.tuple(sum, sum), { minLength: 1, maxLength: 128, size: 'max' }),
         (parts) => {
-          const total = parts.map(piecesOf).reduce((a, b) => a.map((value, i) => value + b[i]))
+          const total = parts
+            .map(splitSumsIntoLimbs)
+            .reduce((a, b) => a.map((value, i) => value + b[i]))
           expect(
-            sumsFrom(
+            recoverSumsFromLimbs(
               total.map((value) => value / parts.length),
               parts.length,
             ),
-          ).toEqual(addedSums(parts))
+          ).toEqual(addTableSums(parts))
         },
       ),
       { seed: 1, numRuns: 30 },

@@ -1,10 +1,10 @@
 /* Units of measurement that cells name, as in 78.5 kg. */
 
 /**
- * Units that can be converted into each other, with their size in the first. Letter case and a
- * plural s do not count.
+ * Each family lists units that can be converted into each other, with their size in its first unit.
+ * Letter case and a plural s are ignored.
  */
-const families: readonly Record<string, number>[] = [
+const UNIT_FAMILIES: readonly Record<string, number>[] = [
   {
     g: 1,
     gram: 1,
@@ -46,7 +46,7 @@ const families: readonly Record<string, number>[] = [
   { kb: 1, mb: 1e3, gb: 1e6, tb: 1e9 },
 ]
 
-const keyOf = (unit: string) =>
+const normalizeUnit = (unit: string) =>
   unit
     .normalize('NFKC')
     .toLowerCase()
@@ -54,13 +54,16 @@ const keyOf = (unit: string) =>
     .replace(/(\p{L}{2})s$/u, '$1')
 
 /**
- * The factor from one unit to another; null if there is none. A number without a unit is taken to
- * be in the other.
+ * Returns the factor that converts from one unit to another, or null if they are incompatible. A
+ * number without a unit needs no conversion.
  */
-export function conversion(from: string | undefined, to: string | undefined): number | null {
+export function findConversionFactor(
+  from: string | undefined,
+  to: string | undefined,
+): number | null {
   if (from === undefined || to === undefined) return 1
-  const [a, b] = [keyOf(from), keyOf(to)]
+  const [a, b] = [normalizeUnit(from), normalizeUnit(to)]
   if (a === b) return 1
-  const family = families.find((units) => Object.hasOwn(units, a) && Object.hasOwn(units, b))
+  const family = UNIT_FAMILIES.find((units) => Object.hasOwn(units, a) && Object.hasOwn(units, b))
   return family ? family[a] / family[b] : null
 }

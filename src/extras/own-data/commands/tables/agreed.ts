@@ -13,14 +13,14 @@ import {
   tableSource,
 } from '../../pipeline/table-source.ts'
 import {
-  byNameIn,
   type Column,
-  codesAmong,
-  rowsAt,
+  createNameLookup,
+  readCategoryCodes,
+  selectTableRows,
+  splitTableByOwner,
   type Table,
-  tablesByOwner,
 } from '../../tables/table.ts'
-import type { TableWords } from '../../tables/table-words.ts'
+import type { TableFlagValues } from '../../tables/table-flags.ts'
 import { choiceOf, wishesOf } from './choice.ts'
 import { exampleAt, readTables } from './files.ts'
 
@@ -34,7 +34,7 @@ export interface Agreeing {
 /** @throws LabError `dataset`, ConfigError */
 export async function agreeOn(
   place: string,
-  typed: TableWords,
+  typed: TableFlagValues,
   { layout: fixed, isLegacy, onProgress }: Agreeing = {},
 ): Promise<TableSource> {
   const example = exampleAt(place)
@@ -57,13 +57,15 @@ export async function agreeOn(
       },
     ])
   const choice = choiceOf(words, files)
-  const ownerColumn = (table: Table) => byNameIn(table.columns)(words.owners ?? '') as Column
+  const ownerColumn = (table: Table) =>
+    createNameLookup(table.columns)(words.owners ?? '') as Column
   const people = words.owners === undefined ? null : ownersIn(ownerColumn(files[0]))
-  const ownerOfRows = (table: Table) => codesAmong(ownerColumn(table), people ?? [], table.rows)
+  const ownerOfRows = (table: Table) =>
+    readCategoryCodes(ownerColumn(table), people ?? [], table.rows)
   // So many owners share workers anyway, and each may have too few rows to agree on anything.
   const areMany = people !== null && people.length > MAX_WORKERS
   const owned = (table: Table) =>
-    rowsAt(
+    selectTableRows(
       table,
       [...ownerOfRows(table).entries()].flatMap(([row, owner]) => (owner < 0 ? [] : [row])),
     )
@@ -71,7 +73,7 @@ export async function agreeOn(
     ? files
     : areMany
       ? files.map(owned)
-      : tablesByOwner(files[0], ownerColumn(files[0]), people)
+      : splitTableByOwner(files[0], ownerColumn(files[0]), people)
   if (files.length > MAX_WORKERS)
     throw new LabError(
       'dataset',

@@ -15,14 +15,14 @@ import {
   usesLegacyPipeline,
 } from '../../../../engine/index.ts'
 import {
-  guessingScore,
-  importantColumns,
-  scoreOn,
+  computeColumnImportance,
+  scoreBaseline,
+  scoreTableModel,
   type TableModel,
   type TableScore,
 } from '../../tables/findings.ts'
-import { rowsAt, type Table } from '../../tables/table.ts'
-import { type TableWords, tableWords } from '../../tables/table-words.ts'
+import { selectTableRows, type Table } from '../../tables/table.ts'
+import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
 import type { UserFiles } from '../images/run-of-folder.ts'
 import { agreeOn } from './agreed.ts'
 import { refuseTableFlags, TABLE, wordsOfLayout } from './choice.ts'
@@ -53,8 +53,8 @@ export async function runOfTables(
   }
   const saved = run?.saved.config
   const { given, readNumber: numberOf } = await readGivenSettings(flags, saved)
-  const typed: TableWords = Object.fromEntries(
-    tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])),
+  const typed: TableFlagValues = Object.fromEntries(
+    tableFlagNames.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])),
   )
   const fixed =
     trained?.layout ?? (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
@@ -103,7 +103,7 @@ export async function runOfTables(
 function rowsAmong(tables: readonly Table[], positions: ReadonlySet<number>): Table[] {
   let next = 0
   return tables.map((table) =>
-    rowsAt(
+    selectTableRows(
       table,
       [...Array(table.rows).keys()].filter(() => positions.has(next++)),
     ),
@@ -119,8 +119,8 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
   const some = aside.filter((table) => table.rows > 0)
   const mean = (scores: readonly TableScore[]) => sum(scores.map(({ byRow }) => sum(byRow))) / rows
   const scores: TableScore[] = []
-  for (const table of some) scores.push(await scoreOn(trained, table))
-  const [own, guessing] = [mean(scores), mean(some.map((table) => guessingScore(layout, table)))]
+  for (const table of some) scores.push(await scoreTableModel(trained, table))
+  const [own, guessing] = [mean(scores), mean(some.map((table) => scoreBaseline(layout, table)))]
   const percent = (share: number, digits = 1) => `${(100 * share).toFixed(digits)} %`
   const rounded = (value: number) =>
     Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
@@ -129,7 +129,7 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
   // Owners may differ, so each counts with its rows.
   const shares = new Map<string, number>()
   for (const table of some)
-    for (const { name, share } of await importantColumns(trained, table))
+    for (const { name, share } of await computeColumnImportance(trained, table))
       shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
   const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_NAMED)
   return [

@@ -32,7 +32,7 @@ function file(name: string, lines: readonly string[]): string {
   return place
 }
 
-const [header, ...patients] = (await (await exampleTables[0].file()).text()).trim().split('\n')
+const [header, ...patients] = (await (await exampleTables[0].loadFile()).text()).trim().split('\n')
 const ownLines = ['City', 'Hillside', 'Lakeview'].map((name) => [
   header,
   ...patients.filter((line) => line.includes(`,${name},`)),

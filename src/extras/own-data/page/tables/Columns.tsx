@@ -6,13 +6,13 @@ import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { auditSpellings, auditTable } from '../../tables/audit.ts'
 import type {
   ColumnChoice,
-  Fit,
+  ColumnSelection,
   LeftOutColumn,
   NamedOutline,
-  Wanted,
-  WantedColumn,
-} from '../../tables/fit.ts'
-import { byNameIn, type Column, keyOfName, type Table } from '../../tables/table.ts'
+  SelectedColumn,
+  TableMatch,
+} from '../../tables/match-tables.ts'
+import { type Column, createNameLookup, type Table, toNameKey } from '../../tables/table.ts'
 import { useDataActions } from '../actions.ts'
 import { useOwnTable } from './own-table.ts'
 import { useNextTables } from './room-tables.ts'
@@ -32,8 +32,8 @@ export function Columns() {
   if (!choice || !fit) return <Card title={words.title} empty={words.nothing} />
   const all = tabs.flatMap(({ outline }) => outline.columns)
   const labels = all.filter(({ kind }) => kind === 'number' || kind === 'category')
-  const find = byNameIn(labels)
-  const copies = labels.filter(({ name }) => keyOfName(name) === keyOfName(choice.label))
+  const find = createNameLookup(labels)
+  const copies = labels.filter(({ name }) => toNameKey(name) === toNameKey(choice.label))
   const canBeEither = copies.every(({ kind, categories }) => kind === 'number' && categories)
   const isNumber = choice.isNumber ?? fit.wanted?.label.kind === 'number'
   const misfits = fit.leftOut.filter(({ why }) => why === 'lacking' || why === 'differs')
@@ -79,7 +79,7 @@ export function Columns() {
 }
 
 /** Warnings about this tab's own rows, which nobody else gets. */
-function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Wanted }) {
+function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: ColumnSelection }) {
   const { read, brought } = useOwnTable()
   // Every change in the room gives another object, and an audit looks at every cell.
   const columns = JSON.stringify(wanted)
@@ -111,24 +111,24 @@ function From({
   order,
 }: {
   choice: ColumnChoice
-  fit: Fit
+  fit: TableMatch
   order: readonly { name: string }[]
 }) {
   const { chooseColumns } = useDataActions()
   const [showsAll, showAll] = useState(false)
   const brought = useOwnTable((state) => state.brought)
   const own = useMemo(
-    () => new Map(brought?.columns.map((column) => [keyOfName(column.name), cellsIn(column)])),
+    () => new Map(brought?.columns.map((column) => [toNameKey(column.name), cellsIn(column)])),
     [brought],
   )
-  const find = byNameIn<WantedColumn | LeftOutColumn>([
+  const find = createNameLookup<SelectedColumn | LeftOutColumn>([
     ...fit.used,
     ...fit.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
   ])
   const columns = [...new Set(order.flatMap(({ name }) => find(name) ?? []))]
   const use = (name: string, isUsed: boolean) => {
     const [ignored, kept] = [choice.ignored, choice.kept].map((names = []) =>
-      names.filter((other) => keyOfName(other) !== keyOfName(name)),
+      names.filter((other) => toNameKey(other) !== toNameKey(name)),
     )
     chooseColumns({
       ...choice,
@@ -136,11 +136,11 @@ function From({
       kept: isUsed ? [...kept, name] : kept,
     })
   }
-  const describe = (column: WantedColumn | LeftOutColumn) => {
+  const describe = (column: SelectedColumn | LeftOutColumn) => {
     if ('why' in column) return column.reason
     return column.kind === 'category'
       ? words.categories(column.categories)
-      : (own.get(keyOfName(column.name)) ?? words.kindOf[column.kind])
+      : (own.get(toNameKey(column.name)) ?? words.kindOf[column.kind])
   }
   return (
     <>

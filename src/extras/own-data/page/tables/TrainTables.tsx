@@ -101,7 +101,7 @@ export function TrainTables() {
         ))}
       </ul>
       {workers > 0 &&
-        fit?.outside.map((sentence) => (
+        fit?.exclusionNotes.map((sentence) => (
           <p key={sentence} className="note warn">
             {sentence}
           </p>

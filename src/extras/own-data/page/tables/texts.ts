@@ -1,13 +1,13 @@
-import { formatCount, formatNumber, isolated } from '../../../../app/api/base.ts'
+import { formatCount, formatNumber, isolateBidi } from '../../../../app/api/base.ts'
 import { DEFAULT_EPSILON, MAX_COLUMNS } from '../../../../engine/index.ts'
 import type { Comparison } from '../../tables/alone-and-together.ts'
-import { MIN_OF_CATEGORY } from '../../tables/outline.ts'
-import { MAX_CELLS, MAX_ROWS } from '../../tables/table.ts'
+import { MIN_ROWS_PER_CATEGORY } from '../../tables/outline.ts'
+import { MAX_TABLE_CELLS, MAX_TABLE_ROWS } from '../../tables/table.ts'
 import { entryTexts } from '../entry-texts.ts'
 
 const percent = (share: number) => `${Math.round(100 * share)} %`
 const rows = (count: number) => `${formatCount(count)} ${count === 1 ? 'row' : 'rows'}`
-const quoted = (name: string) => `“${isolated(name)}”`
+const quoted = (name: string) => `“${isolateBidi(name)}”`
 
 /** The words of the screen “Learn from a table”. */
 export const tableTexts = {
@@ -15,7 +15,7 @@ export const tableTexts = {
   instead: 'I have a spreadsheet instead',
   private:
     'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
-  begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
+  begun: (name: string) => `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
   noModelOfPictures: 'is the model of a table, and cannot name pictures',
   yours: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
@@ -30,7 +30,7 @@ export const tableTexts = {
     choose: 'Choose a CSV or Excel file',
     chooseOther: 'Choose another file',
     drop: 'or drop it here, or paste cells from a spreadsheet',
-    limits: `One row for each case, with a header. Up to ${formatCount(MAX_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_CELLS)} cells.`,
+    limits: `One row for each case, with a header. Up to ${formatCount(MAX_TABLE_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_TABLE_CELLS)} cells.`,
     pasted: 'Pasted cells',
     reading: 'Reading the table',
     tooMany: (count: number, most: number) =>
@@ -73,14 +73,14 @@ export const tableTexts = {
     numbers: (least: number, most: number) => `${formatNumber(least)} to ${formatNumber(most)}`,
     dates: (first: string, last: string) => `${first} to ${last}`,
     categories: (names: readonly string[]) =>
-      names.slice(0, 4).map(isolated).join(', ') +
+      names.slice(0, 4).map(isolateBidi).join(', ') +
       (names.length > 4 ? ` and ${names.length - 4} more` : ''),
     kindOf: { number: 'numbers', date: 'dates' },
     gaps: (count: number) => `${formatCount(count)} missing`,
     audit: 'Worth a look',
     misfits: 'These do not fit, and are left out:',
     showAll: (count: number) => `Show all ${formatCount(count)} columns`,
-    nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_OF_CATEGORY} rows each.`,
+    nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_ROWS_PER_CATEGORY} rows each.`,
   },
 
   train: {
@@ -131,7 +131,10 @@ export const tableTexts = {
         ? `${who} is off by ${one} on ${quoted(label)}, on average; together by ${all}.`
         : `${who} gets ${quoted(label)} right for ${one} of new rows; together for ${all}.`
     },
-    basis: ({ rows: count, guessing, alone, isClear }: Comparison, isNumber: boolean) =>
+    basis: (
+      { rows: count, guessing, alone, isSignificant: isClear }: Comparison,
+      isNumber: boolean,
+    ) =>
       [
         `Tested on ${rows(count)} that were set aside.`,
         isNumber
@@ -156,7 +159,7 @@ export const tableTexts = {
     help: 'An empty field counts as missing.',
     unknown: 'unknown',
     usual: (mean: number) => `mean ${formatNumber(mean)}`,
-    answer: (label: string) => `Predicted ${isolated(label)}`,
+    answer: (label: string) => `Predicted ${isolateBidi(label)}`,
     pageHint: 'A single file with this form, which works offline and without the lab',
   },
 }

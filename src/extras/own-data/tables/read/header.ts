@@ -4,93 +4,121 @@
  */
 
 import { MAX_CLASS_NAME_LENGTH } from '../../../../engine/index.ts'
-import { keyOfName } from '../table.ts'
-import { type Cell, type FileRow, Form, meaningOf, meansMissing, textOf } from './cells.ts'
+import { toNameKey } from '../table.ts'
+import {
+  type Cell,
+  CellFormat,
+  type FileRow,
+  formatCell,
+  isMissingMarker,
+  parseCell,
+} from './cells.ts'
 
-/** So many rows show where a table begins. */
-export const FIRST_ROWS = 120
-/** The header is among so many rows. */
-const MAX_ABOVE = 40
+/** The start of the table is inferred from this many rows. */
+export const HEADER_SAMPLE_ROWS = 120
+/** The header is searched for among this many rows. */
+const MAX_HEADER_POSITION = 40
 
-export interface Beginning {
-  /** the position of the header among the rows, or null if there is none */
+export interface TableStart {
+  /** the index of the header row, or null if there is none */
   header: number | null
-  /** the position of the first row of the table itself */
+  /** the index of the first data row */
   first: number
 }
 
-type Kind = 'empty' | 'missing' | 'word' | 'value'
+/** A `value` is a number or a date. */
+type CellKind = 'empty' | 'missing' | 'word' | 'value'
 
-export function kindOf(cell: Cell = ''): Kind {
-  const { form } = meaningOf(cell)
-  return form === Form.empty
-    ? 'empty'
-    : form !== Form.word
-      ? 'value'
-      : meansMissing(String(cell))
-        ? 'missing'
-        : 'word'
+export function classifyCell(cell: Cell = ''): CellKind {
+  const { format } = parseCell(cell)
+  if (format === CellFormat.empty) return 'empty'
+  if (format !== CellFormat.word) return 'value'
+  return isMissingMarker(String(cell)) ? 'missing' : 'word'
 }
 
-export const filledIn = (cells: readonly Cell[]): number =>
+export const countFilledCells = (cells: readonly Cell[]): number =>
   cells.reduce<number>((sum, cell) => sum + Number(cell !== ''), 0)
 
 /**
- * A header has words where the rows below it have numbers or dates. In a table of words, it has
- * those that come up nowhere else.
+ * Finds the header and the first data row. A header has words in the columns where the rows below
+ * have numbers or dates. In a table of words only, a header has words that occur nowhere else.
  */
-export function beginningOf(rows: readonly FileRow[]): Beginning {
-  const kinds = rows.map(({ cells }) => cells.map(kindOf))
-  const filled = rows.map(({ cells }) => filledIn(cells))
-  const lower = Math.floor(rows.length / 2)
-  const usual = filled.slice(lower).sort((a, b) => a - b)[Math.floor((rows.length - lower) / 2)]
+export function findTableStart(rows: readonly FileRow[]): TableStart {
+  const kinds = rows.map(({ cells }) => cells.map(classifyCell))
+  const filledCounts = rows.map(({ cells }) => countFilledCells(cells))
+  // The second half of the rows is assumed to be data, and shows what a typical row looks like.
+  const middleRow = Math.floor(rows.length / 2)
+  const medianFilledCount = filledCounts.slice(middleRow).sort((a, b) => a - b)[
+    Math.floor((rows.length - middleRow) / 2)
+  ]
   const width = Math.max(...kinds.map(({ length }) => length))
-  const inColumn = (column: number, kind: Kind) =>
-    kinds.slice(lower).filter((row) => row[column] === kind).length
-  const ofValues = Array.from({ length: width }, (_, column) => column).filter(
-    (column) => inColumn(column, 'value') > inColumn(column, 'word'),
+  const countInColumn = (column: number, kind: CellKind) =>
+    kinds.slice(middleRow).filter((row) => row[column] === kind).length
+  const valueColumns = Array.from({ length: width }, (_, column) => column).filter(
+    (column) => countInColumn(column, 'value') > countInColumn(column, 'word'),
   )
-  const inRow = (row: number, kind: Kind) =>
-    ofValues.filter((column) => kinds[row][column] === kind).length
+  const countInValueColumns = (row: number, kind: CellKind) =>
+    valueColumns.filter((column) => kinds[row][column] === kind).length
   const isWide = (row: number) =>
-    2 * filled[row] > usual || (filled[row] > 1 && 2 * filled[row] === usual)
+    2 * filledCounts[row] > medianFilledCount ||
+    (filledCounts[row] > 1 && 2 * filledCounts[row] === medianFilledCount)
 
   let header: number | null = null
   let dataRows = 0
-  for (let row = 0; row < Math.min(rows.length, MAX_ABOVE) && dataRows < 3; row++) {
-    const words = inRow(row, 'word')
-    if (words === 0 && inRow(row, 'value') > 0 && filled[row] >= usual) dataRows++
-    // Below a row of data, one word is rather a slip than a name.
+  for (let row = 0; row < Math.min(rows.length, MAX_HEADER_POSITION) && dataRows < 3; row++) {
+    const wordCount = countInValueColumns(row, 'word')
+    if (
+      wordCount === 0 &&
+      countInValueColumns(row, 'value') > 0 &&
+      filledCounts[row] >= medianFilledCount
+    )
+      dataRows++
+    // Below a row of data, a single word is more likely a typing error than a column name.
     if (
       !isWide(row) ||
-      words === 0 ||
-      (dataRows > 0 && (header !== null || 2 * words <= ofValues.length))
+      wordCount === 0 ||
+      (dataRows > 0 && (header !== null || 2 * wordCount <= valueColumns.length))
     )
       continue
-    if (header === null || (filled[row] - filled[header] || words - inRow(header, 'word')) > 0)
+    // The row with the most filled cells wins, and among equals the one with the most words.
+    if (
+      header === null ||
+      (filledCounts[row] - filledCounts[header] ||
+        wordCount - countInValueColumns(header, 'word')) > 0
+    )
       header = row
   }
   if (header !== null) {
-    const next = header + 1
-    const fewest =
-      next < rows.length && inRow(next, 'word') + inRow(next, 'missing') === filled[next] ? 1 : 2
+    // A row of words right below the header holds the units, and is skipped.
+    const nextRow = header + 1
+    const minUnitWords =
+      nextRow < rows.length &&
+      countInValueColumns(nextRow, 'word') + countInValueColumns(nextRow, 'missing') ===
+        filledCounts[nextRow]
+        ? 1
+        : 2
     const hasUnits =
-      next < rows.length - 1 && inRow(next, 'word') >= fewest && inRow(next, 'value') === 0
-    return { header, first: hasUnits ? next + 1 : next }
+      nextRow < rows.length - 1 &&
+      countInValueColumns(nextRow, 'word') >= minUnitWords &&
+      countInValueColumns(nextRow, 'value') === 0
+    return { header, first: hasUnits ? nextRow + 1 : nextRow }
   }
-  const first = filled.findIndex((cells, row) =>
-    ofValues.length > 0 ? isWide(row) : cells >= usual,
+  const first = filledCounts.findIndex((cells, row) =>
+    valueColumns.length > 0 ? isWide(row) : cells >= medianFilledCount,
   )
   const isHeader =
-    ofValues.length > 0
-      ? countsUp(ofValues.map((column) => rows[first].cells[column]))
-      : isUnlikeOthers(rows, first)
+    valueColumns.length > 0
+      ? isNumberedHeader(valueColumns.map((column) => rows[first].cells[column]))
+      : hasUniqueCells(rows, first)
   return isHeader ? { header: first, first: first + 1 } : { header: null, first }
 }
 
-/** Columns may be named by years, and pandas numbers them from 0. */
-function countsUp(cells: readonly Cell[]): boolean {
-  const values = cells.map((cell = '') => meaningOf(cell).value)
+/**
+ * Returns whether the cells are consecutive years, or count from 0 as the column names of pandas
+ * do.
+ */
+function isNumberedHeader(cells: readonly Cell[]): boolean {
+  const values = cells.map((cell = '') => parseCell(cell).value)
   const isYear = values[0] >= 1800 && values[0] <= 2200
   return (
     values.length >= (isYear ? 2 : 3) &&
@@ -99,42 +127,43 @@ function countsUp(cells: readonly Cell[]): boolean {
   )
 }
 
-function isUnlikeOthers(rows: readonly FileRow[], first: number): boolean {
-  const key = (cell: Cell = '') => keyOfName(textOf(cell))
+function hasUniqueCells(rows: readonly FileRow[], first: number): boolean {
+  const toKey = (cell: Cell = '') => toNameKey(formatCell(cell))
   const { cells } = rows[first]
-  const again = cells.filter(
+  const repeatedCells = cells.filter(
     (cell, column) =>
-      cell !== '' && rows.slice(first + 1).some((row) => key(row.cells[column]) === key(cell)),
+      cell !== '' && rows.slice(first + 1).some((row) => toKey(row.cells[column]) === toKey(cell)),
   )
-  return 2 * again.length < filledIn(cells)
+  return 2 * repeatedCells.length < countFilledCells(cells)
 }
 
-/** Gives every column a name of its own. One that has none is called by its number, from 1. */
-export function namesOf(
+/** Gives every column a unique name. A column without a name is called by its number, from 1. */
+export function buildColumnNames(
   header: readonly Cell[],
   width: number,
-): { names: string[]; doubles: string[] } {
-  const given = Array.from({ length: width }, (_, i) =>
-    textOf(header[i] ?? '')
+): { names: string[]; renamedDuplicates: string[] } {
+  const headerTexts = Array.from({ length: width }, (_, i) =>
+    formatCell(header[i] ?? '')
       .normalize()
       .replace(/\p{Cf}/gu, '')
       .replace(/\s+/g, ' '),
   )
-  const [reserved, taken] = [new Set(given.map(keyOfName)), new Set<string>()]
-  const doubles: string[] = []
-  const names = given.map((text, i) => {
-    const wanted = text || `Column ${i + 1}`
-    let name = wanted
+  const headerKeys = new Set(headerTexts.map(toNameKey))
+  const usedKeys = new Set<string>()
+  const renamedDuplicates: string[] = []
+  const names = headerTexts.map((text, i) => {
+    const baseName = text || `Column ${i + 1}`
+    let name = baseName
     for (
       let n = 2;
-      taken.has(keyOfName(name)) || (name !== text && reserved.has(keyOfName(name)));
+      usedKeys.has(toNameKey(name)) || (name !== text && headerKeys.has(toNameKey(name)));
       n++
     )
-      // Others see only the beginning of a long name, so the number must stand there.
-      name = `${wanted.slice(0, MAX_CLASS_NAME_LENGTH - 7)} (${n})`
-    if (text && name !== text) doubles.push(name)
-    taken.add(keyOfName(name))
+      // Other tabs get a truncated name, so the number must fit within that length.
+      name = `${baseName.slice(0, MAX_CLASS_NAME_LENGTH - 7)} (${n})`
+    if (text && name !== text) renamedDuplicates.push(name)
+    usedKeys.add(toNameKey(name))
     return name
   })
-  return { names, doubles }
+  return { names, renamedDuplicates }
 }

@@ -1,38 +1,41 @@
 /*
- * Reads a spreadsheet as people have it: a CSV file in any dialect, or an Excel file. What it is
- * follows from its content, and not from its name.
+ * Reads a CSV file in any dialect, or an Excel file, into a table. The format is detected from the
+ * content of the file, and not from its name.
  */
 
 import { LabError, TextError } from '../../../../engine/index.ts'
 import type { Table } from '../table.ts'
-import type { Wishes } from './wishes.ts'
+import type { CellOptions } from './cell-options.ts'
 
-export interface ReadOptions extends Wishes {
+export interface ReadOptions extends CellOptions {
   /** the sheet of an Excel file; without it, the largest one */
   sheet?: string
   onProgress?(fraction: number): void
 }
 
-const EXPECTED = 'CSV or as an Excel file (.xlsx)'
+const SUPPORTED_FORMATS = 'CSV or as an Excel file (.xlsx)'
 
-/** How other files begin, and what to do with them. */
-const OTHER_FILES: [RegExp, string][] = [
+/** The signatures of unsupported formats, each with the advice for the user. */
+const UNSUPPORTED_FORMATS: [RegExp, string][] = [
   [
     /^\xd0\xcf.\xe0/,
-    `is an old Excel file (.xls), or has a password. Open it, and save it without one as ${EXPECTED}`,
+    `is an old Excel file (.xls), or has a password. Open it, and save it without one as ${SUPPORTED_FORMATS}`,
   ],
-  [/^%PDF-/, `is a PDF file. Ask for the spreadsheet that it was made from, saved as ${EXPECTED}`],
+  [
+    /^%PDF-/,
+    `is a PDF file. Ask for the spreadsheet that it was made from, saved as ${SUPPORTED_FORMATS}`,
+  ],
   [
     /^(?:\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|.{4}ftyp(?:hei|mif|avif))/s,
-    `is an image. Choose the table itself, saved as ${EXPECTED}`,
+    `is an image. Choose the table itself, saved as ${SUPPORTED_FORMATS}`,
   ],
   [/^(?:.\x8b.\W|BZh\d1AY|\xfd7zXZ|Rar!|7z\xbc\xaf)/s, 'is packed. Unpack it first'],
   [/^(?:PAR1\W|SQLite format|ARROW1)/, 'is a file of a database. Export its table as CSV'],
   [
     /^\s*(?:\{\\rtf|<(?:!doctype|html|table|\?xml)\b)/i,
-    `is a web page or a document. Open it in a spreadsheet, and save it as ${EXPECTED}`,
+    `is a web page or a document. Open it in a spreadsheet, and save it as ${SUPPORTED_FORMATS}`,
   ],
-  [/^\s*(?:\[\s*[[{]|\{\s*")/, `is JSON. Save its rows as ${EXPECTED}`],
+  [/^\s*(?:\[\s*[[{]|\{\s*")/, `is JSON. Save its rows as ${SUPPORTED_FORMATS}`],
 ]
 
 /**
@@ -46,22 +49,22 @@ export async function readTable(
   name: string,
   options: ReadOptions = {},
 ): Promise<Table> {
-  let done = 0
-  // A file in an older encoding is begun twice.
+  let maxFraction = 0
+  // Progress never goes back, although a file in a legacy encoding is read twice.
   const onProgress = (fraction: number) => {
-    done = Math.max(done, fraction)
-    options.onProgress?.(done)
+    maxFraction = Math.max(maxFraction, fraction)
+    options.onProgress?.(maxFraction)
   }
   try {
     const start = String.fromCharCode(
       ...new Uint8Array(await file.slice(0, 256).arrayBuffer()),
     ).replace(/^\xef\xbb\xbf/, '')
-    const other = OTHER_FILES.find(([beginning]) => beginning.test(start))
-    if (other) throw new TextError(other[1])
-    const read = start.startsWith('PK\x03\x04')
+    const unsupportedFormat = UNSUPPORTED_FORMATS.find(([signature]) => signature.test(start))
+    if (unsupportedFormat) throw new TextError(unsupportedFormat[1])
+    const readFormat = start.startsWith('PK\x03\x04')
       ? (await import('./workbook.ts')).readWorkbook
       : (await import('./csv.ts')).readCsv
-    const table = await read(file, name, options, onProgress)
+    const table = await readFormat(file, name, options, onProgress)
     onProgress(1)
     return table
   } catch (error) {

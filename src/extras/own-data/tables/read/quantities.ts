@@ -1,60 +1,69 @@
 /*
- * Collects the cells of a column that are a number with a unit. Only the whole column shows whether
- * they are: 5 kg and 6 kg, but not 5a and 5b.
+ * Collects the cells of a column that look like a number with a unit. Only the whole column shows
+ * whether they are quantities: 5 kg and 6 kg are, but 5a and 5b are not.
  */
 
-import { conversion } from '../units.ts'
-import { type Form, isNumber, meaningOf } from './cells.ts'
+import { findConversionFactor } from '../units.ts'
+import { type CellFormat, isNumberFormat, parseCell } from './cells.ts'
 
 const QUANTITY =
   /^(\p{Sc}?[+\-−]?[\d.,]*\d(?:\s\d{3}[\d.,]*)*)\s?([\p{L}°℃℉‰/㎀-㏟][\p{L}°²³/. ]{0,15}[23]?)$/u
-/** These multiply a number, so beside plain numbers they are no unit that those could share. */
+/**
+ * These suffixes multiply a number, so they cannot be the unit of plain numbers in the same column.
+ */
 const MULTIPLIER = /^(?:[kKMB]|bn|[Mm]io\.?|million|thousand|[Ll]akhs?|Cr)$/
-/** With more different endings, these are addresses or codes. */
+/** With more distinct suffixes, the cells are addresses or codes. */
 const MAX_UNITS = 16
 /** Share of the quantities that must have one unit, or be convertible to it. */
 const MIN_SHARE = 0.9
 
-export class Quantities {
-  private readonly units: { name: string; rows: number[]; forms: Form[]; values: number[] }[] = []
-  private isHopeless = false
+export class QuantityCollector {
+  private readonly units: {
+    name: string
+    rows: number[]
+    formats: CellFormat[]
+    values: number[]
+  }[] = []
+  private hasTooManyUnits = false
 
   add(row: number, word: string): void {
-    const [, digits, name] = (this.isHopeless ? null : QUANTITY.exec(word)) ?? []
+    const [, digits, name] = (this.hasTooManyUnits ? null : QUANTITY.exec(word)) ?? []
     if (name === undefined) return
-    const { form, value } = meaningOf(digits)
-    if (!isNumber(form)) return
-    const unit = this.units.find((known) => known.name === name) ?? {
+    const { format, value } = parseCell(digits)
+    if (!isNumberFormat(format)) return
+    const unit = this.units.find((knownUnit) => knownUnit.name === name) ?? {
       name,
       rows: [],
-      forms: [],
+      formats: [],
       values: [],
     }
     if (unit.rows.push(row) === 1) this.units.push(unit)
-    unit.forms.push(form)
+    unit.formats.push(format)
     unit.values.push(value)
-    this.isHopeless = this.units.length > MAX_UNITS
-    if (this.isHopeless) this.units.length = 0
+    this.hasTooManyUnits = this.units.length > MAX_UNITS
+    if (this.hasTooManyUnits) this.units.length = 0
   }
 
   /**
-   * Returns the cells that count as numbers, by unit, beginning with the commonest, to which
-   * `factor` converts. Call it once.
-   * @param words how many cells of the column are words, with the quantities and without those that
-   * mean a missing value
+   * Returns the cells that count as numbers, grouped by unit, or nothing if the column does not
+   * hold quantities. The commonest unit comes first, and `factor` converts to it. Call it once.
+   * @param wordCount the cells that are not numbers or dates, including the quantities and
+   * excluding markers of missing values
+   * @param numberCount the cells that are plain numbers
    */
-  take(words: number, numbers: number) {
-    const all = this.units
+  takeUnitGroups(wordCount: number, numberCount: number) {
+    const sortedUnits = this.units
       .splice(0)
       .sort((a, b) => b.rows.length - a.rows.length || (a.name < b.name ? -1 : 1))
-    const alike = all.flatMap((unit) => {
-      const factor = conversion(unit.name, all[0].name)
-      return factor === null || (numbers > 0 && MULTIPLIER.test(unit.name))
+    const convertibleUnits = sortedUnits.flatMap((unit) => {
+      const factor = findConversionFactor(unit.name, sortedUnits[0].name)
+      return factor === null || (numberCount > 0 && MULTIPLIER.test(unit.name))
         ? []
         : [{ ...unit, factor }]
     })
-    const count = alike.reduce((total, { rows }) => total + rows.length, 0)
-    // Among many plain numbers, one with a unit may well have another than they.
-    return count >= MIN_SHARE * words && 4 * count >= numbers ? alike : []
+    const count = convertibleUnits.reduce((total, { rows }) => total + rows.length, 0)
+    // If nearly all cells are plain numbers, the few with a unit may have a different unit than
+    // those.
+    return count >= MIN_SHARE * wordCount && 4 * count >= numberCount ? convertibleUnits : []
   }
 }

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
-import { type Column, MAX_ROWS, type Table } from '../table.ts'
+import { type Column, MAX_TABLE_ROWS, type Table } from '../table.ts'
 import { type ReadOptions, readTable } from './index.ts'
 import { header, workbook } from './workbook.fixture.ts'
 
@@ -414,7 +414,7 @@ it.each<[string, () => string | Uint8Array]>([
   ['has 4 cells in row 2, but 2 names of columns', () => 'a,b\n1,5,2,5\n'],
   ['has 1,001 columns; at most 1,000', () => 'a,'.repeat(1_000).concat('a\n')],
   ['has 1,001 columns; at most 1,000', () => workbook({ wide: header('a'.repeat(1_001)) })],
-  ['has more than 1,000,000 rows', () => `a\n${'1\n'.repeat(MAX_ROWS + 1)}`],
+  ['has more than 1,000,000 rows', () => `a\n${'1\n'.repeat(MAX_TABLE_ROWS + 1)}`],
   ['is an old Excel file', () => Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0)],
   ['is an OpenDocument file', () => zipSync({ 'content.xml': strToU8('<a/>') })],
   ['is a file of Numbers', () => zipSync({ 'Index/Document.iwa': strToU8('a') })],

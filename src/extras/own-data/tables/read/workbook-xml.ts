@@ -1,8 +1,10 @@
-/* Streams through the XML parts of a workbook. */
+/*
+ * Streams through the XML files inside an Excel workbook (.xlsx), which the format calls parts.
+ */
 
 import { TextError, type ZippedFile } from '../../../../engine/index.ts'
 
-export const SAVE_AGAIN = 'Open it, and save it as CSV or as an Excel file (.xlsx)'
+export const SAVE_AGAIN_ADVICE = 'Open it, and save it as CSV or as an Excel file (.xlsx)'
 
 export type Attributes = Partial<Record<string, string>>
 
@@ -13,7 +15,9 @@ interface XmlReader {
   onProgress?(fraction: number): void
 }
 
-/** Tags come without their prefixes. A part that is not there has none. */
+/**
+ * Calls the reader for each tag, without its namespace prefix. Does nothing if the part is missing.
+ */
 export async function readXml(
   part: ZippedFile | undefined,
   { open, close, onProgress }: XmlReader,
@@ -21,77 +25,81 @@ export async function readXml(
   if (!part) return
   const { Parser } = await import('saxen')
   const parser = new Parser()
-  const local = (tag: string) => tag.slice(tag.indexOf(':') + 1)
-  let [collected, isValue, isSound] = ['', false, false]
-  const text = () => {
-    const all = collected
-    collected = ''
-    return all
+  const removePrefix = (tag: string) => tag.slice(tag.indexOf(':') + 1)
+  let collectedText = ''
+  let isValue = false
+  let isPhonetic = false
+  const takeText = () => {
+    const text = collectedText
+    collectedText = ''
+    return text
   }
   parser.on('openTag', (name, attributes, decode) => {
-    const tag = local(name)
+    const tag = removePrefix(name)
     // rPh says how a Japanese text is pronounced.
-    isSound ||= tag === 'rPh'
-    isValue = (tag === 'v' || tag === 't') && !isSound
+    isPhonetic ||= tag === 'rPh'
+    isValue = (tag === 'v' || tag === 't') && !isPhonetic
     open?.(
       tag,
       tag === 'c'
         ? attributes
         : () =>
             Object.fromEntries(
-              Object.entries(attributes()).map(([key, value]) => [key, decode(withAstral(value))]),
+              Object.entries(attributes()).map(([key, value]) => [
+                key,
+                decode(decodeAstralReferences(value)),
+              ]),
             ),
     )
   })
   parser.on('closeTag', (name) => {
-    const tag = local(name)
-    isSound &&= tag !== 'rPh'
+    const tag = removePrefix(name)
+    isPhonetic &&= tag !== 'rPh'
     isValue = false
-    close?.(tag, text)
+    close?.(tag, takeText)
   })
   parser.on('text', (value, decode) => {
-    if (isValue) collected += decode(withAstral(value))
+    if (isValue) collectedText += decode(decodeAstralReferences(value))
   })
   parser.on('cdata', (value) => {
-    if (isValue) collected += value
+    if (isValue) collectedText += value
   })
   parser.on('error', ({ message }) => {
-    throw new TextError(`is damaged (${part.path}: ${message}). ${SAVE_AGAIN}`)
+    throw new TextError(`is damaged (${part.path}: ${message}). ${SAVE_AGAIN_ADVICE}`)
   })
-  await readText(part, (text) => parser.write(text), onProgress)
+  await readPartText(part, (text) => parser.write(text), onProgress)
   parser.end()
 }
 
 /**
- * The parser cuts references to characters beyond U+FFFF down to 16 bits, and openpyxl writes emoji
- * as such.
+ * Decodes references to characters beyond U+FFFF, which the parser would truncate to 16 bits.
+ * openpyxl writes emoji as such references.
  */
-const withAstral = (text: string) =>
-  text.replace(/&#(x[\da-f]+|\d+);/gi, (whole, digits) => {
+const decodeAstralReferences = (text: string) =>
+  text.replace(/&#(x[\da-f]+|\d+);/gi, (reference, digits) => {
     const code = Number(`0${digits}`)
-    return code > 0xffff && code <= 0x10ffff ? String.fromCodePoint(code) : whole
+    return code > 0xffff && code <= 0x10ffff ? String.fromCodePoint(code) : reference
   })
 
-/** Gives the text of a part piece by piece. It may be in UTF-8 or UTF-16. */
-export async function readText(
+/** Passes the text of a part to `onText` in chunks. It may be in UTF-8 or UTF-16. */
+export async function readPartText(
   part: ZippedFile,
-  take: (text: string) => void,
+  onText: (text: string) => void,
   onProgress?: (fraction: number) => void,
 ): Promise<void> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
-  let bytes = 0
-  await part.readInChunks((piece) => {
-    if (piece.length === 0) return
-    const [first, second] = piece
-    decoder ??= new TextDecoder(
-      first === 0xff || second === 0
-        ? 'utf-16le'
-        : first === 0xfe || first === 0
-          ? 'utf-16be'
-          : 'utf-8',
-    )
-    take(decoder.decode(piece, { stream: true }))
-    bytes += piece.length
-    onProgress?.(Math.min(1, bytes / part.size))
+  let readBytes = 0
+  await part.readInChunks((chunk) => {
+    if (chunk.length === 0) return
+    decoder ??= new TextDecoder(detectEncoding(chunk))
+    onText(decoder.decode(chunk, { stream: true }))
+    readBytes += chunk.length
+    onProgress?.(Math.min(1, readBytes / part.size))
   })
+}
+
+/** Recognizes UTF-16 by its byte order mark, or by the zero byte of the first character. */
+function detectEncoding([first, second]: Uint8Array): string {
+  if (first === 0xff || second === 0) return 'utf-16le'
+  return first === 0xfe || first === 0 ? 'utf-16be' : 'utf-8'
 }
