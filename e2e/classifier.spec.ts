@@ -16,8 +16,8 @@ import {
   speeches,
 } from '../src/engine/index.ts'
 import { classify } from '../src/extras/own-data/inference/classify.ts'
-import { writePage } from '../src/extras/own-data/inference/write-page.ts'
-import { agreeHere } from '../src/extras/own-data/pipeline/table-source.ts'
+import { writeClassifierPage } from '../src/extras/own-data/inference/write-page.ts'
+import { agreeOnLayoutLocally } from '../src/extras/own-data/pipeline/table-source.ts'
 import { exampleTables } from '../src/extras/own-data/tables/examples.ts'
 import {
   predictTableRows,
@@ -57,7 +57,10 @@ test('the page that people take along gives the answers of the lab, from a disk,
       weights,
     )
     const file = info.outputPath(`${classNames.length}.html`)
-    await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
+    await writeFile(
+      file,
+      writeClassifierPage(await readFile('dist/classifier.html', 'utf8'), trained),
+    )
     await page.goto(pathToFileURL(file).href)
     await page.getByRole('button', { name: 'Use the camera' }).click()
     await expect(page.getByRole('status')).toContainText('There is no camera here')
@@ -111,7 +114,7 @@ test('the same page with a model of text writes what the lab would write, until 
   const file = info.outputPath('speeches.html')
   const template = await readFile('dist/classifier.html', 'utf8')
   expect(template.length, 'the page brings only what it needs').toBeLessThan(300_000)
-  await writeFile(file, writePage(template, trained))
+  await writeFile(file, writeClassifierPage(template, trained))
   let expected = ''
   for await (const character of continueText(trained, 'We must ', { temperature: 0 })) {
     expected += character
@@ -170,14 +173,17 @@ test('the same page with the model of a table has a form, which gives the answer
    * @returns the lab's answer
    */
   const tryWith = async (label: string) => {
-    const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
+    const { layout } = agreeOnLayoutLocally([table], { label, ignored: ['hospital'] })
     const config = parseRunConfig(buildTableRecipe(layout, 1))
     const trained = toTrainedModel(
       config,
       initialParameters(buildTrainedModel({ ...config, ...resolveInputFormat(config) }), 1),
     ) as TableModel
     const file = info.outputPath(`${label}.html`)
-    await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
+    await writeFile(
+      file,
+      writeClassifierPage(await readFile('dist/classifier.html', 'utf8'), trained),
+    )
     await page.goto(pathToFileURL(file).href)
     await expect(page.getByRole('heading')).toHaveText(`Predict ${label}`)
     await expect(page.getByText('From 0 of 26 fields')).toBeVisible()

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
-import { allLessons, cifarEditions } from '../src/app/lab/lessons/library/index.ts'
-import { skewAndCure } from '../src/app/lab/lessons/library/skew-and-cure.ts'
+import { listCifarEditions, listLessons } from '../src/app/lab/lessons/library/index.ts'
+import { labelSkewLesson } from '../src/app/lab/lessons/library/skew-and-cure.ts'
 import { isAssignment, type LessonStep } from '../src/app/lab/lessons/schema.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
@@ -87,7 +87,7 @@ test('the story of label skew ends with three curves, and with workers that name
     expect(config.dataset, 'a link with a step keeps its data set').toBe('shapes10')
     accuracies.push(accuracy?.averaged ?? 0)
     // After the last run, the lesson scrolls to its conclusion.
-    if (step < 3) await expectStepInSight(tab, skewAndCure.steps[step - 1], `after run ${step}`)
+    if (step < 3) await expectStepInSight(tab, labelSkewLesson.steps[step - 1], `after run ${step}`)
   }
   // Even, skewed and cured, as docs/results/sweeps/lesson-label-skew-16.json has them for this seed.
   expect(accuracies).toEqual([0.958, 0.936, 0.966])
@@ -329,7 +329,7 @@ for (const [width, height, minLinePx] of [
         (text) => Number.parseFloat(getComputedStyle(text).lineHeight) * text.currentCSSZoom,
       )
     expect(linePx).toBeGreaterThanOrEqual(minLinePx)
-    for (const lesson of [...allLessons(), ...cifarEditions()])
+    for (const lesson of [...listLessons(), ...listCifarEditions()])
       for (const [i, step] of lesson.steps.entries()) {
         // An assignment is done at a desk, and its view is the table of its runs.
         expect(step.panels !== undefined).toBe(!isAssignment(lesson))

@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Page } from 'playwright'
-import { allLessons } from '../../src/app/lab/lessons/library/index.ts'
+import { listLessons } from '../../src/app/lab/lessons/library/index.ts'
 import { sweepUnderWay } from '../../src/extras/experiments/page/sweep/sweep.fixture.ts'
 import { openLab, readFlags } from '../support/harness.mts'
 
@@ -75,7 +75,7 @@ function chosenShots(): Shot[] {
     { name: 'first-screen', open: (page) => openDashboard(page, '') },
     { name: 'idle', open: (page) => openDashboard(page, IDLE) },
     { name: 'idle-views', open: (page) => openDashboard(page, IDLE), area: 'Views' },
-    ...allLessons().map(
+    ...listLessons().map(
       ({ id }, i): Shot => ({
         name: `lesson-${i + 1}-${id}`,
         open: (page) => openDashboard(page, `?lesson=${id}`),

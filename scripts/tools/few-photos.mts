@@ -20,12 +20,15 @@ import {
   sum,
 } from '../../src/engine/index.ts'
 import { type EmbedAll, openEmbedder } from '../../src/extras/own-data/embeddings/embeddings.ts'
-import { atSize, shapeOf } from '../../src/extras/own-data/images/own-images.ts'
+import {
+  getStoredImageShape,
+  resizeStoredImage,
+} from '../../src/extras/own-data/images/own-images.ts'
 import { classify } from '../../src/extras/own-data/inference/classify.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
 import { drawers } from '../../src/extras/own-data/page/images/drawings.ts'
 import { photoRun, teachingRun } from '../../src/extras/own-data/page/images/teaching-run.ts'
-import { deal as dealPool } from '../../src/extras/own-data/pipeline/deal.ts'
+import { partitionExamples as dealPool } from '../../src/extras/own-data/pipeline/partition-examples.ts'
 
 const DRAWS = 5
 const MAX_TAUGHT = 20
@@ -143,7 +146,7 @@ function drawings(
 function labeled(pictures: Pictures): (config: RunConfig) => Examples {
   return ({ pictureSize }) => ({
     images: new Uint8Array(
-      Buffer.concat(pictures.flat().map((picture) => atSize(picture, pictureSize))),
+      Buffer.concat(pictures.flat().map((picture) => resizeStoredImage(picture, pictureSize))),
     ),
     labels: Uint8Array.from(pictures.flatMap((own, label) => own.map(() => label))),
   })
@@ -169,7 +172,7 @@ async function compare(
       number,
       number,
     ]
-    const [side] = shapeOf(tested[0][0])
+    const [side] = getStoredImageShape(tested[0][0])
     const inputs = [{ ...photoRun(...run), pictureSize: side }, teachingRun(...run)]
     for (const [i, input] of inputs.entries())
       accuracies[i].push(

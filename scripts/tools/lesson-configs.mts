@@ -5,7 +5,11 @@
 //   node scripts/lab.mjs simulate --config runs/label-skew-and-its-cure-2-cifar10-3a.json --seed 2
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { allLessons, cifarEditions, findLesson } from '../../src/app/lab/lessons/library/index.ts'
+import {
+  findLesson,
+  listCifarEditions,
+  listLessons,
+} from '../../src/app/lab/lessons/library/index.ts'
 import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { parseRunConfig, toStoredConfig } from '../../src/engine/index.ts'
 
@@ -16,7 +20,7 @@ for (const id of ids) {
   const lesson = findLesson(id)
   if (!lesson)
     throw new Error(
-      `lesson: got ${id}; allowed: ${[...allLessons(), ...cifarEditions()].map((known) => known.id).join(', ')}`,
+      `lesson: got ${id}; allowed: ${[...listLessons(), ...listCifarEditions()].map((known) => known.id).join(', ')}`,
     )
   const written = new Set<string>()
   for (const [i, step] of lesson.steps.entries())

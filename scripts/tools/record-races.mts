@@ -1,14 +1,14 @@
 // Records what the first screen shows before somebody presses Start: npx tsx
 // scripts/tools/record-races.mts, two minutes on two cores.
 import { writeFileSync } from 'node:fs'
-import { ALPHAS, createRaceConfig, type Moment } from '../../src/app/lab/run/race.ts'
+import { createRaceConfig, RACE_ALPHAS, type RaceEvaluation } from '../../src/app/lab/run/race.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import { chooseBackend, openBackend, type RunConfig } from '../../src/engine/index.ts'
 
 const FILE = new URL('../../src/app/front/recorded-races.json', import.meta.url)
 const backend = await openBackend(await chooseBackend('simd'))
 
-async function record(config: RunConfig): Promise<Moment[]> {
+async function record(config: RunConfig): Promise<RaceEvaluation[]> {
   const moments = new Map<number, { step: number; accuracies: number[]; takes: string[] }>()
   const at = (step: number) => {
     const moment = moments.get(step) ?? { step, accuracies: [], takes: [] }
@@ -37,7 +37,7 @@ async function record(config: RunConfig): Promise<Moment[]> {
 }
 
 const races = []
-for (const alpha of ALPHAS) {
+for (const alpha of RACE_ALPHAS) {
   races.push({
     alpha,
     alone: await record(createRaceConfig(alpha, false)),

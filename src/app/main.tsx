@@ -1,3 +1,8 @@
+/*
+ * The entry point of the lab's page: starts the session (the room and the training thread), then
+ * renders the UI.
+ */
+
 import './base/styles/mantine.css'
 import './base/styles/styles.css'
 import { StrictMode } from 'react'
@@ -6,11 +11,11 @@ import { pageExtras } from '../extras/page.ts'
 import { roomExtras } from '../extras/room.ts'
 import { isEmbedded } from './base/embedded.ts'
 import { pageTexts } from './base/texts/page.ts'
-import { Failed, Part } from './base/widgets/Part.tsx'
+import { SectionBoundary, SectionError } from './base/widgets/SectionBoundary.tsx'
 import type { Session } from './lab/extras.ts'
 import { addExtras } from './lab/store.ts'
-import { automationOf } from './session/automation.ts'
-import { tellStrayErrors } from './session/narrator.ts'
+import { createAutomation } from './session/automation.ts'
+import { logUncaughtErrors } from './session/event-log.ts'
 import { startEmbeddedSession, startSession } from './session/session.ts'
 import { App } from './shell/App.tsx'
 import { Embedded } from './shell/embed/Embedded.tsx'
@@ -22,18 +27,18 @@ if (!element) throw new Error('index.html has no element #app')
 element.replaceChildren()
 const root = createRoot(element)
 
-tellStrayErrors()
+logUncaughtErrors()
 // Vite throws this error once the listeners are done, and the page then shows its message.
 window.addEventListener('vite:preloadError', ({ payload: error }) => {
   if (/dynamically imported|module script|preload CSS/i.test(error.message))
-    error.message = pageTexts.partIsMissing
+    error.message = pageTexts.chunkLoadFailed
 })
 addExtras(pageExtras, roomExtras)
 const session = await Promise.resolve(roomExtras)
   .then<Session>(isEmbedded ? startEmbeddedSession : startSession)
   .catch((error: unknown) => {
     root.render(
-      <Failed
+      <SectionError
         name={pageTexts.failedPart.page}
         error={error}
         resetErrorBoundary={() => location.reload()}
@@ -42,17 +47,19 @@ const session = await Promise.resolve(roomExtras)
     throw error
   })
 for (const extra of pageExtras) extra.start?.(session)
-window.lab = automationOf(session)
+window.lab = createAutomation(session)
 
 // A tab in the background trains without being drawn, until the user first looks at it.
 if (document.hidden)
-  await new Promise((seen) => document.addEventListener('visibilitychange', seen, { once: true }))
-// No transition: React would draw in slices, and start again whenever something happens in the
-// room.
+  await new Promise((resolve) =>
+    document.addEventListener('visibilitychange', resolve, { once: true }),
+  )
+// This is not a React transition, which would render in slices and start again whenever something
+// happens in the room.
 root.render(
   <StrictMode>
-    <Part name={pageTexts.failedPart.page}>
+    <SectionBoundary name={pageTexts.failedPart.page}>
       <Page actions={session.actions} />
-    </Part>
+    </SectionBoundary>
   </StrictMode>,
 )

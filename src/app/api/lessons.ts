@@ -1,11 +1,11 @@
 /* For extras: lessons as data, and the position in them. */
 
 export { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
-export { allLessons } from '../lab/lessons/library/index.ts'
+export { listLessons } from '../lab/lessons/library/index.ts'
 export {
+  canLeadLesson,
   findShownPosition,
   getLessonStep,
-  mayLead,
   toShownLesson,
 } from '../lab/lessons/position.ts'
 export {
@@ -22,5 +22,5 @@ export {
   parseLesson,
 } from '../lab/lessons/schema.ts'
 export { lessonTexts } from '../lab/lessons/texts.ts'
-export { findStepRuns, type Variant } from '../lab/lessons/variants.ts'
+export { findStepRuns, type LessonTrial } from '../lab/lessons/variants.ts'
 export { chooseTrial, enterStep, openLesson } from '../lab/lessons/visit.ts'

@@ -1,3 +1,3 @@
 /* For extras: the frame of a page of their own. Its styles must stay out of the start page. */
 
-export { Page, showPage } from '../base/widgets/page.tsx'
+export { mountPage, Page } from '../base/widgets/page.tsx'

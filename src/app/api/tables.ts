@@ -3,4 +3,4 @@
  */
 
 export { HeadedTable } from '../base/widgets/HeadedTable.tsx'
-export { type Column, HeatTable, MAX_NUMBERED } from '../base/widgets/HeatTable.tsx'
+export { type Column, HeatTable, MAX_COLUMNS_WITH_NUMBERS } from '../base/widgets/HeatTable.tsx'

@@ -1,4 +1,4 @@
 /* For extras: jobs in further threads. */
 
-export { browserName } from '../lab/threads/browser-name.ts'
-export { connectJobGroup, inThread, type JobGroups } from '../lab/threads/job-thread.ts'
+export { describeBrowser } from '../lab/threads/browser-name.ts'
+export { connectJobGroup, type JobGroups, runInThread } from '../lab/threads/job-thread.ts'

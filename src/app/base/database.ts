@@ -1,43 +1,50 @@
+/*
+ * Helpers that guard the use of IndexedDB against browsers that hang, or close the connection.
+ */
+
 import type { IDBPDatabase } from 'idb'
 
-/** Nobody waits longer than this for something small. */
-const PATIENCE_MS = 1_000
-const TIMERS = 10
+/** Enough for reading or writing a small value. */
+const DEFAULT_TIMEOUT_MS = 1_000
+const TIMEOUT_SLICES = 10
 
 /**
- * Waits for an answer of the browser's storage, but not for long: it may never come. Rejects then,
- * and what was asked for still happens.
+ * Waits for a request to the browser's storage, which may never answer. Rejects after the timeout,
+ * but does not cancel the request.
  */
-export function answered<T>(answer: Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
-  const late = async () => {
-    // On a busy thread, a single timer could end before an answer that has been there for long gets
-    // its turn.
-    for (let timer = 0; timer < TIMERS; timer++)
-      await new Promise((next) => setTimeout(next, patienceMs / TIMERS))
+export function withStorageTimeout<T>(
+  request: Promise<T>,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
+): Promise<T> {
+  const rejectAfterTimeout = async () => {
+    // The timeout is made of several short timers. On a busy thread, a single timer could fire
+    // before the event of an answer that arrived long ago is handled.
+    for (let slice = 0; slice < TIMEOUT_SLICES; slice++)
+      await new Promise((resolve) => setTimeout(resolve, timeoutMs / TIMEOUT_SLICES))
     throw new Error('the browser’s storage does not answer')
   }
-  return Promise.race([answer, late()])
+  return Promise.race([request, rejectAfterTimeout()])
 }
 
 /**
- * Ends all transactions when the browser keeps this page for going back. WebKit stops such pages in
- * the middle of a transaction, which then blocks the database for all later pages. Nothing that an
- * ended transaction has written counts.
+ * Aborts all open transactions when the page enters the back/forward cache. WebKit freezes such
+ * pages in the middle of a transaction, which then blocks the database for all later pages. The
+ * writes of an aborted transaction are rolled back.
  */
-export function endTransactionsWithPage(): void {
-  const underWay = new Set<IDBTransaction>()
-  const { transaction: begin } = IDBDatabase.prototype
-  // All databases of the page come by here, whoever opens them.
+export function abortTransactionsOnPageHide(): void {
+  const openTransactions = new Set<IDBTransaction>()
+  const { transaction: beginTransaction } = IDBDatabase.prototype
+  // Patching the prototype covers every database of the page, whoever opens it.
   IDBDatabase.prototype.transaction = function (stores, mode, options) {
-    const begun = begin.call(this, stores as string[], mode, options)
-    underWay.add(begun)
-    for (const end of ['complete', 'abort'])
-      begun.addEventListener(end, () => underWay.delete(begun))
-    return begun
+    const newTransaction = beginTransaction.call(this, stores as string[], mode, options)
+    openTransactions.add(newTransaction)
+    for (const eventName of ['complete', 'abort'])
+      newTransaction.addEventListener(eventName, () => openTransactions.delete(newTransaction))
+    return newTransaction
   }
   window.addEventListener('pagehide', ({ persisted }) => {
     if (!persisted) return
-    for (const transaction of underWay)
+    for (const transaction of openTransactions)
       try {
         transaction.abort()
       } catch {
@@ -47,10 +54,10 @@ export function endTransactionsWithPage(): void {
 }
 
 /**
- * Waits for a transaction and its requests. If it is aborted, its own error says why, and those of
- * the requests only that it was.
+ * Waits for a transaction and its requests. If it is aborted, throws the transaction's own error,
+ * which gives the reason. The errors of the requests only say that it was aborted.
  */
-export async function completed(
+export async function awaitTransaction(
   { done }: { done: Promise<void> },
   requests: Promise<unknown>[],
 ): Promise<void> {
@@ -64,17 +71,17 @@ export async function completed(
  * background. The next call then opens a new one.
  * @param open passes its argument on to idb as `terminated`
  */
-export function reopened<Tables>(
+export function createLazyConnection<Tables>(
   open: (onTerminated: () => void) => Promise<IDBPDatabase<Tables>>,
 ): () => Promise<IDBPDatabase<Tables>> {
-  let opened: Promise<IDBPDatabase<Tables>> | null = null
-  const forget = () => {
-    opened = null
+  let connection: Promise<IDBPDatabase<Tables>> | null = null
+  const forgetConnection = () => {
+    connection = null
   }
   return () => {
-    if (opened) return opened
-    opened = open(forget)
-    opened.catch(forget)
-    return opened
+    if (connection) return connection
+    connection = open(forgetConnection)
+    connection.catch(forgetConnection)
+    return connection
   }
 }

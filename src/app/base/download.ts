@@ -1,28 +1,28 @@
 /**
- * Most characters of a run's name in the name of a file. File systems allow 255 bytes, and a
+ * The limit on the characters of a run's name in a file name. File systems allow 255 bytes, and a
  * character may need four.
  */
 const MAX_NAME_LENGTH = 50
 
 /**
- * Returns a name for a file about a run, without its ending, that every system allows: "tabswarm
- * D-SUM ring 6 workers alpha 0.5 2026-12-20".
+ * Returns a file name for a run, without an extension, that every operating system allows:
+ * "tabswarm D-SUM ring 6 workers alpha 0.5 2026-12-20".
  */
-export function fileNameOf(run: string, atMs: number): string {
-  const words = run
+export function buildRunFileName(runName: string, atMs: number): string {
+  const safeName = runName
     .normalize('NFC')
     .replaceAll('α', 'alpha')
     .replace(/[^\p{L}\p{M}\p{N}.+-]+/gu, ' ')
-  const short = [...words].slice(0, MAX_NAME_LENGTH).join('').trim()
+  const shortName = [...safeName].slice(0, MAX_NAME_LENGTH).join('').trim()
   const date = new Date(atMs)
   const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()]
     .map((part) => String(part).padStart(2, '0'))
     .join('-')
-  return ['tabswarm', short, day].filter((part) => part !== '').join(' ')
+  return ['tabswarm', shortName, day].filter((part) => part !== '').join(' ')
 }
 
 /** Downloads a file to the user's device. */
-export function download(name: string, file: Blob): void {
+export function downloadFile(name: string, file: Blob): void {
   const url = URL.createObjectURL(file)
   const anchor = document.createElement('a')
   anchor.href = url

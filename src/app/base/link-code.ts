@@ -1,33 +1,34 @@
 /*
- * A value in the fragment of a link: JSON, deflated, base64url. Browsers never send the fragment to
- * a server.
+ * Encodes a value for the fragment of a URL, as deflated JSON in base64url. Browsers never send the
+ * fragment to a server.
  */
 
 import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
 import { formatCount } from './format.ts'
 
-export function codeOf(value: unknown): string {
+export function encodeLinkCode(value: unknown): string {
   const bytes = deflateSync(strToU8(JSON.stringify(value)), { level: 9 })
   return btoa(strFromU8(bytes, true)).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '')
 }
 
 /**
- * Reads a code, which may come from anybody, and may unpack to a thousand times its length.
- * @param refusal makes the error, from a description of what was found
+ * Decodes a link code. The code is untrusted, and may inflate to a thousand times its length.
+ * @param limits the maximum length of the code, and the maximum size of the inflated JSON
+ * @param createError builds the error to throw, from a description of what was received
  */
-export function valueIn(
+export function decodeLinkCode(
   code: string,
-  most: { characters: number; bytes: number },
-  refusal: (got: string) => Error,
+  limits: { characters: number; bytes: number },
+  createError: (received: string) => Error,
 ): unknown {
-  if (code.length > most.characters) throw refusal(`${formatCount(code.length)} characters`)
+  if (code.length > limits.characters) throw createError(`${formatCount(code.length)} characters`)
   try {
-    const packed = strToU8(atob(code.replaceAll('-', '+').replaceAll('_', '/')), true)
+    const compressed = strToU8(atob(code.replaceAll('-', '+').replaceAll('_', '/')), true)
     // Whatever exceeds this array is dropped during unpacking.
-    const text = inflateSync(packed, { out: new Uint8Array(most.bytes + 1) })
-    if (text.length <= most.bytes) return JSON.parse(strFromU8(text))
+    const jsonBytes = inflateSync(compressed, { out: new Uint8Array(limits.bytes + 1) })
+    if (jsonBytes.length <= limits.bytes) return JSON.parse(strFromU8(jsonBytes))
   } catch {
-    throw refusal(JSON.stringify(code.slice(0, 20)))
+    throw createError(JSON.stringify(code.slice(0, 20)))
   }
-  throw refusal(`one that unpacks to more than ${formatCount(most.bytes)} bytes`)
+  throw createError(`one that unpacks to more than ${formatCount(limits.bytes)} bytes`)
 }

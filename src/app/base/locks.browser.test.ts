@@ -5,7 +5,7 @@ import { takeLock } from './locks.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 
-it('gives a lock to one at a time, and waits for one that is about to be released', async () => {
+it('grants a lock to one holder at a time, and waits for one that is about to be released', async () => {
   const release = await takeLock('one at a time')
   expect(release).not.toBeNull()
   expect(await takeLock('one at a time')).toBeNull()

@@ -9,9 +9,9 @@ export interface Paper {
   claim: string
   /** the ids of its algorithms, which are also the names of their source files */
   algorithms: readonly string[]
-  /** these repeat the lab's experiments, after `lab paper` */
+  /** the arguments of the command `lab paper` that repeat our experiments on this paper */
   experiments: readonly string[]
-  /** the scene of the playground that shows its mechanism */
+  /** the scene of the playground (an interactive page with 2D losses) that shows its mechanism */
   scene: string
   /** further words by which people search for it */
   keywords: string
@@ -62,4 +62,6 @@ export type PaperId = keyof typeof papers
 export const paperIds = Object.keys(papers) as PaperId[]
 
 export const findPaperOfAlgorithm = (algorithm: string): PaperId | undefined =>
-  paperIds.find((id) => papers[id].algorithms.some((own) => own === algorithm))
+  paperIds.find((id) =>
+    papers[id].algorithms.some((paperAlgorithm) => paperAlgorithm === algorithm),
+  )

@@ -3,32 +3,37 @@ import { type IceRoute, UNREACHABLE_REASONS } from '../../p2p/index.ts'
 import { reachTexts } from '../dashboard/room/reach-texts.ts'
 import {
   type DeviceFacts,
-  findingOf,
-  isKeptOutOffline,
-  type OwnAddresses,
+  diagnoseConnection,
+  type IceCandidateKinds,
+  isExcludedByBeingOffline,
   type PeerFacts,
 } from './reach.ts'
 
-const addresses: OwnAddresses = { own: true, outside: true, relay: true, refused: false }
+const addresses: IceCandidateKinds = {
+  hasLocal: true,
+  hasPublic: true,
+  hasRelayed: true,
+  isRelayLoginRefused: false,
+}
 const well: DeviceFacts = {
   server: 'connected',
   reason: null,
-  others: 2,
+  otherTabCount: 2,
   hasRelay: true,
   online: true,
   localNetworkDenied: false,
-  onlyHere: false,
+  isLocalhostUrl: false,
   addresses,
 }
-const addressesWith = (change: Partial<OwnAddresses>) => ({ ...addresses, ...change })
-const nowhere = addressesWith({ own: false, outside: false, relay: false })
+const addressesWith = (change: Partial<IceCandidateKinds>) => ({ ...addresses, ...change })
+const nowhere = addressesWith({ hasLocal: false, hasPublic: false, hasRelayed: false })
 const way: IceRoute = { local: 'host', remote: 'host', protocol: 'udp', roundTripMs: 1 }
-const unreached = (reason: string): PeerFacts => ({ reason, way: null })
+const unreached = (reason: string): PeerFacts => ({ reason, route: null })
 
 it('finds nothing wrong with a device that others can reach', () => {
-  expect(findingOf(well)).toBe('reachable')
-  expect(findingOf({ ...well, addresses: null })).toBe('checking')
-  expect(findingOf({ ...well, server: 'connecting' })).toBe('checking')
+  expect(diagnoseConnection(well)).toBe('reachable')
+  expect(diagnoseConnection({ ...well, addresses: null })).toBe('checking')
+  expect(diagnoseConnection({ ...well, server: 'connecting' })).toBe('checking')
 })
 
 it.each<[string, Partial<DeviceFacts>]>([
@@ -49,18 +54,18 @@ it.each<[string, Partial<DeviceFacts>]>([
     'hides-addresses',
     {
       hasRelay: false,
-      addresses: addressesWith({ own: false, relay: false }),
+      addresses: addressesWith({ hasLocal: false, hasRelayed: false }),
       reason: UNREACHABLE_REASONS.noRoute,
     },
   ],
   [
     'own-network-only',
-    { hasRelay: false, addresses: addressesWith({ outside: false, relay: false }) },
+    { hasRelay: false, addresses: addressesWith({ hasPublic: false, hasRelayed: false }) },
   ],
-  ['relay-refused', { addresses: addressesWith({ relay: false, refused: true }) }],
-  ['relay-out-of-reach', { addresses: addressesWith({ relay: false }) }],
-  ['alone', { others: 0 }],
-  ['only-here', { onlyHere: true }],
+  ['relay-refused', { addresses: addressesWith({ hasRelayed: false, isRelayLoginRefused: true }) }],
+  ['relay-out-of-reach', { addresses: addressesWith({ hasRelayed: false }) }],
+  ['alone', { otherTabCount: 0 }],
+  ['only-here', { isLocalhostUrl: true }],
   ['older-here', { reason: UNREACHABLE_REASONS.selfIsOutdated }],
   ['older-there', { reason: UNREACHABLE_REASONS.peerIsOutdated }],
   ['other-secret', { reason: UNREACHABLE_REASONS.wrongSecret }],
@@ -69,46 +74,53 @@ it.each<[string, Partial<DeviceFacts>]>([
     {
       reason: UNREACHABLE_REASONS.noRoute,
       hasRelay: false,
-      addresses: addressesWith({ relay: false }),
+      addresses: addressesWith({ hasRelayed: false }),
     },
   ],
   ['blocked', { reason: UNREACHABLE_REASONS.noRoute }],
   ['no-answer', { reason: UNREACHABLE_REASONS.noAnswer }],
-])('finds what keeps this device out: %s', (finding, facts) => {
-  expect(findingOf({ ...well, ...facts })).toBe(finding)
+])('diagnoses why this device cannot join: %s', (finding, facts) => {
+  expect(diagnoseConnection({ ...well, ...facts })).toBe(finding)
 })
 
 it('complains of a missing network only if this tab cannot join', () => {
   const offline = { ...well, online: false, addresses: nowhere }
-  expect(isKeptOutOffline(offline)).toBe(false)
-  expect(isKeptOutOffline({ ...offline, reason: UNREACHABLE_REASONS.noRoute })).toBe(true)
+  expect(isExcludedByBeingOffline(offline)).toBe(false)
+  expect(isExcludedByBeingOffline({ ...offline, reason: UNREACHABLE_REASONS.noRoute })).toBe(true)
 })
 
 it('says of each tab how it is reached, or why not', () => {
-  expect(findingOf(well, { reason: null, way })).toBe('direct')
+  expect(diagnoseConnection(well, { reason: null, route: way })).toBe('direct')
   // Either side may be using the relay.
   for (const side of ['local', 'remote'])
-    expect(findingOf(well, { reason: null, way: { ...way, [side]: 'relay' } })).toBe('relayed')
-  expect(findingOf(well, { reason: null, way: null })).toBe('trying')
-  expect(findingOf(well, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
-  expect(findingOf(well, unreached('it shows no sign of life'))).toBe('no-answer')
-  expect(findingOf(well, unreached(UNREACHABLE_REASONS.noRoute))).toBe('blocked')
-  expect(findingOf(well, unreached(UNREACHABLE_REASONS.peerIsOutdated))).toBe('older-there')
+    expect(diagnoseConnection(well, { reason: null, route: { ...way, [side]: 'relay' } })).toBe(
+      'relayed',
+    )
+  expect(diagnoseConnection(well, { reason: null, route: null })).toBe('trying')
+  expect(diagnoseConnection(well, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
+  expect(diagnoseConnection(well, unreached('it shows no sign of life'))).toBe('no-answer')
+  expect(diagnoseConnection(well, unreached(UNREACHABLE_REASONS.noRoute))).toBe('blocked')
+  expect(diagnoseConnection(well, unreached(UNREACHABLE_REASONS.peerIsOutdated))).toBe(
+    'older-there',
+  )
 })
 
-it('blames the relay only for what it is needed for', () => {
-  const refused = { ...well, addresses: addressesWith({ relay: false, refused: true }) }
-  expect(findingOf(refused, unreached(UNREACHABLE_REASONS.noRoute))).toBe('relay-refused')
-  expect(findingOf(refused, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
-  expect(findingOf(refused, { reason: null, way })).toBe('direct')
-  const without = { ...well, hasRelay: false, addresses: addressesWith({ relay: false }) }
+it('reports a relay problem only for connections that need the relay', () => {
+  const refused = {
+    ...well,
+    addresses: addressesWith({ hasRelayed: false, isRelayLoginRefused: true }),
+  }
+  expect(diagnoseConnection(refused, unreached(UNREACHABLE_REASONS.noRoute))).toBe('relay-refused')
+  expect(diagnoseConnection(refused, unreached(UNREACHABLE_REASONS.noAnswer))).toBe('no-answer')
+  expect(diagnoseConnection(refused, { reason: null, route: way })).toBe('direct')
+  const without = { ...well, hasRelay: false, addresses: addressesWith({ hasRelayed: false }) }
   expect(
-    findingOf({ ...without, addresses: nowhere }, unreached(UNREACHABLE_REASONS.noRoute)),
+    diagnoseConnection({ ...without, addresses: nowhere }, unreached(UNREACHABLE_REASONS.noRoute)),
   ).toBe('hides-addresses')
-  expect(findingOf(without, unreached(UNREACHABLE_REASONS.noRoute))).toBe('needs-relay')
+  expect(diagnoseConnection(without, unreached(UNREACHABLE_REASONS.noRoute))).toBe('needs-relay')
 })
 
-it('speaks to people who have never heard of any of this', () => {
+it('explains each diagnosis without networking jargon', () => {
   const said = Object.values(reachTexts.findings).flatMap((finding) => Object.values(finding))
   // but for the names of settings, in quotes
   expect(said.join(' ').replace(/“.*?”/g, '')).not.toMatch(

@@ -7,8 +7,8 @@ export const siteLinks = {
   Manual: 'manual/docs/index.html',
 }
 
-/** Lists the headings of the manual for the search. */
-export const MANUAL_INDEX = 'manual/headings.json'
+/** The file that lists the headings of the manual for the search. */
+export const MANUAL_INDEX_PATH = 'manual/headings.json'
 
 export interface ManualHeading {
   title: string

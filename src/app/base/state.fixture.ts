@@ -2,7 +2,11 @@ import { parseRunConfig } from '../../engine/index.ts'
 import type { ShownRoom, ShownRun, ShownTab } from './state.ts'
 
 /** A tab in the room. The tab with rank 0 is this one, and the host. */
-export const memberOf = (id: string, rank: number, more: Partial<ShownTab> = {}): ShownTab => ({
+export const createShownTab = (
+  id: string,
+  rank: number,
+  overrides: Partial<ShownTab> = {},
+): ShownTab => ({
   id,
   name: `Tab ${id}`,
   rank,
@@ -24,10 +28,10 @@ export const memberOf = (id: string, rank: number, more: Partial<ShownTab> = {})
   row: null,
   browser: 'this',
   isOccupied: false,
-  ...more,
+  ...overrides,
 })
 
-export const roomWith = (tabs: ShownTab[]): ShownRoom => ({
+export const createShownRoom = (tabs: ShownTab[]): ShownRoom => ({
   phase: 'open',
   name: 'lobby',
   secret: '',
@@ -43,10 +47,10 @@ export const roomWith = (tabs: ShownTab[]): ShownRoom => ({
 })
 
 /** A run of the tabs with these ids, by rank. */
-export const runWith = (
+export const createShownRun = (
   ids: string[],
   phase: ShownRun['phase'],
-  more: Partial<ShownRun> = {},
+  overrides: Partial<ShownRun> = {},
 ): ShownRun => ({
   id: 'r1',
   config: parseRunConfig({}),
@@ -56,11 +60,11 @@ export const runWith = (
   parameters: null,
   message: '',
   simulation: null,
-  ...more,
+  ...overrides,
 })
 
 /** The same run after these tabs were lost. */
-export const without = (run: ShownRun, lost: string[]): ShownRun => ({
+export const markWorkersLost = (run: ShownRun, lost: string[]): ShownRun => ({
   ...run,
   workers: run.workers.map((worker) => ({ ...worker, lost: lost.includes(worker.id) })),
 })

@@ -1,3 +1,9 @@
+/*
+ * The types of what the page shows about its room and its run. A room is a group of browser tabs
+ * that can train together, and its host is the tab that coordinates them. Lessons are guided
+ * sequences of runs, and extras are optional features that plug into the page.
+ */
+
 import type { ExtraAbout, ExtraPlan, RunPhase, RunState, ShownLesson } from '../../cluster/index.ts'
 import type { BackendChoice } from '../../engine/index.ts'
 import type { ByteCount, PeerId, TabInRoom } from '../../p2p/index.ts'
@@ -8,7 +14,7 @@ export type RoomPhase = 'connecting' | 'open' | 'offline' | 'failed' | 'removed'
 
 /** A tab in the room, as this page knows it. */
 export interface ShownTab extends Omit<TabInRoom, 'about'>, ExtraAbout {
-  /** its training worker is busy with simulated workers, so runs of the room start without it */
+  /** its training thread is busy with simulated workers, so runs of the room start without it */
   busy: boolean
   /** its position in the host's order for the next run, counting the tabs that sit out */
   place: number
@@ -20,7 +26,8 @@ export interface ShownTab extends Omit<TabInRoom, 'about'>, ExtraAbout {
   /** it runs in Node, without a browser */
   headless: boolean
   /**
-   * whether it is in this browser or in another one; null if it has none, or has not said so yet
+   * whether the tab is in this browser or in another one; null if it runs without a browser, or has
+   * not said so yet
    */
   browser: 'this' | 'other' | null
   /** its user is doing something else, so runs that others start leave it out */
@@ -36,7 +43,7 @@ export interface LinkBytes {
    * both tabs are in the same browser and the same run, so vectors can go directly between their
    * workers
    */
-  near: boolean
+  isInSameBrowserRun: boolean
 }
 
 /**
@@ -50,7 +57,7 @@ export interface PeerView extends PeerFacts {
 }
 
 /** How this tab reaches others. */
-export interface ReachView {
+export interface ConnectivityView {
   device: DeviceFacts
   peers: PeerView[]
 }
@@ -60,14 +67,14 @@ export interface ShownRoom extends ExtraPlan {
   phase: RoomPhase
   name: string
   secret: string
-  /** the plain address leads this browser here */
+  /** this is the browser's default room, which it joins if the URL names none */
   isHome: boolean
   /** why the room is not open, or what happened last */
   message: string
   locked: boolean
   /** tabs that enter during a run join it */
   latecomers: boolean
-  /** where the host is in a lesson that it shows in every tab */
+  /** the host's position in a lesson that it presents to all tabs */
   lesson: ShownLesson | null
   tabs: ShownTab[]
 }
@@ -78,14 +85,14 @@ export type ShownPhase = RunPhase | 'replay'
 /** Everything but the metrics of a run or a recording on screen. */
 export interface ShownRun extends Omit<RunState, 'phase'> {
   phase: ShownPhase
-  /** the notes about the settings with which it began */
+  /** remarks on the run's settings, made when it started */
   notes?: string[]
 }
 
 /** How other tabs and devices can reach this page's room. */
-export interface Meeting {
+export interface SignalingInfo {
   /** host of the signaling server; null if the pages come from the same server */
-  through: string | null
+  serverHost: string | null
   /** the server's address for other devices, if it has named one */
   address: string | undefined
   /** command that starts that server, if it is not npm */
@@ -101,15 +108,15 @@ export interface LogEntry {
 
 /** The message that is on screen. */
 export interface Notice extends LogEntry {
-  /** what the user can do about it with a button, such as taking it back */
-  way?: { label: string; go(): void }
+  /** a button in the notice, such as “Undo” */
+  action?: { label: string; onClick(): void }
 }
 
 /** Whether there is a run that has not ended. */
 export const isActive = (run: ShownRun | null): run is ShownRun =>
   run !== null && (run.phase === 'preparing' || run.phase === 'running' || run.phase === 'paused')
 
-export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean =>
+export const isOwnTabHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean =>
   tabs.some(({ self, host }) => self && host)
 
 /**

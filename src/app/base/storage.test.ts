@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { browserStorage, keepsData, storageProblem, tabStorage } from './storage.ts'
+import { browserStorage, canStoreData, describeStorageError, tabStorage } from './storage.ts'
 
 afterEach(() => vi.unstubAllGlobals())
 
@@ -16,7 +16,7 @@ function blockStorage(): void {
 
 it('goes on in memory where the browser blocks site data', () => {
   blockStorage()
-  expect(keepsData()).toBe(false)
+  expect(canStoreData()).toBe(false)
   for (const storage of [browserStorage, tabStorage]) {
     expect(storage.getItem('blocked')).toBeNull()
     storage.setItem('blocked', 'a')
@@ -35,7 +35,7 @@ it('keeps in memory only what does not fit, and reads what other tabs have writt
       kept.set(key, value)
     },
   })
-  expect(keepsData()).toBe(true)
+  expect(canStoreData()).toBe(true)
   expect(browserStorage.getItem('other')).toBe('from another tab')
   browserStorage.setItem('a', 'much too long')
   expect(browserStorage.getItem('a')).toBe('much too long')
@@ -53,14 +53,14 @@ it('a full storage says how much is needed and free, and what to delete', async 
   })
   const room = 'the browser has no more room for this page'
   const advice = 'Delete runs in the “Runs” view, or free space on the disk'
-  expect(await storageProblem(full, 3_200_000)).toBe(
+  expect(await describeStorageError(full, 3_200_000)).toBe(
     `${room} (3.2 MB needed, 1.0 MB free). ${advice}`,
   )
-  expect(await storageProblem(full, 900_000), 'an estimate that cannot be true').toBe(
+  expect(await describeStorageError(full, 900_000), 'an estimate that cannot be true').toBe(
     `${room} (900.0 kB needed). ${advice}`,
   )
   vi.stubGlobal('navigator', {})
-  expect(await storageProblem(full)).toBe(`${room}. ${advice}`)
+  expect(await describeStorageError(full)).toBe(`${room}. ${advice}`)
 })
 
 it.each([
@@ -76,5 +76,5 @@ it.each([
   [new Error('disk I/O error. '), 'disk I/O error'],
   ['', 'the browser gives no reason'],
 ])('%s gives a reason', async (error, reason) => {
-  expect(await storageProblem(error)).toBe(reason)
+  expect(await describeStorageError(error)).toBe(reason)
 })

@@ -1,3 +1,8 @@
+/*
+ * Wraps localStorage and sessionStorage so that the page works where they are blocked or full, and
+ * explains storage errors to the user.
+ */
+
 import { isEmbedded } from './embedded.ts'
 import { formatBytes } from './format.ts'
 
@@ -9,75 +14,75 @@ export type SmallStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>
  * the page.
  */
 let onFull = (_: unknown) => {}
-export function watchFullStorage(tell: (error: unknown) => void): void {
-  onFull = tell
+export function watchFullStorage(listener: (error: unknown) => void): void {
+  onFull = listener
 }
 
 /**
  * Keeps values in memory if the browser does not store them. Where site data is blocked, even
  * reading `localStorage` throws.
  */
-function orMemory(open: () => Storage): SmallStorage {
+function withMemoryFallback(getStorage: () => Storage): SmallStorage {
   const memory = new Map<string, string>()
-  const attempt = <T>(use: (storage: Storage) => T): T | null => {
+  const tryStorage = <T>(operation: (storage: Storage) => T): T | null => {
     try {
-      return isEmbedded ? null : use(open())
+      return isEmbedded ? null : operation(getStorage())
     } catch (error) {
-      if (isFull(error)) onFull(error)
+      if (isQuotaError(error)) onFull(error)
       return null
     }
   }
   return {
-    getItem: (key) => memory.get(key) ?? attempt((storage) => storage.getItem(key)),
+    getItem: (key) => memory.get(key) ?? tryStorage((storage) => storage.getItem(key)),
     setItem(key, value) {
       memory.set(key, value)
-      attempt((storage) => {
+      tryStorage((storage) => {
         storage.setItem(key, value)
         memory.delete(key)
       })
     },
     removeItem(key) {
       memory.delete(key)
-      attempt((storage) => storage.removeItem(key))
+      tryStorage((storage) => storage.removeItem(key))
     },
   }
 }
 
 /** Shared by all tabs of this browser. */
-export const browserStorage = orMemory(() => localStorage)
+export const browserStorage = withMemoryFallback(() => localStorage)
 /** For this tab only. Survives a reload. */
-export const tabStorage = orMemory(() => sessionStorage)
+export const tabStorage = withMemoryFallback(() => sessionStorage)
 
-const ASKED_KEY = 'tabswarm-asked-to-keep'
-const ASK_EVERY_MS = 30 * 24 * 3_600_000
+const LAST_PERSIST_REQUEST_KEY = 'tabswarm-asked-to-keep'
+const PERSIST_REQUEST_INTERVAL_MS = 30 * 24 * 3_600_000
 
 /**
  * Asks the browser not to delete what this page has stored when the disk gets full. Firefox asks
  * the user; Chrome decides by how often the page is visited, so a later question may succeed.
  */
-export async function askToKeep(): Promise<void> {
+export async function requestPersistentStorage(): Promise<void> {
   const { storage } = navigator
   if (
     isEmbedded ||
     !storage?.persist ||
-    Date.now() - Number(browserStorage.getItem(ASKED_KEY)) < ASK_EVERY_MS ||
+    Date.now() - Number(browserStorage.getItem(LAST_PERSIST_REQUEST_KEY)) <
+      PERSIST_REQUEST_INTERVAL_MS ||
     (await storage.persisted())
   )
     return
-  browserStorage.setItem(ASKED_KEY, String(Date.now()))
+  browserStorage.setItem(LAST_PERSIST_REQUEST_KEY, String(Date.now()))
   await storage.persist()
 }
 
 /**
- * Whether this browser deletes what a page has stored after seven days of use without a visit.
- * Those with Apple's engine do, except for pages on the home screen, whose days count only when
- * they are used.
+ * Whether this browser deletes a site's data after seven days of browser use without a visit.
+ * WebKit does, except for pages that are installed on the home screen.
  */
-export const forgetsAfterAWeek = (): boolean =>
+export const isStorageEvictedAfterAWeek = (): boolean =>
   navigator.vendor === 'Apple Computer, Inc.' && !matchMedia('(display-mode: standalone)').matches
 
 /** False if the browser blocks site data: then nothing survives a reload. */
-export function keepsData(): boolean {
+export function canStoreData(): boolean {
   try {
     localStorage.getItem('')
     return true
@@ -87,7 +92,7 @@ export function keepsData(): boolean {
 }
 
 /** Whether the browser has refused to store something because there is no room for it. */
-export const isFull = (error: unknown): boolean =>
+export const isQuotaError = (error: unknown): boolean =>
   error instanceof DOMException &&
   (error.name === 'QuotaExceededError' || error.name === 'NS_ERROR_DOM_QUOTA_REACHED')
 
@@ -96,8 +101,8 @@ export const isFull = (error: unknown): boolean =>
  * often give no reason, or one for programmers.
  * @param bytes size of what should have been stored, if known
  */
-export async function storageProblem(error: unknown, bytes?: number): Promise<string> {
-  if (isFull(error)) return fullStorage(bytes)
+export async function describeStorageError(error: unknown, bytes?: number): Promise<string> {
+  if (isQuotaError(error)) return describeFullStorage(bytes)
   const { name, message } =
     error instanceof Error || error instanceof DOMException
       ? error
@@ -117,14 +122,15 @@ export async function storageProblem(error: unknown, bytes?: number): Promise<st
   }
 }
 
-async function fullStorage(bytes: number | undefined): Promise<string> {
+async function describeFullStorage(bytes: number | undefined): Promise<string> {
   // Browsers offer no estimate on plain http, and Chromium always claims that 10 GB are free.
   const { usage, quota } = (await navigator.storage?.estimate?.().catch(() => null)) ?? {}
-  const needed = bytes === undefined ? [] : [`${formatBytes(bytes)} needed`]
-  const free = Math.max(0, (quota ?? Number.NaN) - (usage ?? 0))
-  const figures = [
-    ...needed,
-    ...(free < (bytes ?? Number.POSITIVE_INFINITY) ? [`${formatBytes(free)} free`] : []),
-  ].join(', ')
+
+  const freeBytes = Math.max(0, (quota ?? Number.NaN) - (usage ?? 0))
+  const sizes: string[] = []
+  if (bytes !== undefined) sizes.push(`${formatBytes(bytes)} needed`)
+  // Without an estimate, the free space is NaN and is left out.
+  if (freeBytes < (bytes ?? Number.POSITIVE_INFINITY)) sizes.push(`${formatBytes(freeBytes)} free`)
+  const figures = sizes.join(', ')
   return `the browser has no more room for this page${figures && ` (${figures})`}. Delete runs in the “Runs” view, or free space on the disk`
 }

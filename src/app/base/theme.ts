@@ -1,8 +1,12 @@
+/*
+ * The theme of the UI library Mantine, and the color and marker shape that identify each worker.
+ */
+
 import { createTheme, InputWrapper, Menu, Progress, Textarea, TextInput } from '@mantine/core'
 import { pageTexts as page } from './texts/page.ts'
 
-const small = { defaultProps: { size: 'xs' } }
-const closable = { defaultProps: { closeButtonProps: { 'aria-label': page.close } } }
+const extraSmallSize = { defaultProps: { size: 'xs' } }
+const labeledCloseButton = { defaultProps: { closeButtonProps: { 'aria-label': page.close } } }
 
 /**
  * Mantine's theme, with one accent color for all controls. The workers' colors are in styles.css
@@ -17,14 +21,14 @@ export const theme = createTheme({
     'system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", "Liberation Sans", Arial, sans-serif',
   headings: { fontWeight: '600' },
   components: {
-    Button: small,
-    MultiSelect: small,
-    NativeSelect: small,
+    Button: extraSmallSize,
+    MultiSelect: extraSmallSize,
+    NativeSelect: extraSmallSize,
     Select: { defaultProps: { size: 'xs', allowDeselect: false, checkIconPosition: 'right' } },
     Slider: { defaultProps: { size: 'sm', label: null } },
     Tooltip: { defaultProps: { multiline: true, maw: 260 } },
-    Modal: closable,
-    Drawer: closable,
+    Modal: labeledCloseButton,
+    Drawer: labeledCloseButton,
     // Mantine's own gray has too little contrast for small text.
     InputWrapper: InputWrapper.extend({ styles: { description: { color: 'var(--dim)' } } }),
     // Menus open with the focus on the first item, and the Tab key moves through the items as well.
@@ -32,8 +36,8 @@ export const theme = createTheme({
       defaultProps: { withInitialFocusPlaceholder: false, menuItemTabIndex: 0 },
       styles: { label: { color: 'var(--dim)' } },
     }),
-    // People write names and texts from right to left, too. The first letter decides. The property
-    // `dir` would go to an element around the field.
+    // Users may type right-to-left text, so the first letter decides the direction. Mantine would
+    // put a plain `dir` prop on a wrapper instead of the input.
     TextInput: TextInput.extend({
       defaultProps: { size: 'xs', attributes: { input: { dir: 'auto' } } },
     }),
@@ -48,12 +52,12 @@ export const theme = createTheme({
 })
 
 /**
- * Number of colors: Okabe and Ito's without black, which marks the mean, then the same hues with
- * another lightness.
+ * The colors are the Okabe-Ito palette without black, which marks the mean, followed by the same
+ * hues with another lightness.
  */
-const WORKER_COLORS = 16
+const WORKER_COLOR_COUNT = 16
 
-export const workerColor = (rank: number) => `var(--worker-${rank % WORKER_COLORS})`
+export const getWorkerColor = (rank: number) => `var(--worker-${rank % WORKER_COLOR_COUNT})`
 
 /**
  * Workers differ in shape as well as in color. 7 shapes and 16 colors share no factor, so the first
@@ -70,4 +74,5 @@ export const markerShapes = [
 ] as const
 export type MarkerShape = (typeof markerShapes)[number]
 
-export const workerMarker = (rank: number): MarkerShape => markerShapes[rank % markerShapes.length]
+export const getWorkerShape = (rank: number): MarkerShape =>
+  markerShapes[rank % markerShapes.length]

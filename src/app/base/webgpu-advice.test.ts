@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { type GpuFacts, webGpuAdvice } from './webgpu-advice.ts'
+import { type GpuFacts, getWebGpuAdvice } from './webgpu-advice.ts'
 
 const browsers = {
   chromeLinux:
@@ -14,38 +14,42 @@ const browsers = {
 }
 const without: GpuFacts = {
   backend: { name: 'simd', adapter: null, hardware: false },
-  secure: true,
-  offered: false,
+  isSecureContext: true,
+  hasWebGpu: false,
   userAgent: browsers.chromeWindows,
 }
-const steps = (facts: Partial<GpuFacts>) => webGpuAdvice({ ...without, ...facts })?.steps.join(' ')
+const steps = (facts: Partial<GpuFacts>) =>
+  getWebGpuAdvice({ ...without, ...facts })?.steps.join(' ')
 
-it('has nothing to say where there is a GPU', () => {
+it('gives no advice if there is a GPU', () => {
   expect(
-    webGpuAdvice({
+    getWebGpuAdvice({
       ...without,
       backend: { name: 'wgsl', adapter: 'nvidia', hardware: true },
-      offered: true,
+      hasWebGpu: true,
     }),
   ).toBeNull()
 })
 
 it('asks for https first: without it no browser has WebGPU', () => {
-  expect(webGpuAdvice({ ...without, secure: false })).toMatchObject({ needsHttps: true, steps: [] })
-  expect(webGpuAdvice(without)?.needsHttps).toBe(false)
+  expect(getWebGpuAdvice({ ...without, isSecureContext: false })).toMatchObject({
+    needsHttps: true,
+    steps: [],
+  })
+  expect(getWebGpuAdvice(without)?.needsHttps).toBe(false)
 })
 
 it('does not send an iPhone or iPad to the https address of the lab, where it would not find the others', () => {
   const iphone = { ...without, secure: false, userAgent: browsers.chromeOnIphone }
-  expect(webGpuAdvice(iphone)).toMatchObject({
+  expect(getWebGpuAdvice(iphone)).toMatchObject({
     needsHttps: false,
     steps: [expect.stringContaining('certificate')],
   })
-  expect(webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 5 })).toEqual(
-    webGpuAdvice(iphone),
+  expect(getWebGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 5 })).toEqual(
+    getWebGpuAdvice(iphone),
   )
   expect(
-    webGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 0 })?.needsHttps,
+    getWebGpuAdvice({ ...iphone, userAgent: browsers.safari, maxTouchPoints: 0 })?.needsHttps,
   ).toBe(true)
 })
 
@@ -58,15 +62,17 @@ it('says what to switch on, by browser', () => {
 })
 
 it('says what a browser with WebGPU but without a graphics adapter lacks', () => {
-  expect(webGpuAdvice({ ...without, offered: true })?.offers).toMatch(/found no graphics adapter/)
+  expect(getWebGpuAdvice({ ...without, hasWebGpu: true })?.reason).toMatch(
+    /found no graphics adapter/,
+  )
   const software = {
     name: 'simd',
     adapter: 'google swiftshader (software)',
     hardware: false,
   } as const
-  expect(webGpuAdvice({ ...without, offered: true, backend: software })?.offers).toMatch(
+  expect(getWebGpuAdvice({ ...without, hasWebGpu: true, backend: software })?.reason).toMatch(
     /software only \(google swiftshader\)/,
   )
-  expect(steps({ offered: true })).toMatch(/graphics acceleration/)
-  expect(steps({ offered: true, userAgent: browsers.firefox })).toMatch(/about:support/)
+  expect(steps({ hasWebGpu: true })).toMatch(/graphics acceleration/)
+  expect(steps({ hasWebGpu: true, userAgent: browsers.firefox })).toMatch(/about:support/)
 })

@@ -1,3 +1,7 @@
+/*
+ * Explains why a tab does not train on the GPU, and how to enable WebGPU in the user's browser.
+ */
+
 import type { BackendChoice } from '../../engine/index.ts'
 
 /** What decides whether a page has WebGPU. */
@@ -5,33 +9,33 @@ export interface GpuFacts {
   /** what this tab computes with */
   backend: Pick<BackendChoice, 'name' | 'adapter' | 'hardware'>
   /** this page may use WebGPU, because it came by https or from localhost */
-  secure: boolean
+  isSecureContext: boolean
   /** this browser has WebGPU (`navigator.gpu`) */
-  offered: boolean
+  hasWebGpu: boolean
   userAgent: string
   maxTouchPoints?: number
 }
 
 /** Why a tab does not use the GPU, and what the user can switch on, one sentence each. */
 export interface GpuAdvice {
-  offers: string
+  reason: string
   steps: string[]
   /** opening the same lab by https would help */
   needsHttps: boolean
 }
 
 /** Says why a tab does not train on the GPU and what may help. Null if there is a GPU. */
-export function webGpuAdvice({
+export function getWebGpuAdvice({
   backend,
-  secure,
-  offered,
+  isSecureContext,
+  hasWebGpu,
   userAgent,
   maxTouchPoints,
 }: GpuFacts): GpuAdvice | null {
   if (backend.hardware) return null
-  if (!secure)
+  if (!isSecureContext)
     return {
-      offers:
+      reason:
         'This page came by plain http, and browsers give WebGPU only to https pages and localhost.',
       // iPhones and iPads reject the certificate of `--lan` for signaling, so by https they would
       // not find the other tabs.
@@ -42,19 +46,19 @@ export function webGpuAdvice({
         : [],
       needsHttps: !isAppleMobile({ userAgent, maxTouchPoints }),
     }
-  if (!offered)
+  if (!hasWebGpu)
     return {
-      offers: 'This browser offers this page no WebGPU.',
-      steps: switchOn(userAgent),
+      reason: 'This browser offers this page no WebGPU.',
+      steps: listStepsToEnableWebGpu(userAgent),
       needsHttps: false,
     }
-  const offers = backend.adapter
+  const reason = backend.adapter
     ? `This browser offers WebGPU in software only (${backend.adapter.replace(/ \(software\)$/, '')}), which is slower than the CPU engine.`
     : 'This browser has WebGPU, but found no graphics adapter for it.'
-  return { offers, steps: findAdapter(userAgent), needsHttps: false }
+  return { reason, steps: listStepsToGetAdapter(userAgent), needsHttps: false }
 }
 
-function switchOn(userAgent: string): string[] {
+function listStepsToEnableWebGpu(userAgent: string): string[] {
   if (isFirefox(userAgent))
     return [
       'Update Firefox: 141 and later have WebGPU on Windows, 145 and later on Macs with Apple chips.',
@@ -72,7 +76,7 @@ function switchOn(userAgent: string): string[] {
   return ['Update this browser: Chrome and Edge have WebGPU since 113, on Android since 121.']
 }
 
-function findAdapter(userAgent: string): string[] {
+function listStepsToGetAdapter(userAgent: string): string[] {
   if (isFirefox(userAgent))
     return [
       'Settings, Performance: use hardware acceleration. about:support, under Graphics, says what is missing.',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { inWords } from './words.ts'
+import { groupIntoWords } from './words.ts'
 
 async function* characters(text: string) {
   yield* text
@@ -11,7 +11,7 @@ async function wordsOf(
   stopping = new AbortController(),
 ): Promise<string[]> {
   const words: string[] = []
-  for await (const word of inWords(characters(text), most, stopping.signal)) {
+  for await (const word of groupIntoWords(characters(text), most, stopping.signal)) {
     words.push(word)
     if (word === 'stop ') stopping.abort()
   }

@@ -1,34 +1,38 @@
-/** Most characters that a model writes at once. */
-export const MAX_CHARACTERS = 2_000
+/** The limit on the length of a text that a language model generates. */
+export const MAX_GENERATED_CHARACTERS = 2_000
 
-/** Longer words come in pieces. Models that have learned little write them. */
+/** Longer words, which barely trained models generate, are split into pieces. */
 const MAX_WORD_LENGTH = 20
 
 /**
- * Collects what a model writes into words to show. Ends after `most` characters, or when the signal
- * stops it, in the middle of a word too.
+ * Groups the characters that a model generates into words for display. Ends after `maxCharacters`,
+ * or when the signal aborts, even in the middle of a word.
  */
-export async function* inWords(
+export async function* groupIntoWords(
   characters: AsyncIterable<string>,
-  most: number,
+  maxCharacters: number,
   signal?: AbortSignal,
 ): AsyncGenerator<string> {
   let word = ''
-  let written = 0
+  let characterCount = 0
   for await (const character of characters) {
     if (signal?.aborted) return
     word += character
-    written++
-    if (/\s/.test(character) || word.length >= MAX_WORD_LENGTH || written === most) {
+    characterCount++
+    if (
+      /\s/.test(character) ||
+      word.length >= MAX_WORD_LENGTH ||
+      characterCount === maxCharacters
+    ) {
       yield word
       word = ''
     }
-    if (written === most) return
+    if (characterCount === maxCharacters) return
   }
 }
 
 /** Whether each word of a search occurs in a text, in any case. */
-export const hasWords = (text: string, search: string): boolean =>
+export const matchesSearch = (text: string, search: string): boolean =>
   search
     .toLowerCase()
     .split(/\s+/)

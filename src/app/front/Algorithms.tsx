@@ -1,3 +1,8 @@
+/*
+ * The start page's list of algorithms, each with the accuracy and the upload per worker that we
+ * have measured for it.
+ */
+
 import { findAlgorithm } from '../../engine/index.ts'
 import { findPaperOfAlgorithm, papers } from '../base/papers.ts'
 import { showPaper } from '../lab/page-actions.ts'
@@ -8,12 +13,11 @@ import {
   type MainJobChoice,
   MEASURED_ALPHA,
 } from './main-job-runs.ts'
-import { mainJobTexts as words } from './texts.ts'
+import { mainJobTexts as texts } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
-const algorithms = Object.keys(words.algorithms) as MainJobChoice['algorithm'][]
+const algorithms = Object.keys(texts.algorithms) as MainJobChoice['algorithm'][]
 
-/** The choice of an algorithm. Each has the accuracy and the upload of its measured run. */
 export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
   // Another α changes the accuracy, but not what an algorithm sends.
   const hasAccuracy = choice.alpha === MEASURED_ALPHA
@@ -26,30 +30,30 @@ export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
     return {
       value: algorithm,
       title: findAlgorithm(algorithm)?.title ?? algorithm,
-      detail: words.algorithms[algorithm],
+      detail: texts.algorithms[algorithm],
       figures: run ? (
-        <Figures
+        <MeasuredFigures
           accuracy={hasAccuracy ? run.accuracy : null}
           uploadBytes={run.uploadBytes}
           maxUploadBytes={maxUploadBytes}
         />
       ) : (
-        <span className="dim small">{words.notMeasured}</span>
+        <span className="dim small">{texts.notMeasured}</span>
       ),
     }
   })
-  const describeRuns = hasAccuracy ? words.measuredWith : words.measuredAtOtherAlpha
+  const describeRuns = hasAccuracy ? texts.measuredWith : texts.measuredAtOtherAlpha
   return (
     <>
       <div className="algorithms-head">
-        <h3>{words.algorithm}</h3>
+        <h3>{texts.algorithm}</h3>
         <span className="measured-figures" aria-hidden="true">
-          <span>{words.accuracy}</span>
-          <span>{words.upload}</span>
+          <span>{texts.accuracy}</span>
+          <span>{texts.upload}</span>
         </span>
       </div>
       <DescribedChoice
-        label={words.algorithm}
+        label={texts.algorithm}
         options={options}
         value={choice.algorithm}
         onChange={(algorithm) => choose({ algorithm })}
@@ -69,25 +73,28 @@ interface FiguresProps {
   maxUploadBytes: number
 }
 
-function Figures({ accuracy, uploadBytes, maxUploadBytes }: FiguresProps) {
+function MeasuredFigures({ accuracy, uploadBytes, maxUploadBytes }: FiguresProps) {
   const barWidth = `${(100 * uploadBytes) / maxUploadBytes}%`
   return (
     <span className="measured-figures number">
-      <span>{accuracy === null ? '–' : words.percent(accuracy)}</span>{' '}
+      <span>{accuracy === null ? '–' : texts.percent(accuracy)}</span>{' '}
       <span className="measured-upload" style={{ backgroundSize: `${barWidth} 3px` }}>
-        {words.megabytes(uploadBytes)}
+        {texts.megabytes(uploadBytes)}
       </span>
     </span>
   )
 }
 
-/** GT-Muon is in none of the papers, but UMP's section tests gradient tracking. */
+/**
+ * A link to the algorithm's paper. GT-Muon is in none of the papers, so it links to the UMP paper,
+ * whose section tests gradient tracking.
+ */
 function PaperLink({ algorithm }: { algorithm: string }) {
   const paper = findPaperOfAlgorithm(algorithm)
-  const shown = paper ?? 'ump'
+  const linkedPaper = paper ?? 'ump'
   return (
-    <button type="button" className="plain" onClick={() => showPaper(shown)}>
-      {paper ? words.paper : words.relatedPaper}: {papers[shown].name}
+    <button type="button" className="plain" onClick={() => showPaper(linkedPaper)}>
+      {paper ? texts.paper : texts.relatedPaper}: {papers[linkedPaper].name}
     </button>
   )
 }

@@ -7,6 +7,7 @@ interface DescribedChoiceProps<Value extends string> {
   onChange(value: Value): void
 }
 
+/** A group of radio buttons, each with a title, a description and optional figures. */
 export function DescribedChoice<Value extends string>({
   label,
   options,

@@ -1,24 +1,26 @@
+/*
+ * The start page, for visitors whose URL has no settings. It offers the *main job*, a CIFAR-10 run
+ * in the open tabs, and a toy *race* between workers that train alone and workers that gossip.
+ */
+
 import { lazy, Suspense, useState } from 'react'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Dialog } from '../base/widgets/Dialog.tsx'
-import { Part } from '../base/widgets/Part.tsx'
-import { isRace } from '../lab/run/race.ts'
+import { SectionBoundary } from '../base/widgets/SectionBoundary.tsx'
+import { isRaceConfig } from '../lab/run/race.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 import { MainJob } from './MainJob.tsx'
-import { front as words } from './texts.ts'
+import { startPageTexts as texts } from './texts.ts'
 import './front.css'
 
 const ToyRace = lazy(() => import('./ToyRace.tsx'))
 
-/**
- * The start page, for those who open the address without settings. An embedded page is in no room,
- * so it has only the toy.
- */
-export default function Front() {
-  const claim = words.claim.map((sentence) => <span key={sentence}>{sentence} </span>)
+/** An embedded page is in no room, so it has only the toy race. */
+export default function StartPage() {
+  const claim = texts.claim.map((sentence) => <span key={sentence}>{sentence} </span>)
   if (isEmbedded)
     return (
       <main className="front">
@@ -29,7 +31,7 @@ export default function Front() {
   return (
     <main className="front">
       <hgroup>
-        <h1>{words.heading}</h1>
+        <h1>{texts.heading}</h1>
         <p className="dim">{claim}</p>
       </hgroup>
       <MainJob />
@@ -45,10 +47,12 @@ export default function Front() {
 
 function isRacing(): boolean {
   const { run } = useLab.getState()
-  return isActive(run) && isRace(run.config)
+  return isActive(run) && isRaceConfig(run.config)
 }
 
-/** Opens the toy. Whoever comes back during its race finds it open. */
+/**
+ * A button that opens the toy race in a dialog. A user who comes back during a race finds it open.
+ */
 function ToyLink() {
   const [isOpen, setIsOpen] = useState(isRacing)
   return (
@@ -59,14 +63,14 @@ function ToyLink() {
         aria-haspopup="dialog"
         onClick={() => setIsOpen(true)}
       >
-        {words.toy}
+        {texts.toy}
       </button>
-      <Dialog opened={isOpen} onClose={() => setIsOpen(false)} title={words.toy} size={1080}>
-        <Part name={words.toy}>
+      <Dialog opened={isOpen} onClose={() => setIsOpen(false)} title={texts.toy} size={1080}>
+        <SectionBoundary name={texts.toy}>
           <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
             <ToyRace />
           </Suspense>
-        </Part>
+        </SectionBoundary>
       </Dialog>
     </>
   )

@@ -1,6 +1,6 @@
 /*
- * What the lab is for, at the top of the start page: the tabs that are here, their shards, and one
- * button that trains in them.
+ * The *main job*, at the top of the start page: it shows the open tabs and their shards, and has
+ * one button that trains a CIFAR-10 model in them.
  */
 
 import { Button, Group } from '@mantine/core'
@@ -8,9 +8,9 @@ import { PlayIcon } from 'lucide-react'
 import { isActive } from '../base/state.ts'
 import { Choice } from '../base/widgets/Choice.tsx'
 import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
-import { isRace } from '../lab/run/race.ts'
-import { roughly, runTexts } from '../lab/run/texts.ts'
-import { type Estimate, useEstimate } from '../lab/run/use-estimate.ts'
+import { isRaceConfig } from '../lab/run/race.ts'
+import { formatRoughDuration, runTexts } from '../lab/run/texts.ts'
+import { type DurationEstimate, useDurationEstimate } from '../lab/run/use-estimate.ts'
 import { useLab } from '../lab/store.ts'
 import { Algorithms } from './Algorithms.tsx'
 import { DataNotes } from './DataNotes.tsx'
@@ -18,29 +18,29 @@ import { DescribedChoice } from './DescribedChoice.tsx'
 import { DeviceLine } from './DeviceLine.tsx'
 import { findMeasuredRun } from './main-job-runs.ts'
 import { PlannedWorkers } from './PlannedWorkers.tsx'
-import { mainJobTexts as words } from './texts.ts'
+import { mainJobTexts as texts } from './texts.ts'
 import { type MainJobState, useMainJob } from './use-main-job.ts'
 import './main-job.css'
 
 export function MainJob() {
   const job = useMainJob()
   const { choice, choose } = job
-  const isTraining = useLab(({ run }) => isActive(run) && !isRace(run.config))
-  const estimate = useEstimate(job.configAt('full'), job.isAlone)
-  const title = words.title(words.models[choice.recipe], choice.dataset === 'cifar10')
+  const isTraining = useLab(({ run }) => isActive(run) && !isRaceConfig(run.config))
+  const estimate = useDurationEstimate(job.getConfig('full'), job.isAlone)
+  const title = texts.title(texts.models[choice.recipe], choice.dataset === 'cifar10')
   return (
     <section className="main-job" aria-label={title}>
       <div className="main-job-run">
         <Group gap="0 12px" justify="space-between">
           <h2>{title}</h2>
           <RecordingButton
-            label={words.recording}
+            label={texts.recording}
             algorithm={choice.algorithm}
             onRun={isTraining ? undefined : () => job.startRecorded(choice.algorithm)}
           />
         </Group>
         <PlannedWorkers job={job} />
-        <Lengths job={job} estimate={estimate} />
+        <RunLengthChoice job={job} estimate={estimate} />
         <Button
           className="main-job-start"
           size="lg"
@@ -49,17 +49,17 @@ export function MainJob() {
           onClick={job.isWaitingForData ? job.cancel : job.start}
         >
           {job.isWaitingForData
-            ? words.waiting
-            : words.train(job.tabs.length, job.configAt(choice.length).workers)}
+            ? texts.waiting
+            : texts.train(job.tabs.length, job.getConfig(choice.length).workers)}
         </Button>
         <DeviceLine pace={estimate.pace} />
         <DataNotes job={job} />
       </div>
       <div className="main-job-settings">
-        <h3>{words.model}</h3>
+        <h3>{texts.model}</h3>
         <Choice
-          label={words.model}
-          options={words.models}
+          label={texts.model}
+          options={texts.models}
           value={choice.recipe}
           onChange={(recipe) => choose({ recipe })}
         />
@@ -70,22 +70,25 @@ export function MainJob() {
 }
 
 /** The short and the full run, each with its time on this device and its measured accuracy. */
-function Lengths({ job, estimate }: { job: MainJobState; estimate: Estimate }) {
-  const { pace, secondsOf } = estimate
+function RunLengthChoice({ job, estimate }: { job: MainJobState; estimate: DurationEstimate }) {
+  const { pace, estimateSeconds } = estimate
   const options = (['short', 'full'] as const).map((length) => {
-    const config = job.configAt(length)
-    const name = words.lengths[length]
-    const measured = findMeasuredRun({ ...job.choice, length }, config.workers)
-    const untimed = pace === 'measuring' ? words.timing(name) : name
+    const config = job.getConfig(length)
+    const name = texts.lengths[length]
+    const measuredRun = findMeasuredRun({ ...job.choice, length }, config.workers)
+    const titleWithoutEstimate = pace === 'measuring' ? texts.timing(name) : name
     return {
       value: length,
-      title: typeof pace === 'object' ? `${name}: ${roughly(secondsOf(config, pace))}` : untimed,
-      detail: measured
-        ? words.expected(
-            measured.accuracy,
-            measured.workers === config.workers ? null : measured.workers,
+      title:
+        typeof pace === 'object'
+          ? `${name}: ${formatRoughDuration(estimateSeconds(config, pace))}`
+          : titleWithoutEstimate,
+      detail: measuredRun
+        ? texts.expected(
+            measuredRun.accuracy,
+            measuredRun.workers === config.workers ? null : measuredRun.workers,
           )
-        : words.unknownAccuracy,
+        : texts.unknownAccuracy,
     }
   })
   return (

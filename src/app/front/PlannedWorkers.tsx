@@ -1,20 +1,24 @@
+/*
+ * Previews the workers of the start page's run and their shards of the data set.
+ */
+
 import { Button, Group } from '@mantine/core'
 import { FolderPlusIcon } from 'lucide-react'
 import { findMainClasses } from '../../engine/index.ts'
-import { classNamesOf } from '../base/datasets.ts'
-import { isKeptOutOffline } from '../base/reach.ts'
-import { workerColor } from '../base/theme.ts'
+import { listClassNames } from '../base/datasets.ts'
+import { isExcludedByBeingOffline } from '../base/reach.ts'
+import { getWorkerColor } from '../base/theme.ts'
 import { reachTexts } from '../dashboard/room/reach-texts.ts'
 import { WindowButton } from '../dashboard/room/WindowButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { AlphaSlider } from '../dashboard/shards/AlphaSlider.tsx'
 import { useSamples } from '../dashboard/shards/Samples.tsx'
 import { openStartPageTab } from '../lab/room/open-tab.ts'
-import { canReachOthers } from '../lab/room/room-on-screen.ts'
+import { hasWebRtc } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
-import { getPartitionChoice, usePlannedShards } from '../lab/run/planned-shards.ts'
+import { pickPartitionSettings, usePlannedShards } from '../lab/run/planned-shards.ts'
 import { useLab } from '../lab/store.ts'
-import { mainJobTexts as words } from './texts.ts'
+import { mainJobTexts as texts } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
 /** More would push the button off the screen. */
@@ -22,12 +26,12 @@ const MAX_SHOWN_WORKERS = 8
 const IMAGES_PER_WORKER = 3
 
 /**
- * The workers of the start page's run, each with some images and the class counts of its shard, and
- * the slider that deals these anew.
+ * Shows each worker with some images and the class counts of its shard, and the slider for the
+ * Dirichlet α that partitions the data.
  */
 export function PlannedWorkers({ job }: { job: MainJobState }) {
   const { tabs, isAlone } = job
-  const config = getPartitionChoice(job.configAt(job.choice.length))
+  const config = pickPartitionSettings(job.getConfig(job.choice.length))
   const isReady = useLab(
     ({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready',
   )
@@ -37,22 +41,22 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
     isReady && config.workers <= MAX_SHOWN_WORKERS,
     IMAGES_PER_WORKER,
   )
-  const classNames = classNamesOf(config, shards?.[0].length ?? 0)
+  const classNames = listClassNames(config, shards?.[0].length ?? 0)
   const ranks = Array.from(
     { length: Math.min(config.workers, MAX_SHOWN_WORKERS) },
     (_, rank) => rank,
   )
   return (
     <>
-      <ul className="planned-workers" aria-label={isAlone ? words.simulatedWorkers : words.tabs}>
+      <ul className="planned-workers" aria-label={isAlone ? texts.simulatedWorkers : texts.tabs}>
         {ranks.map((rank) => {
           const counts = shards?.[rank] ?? []
           const mainClasses = findMainClasses(counts).map((label) => classNames[label])
           return (
-            <li key={rank} style={{ borderColor: workerColor(rank) }}>
+            <li key={rank} style={{ borderColor: getWorkerColor(rank) }}>
               <WorkerName
                 rank={rank}
-                name={isAlone ? words.simulatedWorker(rank) : tabs[rank].name}
+                name={isAlone ? texts.simulatedWorker(rank) : tabs[rank].name}
                 isSelf={!isAlone && tabs[rank].self}
               />
               <span className="planned-images">
@@ -60,18 +64,18 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
                   <img key={url} src={url} alt="" />
                 ))}
               </span>
-              <ClassBars counts={counts} color={workerColor(rank)} />
+              <ClassBars counts={counts} color={getWorkerColor(rank)} />
               <span className="planned-classes dim small" title={mainClasses.join(', ')}>
-                {words.classes(mainClasses)}
+                {texts.classes(mainClasses)}
               </span>
             </li>
           )
         })}
       </ul>
-      {config.workers > ranks.length && <p>{words.moreTabs(config.workers - ranks.length)}</p>}
+      {config.workers > ranks.length && <p>{texts.moreTabs(config.workers - ranks.length)}</p>}
       <AlphaSlider
         alpha={job.choice.alpha}
-        describe={words.alpha}
+        describe={texts.alpha}
         onSlide={(alpha) => job.choose({ alpha })}
       />
       {problem && (
@@ -80,9 +84,9 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
         </p>
       )}
       <OfflineNote />
-      {canReachOthers && (
+      {hasWebRtc && (
         <Group gap={12} justify="space-between" wrap="nowrap">
-          <p className="dim">{isAlone ? words.alone : words.shards}</p>
+          <p className="dim">{isAlone ? texts.alone : texts.shards}</p>
           <Group gap={6} flex="none">
             <Button
               size="compact-sm"
@@ -100,23 +104,26 @@ export function PlannedWorkers({ job }: { job: MainJobState }) {
   )
 }
 
-/** Without it, a second tab would only look as if it were alone. */
+/**
+ * Says that the device is offline. Otherwise, a second tab would seem to be alone for no reason.
+ */
 function OfflineNote() {
-  const isOffline = useLab(({ reach }) => isKeptOutOffline(reach.device))
-  const { diagnosis: says, remedy: advice } = reachTexts.findings.offline
+  const isOffline = useLab(({ connectivity }) => isExcludedByBeingOffline(connectivity.device))
+  const { diagnosis, remedy } = reachTexts.findings.offline
   return (
     isOffline && (
       <p className="problem" role="alert">
-        {says} {advice}
+        {diagnosis} {remedy}
       </p>
     )
   )
 }
 
+/** A small histogram of a shard's classes. An empty class still gets a thin bar. */
 function ClassBars({ counts, color }: { counts: number[]; color: string }) {
-  const largest = Math.max(...counts)
+  const largestCount = Math.max(...counts)
   const bars = counts.map(
-    (count, label) => `M${label} 1v${-Math.max(0.04, count / largest)}h0.85V1z`,
+    (count, label) => `M${label} 1v${-Math.max(0.04, count / largestCount)}h0.85V1z`,
   )
   return (
     <svg

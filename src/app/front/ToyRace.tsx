@@ -1,89 +1,105 @@
+/*
+ * The toy *race* on the start page: a tiny model learns drawn shapes twice, once with workers that
+ * train alone and once with gossip. It plays a recording until the user starts a live race. The
+ * slider sets the label skew.
+ */
+
 import { Box, Button, Slider } from '@mantine/core'
 import { BookOpenIcon, PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { isEmbedded } from '../base/embedded.ts'
-import { hasCifar } from '../lab/lessons/edition.ts'
-import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
+import { isCifarAvailable } from '../lab/lessons/edition.ts'
+import { getIntroLesson, selectEdition } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { ALPHAS, createRaceConfig, findSliderPosition } from '../lab/run/race.ts'
+import { createRaceConfig, findSliderPosition, RACE_ALPHAS } from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
-import { Curves } from './Curves.tsx'
-import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
-import { useLiveRace, useRecording } from './live-race.ts'
-import { Swarm } from './Swarm.tsx'
-import { front as words } from './texts.ts'
+import { RaceCurves } from './Curves.tsx'
+import { useLiveRace, useRecordedRace } from './live-race.ts'
+import {
+  chooseSpeechBubble,
+  loadRaceTestImages,
+  type RaceTestImage,
+  useRaceShards,
+} from './race-images.ts'
+import { RaceSwarm } from './Swarm.tsx'
+import { startPageTexts as texts } from './texts.ts'
 import './toy.css'
 
 const { steps } = createRaceConfig(1, true)
+const DEFAULT_SLIDER_POSITION = 3
 
-/** That of a race under way, for those who come back. */
-function positionAtFirst(): number {
-  const { run, replay } = useLab.getState()
-  return (run && !replay ? findSliderPosition(run.config) : null) ?? 3
+function describeSliderPosition(position: number): string {
+  if (position === 0) return texts.even
+  if (position === RACE_ALPHAS.length - 1) return texts.uneven
+  return `${position + 1} / ${RACE_ALPHAS.length}`
 }
 
-/**
- * A tiny model on drawn shapes, learned alone and together: a recording to watch, and a race to
- * start.
- */
+/** Returns the position of the race that is under way, if the user has come back to one. */
+function getInitialSliderPosition(): number {
+  const { run, replay } = useLab.getState()
+  return (run && !replay ? findSliderPosition(run.config) : null) ?? DEFAULT_SLIDER_POSITION
+}
+
 export default function ToyRace() {
-  const [position, setPosition] = useState(positionAtFirst)
-  const alpha = ALPHAS[position]
-  const dealt = useDealt(alpha)
-  const asked = useAsked()
-  const live = useLiveRace(alpha)
-  const recording = useRecording(alpha)
-  const race = live.race ?? recording.race
-  const voice = dealt && voiceOf(recording.whole, race.together.at(-1), dealt, asked)
+  const [position, setPosition] = useState(getInitialSliderPosition)
+  const alpha = RACE_ALPHAS[position]
+  const shards = useRaceShards(alpha)
+  const testImages = useTestImages()
+  const liveRace = useLiveRace(alpha)
+  const recording = useRecordedRace(alpha)
+  const race = liveRace.race ?? recording.race
+  const bubble =
+    shards &&
+    chooseSpeechBubble(recording.allTogetherEvaluations, race.together.at(-1), shards, testImages)
   return (
     <div className="front-race">
-      {dealt ? (
-        <Swarm dealt={dealt} voice={voice} isTalking={live.isActive || recording.isPlaying} />
+      {shards ? (
+        <RaceSwarm
+          shards={shards}
+          bubble={bubble}
+          isExchanging={liveRace.isActive || recording.isPlaying}
+        />
       ) : (
         <div className="swarm-picture" />
       )}
       <div className="front-controls">
-        <Curves {...race} steps={steps} />
+        <RaceCurves {...race} steps={steps} />
         <Slider
           label={null}
           min={0}
-          max={ALPHAS.length - 1}
+          max={RACE_ALPHAS.length - 1}
           value={position}
           onChange={setPosition}
-          disabled={live.isActive}
-          thumbLabel={words.slider}
-          thumbValueText={
-            position === 0
-              ? words.even
-              : position === ALPHAS.length - 1
-                ? words.uneven
-                : `${position + 1} / ${ALPHAS.length}`
-          }
+          disabled={liveRace.isActive}
+          thumbLabel={texts.slider}
+          thumbValueText={describeSliderPosition(position)}
         />
         <p className="front-ends" aria-hidden="true">
-          <span>{words.even}</span>
-          <span>{words.uneven}</span>
+          <span>{texts.even}</span>
+          <span>{texts.uneven}</span>
         </p>
         <Button
           size="lg"
           fullWidth
-          variant={live.isActive ? 'default' : 'filled'}
-          leftSection={live.isActive ? <SquareIcon /> : <PlayIcon />}
-          onClick={live.isActive ? live.stop : live.start}
+          variant={liveRace.isActive ? 'default' : 'filled'}
+          leftSection={liveRace.isActive ? <SquareIcon /> : <PlayIcon />}
+          onClick={liveRace.isActive ? liveRace.stop : liveRace.start}
         >
-          {live.isActive ? words.stop : words.start}
+          {liveRace.isActive ? texts.stop : texts.start}
         </Button>
         <Box component="p" role="status" mih="1.4em" ta="center" fw={600}>
-          {live.race && !live.isActive && words.again}
+          {liveRace.race && !liveRace.isActive && texts.again}
         </Box>
-        {live.race && !live.isActive && !isEmbedded && (
+        {liveRace.race && !liveRace.isActive && !isEmbedded && (
           <Button
             variant="light"
             fullWidth
             leftSection={<BookOpenIcon />}
-            onClick={() => openLesson(editionOf(storyLesson(), hasCifar(useLab.getState())))}
+            onClick={() =>
+              openLesson(selectEdition(getIntroLesson(), isCifarAvailable(useLab.getState())))
+            }
           >
-            {words.story}
+            {texts.story}
           </Button>
         )}
       </div>
@@ -91,8 +107,8 @@ export default function ToyRace() {
   )
 }
 
-function useAsked(): readonly Asked[] {
-  const [asked, setAsked] = useState<readonly Asked[]>([])
-  useEffect(() => void askedPictures().then(setAsked), [])
-  return asked
+function useTestImages(): readonly RaceTestImage[] {
+  const [testImages, setTestImages] = useState<readonly RaceTestImage[]>([])
+  useEffect(() => void loadRaceTestImages().then(setTestImages), [])
+  return testImages
 }

@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { chooseBackend, getRunPartition, openBackend, shapes10 } from '../../engine/index.ts'
 import { apportionSamples } from '../lab/run/planned-shards.ts'
-import { ALPHAS, createRaceConfig, type Moment, type Race } from '../lab/run/race.ts'
-import { askedPictures, voiceOf } from './dealt.ts'
+import { createRaceConfig, RACE_ALPHAS, type Race, type RaceEvaluation } from '../lab/run/race.ts'
+import { chooseSpeechBubble, loadRaceTestImages } from './race-images.ts'
 import recorded from './recorded-races.json'
 
 const races: readonly ({ alpha: number } & Race)[] = recorded
 const labels = Array.from({ length: 12 }, (_, i) => ({ url: '', label: i % 10 }))
 
 describe('the recorded races', () => {
-  it('are those that Start trains: after the first steps, the models say the same', {
+  it('match live training: the models predict the same after the first steps', {
     tags: 'long',
   }, async () => {
     const { alpha, together } = races[3]
@@ -27,45 +27,47 @@ describe('the recorded races', () => {
     expect(takes, 'record them anew: npx tsx scripts/tools/record-races.mts').toEqual(first.takes)
   })
 
-  it('exist for each place of the slider, and together always wins', () => {
-    expect(races.map(({ alpha }) => alpha)).toEqual(ALPHAS)
+  it('exist for each slider position, and gossip always beats training alone', () => {
+    expect(races.map(({ alpha }) => alpha)).toEqual(RACE_ALPHAS)
     for (const { alone, together } of races)
       expect(together.at(-1)?.accuracy).toBeGreaterThan((alone.at(-1)?.accuracy ?? 1) + 0.2)
   })
 })
 
-describe('what a worker says', () => {
-  it('is about a class that it has never seen, and that it knows in the end', async () => {
+describe('the speech bubble', () => {
+  it('shows a class that the worker lacks, and recognizes in the end', async () => {
     const { alpha, together } = races[3]
     const { counts } = await getRunPartition(shapes10, createRaceConfig(alpha, true))
-    const asked = await askedPictures()
-    const before = voiceOf(together, together[0], { counts }, asked)
-    const after = voiceOf(together, together.at(-1), { counts }, asked)
+    const asked = await loadRaceTestImages()
+    const before = chooseSpeechBubble(together, together[0], { counts }, asked)
+    const after = chooseSpeechBubble(together, together.at(-1), { counts }, asked)
     expect(before).toMatchObject({ knows: false })
     expect(after).toEqual({ ...before, knows: true })
-    expect(counts[after?.worker ?? 0][after?.picture.label ?? 0]).toBe(0)
+    expect(counts[after?.worker ?? 0][after?.testImage.label ?? 0]).toBe(0)
   })
 
-  it('is nothing where everybody has seen everything', () => {
-    const moments: Moment[] = [
+  it('is absent if every worker has every class', () => {
+    const moments: RaceEvaluation[] = [
       { step: 1, accuracy: 0, takes: ['999999999999'] },
       { step: 2, accuracy: 1, takes: ['012345678901'] },
     ]
-    expect(voiceOf(moments, moments[1], { counts: [new Array(10).fill(1)] }, labels)).toBeNull()
+    expect(
+      chooseSpeechBubble(moments, moments[1], { counts: [new Array(10).fill(1)] }, labels),
+    ).toBeNull()
     const lacksTwo = new Array(10).fill(1).with(2, 0)
-    expect(voiceOf(moments, moments[1], { counts: [lacksTwo] }, labels)).toMatchObject({
+    expect(chooseSpeechBubble(moments, moments[1], { counts: [lacksTwo] }, labels)).toMatchObject({
       picture: { label: 2 },
       knows: true,
     })
     const lucky = { ...moments[1], step: 0 }
     expect(
-      voiceOf([lucky, ...moments], lucky, { counts: [lacksTwo] }, labels),
+      chooseSpeechBubble([lucky, ...moments], lucky, { counts: [lacksTwo] }, labels),
       'it forgets that again',
     ).toMatchObject({ knows: false })
   })
 })
 
-it('four pictures stand for a shard as fairly as possible', () => {
+it('apportions four sample images among the classes of a shard in proportion to their counts', () => {
   expect(apportionSamples([100, 100, 100, 100, 0], 4)).toEqual([1, 1, 1, 1, 0])
   expect(apportionSamples([300, 90, 0], 4)).toEqual([3, 1, 0])
   expect(apportionSamples([5, 0, 0], 4)).toEqual([4, 0, 0])

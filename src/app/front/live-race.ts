@@ -1,3 +1,8 @@
+/*
+ * The curves of the start page's toy *race*, in which the same workers train once alone and once
+ * together with gossip. The curves come from live training in this tab, or from a recording.
+ */
+
 import { useEffect, useMemo, useState } from 'react'
 import type { WorkerEvent } from '../../cluster/index.ts'
 import { logIgnored } from '../../engine/index.ts'
@@ -6,11 +11,11 @@ import { useActions } from '../lab/actions-context.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { useLiveMetrics } from '../lab/run/live-metrics.ts'
 import {
-  ALPHAS,
   createRaceConfig,
   findSliderPosition,
-  type Moment,
+  RACE_ALPHAS,
   type Race,
+  type RaceEvaluation,
 } from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
@@ -19,7 +24,7 @@ import type { RecordedInsight } from '../record/predictions/recorded-insight.ts'
 import recorded from './recorded-races.json'
 
 export interface LiveRace {
-  /** null before Start, and once the slider has dealt other pictures */
+  /** null before Start, and after the slider has moved to another α */
   race: Race | null
   isActive: boolean
   start(): void
@@ -27,118 +32,139 @@ export interface LiveRace {
 }
 
 /**
- * A race in this tab. The workers that learn together are an ordinary run, which the dashboard
- * shows and keeps. Those that learn alone have a training worker of their own meanwhile, so that
- * both curves grow at once. That ends when somebody leaves the screen. Whoever comes back sees the
- * recorded curve instead, which has the same numbers.
+ * Runs a race in this tab. The workers that gossip are an ordinary run, which the dashboard shows
+ * and stores. Those that train alone get a thread of their own, so that both curves grow at once.
+ * That thread ends when the user leaves the screen. A user who comes back sees the recorded curve
+ * instead, which has the same numbers.
  */
 export function useLiveRace(alpha: number): LiveRace {
   const actions = useActions()
   const run = useLab(({ run, replay }) => (replay ? null : run))
   const { metrics, revision } = useLiveMetrics()
   const insight = useInsight((state) => state.insight)
-  const [begun, setBegun] = useState<AbortController | null>(null)
-  const [alone, setAlone] = useState<readonly Moment[]>([])
-  useEffect(() => () => begun?.abort(), [begun])
+  const [aloneController, setAloneController] = useState<AbortController | null>(null)
+  const [alone, setAlone] = useState<readonly RaceEvaluation[]>([])
+  useEffect(() => () => aloneController?.abort(), [aloneController])
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const together = useMemo(() => momentsOf(metrics, insight), [metrics, revision, insight])
+  const together = useMemo(
+    () => listRaceEvaluations(metrics, insight),
+    [metrics, revision, insight],
+  )
   const config = run?.config
   const position = useMemo(() => (config ? findSliderPosition(config) : null), [config])
-  const recorded = () =>
-    recordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
+  const getRecordedAloneCurve = () =>
+    findRecordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
   return {
     race:
-      position !== null && ALPHAS[position] === alpha
-        ? { alone: begun ? alone : recorded(), together }
+      position !== null && RACE_ALPHAS[position] === alpha
+        ? { alone: aloneController ? alone : getRecordedAloneCurve(), together }
         : null,
     isActive: position !== null && isActive(run),
     start() {
       setAlone([])
       const started = actions.start(createRaceConfig(alpha, true), true)
       // A refusal is already on the screen.
-      started.then(() => setBegun(raceAlone(alpha, setAlone)), logIgnored('run', 'starting a run'))
+      started.then(
+        () => setAloneController(startTrainingAlone(alpha, setAlone)),
+        logIgnored('run', 'starting a run'),
+      )
     },
     stop() {
-      begun?.abort()
+      aloneController?.abort()
       actions.stop()
     },
   }
 }
 
 /**
- * The same workers with the same pictures, but none of them hears from the others. The controller
- * ends them.
+ * Trains the race's workers without communication, in a new thread. Aborting the returned
+ * controller ends it.
  */
-function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): AbortController {
-  const ending = new AbortController()
+function startTrainingAlone(
+  alpha: number,
+  onEvaluations: (evaluations: RaceEvaluation[]) => void,
+): AbortController {
+  const abortController = new AbortController()
   const metrics = new MetricsStore()
   const config = createRaceConfig(alpha, false)
-  let finished = 0
+  let finishedWorkerCount = 0
   const onEvent = (event: WorkerEvent) => {
     if (event.type === 'ready') worker.post({ type: 'go' })
-    if (event.type === 'failed') ending.abort()
+    if (event.type === 'failed') abortController.abort()
     if (event.type !== 'metrics') return
     const evaluations = event.events.filter(({ type }) => type === 'evaluation')
     for (const evaluation of evaluations) metrics.add(evaluation)
-    if (evaluations.length > 0) onMoments(momentsOf(metrics))
-    finished += event.events.filter(({ type }) => type === 'finished').length
-    if (finished === config.workers) ending.abort()
+    if (evaluations.length > 0) onEvaluations(listRaceEvaluations(metrics))
+    finishedWorkerCount += event.events.filter(({ type }) => type === 'finished').length
+    if (finishedWorkerCount === config.workers) abortController.abort()
   }
-  // It takes one core, and leaves the others to the run on the dashboard. If it fails, the curve
-  // ends where the run has.
-  const worker = new PageWorker({ onEvent, onDeath: () => ending.abort() })
-  ending.signal.addEventListener('abort', () => worker.close())
+  // The thread takes one core, and leaves the others to the run on the dashboard. If it fails, its
+  // curve just ends.
+  const worker = new PageWorker({ onEvent, onDeath: () => abortController.abort() })
+  abortController.signal.addEventListener('abort', () => worker.close())
   worker.post({ type: 'simulate', run: 'race-alone', config, datasetsUrl: '' })
-  return ending
+  return abortController
 }
 
-/** The evaluations that all workers have finished. */
-export function momentsOf(metrics: MetricsStore, insight?: RecordedInsight): Moment[] {
+/** Returns the evaluations that all workers have finished. */
+export function listRaceEvaluations(
+  metrics: MetricsStore,
+  insight?: RecordedInsight,
+): RaceEvaluation[] {
   const tables = metrics.listWorkers().map(({ evaluations }) => evaluations)
   const count = Math.min(...tables.map(({ length }) => length))
   if (!Number.isFinite(count)) return []
   return Array.from({ length: count }, (_, row) => {
     const step = tables[0].at(row, 'step')
-    const said = insight?.evaluations.find((evaluation) => evaluation.step === step)?.said
+    const predictions = insight?.evaluations.find((evaluation) => evaluation.step === step)?.said
     return {
       step,
       accuracy: tables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) / tables.length,
-      ...(said && {
-        takes: tables.map((_, worker) => said.get(worker)?.own.strip.classes.join('') ?? ''),
+      ...(predictions && {
+        takes: tables.map((_, worker) => predictions.get(worker)?.own.strip.classes.join('') ?? ''),
       }),
     }
   })
 }
 
 /** The whole recording takes less than five seconds, after which nothing moves by itself. */
-const MOMENT_MS = 280
+const MS_PER_EVALUATION = 280
 
 const races: readonly ({ alpha: number } & Race)[] = recorded
 
-export const recordedRace = (alpha: number): Race =>
+export const findRecordedRace = (alpha: number): Race =>
   races.find((race) => race.alpha === alpha) ?? races[0]
 
-const still = window.matchMedia('(prefers-reduced-motion: reduce)')
+const reducedMotionQuery = window.matchMedia('(prefers-reduced-motion: reduce)')
 
-/** Plays the recorded race with this α from its beginning. Whoever wants no motion sees its end. */
-export function useRecording(alpha: number): {
+/**
+ * Plays the recorded race with this α from its beginning. Users who prefer reduced motion see its
+ * end.
+ */
+export function useRecordedRace(alpha: number): {
   race: Race
-  whole: readonly Moment[]
+  allTogetherEvaluations: readonly RaceEvaluation[]
   isPlaying: boolean
 } {
-  const whole = recordedRace(alpha)
-  const length = whole.together.length
-  const [shown, setShown] = useState({ alpha, count: still.matches ? length : 1 })
-  const count = shown.alpha === alpha ? shown.count : 1
+  const fullRace = findRecordedRace(alpha)
+  const length = fullRace.together.length
+  const [playback, setPlayback] = useState({
+    alpha,
+    count: reducedMotionQuery.matches ? length : 1,
+  })
+  const count = playback.alpha === alpha ? playback.count : 1
   useEffect(() => {
-    if (count >= length || still.matches) return
-    const timer = setTimeout(() => setShown({ alpha, count: count + 1 }), MOMENT_MS)
+    if (count >= length || reducedMotionQuery.matches) return
+    const timer = setTimeout(() => setPlayback({ alpha, count: count + 1 }), MS_PER_EVALUATION)
     return () => clearTimeout(timer)
   }, [alpha, count, length])
-  const seen = still.matches ? length : count
+  const visibleCount = reducedMotionQuery.matches ? length : count
   return {
-    race: { alone: whole.alone.slice(0, seen), together: whole.together.slice(0, seen) },
-    whole: whole.together,
-    isPlaying: seen < length,
+    race: {
+      alone: fullRace.alone.slice(0, visibleCount),
+      together: fullRace.together.slice(0, visibleCount),
+    },
+    allTogetherEvaluations: fullRace.together,
+    isPlaying: visibleCount < length,
   }
 }

@@ -1,4 +1,7 @@
-/* The runs that the start page offers, and the accuracy to expect of them. */
+/*
+ * The runs that the start page offers as its *main job*, and the accuracy to expect of them. A
+ * *recipe* is a named preset of settings, and a *draft* is a set of values for the form.
+ */
 
 import {
   type Draft,
@@ -19,35 +22,41 @@ export interface MainJobChoice {
   alpha: number
 }
 
-/** The recipes are tuned for so many, and all measurements include this number. */
+/** The recipes are tuned for this number of workers, and every one was measured with it. */
 export const DEFAULT_WORKERS = 4
 /** All recipes of the start page have this α, and were measured only with it. */
 export const MEASURED_ALPHA = resolveDraftConfig({ recipe: 'cifar10-resnet20' }).alpha
 
-const withoutCifar: Record<MainJobChoice['recipe'], Draft> = {
+const draftsWithoutCifar: Record<MainJobChoice['recipe'], Draft> = {
   'cifar10-resnet20': { recipe: 'demo' },
   'cifar10-vit': { recipe: 'cifar10-vit', dataset: 'shapes10' },
   'cifar10-lora': { recipe: 'cifar10-lora', dataset: 'shapes10' },
 }
 
-export function draftMainJob({ recipe, algorithm, length, dataset, alpha }: MainJobChoice): Draft {
-  const base: Draft = dataset === 'cifar10' ? { recipe } : withoutCifar[recipe]
-  const planned = resolveDraftConfig(base)
+export function createMainJobDraft({
+  recipe,
+  algorithm,
+  length,
+  dataset,
+  alpha,
+}: MainJobChoice): Draft {
+  const baseDraft: Draft = dataset === 'cifar10' ? { recipe } : draftsWithoutCifar[recipe]
+  const baseConfig = resolveDraftConfig(baseDraft)
   const draft: Draft = {
-    ...base,
-    ...(algorithm !== planned.algorithm.id && { 'algorithm.id': algorithm }),
-    ...(alpha !== planned.alpha && { alpha: String(alpha) }),
+    ...baseDraft,
+    ...(algorithm !== baseConfig.algorithm.id && { 'algorithm.id': algorithm }),
+    ...(alpha !== baseConfig.alpha && { alpha: String(alpha) }),
   }
-  // There are few shapes, so a tenth of the epochs that were chosen for CIFAR-10 would be over
-  // before anything is learned.
+  // Shapes-10 is small, so the usual short run, a tenth of the epochs chosen for CIFAR-10, would be
+  // over before anything is learned.
   if (draft.dataset === 'shapes10' && length === 'short')
     return { ...draft, epochs: String(getEpochsByRunLength(draft).fullEpochs / 2) }
   return setRunLength(draft, length)
 }
 
 /**
- * The measured run with this number of workers, or else with four. scripts/tools/headlines.mts
- * takes them from the raw data.
+ * Returns the measured run with this number of workers, or else with the default number.
+ * scripts/tools/headlines.mts extracts these runs from the raw results.
  */
 export function findMeasuredRun(
   { recipe, algorithm, length, dataset, alpha }: MainJobChoice,

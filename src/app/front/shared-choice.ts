@@ -7,7 +7,7 @@ import { create } from 'zustand'
 import { useLab } from '../lab/store.ts'
 import { type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
 
-const firstChoice: MainJobChoice = {
+const initialChoice: MainJobChoice = {
   recipe: 'cifar10-resnet20',
   algorithm: 'gt-muon',
   length: 'short',
@@ -15,7 +15,7 @@ const firstChoice: MainJobChoice = {
   alpha: MEASURED_ALPHA,
 }
 
-export const useSharedChoice = create<MainJobChoice>()(() => firstChoice)
+export const useSharedChoice = create<MainJobChoice>()(() => initialChoice)
 
 type Message = { type: 'ask' } | { type: 'choice'; choice: MainJobChoice }
 
@@ -36,7 +36,7 @@ export function followSharedChoice(): void {
   channel.onmessage = ({ data: message }: MessageEvent<Message>) => {
     const choice = useSharedChoice.getState()
     if (message.type === 'choice') useSharedChoice.setState(message.choice)
-    else if (choice !== firstChoice) send({ type: 'choice', choice })
+    else if (choice !== initialChoice) send({ type: 'choice', choice })
   }
   send({ type: 'ask' })
 }

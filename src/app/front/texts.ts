@@ -1,3 +1,8 @@
+/*
+ * The texts of the start page: its toy race, its main job (the CIFAR-10 run), and the line about
+ * the device.
+ */
+
 import { formatCount } from '../base/format.ts'
 
 /** More would not fit under a shard. */
@@ -6,10 +11,10 @@ const MAX_NAMED_CLASSES = 3
 const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
 
 /** Two shapes of Shapes-10 are named in the plural. */
-const isMany = (thing: string) => thing === 'rows' || thing === 'columns'
+const isPluralName = (shape: string) => shape === 'rows' || shape === 'columns'
 
-/** The words of the first screen. It should stay readable in a few seconds. */
-export const front = {
+/** The start page should stay readable in a few seconds. */
+export const startPageTexts = {
   claim: ['Many tabs learn together.', 'Nobody shows their pictures.'] as const,
   heading: 'Federated learning in your browser tabs',
   toy: 'A toy example: learning alone and together',
@@ -20,12 +25,12 @@ export const front = {
   stop: 'Stop',
   together: 'together',
   alone: 'alone',
-  named: 'pictures named right',
-  neverSeen: (thing: string) => `I have never seen ${isMany(thing) ? thing : `a ${thing}`}.`,
-  names: (thing: string) => `${thing.charAt(0).toUpperCase()}${thing.slice(1)}!`,
+  accuracyAxis: 'pictures named right',
+  neverSeen: (shape: string) => `I have never seen ${isPluralName(shape) ? shape : `a ${shape}`}.`,
+  recognized: (shape: string) => `${shape.charAt(0).toUpperCase()}${shape.slice(1)}!`,
   swarm: (workers: number) =>
     `${workers} workers that learn together, each with pictures of its own`,
-  worker: (number: number, things: string) => `Worker ${number} has ${things}`,
+  worker: (number: number, shapes: string) => `Worker ${number} has ${shapes}`,
   result: (together: string, alone: string) =>
     `Pictures named right: together ${together}, alone ${alone}`,
   again: 'Move the slider and race again.',
@@ -70,9 +75,9 @@ export const mainJobTexts = {
   simulatedWorkers: 'Simulated workers that will train',
   simulatedWorker: (rank: number) => `Worker ${rank}`,
   classes: (names: string[]) => {
-    const named = names.slice(0, MAX_NAMED_CLASSES).join(', ')
-    const others = names.length - MAX_NAMED_CLASSES
-    return others > 0 ? `${named} and ${others} more` : named
+    const shownNames = names.slice(0, MAX_NAMED_CLASSES).join(', ')
+    const otherCount = names.length - MAX_NAMED_CLASSES
+    return otherCount > 0 ? `${shownNames} and ${otherCount} more` : shownNames
   },
   alpha: (alpha: string) => `Dirichlet α = ${alpha}`,
   shards: 'Each tab keeps its images, and sends model updates over WebRTC.',
@@ -88,17 +93,18 @@ export const mainJobTexts = {
   preparing: (title: string, fraction: number) =>
     `Getting ${title}: ${Math.floor(100 * fraction)} %`,
   noCifar: 'CIFAR-10 is not available here, so the model learns drawn shapes instead.',
-  noBackbone: (why: string) => `LoRA needs the pretrained model, which is not available: ${why}`,
+  noBackbone: (reason: string) =>
+    `LoRA needs the pretrained model, which is not available: ${reason}`,
 }
 
-const onCpu = (reason: string) => `This tab computes on the CPU, because ${reason}.`
+const explainCpu = (reason: string) => `This tab computes on the CPU, because ${reason}.`
 
 export const deviceTexts = {
   gpu: (adapter: string) => `This tab computes with WebGPU on ${adapter}.`,
-  ruledOut: (adapter: string) => onCpu(`WebGPU on ${adapter} was ruled out for this model`),
-  software: onCpu('this browser’s WebGPU runs only in software'),
-  insecure: onCpu('WebGPU needs https or localhost'),
-  noAdapter: onCpu('WebGPU finds no GPU here'),
-  noWebGpu: onCpu('this browser has no WebGPU'),
+  ruledOut: (adapter: string) => explainCpu(`WebGPU on ${adapter} was ruled out for this model`),
+  software: explainCpu('this browser’s WebGPU runs only in software'),
+  insecure: explainCpu('WebGPU needs https or localhost'),
+  noAdapter: explainCpu('WebGPU finds no GPU here'),
+  noWebGpu: explainCpu('this browser has no WebGPU'),
   advice: 'How to use the GPU',
 }

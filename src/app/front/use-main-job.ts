@@ -1,20 +1,23 @@
-/* What the start page's button would train, and its wait for the data. */
+/*
+ * The state of the start page's *main job*: the CIFAR-10 run that its button would train, and the
+ * wait for the data after a click.
+ */
 
 import { useEffect, useMemo, useState } from 'react'
 import { backbone, logIgnored } from '../../engine/index.ts'
 import { type RunLength, resolveDraftConfig } from '../../library/index.ts'
 import { useActions } from '../lab/actions-context.ts'
-import { hasCifar } from '../lab/lessons/edition.ts'
+import { isCifarAvailable } from '../lab/lessons/edition.ts'
 import { showChartsFor } from '../lab/page-actions.ts'
-import { withWorkers } from '../lab/run/check-run.ts'
+import { setDraftWorkers } from '../lab/run/check-run.ts'
 import { requestDataset } from '../lab/run/data-sets.ts'
-import { listAvailableTabs } from '../lab/run/own-tabs.ts'
+import { listAvailableTabs } from '../lab/run/sibling-tabs.ts'
 import { useLab } from '../lab/store.ts'
-import { draftMainJob, type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
+import { createMainJobDraft, type MainJobChoice, MEASURED_ALPHA } from './main-job-runs.ts'
 import { changeSharedChoice, followSharedChoice, useSharedChoice } from './shared-choice.ts'
-import { mainJobTexts as words } from './texts.ts'
+import { mainJobTexts as texts } from './texts.ts'
 
-/** A press of the button holds only for the data set that the page named at that moment. */
+/** A click on the button is valid only for the data set that the page named at that moment. */
 type StartRequest =
   | { kind: 'none' }
   | { kind: 'waiting'; dataset: MainJobChoice['dataset'] }
@@ -26,19 +29,19 @@ export function useMainJob() {
   const actions = useActions()
   const room = useLab((state) => state.room)
   const datasets = useLab((state) => state.datasets)
-  const wanted = useSharedChoice()
+  const sharedChoice = useSharedChoice()
   useEffect(followSharedChoice, [])
   const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
 
-  const canHaveCifar = useLab(hasCifar) || datasets.cifar10?.state === 'preparing'
+  const canHaveCifar = useLab(isCifarAvailable) || datasets.cifar10?.state === 'preparing'
   const choice = useMemo(
-    (): MainJobChoice => (canHaveCifar ? wanted : { ...wanted, dataset: 'shapes10' }),
-    [wanted, canHaveCifar],
+    (): MainJobChoice => (canHaveCifar ? sharedChoice : { ...sharedChoice, dataset: 'shapes10' }),
+    [sharedChoice, canHaveCifar],
   )
   const drafts = useMemo(
     () => ({
-      short: draftMainJob({ ...choice, length: 'short' }),
-      full: draftMainJob({ ...choice, length: 'full' }),
+      short: createMainJobDraft({ ...choice, length: 'short' }),
+      full: createMainJobDraft({ ...choice, length: 'full' }),
     }),
     [choice],
   )
@@ -59,7 +62,7 @@ export function useMainJob() {
     if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
     if (isDownloading || isConnecting) return
     setRequest({ kind: 'none' })
-    showChartsFor(drafts[choice.length], canHaveCifar ? [] : [words.noCifar])
+    showChartsFor(drafts[choice.length], canHaveCifar ? [] : [texts.noCifar])
     // A refusal is already on the screen.
     actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [
@@ -77,8 +80,8 @@ export function useMainJob() {
   const start = () => setRequest({ kind: 'waiting', dataset: choice.dataset })
   return {
     choice,
-    configAt: (length: RunLength) =>
-      resolveDraftConfig(withWorkers(drafts[length], isAlone ? null : tabs.length)),
+    getConfig: (length: RunLength) =>
+      resolveDraftConfig(setDraftWorkers(drafts[length], isAlone ? null : tabs.length)),
     tabs,
     isAlone,
     canHaveCifar,

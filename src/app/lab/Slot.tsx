@@ -3,17 +3,20 @@ import { useShallow } from 'zustand/react/shallow'
 import type { ExtraPart, SlotProps } from './extras.ts'
 import { useLab } from './store.ts'
 
-/** Draws what extras have for this slot. `children` stand there if they have nothing. */
+/**
+ * A named place in the UI that extras (optional features, see extras.ts) can fill. Renders their
+ * components for this slot, or `children` if no extra has one.
+ */
 export function Slot<Name extends keyof SlotProps>({
   name,
-  given,
+  slotProps,
   children,
 }: {
   name: Name
-  given?: SlotProps[Name]
+  slotProps?: SlotProps[Name]
   children?: ReactNode
 }) {
-  const props = (given ?? {}) as SlotProps[Name]
+  const props = (slotProps ?? {}) as SlotProps[Name]
   const contents = useLab(
     useShallow((state) =>
       state.extras.map(({ parts }) => {
@@ -23,9 +26,9 @@ export function Slot<Name extends keyof SlotProps>({
     ),
   )
   if (contents.every((Content) => Content === null)) return children
-  // Each extra keeps its index in the list.
-  return [...contents.entries()].map(([extra, Content]) => (
-    <Suspense key={extra}>{Content && <Content {...props} />}</Suspense>
+  // The index of an extra is stable, so it can be the key.
+  return [...contents.entries()].map(([extraIndex, Content]) => (
+    <Suspense key={extraIndex}>{Content && <Content {...props} />}</Suspense>
   ))
 }
 

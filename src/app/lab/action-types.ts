@@ -1,4 +1,8 @@
-/* What components and extras can ask of this tab. actions.ts implements it. */
+/*
+ * The actions that components and extras (optional features) can ask of this tab. actions.ts
+ * implements them. A run trains either in the tabs of a room, coordinated by its host tab, or with
+ * simulated workers in this tab.
+ */
 
 import type { Faults, Run, RunState, SimulatedWorkerState, Tab } from '../../cluster/index.ts'
 import type {
@@ -11,16 +15,19 @@ import type {
 import type { PeerId } from '../../p2p/index.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
 
-/** Refusals appear in the page's log. Functions that return a promise also reject with them. */
+/**
+ * The error of a refused action appears in the page's log. Actions that return a promise also
+ * reject with it.
+ */
 export interface LabActions extends RunActions, RoomActions {
   readonly tab: Tab
   /**
-   * Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is
-   * one of this server.
+   * Resolves with whether anybody is in a room, or with null if that cannot be found out. Without a
+   * secret, the room is one of this server.
    */
   isRoomOccupied(room: string, secret: string): Promise<boolean | null>
   /** Prepares the official files of a data set in this browser. */
-  prepareFiles(files: readonly File[]): Promise<void>
+  prepareDatasetFiles(files: readonly File[]): Promise<void>
   /** Makes this tab's worker train slowly or lose messages on purpose, until the next call. */
   injectFaults(faults: Faults): void
 }
@@ -31,7 +38,7 @@ export interface RunActions {
    */
   start(config: RunConfigInput, simulated?: boolean): Promise<void>
   /** Starts any run, after the extras have added what it needs. It leaves logging to its caller. */
-  launch(request: Launch): Promise<void>
+  launch(request: LaunchRequest): Promise<void>
   /** Stops the simulations in this browser's tabs, and starts the run that the form describes. */
   trainTogether(simulated?: boolean): Promise<void>
   pause(): void
@@ -51,8 +58,8 @@ export interface RunActions {
 
 export interface RoomActions {
   /**
-   * Names this tab. If another one has that name, it gets a number, so that nobody can pass for
-   * somebody else.
+   * Renames this tab. If another tab has that name, a number is appended, so that nobody can
+   * impersonate somebody else.
    */
   rename(name: string): void
   /** For the host. In a locked room, only the host controls runs. */
@@ -71,29 +78,30 @@ export interface RoomActions {
 }
 
 /** A run that is about to begin. */
-export interface Launch {
+export interface LaunchRequest {
   config: RunConfigInput
   simulated: boolean
   /**
-   * `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers.
+   * `agreed`: the tabs have already agreed on the run's data. `continued`: the run resumes from
+   * `savedWorkers`.
    */
   kind: 'new' | 'agreed' | 'continued'
-  saved?: SimulatedWorkerState[]
-  /** what was measured until they were saved, for all tabs of the room */
+  savedWorkers?: SimulatedWorkerState[]
+  /** the metrics from before the checkpoint, to be sent to all tabs of the room */
   earlierEvents?: MetricEvent[]
   /** the user data of each simulated worker */
-  brought?: Examples[]
-  /** the numbers of examples with which a continued run was trained, if they are known */
+  userExamples?: Examples[]
+  /** the examples per worker and class with which a continued run was trained, if they are known */
   earlierShards?: number[][] | null
-  /** Starts it in the room, in place of the usual request to the host. */
+  /** Starts the run in the room, in place of the usual request to the host. */
   startInRoom?(): Promise<void>
 }
 
-/** A run that can continue after a step. */
+/** A run whose pages were closed, and that can resume from its checkpoint at `step`. */
 export interface InterruptedRun {
   run: ArchivedRun
   step: number
-  /** It has a common checkpoint, so it can continue in tabs or simulated. */
+  /** The run trained in several tabs. Its checkpoint can resume either in tabs or simulated. */
   wasInTabs?: boolean
 }
 

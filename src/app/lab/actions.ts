@@ -5,17 +5,17 @@
 
 import type { Run, Tab } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfigInput, usesBackbone } from '../../engine/index.ts'
-import type { LabActions, Launch } from './action-types.ts'
+import type { LabActions, LaunchRequest } from './action-types.ts'
 import { isAssignment } from './lessons/schema.ts'
 import { logAndRethrow, logErrors } from './log-errors.ts'
 import { setSimulated } from './page-actions.ts'
 import { continueFromFile, continueInterrupted } from './past-runs/continue-run.ts'
 import { downloadRun } from './past-runs/run-files.ts'
 import { createRoomActions } from './room/room-actions.ts'
-import { checkRun, countTabWorkers } from './run/check-run.ts'
-import { prepareFiles, waitForBackbone } from './run/data-sets.ts'
-import { stopSiblingSimulations } from './run/own-tabs.ts'
+import { checkRunDraft, countTabWorkers } from './run/check-run.ts'
+import { prepareDatasetFiles, waitForBackbone } from './run/data-sets.ts'
 import { resetScreen } from './run/reset-screen.ts'
+import { stopSiblingSimulations } from './run/sibling-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
 import { useLab } from './store.ts'
 import type { PageWorker } from './threads/page-worker.ts'
@@ -33,16 +33,12 @@ export function createActions(
   }
 
   /**
-   * All ways to start end here, except for a simulation that continues from the browser's storage.
+   * Starts a run. Every start goes through here, except that of a simulation that resumes from the
+   * browser's storage.
    */
-  async function launch(request: Launch): Promise<void> {
-    const {
-      config,
-      simulated,
-      saved: savedWorkers,
-      brought: userExamples,
-      startInRoom,
-    } = await applyExtras(request)
+  async function launch(request: LaunchRequest): Promise<void> {
+    const { config, simulated, savedWorkers, userExamples, startInRoom } =
+      await applyExtras(request)
     // The pretrained backbone may still be downloading.
     if (usesBackbone(config)) await waitForBackbone()
     // A lesson's curves begin at step 0. Its settings stay as its links and stored runs have them.
@@ -62,11 +58,11 @@ export function createActions(
    * Extras are optional features. Each may add something to a run, such as user data or imported
    * weights.
    */
-  async function applyExtras(request: Launch): Promise<Launch> {
-    let completed = request
+  async function applyExtras(request: LaunchRequest): Promise<LaunchRequest> {
+    let extendedRequest = request
     for (const extra of useLab.getState().extras)
-      completed = (await extra.beforeRun?.(completed, tab)) ?? completed
-    return completed
+      extendedRequest = (await extra.beforeRun?.(extendedRequest, tab)) ?? extendedRequest
+    return extendedRequest
   }
 
   async function trainTogether(simulated = false): Promise<void> {
@@ -74,7 +70,7 @@ export function createActions(
     await stopSiblingSimulations()
     setSimulated(simulated)
     const { draft: formValues, room } = useLab.getState()
-    const { config } = checkRun(formValues, countTabWorkers({ room, simulated }))
+    const { config } = checkRunDraft(formValues, countTabWorkers({ room, simulated }))
     // Invalid values give no configuration, and the form already shows their errors.
     if (config) await start(config, simulated)
   }
@@ -83,7 +79,7 @@ export function createActions(
     ...createRoomActions(tab),
     tab,
     isRoomOccupied,
-    prepareFiles,
+    prepareDatasetFiles,
     start,
     launch,
     trainTogether,

@@ -1,7 +1,8 @@
 /*
- * The seam through which extras join the page. main.tsx puts their list into the store, and nothing
- * else here imports an extra. An extra lists what it has, and loads the code with `lazy` or
- * `import()` when it is first used; extras/experiments/page/index.tsx is a short example.
+ * The plug-in interface for *extras*: optional features that add screens, views and UI parts to the
+ * core of the page. main.tsx puts their list into the store, and nothing else here imports an
+ * extra. An extra declares what it adds, and loads the code with `lazy` or `import()` on first use.
+ * extras/experiments/page/index.tsx is a short example.
  */
 
 import type { ComponentType } from 'react'
@@ -10,14 +11,14 @@ import type { RunConfig, TrainedModel } from '../../engine/index.ts'
 import type { ViewName } from '../base/state.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { StoredRun } from '../record/past-runs/stored-run.ts'
-import type { LabActions, Launch, SimulationControls } from './action-types.ts'
+import type { LabActions, LaunchRequest, SimulationControls } from './action-types.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 import type { PageState, ScreenName } from './page-state.ts'
 
 export interface PageExtra {
   screens?: readonly ExtraScreen[]
   views?: readonly ExtraView[]
-  /** What it adds to screens of the core, by slot. */
+  /** The components that it adds to screens of the core, by slot. */
   parts?: { [Name in keyof SlotProps]?: ExtraPart<SlotProps[Name]> }
   fileTypes?: readonly FileType[]
   /**
@@ -25,17 +26,23 @@ export interface PageExtra {
    * neither.
    */
   beforeRoom?(): void
-  /** Called once, when the page has a tab. */
+  /** Called once, when the page has created its `Tab`, which connects it to the room. */
   start?(session: Session): void
-  /** Adds what a run needs of this extra. Returns undefined for a run that needs nothing. */
-  beforeRun?(launch: Launch, tab: Tab): Promise<Launch> | undefined
-  /** Whether the user is doing something here that strangers must not interrupt. */
+  /**
+   * Returns the request with what this extra adds, such as user data. Returns undefined if it adds
+   * nothing.
+   */
+  beforeRun?(launch: LaunchRequest, tab: Tab): Promise<LaunchRequest> | undefined
+  /**
+   * Whether the user is busy with this extra, so that runs started by other people must leave this
+   * tab out.
+   */
   isOccupied?(state: PageState): boolean
   /**
-   * Whether the room has begun something of this extra, so that the page offers nothing else by
-   * itself.
+   * Whether the room has begun an activity of this extra. The page then offers nothing else
+   * unasked.
    */
-  hasBegun?(state: PageState): boolean
+  hasActivityBegun?(state: PageState): boolean
 }
 
 export interface Session {
@@ -45,21 +52,24 @@ export interface Session {
   createBackgroundRun(): SimulationControls
 }
 
-/** Fills the page between header and dialogs. */
+/** A screen of an extra. It fills the page below the header. */
 export interface ExtraScreen {
   name: ScreenName
   title: string
   Content: ComponentType
   /**
-   * Set if people work with their own data here, which nothing else may take away. It is what the
-   * tab tells its room.
+   * Set if users work with their own data on this screen, so that other runs must not take it over.
+   * The tab announces this value to its room.
    */
-  keepsTo?: string
-  /** Whether such a run is followed here. */
-  follows?(config: RunConfig): boolean
-  /** Whether it chooses the settings of its runs, which then stay out of the form. */
+  protectedActivity?: string
+  /** Whether this screen, instead of the dashboard, shows a run with this configuration. */
+  showsRun?(config: RunConfig): boolean
+  /**
+   * Whether the screen chooses the settings of its runs itself. They are then not copied into the
+   * form.
+   */
   hasOwnSettings?: boolean
-  /** Whether people with other devices are still to come. */
+  /** Whether the screen expects people with other devices to join. */
   waitsForOthers?: boolean
 }
 
@@ -73,7 +83,7 @@ export interface ExtraView {
 
 export interface ExtraPart<Props> {
   Content: ComponentType<Props>
-  /** Without it, the part is always there. */
+  /** Whether the part is shown. Without this function, it always is. */
   when?(state: PageState, props: Props): boolean
 }
 
@@ -81,11 +91,12 @@ export interface ExtraPart<Props> {
 export interface SlotProps {
   belowHeader: object
   headerButtons: object
+  /** buttons on the start page that lead to other parts of the lab */
   doors: object
   dialogs: object
   aboveForm: object
   belowForm: object
-  /** in place of the field with the layers of an imported model, which are nothing to type in */
+  /** replaces the field for the layers of an imported model, which cannot be edited as text */
   importedModel: { layers: string }
   /** in place of the estimate of a run's duration */
   runLength: { config: RunConfig }
@@ -93,9 +104,9 @@ export interface SlotProps {
   belowCharts: object
   runButtons: { run: StoredRun }
   lessonMenu: object
-  lessonStep: { place: LessonPosition }
+  lessonStep: { position: LessonPosition }
   /** in place of the button that ends a lesson */
-  lessonEnd: { place: LessonPosition; variant: string }
+  lessonEnd: { position: LessonPosition; variant: string }
   /** `model` is null where this page does not have it. */
   modelExports: { config: RunConfig; model: { name: string; trained: TrainedModel } | null }
   dataExports: RunExports
@@ -113,10 +124,13 @@ export interface RunExports {
   save(write: (exported: Exportable, name: string) => void | Promise<void>): Promise<void>
 }
 
-/** Files that somebody has dropped or chosen. Errors appear in the log. */
+/** A handler for files that the user has dropped or chosen. Its errors appear in the log. */
 export interface FileType {
-  /** The type with the highest one is asked first. Those of the core are in shell/open-files.ts. */
+  /**
+   * The handler with the highest priority is asked first. The core's handlers are in
+   * shell/open-files.ts.
+   */
   priority: number
-  takes(files: File[], state: PageState): boolean | Promise<boolean>
+  accepts(files: File[], state: PageState): boolean | Promise<boolean>
   open(files: File[]): unknown
 }

@@ -3,7 +3,7 @@ import { createStore } from 'zustand'
 import { changeWithUndo, removeWithUndo } from './page-actions.ts'
 import { useLab } from './store.ts'
 
-const undo = () => useLab.getState().notice?.way?.go()
+const undo = () => useLab.getState().notice?.action?.onClick()
 
 it('takes back the fields that an action has changed, and no others', () => {
   const store = createStore(() => ({ title: 'Gossip', summary: 'Rings' }))

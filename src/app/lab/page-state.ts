@@ -1,3 +1,8 @@
+/*
+ * The fields of the page's store. A *room* is a group of browser tabs that can train together, and
+ * *extras* are optional features that plug into the page.
+ */
+
 import type { Faults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../library/index.ts'
@@ -21,8 +26,8 @@ import type { Replay } from '../record/past-runs/recording.ts'
 import type { LessonPosition } from './lessons/schema.ts'
 
 /**
- * What can fill the page. Extras add their screens by declaration merging, and their fields of
- * `PageState` too.
+ * The screens that can fill the page; `front` is the start page. Extras add their screens, and
+ * their fields of `PageState`, by declaration merging.
  */
 export interface Screens {
   front: true
@@ -41,26 +46,27 @@ export interface PageState {
   /** bytes over this tab's own links, refreshed once a second */
   links: LinkBytes[]
   /** how this tab reaches others, refreshed every few seconds */
-  reach: ConnectivityView
+  connectivity: ConnectivityView
   /** “Why can’t we connect?” is on screen */
-  asksWhy: boolean
+  isConnectionHelpOpen: boolean
   run: ShownRun | null
   /**
    * the recording on screen, to which `run` and `metrics` then belong; null for a run of this page
    */
   replay: Replay | null
   /** earlier runs whose curves the charts still show, newest first */
-  earlier: readonly EarlierRun[]
+  earlierRuns: readonly EarlierRun[]
   /**
    * id of the run that was on screen when the lesson was opened; a lesson compares only its own
    * runs
    */
   runIdBeforeLesson: string | null
+  /** the form's values for the next run, as the user has typed them */
   draft: Draft
-  /** the algorithm from which somebody's own rule was made; null if it was not made from one */
-  changedFrom: AlgorithmConfig | null
+  /** the built-in algorithm that the user has copied into a custom update rule, if any */
+  baseAlgorithm: AlgorithmConfig | null
   /** id of the run that was on screen when the form changed last; null if there was none */
-  changedDuring: string | null
+  runIdAtLastEdit: string | null
   /** Start trains simulated workers in this tab instead of the room's tabs */
   simulated: boolean
   /** number of cores that this tab may compute on */
@@ -68,20 +74,18 @@ export interface PageState {
   /** number of cores that its run computes on; null before the first run */
   coresInUse: number | null
   /** how other tabs and devices can reach this room */
-  meeting: SignalingInfo
+  signaling: SignalingInfo
   /** other people on this server, whose room this tab could join */
-  company: SuggestedRoom | null
+  suggestedRoom: SuggestedRoom | null
   /** the faults that are injected into this tab's worker */
   faults: Faults
   /** null outside of lessons */
   lesson: LessonPosition | null
   /** the form shows all settings, not only the first few or those of the lesson */
-  allControls: boolean
+  showsAllControls: boolean
   /** problems with the page's address */
   urlProblems: ConfigIssue[]
-  /**
-   * what the resolver has said about the link, file or script from which the form has its settings
-   */
+  /** remarks on how the link, file or script that filled the form was interpreted */
   settingsNotes: string[]
   /** state of the data sets that the server or this browser prepares; empty if neither does */
   datasets: DatasetStatuses
@@ -95,12 +99,12 @@ export interface PageState {
   view: ViewName
   /** which half of the dashboard a narrow screen shows; null until anything has chosen one */
   area: 'run' | 'views' | null
-  /** runs follow each other by themselves, so that their start does not change the area */
+  /** a queue is starting runs automatically, so their start must not change `area` */
   isQueueRunning: boolean
   /** what has been typed into the search; null while nobody searches */
   search: string | null
-  /** the training worker has a run that the dashboard does not show */
-  trainsAside: boolean
+  /** the training thread has a run that the dashboard does not show */
+  hasBackgroundRun: boolean
   xAxis: XAxis
   /** how much the noisy lines in the charts are smoothed */
   smoothing: Smoothing
@@ -110,7 +114,7 @@ export interface PageState {
   metrics: MetricsStore
   metricsVersion: number
   /** time of the last metric or change of phase, in milliseconds since the Unix epoch */
-  lastNewsMs: number
+  lastActivityAtMs: number
   /** the current time, refreshed once a second during a run, for what depends on it */
   nowMs: number
 }

@@ -56,7 +56,7 @@ describe('the page opens what releases have stored', () => {
   })
 
   it('checkpoints', async () => {
-    const { saved, metrics } = await readRunFile(
+    const { checkpoint: saved, metrics } = await readRunFile(
       new File([stored('41407ff/saved-run.npz')], 'saved-run.npz'),
     )
     expect(saved.workers.map(({ steps }) => steps)).toEqual([3])

@@ -1,15 +1,17 @@
 import { expect, it } from 'vitest'
 import { evaluationEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../engine/index.ts'
-import { memberOf, roomWith, runWith } from '../base/state.fixture.ts'
+import { createShownRoom, createShownRun, createShownTab } from '../base/state.fixture.ts'
 import type { ShownPhase } from '../base/state.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
-import { allLessons } from './lessons/library/index.ts'
+import { listLessons } from './lessons/library/index.ts'
 import { describeSituation, summarizeNextRun } from './sentence.ts'
 
 const room = (count: number) =>
-  roomWith(Array.from({ length: count }, (_, rank) => memberOf(String(rank + 1), rank)))
-const run = (phase: ShownPhase, message = '') => runWith(['1', '2'], phase, { message })
+  createShownRoom(
+    Array.from({ length: count }, (_, rank) => createShownTab(String(rank + 1), rank)),
+  )
+const run = (phase: ShownPhase, message = '') => createShownRun(['1', '2'], phase, { message })
 const evaluated = (
   averagedAccuracy: number,
   accuracies: number[],
@@ -63,7 +65,7 @@ it.each([
 })
 
 it('keeps a name together that runs from right to left', () => {
-  const named = roomWith([memberOf('1', 0, { name: 'דנה (2)' })])
+  const named = createShownRoom([createShownTab('1', 0, { name: 'דנה (2)' })])
   expect(
     describeSituation({ room: named, run: null, metrics: none, draft: {}, simulated: false }),
   ).toContain('You are \u2068דנה (2)\u2069, the only')
@@ -81,7 +83,7 @@ it('offers simulated workers where the room cannot be found', () => {
   ).toMatch(/Simulated here/)
 })
 
-it('says who steers, and who sits out or was removed', () => {
+it('says who controls the room, and who sits out or was removed', () => {
   const state = { run: null, metrics: none, draft: {}, simulated: false }
   const student = room(3)
   student.tabs = student.tabs.map((tab) => ({
@@ -204,7 +206,7 @@ it('leaves it to a lesson to say what to try', () => {
   expect(describeSituation({ ...state, run: run('finished') })).toMatch(
     /^The run has finished\. Change one setting/,
   )
-  const lesson = { lesson: allLessons()[0], step: 0, code: null }
+  const lesson = { lesson: listLessons()[0], step: 0, code: null }
   expect(describeSituation({ ...state, run: run('finished'), lesson })).toBe(
     'The run has finished.',
   )
@@ -284,7 +286,7 @@ it('says why a run ended', () => {
   ).toMatch(/no data/)
 })
 
-it('says how well the models of text write', () => {
+it('says how well language models write', () => {
   const text = { ...run('running'), config: parseRunConfig({ dataset: 'speeches', workers: 2 }) }
   const state = { room: room(2), draft: {}, simulated: false }
   expect(
@@ -304,7 +306,7 @@ it('calls models equal only if the topology makes them so, and not before the fi
   const describeOn = (topology: 'ring' | 'complete', step: number) =>
     describeSituation({
       room: room(4),
-      run: runWith(['1', '2', '3', '4'], 'running', {
+      run: createShownRun(['1', '2', '3', '4'], 'running', {
         config: parseRunConfig({ workers: 4, topology, algorithm: { id: 'd-sum' } }),
       }),
       metrics: evaluated(0.1, [0.1, 0.1, 0.1, 0.1], 0, step),

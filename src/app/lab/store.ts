@@ -1,4 +1,7 @@
-/* The page's zustand store, and its log. page-state.ts describes the fields. */
+/*
+ * The page's zustand store, and its log. page-state.ts describes the fields. Extras are optional
+ * features that plug into the page (extras.ts).
+ */
 
 import { createStore, type StateCreator, useStore } from 'zustand'
 import { noFaults, type RoomExtra } from '../../cluster/index.ts'
@@ -15,22 +18,22 @@ export interface LabState extends PageState {
 export const listExtraScreens = ({ extras }: LabState = useLab.getState()): ExtraScreen[] =>
   extras.flatMap(({ screens = [] }) => screens)
 
-/** Whether people work with their own data on this screen, which nothing else may take away. */
-export const hasOwnData = (screen: ScreenName): boolean =>
-  listExtraScreens().some(({ name, keepsTo }) => name === screen && keepsTo)
+/** Whether users work with their own data on this screen, so that nothing else may replace it. */
+export const isUserDataScreen = (screen: ScreenName): boolean =>
+  listExtraScreens().some(({ name, protectedActivity }) => name === screen && protectedActivity)
 
-/** Whether the room has begun something of an extra. */
+/** Whether the room has begun an activity of an extra. */
 export const hasExtraBegun = (state: LabState): boolean =>
-  state.extras.some((extra) => extra.hasBegun?.(state))
+  state.extras.some((extra) => extra.hasActivityBegun?.(state))
 
-const LOG_LIMIT = 300
+const MAX_LOG_ENTRIES = 300
 
 /**
  * If a listener throws, the other listeners still run, and so does the code that changed the state.
  * The error is reported afterwards.
  */
 const isolateListeners =
-  <T>(initial: StateCreator<T>): StateCreator<T> =>
+  <T>(createState: StateCreator<T>): StateCreator<T> =>
   (set, get, store) => {
     const { subscribe } = store
     store.subscribe = (listener) =>
@@ -43,10 +46,10 @@ const isolateListeners =
           })
         }
       })
-    return initial(set, get, store)
+    return createState(set, get, store)
   }
 
-const initialState = (): LabState => ({
+const createInitialState = (): LabState => ({
   extras: [],
   // The extras' fields come with `addExtras`.
   room: {
@@ -61,35 +64,35 @@ const initialState = (): LabState => ({
     tabs: [] as ShownTab[],
   } as ShownRoom,
   links: [],
-  reach: {
+  connectivity: {
     device: {
       server: 'connecting',
       reason: null,
-      others: 0,
+      otherTabCount: 0,
       hasRelay: false,
       online: true,
       localNetworkDenied: false,
-      onlyHere: false,
+      isLocalhostUrl: false,
       addresses: null,
     },
     peers: [],
   },
-  asksWhy: false,
+  isConnectionHelpOpen: false,
   run: null,
   replay: null,
-  earlier: [],
+  earlierRuns: [],
   runIdBeforeLesson: null,
   draft: {},
-  changedFrom: null,
-  changedDuring: null,
+  baseAlgorithm: null,
+  runIdAtLastEdit: null,
   simulated: false,
   cores: 0,
   coresInUse: null,
-  meeting: { through: null, address: undefined },
-  company: null,
+  signaling: { serverHost: null, address: undefined },
+  suggestedRoom: null,
   faults: noFaults,
   lesson: null,
-  allControls: false,
+  showsAllControls: false,
   urlProblems: [],
   settingsNotes: [],
   datasets: {},
@@ -101,16 +104,16 @@ const initialState = (): LabState => ({
   area: null,
   isQueueRunning: false,
   search: null,
-  trainsAside: false,
+  hasBackgroundRun: false,
   xAxis: 'steps',
   smoothing: 'off',
   metrics: new MetricsStore(),
   metricsVersion: 0,
-  lastNewsMs: 0,
+  lastActivityAtMs: 0,
   nowMs: Date.now(),
 })
 
-const store = createStore<LabState>()(isolateListeners(initialState))
+const store = createStore<LabState>()(isolateListeners(createInitialState))
 
 /**
  * The store as components see it. A hidden page is not rendered for each step of a run, because that
@@ -138,29 +141,29 @@ export const useLab = Object.assign(useSelection, store)
 
 useLab.subscribe(({ draft, run }, before) => {
   if (draft !== before.draft && run?.id === before.run?.id)
-    useLab.setState({ changedDuring: run?.id ?? null })
+    useLab.setState({ runIdAtLastEdit: run?.id ?? null })
 })
 
 /**
  * Called once, before the page starts. The room shows the initial values of the extras' fields
  * until it is open.
  */
-export function addExtras(extras: readonly PageExtra[], inRoom: readonly RoomExtra[]): void {
+export function addExtras(extras: readonly PageExtra[], roomExtras: readonly RoomExtra[]): void {
   useLab.setState(({ room }) => ({
     extras,
-    room: Object.assign({}, ...inRoom.map(({ plan }) => plan?.initial), room),
+    room: Object.assign({}, ...roomExtras.map(({ plan }) => plan?.initial), room),
   }))
 }
 
 /**
- * @param way what the user can do about it with a button. With one, plain news appears as a notice
- * too
+ * Adds an entry to the log. Warnings and errors also appear as a notice.
+ * @param action a button for the notice. With one, an 'info' entry appears as a notice too
  */
-export function addToLog(level: LogEntry['level'], text: string, way?: Notice['way']): void {
+export function addToLog(level: LogEntry['level'], text: string, action?: Notice['action']): void {
   const entry = { atMs: Date.now(), level, text }
   useLab.setState(({ log, notice }) => ({
-    log: [...log, entry].slice(-LOG_LIMIT),
-    notice: level === 'info' && !way ? notice : { ...entry, way },
+    log: [...log, entry].slice(-MAX_LOG_ENTRIES),
+    notice: level === 'info' && !action ? notice : { ...entry, action },
   }))
 }
 
@@ -172,11 +175,11 @@ export function waitForState(
   return new Promise((resolve) => {
     const check = () => {
       if (!signal?.aborted && !isWanted(useLab.getState())) return
-      stop()
+      unsubscribe()
       signal?.removeEventListener('abort', check)
       resolve()
     }
-    const stop = useLab.subscribe(check)
+    const unsubscribe = useLab.subscribe(check)
     signal?.addEventListener('abort', check)
     check()
   })

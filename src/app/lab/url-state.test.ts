@@ -157,7 +157,7 @@ describe('parseUrl', () => {
     ])
   })
 
-  it('says what was likely meant', () => {
+  it('suggests the correct name for a misspelled one', () => {
     const messages = parseUrl(
       new URL('?algo=gmc&topology=rng&lernrate=1&nonsense=1&lesson=gossip', base),
     ).problems.map(({ field, message }) => `${field}: ${message}`)
@@ -188,7 +188,7 @@ describe('parseUrl', () => {
     expect(problems.map(({ field }) => field)).toEqual(['simulated', 'workers'])
   })
 
-  it('is not fooled by names that every object has', () => {
+  it('treats names from Object.prototype as unknown fields', () => {
     expect(parseUrl(new URL('?algorithm.id=valueOf', base)).problems[0]).toMatchObject({
       field: 'algorithm.id',
     })

@@ -1,8 +1,12 @@
+/*
+ * The menus from which the user opens a lesson, which is a guided sequence of runs.
+ */
+
 import { Menu } from '@mantine/core'
 import type { ReactElement } from 'react'
-import { hasCifar } from '../lab/lessons/edition.ts'
-import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
-import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
+import { isCifarAvailable } from '../lab/lessons/edition.ts'
+import { listLessons, selectEdition } from '../lab/lessons/library/index.ts'
+import { estimateLessonMinutes, type Lesson } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { showScreen } from '../lab/page-actions.ts'
@@ -10,23 +14,23 @@ import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 
 /** Class name of the button that gets the focus when the user leaves a lesson. */
-export const LESSONS_BUTTON = 'lessons-button'
+export const LESSONS_BUTTON_CLASS = 'lessons-button'
 
-/** The other pages lead here with this fragment. */
-const isAskedFor = globalThis.location?.hash === '#lessons'
-if (isAskedFor) history.replaceState(history.state, '', location.pathname + location.search)
+/** The site's other pages link to this menu with the fragment `#lessons`. */
+const opensOnLoad = globalThis.location?.hash === '#lessons'
+if (opensOnLoad) history.replaceState(history.state, '', location.pathname + location.search)
 
-/** The menu of lessons. */
+/** The menu of lessons in the header. */
 export function LessonMenu() {
   return (
-    <Menu position="bottom-end" width={340} returnFocus={false} defaultOpened={isAskedFor}>
+    <Menu position="bottom-end" width={340} returnFocus={false} defaultOpened={opensOnLoad}>
       <Menu.Target>
-        <button type="button" className={LESSONS_BUTTON}>
+        <button type="button" className={LESSONS_BUTTON_CLASS}>
           {lessonTexts.lessons.menu}
         </button>
       </Menu.Target>
       <Menu.Dropdown className="lesson-menu" onClick={() => showScreen('dashboard')}>
-        <Lessons onOpen={openLesson} />
+        <LessonItems onOpen={openLesson} />
         <Menu.Divider />
         <Slot name="lessonMenu" />
       </Menu.Dropdown>
@@ -34,7 +38,7 @@ export function LessonMenu() {
   )
 }
 
-/** The lessons of the library behind a button. */
+/** A menu of the built-in lessons, opened by the button that is its child. */
 export function LessonChoice({
   onOpen,
   children,
@@ -46,20 +50,20 @@ export function LessonChoice({
     <Menu width={340} middlewares={{ shift: { crossAxis: true, padding: 8 }, flip: false }}>
       <Menu.Target>{children}</Menu.Target>
       <Menu.Dropdown className="lesson-menu">
-        <Lessons onOpen={onOpen} />
+        <LessonItems onOpen={onOpen} />
       </Menu.Dropdown>
     </Menu>
   )
 }
 
-function Lessons({ onOpen }: { onOpen(lesson: Lesson): void }) {
-  const open = useLab(({ lesson }) => lesson?.lesson.id)
-  const onCifar = useLab(hasCifar)
-  const lessons = allLessons().map((lesson) => editionOf(lesson, onCifar))
+function LessonItems({ onOpen }: { onOpen(lesson: Lesson): void }) {
+  const openLessonId = useLab(({ lesson }) => lesson?.lesson.id)
+  const hasCifar = useLab(isCifarAvailable)
+  const lessons = listLessons().map((lesson) => selectEdition(lesson, hasCifar))
   return lessons.map((lesson, i) => (
     <Menu.Item
       key={lesson.id}
-      aria-current={lesson.id === open || undefined}
+      aria-current={lesson.id === openLessonId || undefined}
       onClick={() => onOpen(lesson)}
     >
       <strong>
@@ -68,7 +72,9 @@ function Lessons({ onOpen }: { onOpen(lesson: Lesson): void }) {
       <span className="dim small" dir="auto">
         {lesson.summary}
       </span>
-      <span className="small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</span>
+      <span className="small">
+        {lessonTexts.lessons.about(lesson.audience, estimateLessonMinutes(lesson))}
+      </span>
     </Menu.Item>
   ))
 }

@@ -1,82 +1,89 @@
+/*
+ * The panel that guides the user through a lesson. A lesson has *steps*, and each step has one or
+ * more *trials*: buttons that put the settings of a run into the form. The host of a room can
+ * present a lesson to all tabs, which then *follow* it.
+ */
+
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { useStart } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
 import {
-  followsLesson,
+  canLeadLesson,
   getLessonStep,
+  isFollowingHostLesson,
   isShownToRoom,
-  mayLead,
   toShownLesson,
 } from '../lab/lessons/position.ts'
-import { type LessonPosition, listTrialConfigs, minutesOf } from '../lab/lessons/schema.ts'
+import {
+  estimateLessonMinutes,
+  type LessonPosition,
+  listTrialConfigs,
+} from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import {
-  type Progress as LessonProgress,
-  progressAt,
-  type Variant,
+  computeLessonProgress,
+  type LessonProgress,
+  type LessonTrial,
 } from '../lab/lessons/variants.ts'
 import {
   chooseTrial,
   enterStep,
   findChosenTrial,
   getShownPanels,
-  isSimulated,
+  isLessonSimulated,
   leaveLesson,
 } from '../lab/lessons/visit.ts'
-import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
+import { useStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
-import { goToShown } from './follow-class.ts'
-import { LESSONS_BUTTON } from './LessonMenu.tsx'
+import { goToHostLesson } from './follow-class.ts'
+import { LESSONS_BUTTON_CLASS } from './LessonMenu.tsx'
 import { TrackingDiagram } from './TrackingDiagram.tsx'
 import './lessons.css'
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
 import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react'
 
-/**
- * The lesson beside the charts: what to read, what to try, and what to watch. Whoever has left the
- * class's lesson sees a way back.
- */
+/** Shows the open lesson, or a button back to the class's lesson if the user has left that. */
 export function LessonPanel() {
-  const place = useLab((state) => state.lesson)
-  const heading = useHeadingFocus(place)
-  return place ? <OpenLesson place={place} heading={heading} /> : <WayBack />
+  const position = useLab((state) => state.lesson)
+  const heading = useHeadingFocus(position)
+  return position ? <LessonCard position={position} heading={heading} /> : <BackToClassLesson />
 }
 
-function WayBack() {
-  const shown = useLab(({ room }) => (isLockedByOtherTab(room) ? room.lesson : null))
+function BackToClassLesson() {
+  const hostLesson = useLab(({ room }) => (isLockedByOtherTab(room) ? room.lesson : null))
   return (
-    shown && (
+    hostLesson && (
       <section className="card lesson">
-        <p>{words.left}</p>
-        <Button variant="light" onClick={() => goToShown(shown)}>
-          {words.back}
+        <p>{presentTexts.left}</p>
+        <Button variant="light" onClick={() => goToHostLesson(hostLesson)}>
+          {presentTexts.back}
         </Button>
       </section>
     )
   )
 }
 
-function OpenLesson({
-  place,
+function LessonCard({
+  position,
   heading,
 }: {
-  place: LessonPosition
+  position: LessonPosition
   heading: RefObject<HTMLHeadingElement | null>
 }) {
-  const follows = useLab(followsLesson)
-  const progress = useProgress(place)
-  const chosen = useChosenTrial(place)
-  const { lesson, step: index } = place
-  const step = getLessonStep(place)
-  const count = lesson.steps.length
+  const isFollowing = useLab(isFollowingHostLesson)
+  const progress = useProgress(position)
+  const chosenTrial = useChosenTrial(position)
+  const { lesson, step: stepIndex } = position
+  const step = getLessonStep(position)
+  const stepCount = lesson.steps.length
   const hasPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
   const isIdle = useLab(({ run }) => !isActive(run))
-  const isDone = isIdle && progress.tried[chosen] === true && progress.next === null
+  const isDone = isIdle && progress.tried[chosenTrial] === true && progress.next === null
   return (
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
@@ -89,16 +96,18 @@ function OpenLesson({
       </header>
       <Stack gap={4} className="small">
         <Group className="dim" justify="space-between" gap={8}>
-          <span>{lessonTexts.lessons.step(index + 1, count)}</span>
-          {index === 0 && (
-            <span>{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</span>
+          <span>{lessonTexts.lessons.step(stepIndex + 1, stepCount)}</span>
+          {stepIndex === 0 && (
+            <span>{lessonTexts.lessons.about(lesson.audience, estimateLessonMinutes(lesson))}</span>
           )}
         </Group>
-        <Progress size={4} value={(100 * (index + 1)) / count} aria-hidden="true" />
+        <Progress size={4} value={(100 * (stepIndex + 1)) / stepCount} aria-hidden="true" />
       </Stack>
       {/* The heading gets the focus when the step changes, so a screen reader reads the number of the step with the title. */}
       <h3 ref={heading} tabIndex={-1}>
-        <span className="visually-hidden">{lessonTexts.lessons.step(index + 1, count)}: </span>
+        <span className="visually-hidden">
+          {lessonTexts.lessons.step(stepIndex + 1, stepCount)}:{' '}
+        </span>
         <bdi>{step.title}</bdi>
       </h3>
       {step.text.map((paragraph) => (
@@ -116,57 +125,58 @@ function OpenLesson({
           {label}
         </a>
       ))}
-      {step.tabs && <OpenTab />}
-      <Trials place={place} chosen={chosen} tried={progress.tried} />
-      {progress.missing && <Missing place={place} variant={progress.missing} />}
-      <ForAll place={place} />
+      {step.tabs && <OpenTabButton />}
+      <TrialButtons position={position} chosenTrial={chosenTrial} tried={progress.tried} />
+      {progress.missing && <SkippedTrialNote position={position} variant={progress.missing} />}
+      <PresentToRoom position={position} />
       {step.seen && (
-        <details key={index} onToggle={({ currentTarget }) => reveal(currentTarget)}>
+        <details key={stepIndex} onToggle={({ currentTarget }) => scrollIntoView(currentTarget)}>
           <summary>{lessonTexts.lessons.seen}</summary>
           <p>{step.seen}</p>
         </details>
       )}
       {step.diagram && !hasPanels && <TrackingDiagram />}
-      <Slot name="lessonStep" given={{ place }} />
-      {index === count - 1 && lesson.conclusion && (
+      <Slot name="lessonStep" slotProps={{ position }} />
+      {stepIndex === stepCount - 1 && lesson.conclusion && (
         <LessonConclusion text={lesson.conclusion} progress={progress} />
       )}
-      {!follows && (
-        <StepNavigation place={place} isDone={isDone}>
-          <StartButton place={place} chosen={chosen} progress={progress} />
+      {!isFollowing && (
+        <StepNavigation position={position} isDone={isDone}>
+          <StartButton position={position} chosenTrial={chosenTrial} progress={progress} />
         </StepNavigation>
       )}
     </section>
   )
 }
 
-const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' })
+const scrollIntoView = (element: HTMLElement | null) =>
+  element?.scrollIntoView({ block: 'nearest' })
 
-function useProgress(place: LessonPosition): LessonProgress {
+function useProgress(position: LessonPosition): LessonProgress {
   const run = useLab((state) => state.run)
-  const simulated = useLab(() => isSimulated(place))
-  const kept = useKeptRuns(({ runs }) => runs)
-  const follows = useLab(followsLesson)
+  const simulated = useLab(() => isLessonSimulated(position))
+  const storedRuns = useStoredRuns(({ runs }) => runs)
+  const isFollowing = useLab(isFollowingHostLesson)
   return useMemo(() => {
-    const progress = progressAt(place, simulated, run, kept ?? [])
-    // Whoever follows cannot run what is missing, and may have come after it was run. Before the
-    // stored runs have been read, nobody knows.
-    return follows || !kept ? { ...progress, next: null, missing: null } : progress
-  }, [place, simulated, run, kept, follows])
+    const progress = computeLessonProgress(position, simulated, run, storedRuns ?? [])
+    // A follower cannot start the missing runs, and may have joined after them. And until the
+    // stored runs have been read, it is unknown which are missing.
+    return isFollowing || !storedRuns ? { ...progress, next: null, missing: null } : progress
+  }, [position, simulated, run, storedRuns, isFollowing])
 }
 
 /**
- * Index of the trial whose settings are in the form. Comparing them takes a millisecond or two, too
- * long for every change of the store.
+ * Returns the index of the trial whose settings are in the form, or -1. It is memoized, because the
+ * comparison takes a millisecond or two, too long for every change of the store.
  */
-function useChosenTrial(place: LessonPosition): number {
+function useChosenTrial(position: LessonPosition): number {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
-  const room = useLab((state) => state.room.lesson)
+  const hostLesson = useLab((state) => state.room.lesson)
   // biome-ignore lint/correctness/useExhaustiveDependencies: what the room sees decides whether the lesson is simulated
   return useMemo(
-    () => findChosenTrial(place, { draft, simulated }),
-    [place, draft, simulated, room],
+    () => findChosenTrial(position, { draft, simulated }),
+    [position, draft, simulated, hostLesson],
   )
 }
 
@@ -174,32 +184,29 @@ function useChosenTrial(place: LessonPosition): number {
  * Leads back to a run that was skipped. Without it, the comparisons of later steps would show
  * something else.
  */
-function Missing({
-  place,
+function SkippedTrialNote({
+  position,
   variant: { step, trial, label },
 }: {
-  place: LessonPosition
-  variant: Variant
+  position: LessonPosition
+  variant: LessonTrial
 }) {
-  const there = { ...place, step }
-  const go = () => {
-    enterStep(there)
-    chooseTrial(there, trial)
+  const skippedPosition = { ...position, step }
+  const goToTrial = () => {
+    enterStep(skippedPosition)
+    chooseTrial(skippedPosition, trial)
   }
   return (
     <p className="note warn small">
       {lessonTexts.lessons.missing(label)}{' '}
-      <button type="button" className="plain" onClick={go}>
+      <button type="button" className="plain" onClick={goToTrial}>
         {lessonTexts.lessons.toMissing(step + 1)}
       </button>
     </p>
   )
 }
 
-/**
- * What all runs of the lesson have shown together. While one is missing, only those who want to see
- * it anyway do.
- */
+/** The conclusion from all runs of the lesson. While a run is missing, it is collapsed. */
 function LessonConclusion({
   text,
   progress: { next, missing },
@@ -208,17 +215,18 @@ function LessonConclusion({
   progress: LessonProgress
 }) {
   const { conclusion, conclusionAnyway, missing: runFirst } = lessonTexts.lessons
-  const first = missing ?? next
+  const firstMissingTrial = missing ?? next
   const isRunning = useLab(({ run }) => isActive(run))
-  const isReady = !first && !isRunning
+  const isReady = !firstMissingTrial && !isRunning
   const note = useRef<HTMLDivElement>(null)
-  // It lies below the step's text, which has been read by the end of the last run.
+  // Scrolls to the conclusion when the last run ends. It lies below the step's text, which has been
+  // read by then.
   const wasRunning = useRef(false)
   useEffect(() => {
-    if (isReady && wasRunning.current && !isEmbedded) reveal(note.current)
+    if (isReady && wasRunning.current && !isEmbedded) scrollIntoView(note.current)
     wasRunning.current = isRunning
   }, [isReady, isRunning])
-  if (!first)
+  if (!firstMissingTrial)
     return (
       <div ref={note} className="note">
         <strong>{conclusion}</strong>
@@ -228,7 +236,7 @@ function LessonConclusion({
   return (
     <div className="note">
       <strong>{conclusion}</strong>
-      <p>{runFirst(first.label)}</p>
+      <p>{runFirst(firstMissingTrial.label)}</p>
       <details>
         <summary>{conclusionAnyway}</summary>
         <p dir="auto">{text}</p>
@@ -242,17 +250,17 @@ function LessonConclusion({
  * @param isDone all runs of the step have been run, so that going on is the main thing to do
  */
 function StepNavigation({
-  place,
+  position,
   isDone,
   children,
 }: {
-  place: LessonPosition
+  position: LessonPosition
   isDone: boolean
   children: ReactNode
 }) {
-  const { step: index } = place
+  const { step: stepIndex } = position
   const variant = isDone ? 'filled' : 'light'
-  const count = place.lesson.steps.length
+  const stepCount = position.lesson.steps.length
   return (
     <Group
       className="lesson-steps"
@@ -260,22 +268,22 @@ function StepNavigation({
       gap={6}
       align="end"
       wrap="nowrap"
-      aria-label={lessonTexts.lessons.step(index + 1, count)}
+      aria-label={lessonTexts.lessons.step(stepIndex + 1, stepCount)}
     >
       <Button
         variant="default"
-        disabled={index === 0}
-        onClick={() => enterStep({ ...place, step: index - 1 })}
+        disabled={stepIndex === 0}
+        onClick={() => enterStep({ ...position, step: stepIndex - 1 })}
       >
         {lessonTexts.lessons.previous}
       </Button>
       {children}
-      {index < count - 1 ? (
-        <Button variant={variant} onClick={() => enterStep({ ...place, step: index + 1 })}>
+      {stepIndex < stepCount - 1 ? (
+        <Button variant={variant} onClick={() => enterStep({ ...position, step: stepIndex + 1 })}>
           {lessonTexts.lessons.next}
         </Button>
       ) : (
-        <Slot name="lessonEnd" given={{ place, variant }}>
+        <Slot name="lessonEnd" slotProps={{ position, variant }}>
           {!isEmbedded && (
             <Button variant={variant} onClick={leaveLesson}>
               {lessonTexts.lessons.finish}
@@ -291,33 +299,34 @@ function StepNavigation({
  * Moves the focus to the heading of a new step, and to the menu of lessons when the user leaves a
  * lesson. Loading the page moves no focus.
  */
-function useHeadingFocus(place: LessonPosition | null) {
+function useHeadingFocus(position: LessonPosition | null) {
   const heading = useRef<HTMLHeadingElement>(null)
-  const shown = useRef(place)
+  const previousPosition = useRef(position)
   useEffect(() => {
-    if (place === shown.current) return
-    shown.current = place
-    if (!place) document.querySelector<HTMLElement>(`.${LESSONS_BUTTON}`)?.focus()
+    if (position === previousPosition.current) return
+    previousPosition.current = position
+    if (!position) document.querySelector<HTMLElement>(`.${LESSONS_BUTTON_CLASS}`)?.focus()
     heading.current?.focus()
     heading.current?.closest('section')?.scrollIntoView({ block: isEmbedded ? 'nearest' : 'start' })
     // On a phone, the student's own shard stands above the lesson, and stays in sight.
-    if (followsLesson(useLab.getState())) heading.current?.closest('main')?.scrollTo({ top: 0 })
-  }, [place])
+    if (isFollowingHostLesson(useLab.getState()))
+      heading.current?.closest('main')?.scrollTo({ top: 0 })
+  }, [position])
   return heading
 }
 
-function Trials({
-  place,
-  chosen,
+function TrialButtons({
+  position,
+  chosenTrial,
   tried,
 }: {
-  place: LessonPosition
-  chosen: number
+  position: LessonPosition
+  chosenTrial: number
   tried: readonly boolean[]
 }) {
-  const { trials } = getLessonStep(place)
-  const follows = useLab(followsLesson)
-  const active = useLab(({ run }) => isActive(run))
+  const { trials } = getLessonStep(position)
+  const isFollowing = useLab(isFollowingHostLesson)
+  const isRunning = useLab(({ run }) => isActive(run))
   return (
     <>
       {trials.length > 0 && (
@@ -326,9 +335,9 @@ function Trials({
             <button
               key={label}
               type="button"
-              aria-pressed={i === chosen}
-              disabled={follows}
-              onClick={() => chooseTrial(place, i)}
+              aria-pressed={i === chosenTrial}
+              disabled={isFollowing}
+              onClick={() => chooseTrial(position, i)}
             >
               <bdi>{label}</bdi>
               {tried[i] && (
@@ -342,50 +351,52 @@ function Trials({
         </Group>
       )}
       <p className="dim" role="status">
-        {chosen < 0 && !active && lessonTexts.lessons.otherSettings}
+        {chosenTrial < 0 && !isRunning && lessonTexts.lessons.otherSettings}
       </p>
     </>
   )
 }
 
-/** Starts the run, and leads from one that has been run to the next one of the step. */
+/**
+ * Starts the chosen trial. Once that has been run, a second button leads to the step's next trial.
+ */
 function StartButton({
-  place,
-  chosen,
+  position,
+  chosenTrial,
   progress: { tried, next },
 }: {
-  place: LessonPosition
-  chosen: number
+  position: LessonPosition
+  chosenTrial: number
   progress: LessonProgress
 }) {
   const { start, hint } = useStart()
-  const active = useLab(({ run }) => isActive(run))
-  const following = !active && tried[chosen] ? next : null
+  const isRunning = useLab(({ run }) => isActive(run))
+  const nextTrial = !isRunning && tried[chosenTrial] ? next : null
   return (
     <Stack className="lesson-start" gap={5}>
-      {following && (
-        <Button fullWidth onClick={() => chooseTrial(place, following.trial)}>
-          {lessonTexts.lessons.goOn(following.label)}
+      {nextTrial && (
+        <Button fullWidth onClick={() => chooseTrial(position, nextTrial.trial)}>
+          {lessonTexts.lessons.goOn(nextTrial.label)}
         </Button>
       )}
       <Button
         fullWidth
-        variant={!active && tried[chosen] ? 'default' : 'filled'}
+        variant={!isRunning && tried[chosenTrial] ? 'default' : 'filled'}
         leftSection={<PlayIcon />}
         disabled={!start}
         onClick={() => start?.()}
       >
-        {active ? lessonTexts.lessons.running : lessonTexts.lessons.start}
+        {isRunning ? lessonTexts.lessons.running : lessonTexts.lessons.start}
       </Button>
-      {!active && hint && <p className="dim small">{hint}</p>}
+      {!isRunning && hint && <p className="dim small">{hint}</p>}
     </Stack>
   )
 }
 
 /** Opens another tab of the same room, without the lesson, as one more worker. */
-function OpenTab() {
+function OpenTabButton() {
   const room = useLab((state) => state.room)
-  const open = () => {
+  const openTab = () => {
     const url = writeUrl(new URL(location.href), {
       draft: {},
       simulated: false,
@@ -396,48 +407,52 @@ function OpenTab() {
     window.open(url, '_blank', 'noopener')
   }
   return (
-    <Button variant="light" leftSection={<FolderPlusIcon />} onClick={open}>
+    <Button variant="light" leftSection={<FolderPlusIcon />} onClick={openTab}>
       {swarmTexts.add.tab}
     </Button>
   )
 }
 
-const { forAll: words } = lessonTexts
+const { forAll: presentTexts } = lessonTexts
 
 /** Lets the host of a room show its lesson in every tab, and tells the others who leads. */
-function ForAll({ place }: { place: LessonPosition }) {
+function PresentToRoom({ position }: { position: LessonPosition }) {
   const { changePlan } = useActions()
-  const leads = useLab(mayLead)
-  const isShared = useLab(({ room }) => isShownToRoom(place, room))
-  const tabs = useLab(({ room }) => room.tabs.length)
+  const canLead = useLab(canLeadLesson)
+  const isShared = useLab(({ room }) => isShownToRoom(position, room))
+  const tabCount = useLab(({ room }) => room.tabs.length)
   if (!isShared)
     return (
-      leads && (
+      canLead && (
         <Button
           variant="default"
           leftSection={<FolderPlusIcon />}
           onClick={() =>
-            changePlan({ lesson: toShownLesson(place, findChosenTrial(place, useLab.getState())) })
+            changePlan({
+              lesson: toShownLesson(position, findChosenTrial(position, useLab.getState())),
+            })
           }
         >
-          {words.show}
+          {presentTexts.show}
         </Button>
       )
     )
-  const { workers } = listTrialConfigs(place.lesson, getLessonStep(place))[0]
-  const difference =
-    place.lesson.simulated &&
-    tabs !== workers &&
-    (leads && tabs < workers ? words.fewTabs(tabs, workers) : words.otherFigures(tabs, workers))
+  const { workers } = listTrialConfigs(position.lesson, getLessonStep(position))[0]
+  const workerCountNote =
+    position.lesson.simulated &&
+    tabCount !== workers &&
+    (canLead && tabCount < workers
+      ? presentTexts.fewTabs(tabCount, workers)
+      : presentTexts.otherFigures(tabCount, workers))
   return (
-    <p className="note good small" role={leads ? 'status' : undefined}>
-      {leads ? words.leads(tabs) : words.follows}{' '}
-      {leads && (
+    <p className="note good small" role={canLead ? 'status' : undefined}>
+      {canLead ? presentTexts.leads(tabCount) : presentTexts.follows}{' '}
+      {canLead && (
         <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>
-          {words.stop}
+          {presentTexts.stop}
         </button>
       )}{' '}
-      {difference}
+      {workerCountNote}
     </p>
   )
 }

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { ShownLesson } from '../../cluster/index.ts'
-import { memberOf } from '../base/state.fixture.ts'
+import { createShownTab } from '../base/state.fixture.ts'
 import { encodeLesson } from '../lab/lessons/code.ts'
-import { allLessons } from '../lab/lessons/library/index.ts'
+import { listLessons } from '../lab/lessons/library/index.ts'
 import { enterStep, leaveLesson, openLesson } from '../lab/lessons/visit.ts'
 import { useLab } from '../lab/store.ts'
-import { goToShown, keepClassLesson } from './follow-class.ts'
+import { goToHostLesson, syncClassLesson } from './follow-class.ts'
 
-const [lesson] = allLessons()
+const [lesson] = listLessons()
 const showLesson = vi.fn<(shown: ShownLesson | null) => void>((shown) => hear(shown))
 
 /** What the room says arrives in the store. */
@@ -16,9 +16,9 @@ const hear = (shown: ShownLesson | null) =>
 
 let stop = () => {}
 const enter = (isHost: boolean) => {
-  const tabs = [memberOf('a', 0, { self: isHost }), memberOf('b', 1, { self: !isHost })]
+  const tabs = [createShownTab('a', 0, { self: isHost }), createShownTab('b', 1, { self: !isHost })]
   useLab.setState(({ room }) => ({ room: { ...room, tabs } }))
-  stop = keepClassLesson(showLesson)
+  stop = syncClassLesson(showLesson)
 }
 
 beforeEach(() => {
@@ -42,7 +42,7 @@ it('follows the host from step to step, with its settings, and out of the lesson
   expect(useLab.getState().draft).not.toEqual(draft)
   leaveLesson()
   expect(showLesson, 'whoever leaves, leaves alone').not.toHaveBeenCalled()
-  goToShown({ id: lesson.id, code: null, step: withTrials, trial: 1 })
+  goToHostLesson({ id: lesson.id, code: null, step: withTrials, trial: 1 })
   expect(useLab.getState().lesson?.step).toBe(withTrials)
   hear(null)
   expect(useLab.getState().lesson).toBeNull()

@@ -1,33 +1,34 @@
 /*
- * The library's training worker. Its threads run the same script, because they can load no other.
+ * The library's training worker. Its helper threads run this same script, because they can load no
+ * other, and are told apart by their name.
  */
 
 import { TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { addDebugChannels, chooseBackend, takeDebugChannels } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
-import { browserName } from '../lab/threads/browser-name.ts'
+import { describeBrowser } from '../lab/threads/browser-name.ts'
 import {
   countFairShareOfCores,
   createThreadFactory,
-  serveStarter,
+  serveParentThread,
   takeCores,
 } from '../lab/threads/cores.ts'
 
-const THREAD = 'thread '
+const HELPER_NAME_PREFIX = 'thread '
 const name = takeDebugChannels(self.name)
 
-if (name.startsWith(THREAD)) serveStarter(dataSources)
+if (name.startsWith(HELPER_NAME_PREFIX)) serveParentThread(dataSources)
 else {
   const worker = new TrainingWorker(
     (event, transfer = []) => self.postMessage(event, { transfer }),
     {
-      name: browserName(navigator.userAgent),
+      name: describeBrowser(navigator.userAgent),
       chooseBackend,
       sources: dataSources,
       hasThreads: typeof Worker === 'function',
       memory: null,
       createThreadStarter: createThreadFactory(
-        () => new Worker(location.href, { name: addDebugChannels(THREAD + name) }),
+        () => new Worker(location.href, { name: addDebugChannels(HELPER_NAME_PREFIX + name) }),
       ),
       cores: navigator.hardwareConcurrency,
       takeCores,

@@ -5,14 +5,14 @@
 
 import { chooseAxisTicks, toAxisFraction } from '../../library/index.ts'
 import type { Difference, Experiment } from './findings.ts'
-import { formatDifference, formatSigned, paperTexts as words } from './texts.ts'
+import { formatDifference, formatSigned, paperTexts as texts } from './texts.ts'
 
 /** Returns the distance of a difference from the left end of the axis, in per cent. */
 type Scale = (points: number) => string
 
 export function DifferenceFigure({ experiments }: { experiments: readonly Experiment[] }) {
-  const all = experiments.flatMap(({ differences }) => differences)
-  const values = all.flatMap(({ mean, interval, published = 0 }) => [
+  const allDifferences = experiments.flatMap(({ differences }) => differences)
+  const values = allDifferences.flatMap(({ mean, interval, published = 0 }) => [
     mean,
     published,
     ...(interval ?? []),
@@ -20,13 +20,13 @@ export function DifferenceFigure({ experiments }: { experiments: readonly Experi
   const range = { min: Math.min(0, ...values), max: Math.max(0, ...values) }
   const { domain, ticks } = chooseAxisTicks(range, { log: false, count: 4 })
   const scale: Scale = (points) => `${100 * toAxisFraction(domain, false, points)}%`
-  const hasPublished = all.some(({ published }) => published !== undefined)
+  const hasPublished = allDifferences.some(({ published }) => published !== undefined)
   return (
     <table className="differences">
-      <caption className="dim">{words.differences.caption}</caption>
+      <caption className="dim">{texts.differences.caption}</caption>
       <thead>
         <tr>
-          <th scope="col">{words.differences.comparison}</th>
+          <th scope="col">{texts.differences.comparison}</th>
           <td className="difference-plot">
             <svg height={16} aria-hidden="true">
               {ticks.map((tick) => (
@@ -36,8 +36,8 @@ export function DifferenceFigure({ experiments }: { experiments: readonly Experi
               ))}
             </svg>
           </td>
-          <th scope="col">{words.differences.measured}</th>
-          {hasPublished && <th scope="col">{words.differences.published}</th>}
+          <th scope="col">{texts.differences.measured}</th>
+          {hasPublished && <th scope="col">{texts.differences.published}</th>}
         </tr>
       </thead>
       {experiments.map(({ title, differences }) => (

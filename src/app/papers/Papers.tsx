@@ -11,7 +11,7 @@ import type { Findings } from './findings.ts'
 import { LiveRace } from './LiveRace.tsx'
 import { PaperSection } from './PaperSection.tsx'
 import { SpeedupFigure } from './SpeedupFigure.tsx'
-import { paperTexts as words } from './texts.ts'
+import { paperTexts as texts } from './texts.ts'
 
 const { 'pr-sgd': prSgd, ump, gmc } = file as unknown as Findings
 
@@ -20,7 +20,7 @@ export default function Papers() {
     <main className="papers">
       <PaperSection id="pr-sgd" verdict={prSgd.verdict}>
         <SpeedupFigure byWorkers={prSgd.byWorkers} byInterval={prSgd.byInterval} />
-        <LiveRace label={words.buttons.speedup} races={prSgd.races} />
+        <LiveRace label={texts.buttons.speedup} races={prSgd.races} />
       </PaperSection>
       <PaperSection id="ump" verdict={ump.verdict}>
         <DifferenceFigure experiments={ump.experiments} />
@@ -28,27 +28,30 @@ export default function Papers() {
       </PaperSection>
       <PaperSection id="gmc" verdict={gmc.verdict}>
         <DifferenceFigure experiments={gmc.experiments} />
-        <LiveRace label={words.buttons.compression} races={gmc.races} />
+        <LiveRace label={texts.buttons.compression} races={gmc.races} />
       </PaperSection>
     </main>
   )
 }
 
-/** The effect needs ResNet20's full run, which takes too long to wait for. */
+/**
+ * Offers a recording instead of a live run, because the effect of gradient tracking needs
+ * ResNet20's full run, which takes too long to wait for.
+ */
 function TrackingRecording() {
   const job = useMainJob()
   const isTraining = useLab(({ run }) => isActive(run))
   return (
     <div className="paper-button">
       <RecordingButton
-        label={words.buttons.tracking}
+        label={texts.buttons.tracking}
         algorithm="gt-dsum"
         size="md"
         variant="filled"
         onRun={isTraining ? undefined : () => job.startRecorded('gt-dsum')}
       />
       <p className="dim" role="status">
-        {job.isWaitingForData ? words.waitingForData : words.recording}
+        {job.isWaitingForData ? texts.waitingForData : texts.recording}
       </p>
     </div>
   )

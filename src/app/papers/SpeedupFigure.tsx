@@ -10,15 +10,15 @@ import {
   XAxis,
   YAxis,
 } from 'recharts'
-import { workerColor } from '../base/theme.ts'
+import { getWorkerColor } from '../base/theme.ts'
 import type { SpeedupPoint, SpeedupSeries } from './findings.ts'
 import { formatSpeedup, paperTexts } from './texts.ts'
 
-const words = paperTexts.speedups
+const texts = paperTexts.speedups
 const SPEEDUP_TICKS = [1, 2, 4, 8, 16]
 /** These tell the series apart without color. */
 const DASHES = [undefined, '7 4', '2 3', '9 3 2 3']
-const axisLook = {
+const axisProps = {
   type: 'number',
   scale: 'log',
   allowDataOverflow: true,
@@ -27,7 +27,7 @@ const axisLook = {
   stroke: 'var(--axis)',
 } as const
 
-type Across = 'workers' | 'period'
+type XVariable = 'workers' | 'period'
 
 interface Props {
   byWorkers: readonly SpeedupSeries[]
@@ -35,35 +35,38 @@ interface Props {
 }
 
 export function SpeedupFigure({ byWorkers, byInterval }: Props) {
-  const styledSeries = byWorkers.map(({ title }) => title)
+  const allSeriesTitles = byWorkers.map(({ title }) => title)
   return (
     <div className="speedups">
-      <SpeedupPlot across="workers" series={byWorkers} styledSeries={styledSeries} />
+      <SpeedupPlot xVariable="workers" series={byWorkers} allSeriesTitles={allSeriesTitles} />
       {byInterval.length > 0 && (
-        <SpeedupPlot across="period" series={byInterval} styledSeries={styledSeries} />
+        <SpeedupPlot xVariable="period" series={byInterval} allSeriesTitles={allSeriesTitles} />
       )}
     </div>
   )
 }
 
 interface PlotProps {
-  across: Across
+  xVariable: XVariable
   series: readonly SpeedupSeries[]
   /** the titles of all series, so that each looks the same in both plots */
-  styledSeries: readonly string[]
+  allSeriesTitles: readonly string[]
 }
 
-function SpeedupPlot({ across, series, styledSeries }: PlotProps) {
-  const lines = series.map((one) => {
-    const index = styledSeries.indexOf(one.title)
-    return { ...one, color: workerColor(index), dash: DASHES[index] }
+function SpeedupPlot({ xVariable, series, allSeriesTitles }: PlotProps) {
+  const lines = series.map((line) => {
+    const index = allSeriesTitles.indexOf(line.title)
+    return { ...line, color: getWorkerColor(index), dash: DASHES[index] }
   })
-  const points = series.flatMap((one) => one.points)
-  const ticks = [...new Set([1, ...points.map((point) => point[across])])].sort((a, b) => a - b)
-  const last = ticks[ticks.length - 1]
-  const lowest = Math.min(1, ...points.map(({ mean, interval }) => interval?.[0] ?? mean))
+  const points = series.flatMap((line) => line.points)
+  const ticks = [...new Set([1, ...points.map((point) => point[xVariable])])].sort((a, b) => a - b)
+  const maxX = ticks[ticks.length - 1]
+  const minSpeedup = Math.min(1, ...points.map(({ mean, interval }) => interval?.[0] ?? mean))
   // Linear speedup is the diagonal over the workers, and a constant for a fixed number of them.
-  const linear = [1, last].map((x) => ({ x, y: across === 'workers' ? x : points[0].workers }))
+  const linearSpeedup = [1, maxX].map((x) => ({
+    x,
+    y: xVariable === 'workers' ? x : points[0].workers,
+  }))
   return (
     <figure>
       <LineChart
@@ -74,14 +77,14 @@ function SpeedupPlot({ across, series, styledSeries }: PlotProps) {
         aria-hidden="true"
       >
         <CartesianGrid stroke="var(--grid)" />
-        <XAxis {...axisLook} dataKey="x" domain={[0.9, 1.1 * last]} ticks={ticks}>
-          <Label value={words.axes[across]} position="bottom" offset={0} fill="var(--dim)" />
+        <XAxis {...axisProps} dataKey="x" domain={[0.9, 1.1 * maxX]} ticks={ticks}>
+          <Label value={texts.axes[xVariable]} position="bottom" offset={0} fill="var(--dim)" />
         </XAxis>
-        <YAxis {...axisLook} domain={[0.9 * lowest, 18]} ticks={SPEEDUP_TICKS} width={48}>
-          <Label value={words.speedup} angle={-90} position="insideLeft" fill="var(--dim)" />
+        <YAxis {...axisProps} domain={[0.9 * minSpeedup, 18]} ticks={SPEEDUP_TICKS} width={48}>
+          <Label value={texts.speedup} angle={-90} position="insideLeft" fill="var(--dim)" />
         </YAxis>
         <Line
-          data={linear}
+          data={linearSpeedup}
           dataKey="y"
           stroke="var(--mean)"
           dot={false}
@@ -97,7 +100,7 @@ function SpeedupPlot({ across, series, styledSeries }: PlotProps) {
         {lines.map(({ title, color, dash, points }) => (
           <Line
             key={title}
-            data={points.map((point) => toDatum(point, across))}
+            data={points.map((point) => toDatum(point, xVariable))}
             dataKey="y"
             stroke={color}
             strokeWidth={2}
@@ -111,30 +114,36 @@ function SpeedupPlot({ across, series, styledSeries }: PlotProps) {
         ))}
       </LineChart>
       <figcaption>
-        <SpeedupTable across={across} lines={lines} />
-        <p className="dim">{words.captions[across]}</p>
+        <SpeedupTable xVariable={xVariable} lines={lines} />
+        <p className="dim">{texts.captions[xVariable]}</p>
       </figcaption>
     </figure>
   )
 }
 
-function toDatum(point: SpeedupPoint, across: Across) {
+function toDatum(point: SpeedupPoint, xVariable: XVariable) {
   const { mean, interval, isUpperBound } = point
   const error = interval && !isUpperBound ? [mean - interval[0], interval[1] - mean] : undefined
-  return { x: point[across], y: mean, error }
+  return { x: point[xVariable], y: mean, error }
 }
 
 type StyledSeries = SpeedupSeries & { color: string; dash?: string }
 
 /** The legend, and the numbers of the plot. */
-function SpeedupTable({ across, lines }: { across: Across; lines: readonly StyledSeries[] }) {
-  const places = lines.flatMap(({ points }) => points.map((point) => point[across]))
-  const columns = [...new Set(places)].sort((a, b) => a - b)
+function SpeedupTable({
+  xVariable,
+  lines,
+}: {
+  xVariable: XVariable
+  lines: readonly StyledSeries[]
+}) {
+  const xValues = lines.flatMap(({ points }) => points.map((point) => point[xVariable]))
+  const columns = [...new Set(xValues)].sort((a, b) => a - b)
   return (
     <table>
       <thead>
         <tr>
-          <th scope="col">{words.axes[across]}</th>
+          <th scope="col">{texts.axes[xVariable]}</th>
           {columns.map((column) => (
             <th key={column} scope="col">
               {column}
@@ -152,7 +161,7 @@ function SpeedupTable({ across, lines }: { across: Across; lines: readonly Style
               {title}
             </th>
             {columns.map((column) => {
-              const point = points.find((one) => one[across] === column)
+              const point = points.find((candidate) => candidate[xVariable] === column)
               return <td key={column}>{point && <SpeedupCell point={point} />}</td>
             })}
           </tr>

@@ -6,13 +6,13 @@
 import type { StoredConfig } from '../../engine/index.ts'
 
 /** A mean over seeds. `interval` is its 95 % confidence interval, which one seed does not have. */
-export interface Measured {
+export interface SeedStatistics {
   mean: number
   interval: [low: number, high: number] | null
   seeds: number
 }
 
-export interface SpeedupPoint extends Measured {
+export interface SpeedupPoint extends SeedStatistics {
   workers: number
   /** the steps between two exchanges */
   period: number
@@ -28,9 +28,9 @@ export interface SpeedupSeries {
 }
 
 /** A difference of test accuracy in percentage points, between runs with the same seed. */
-export interface Difference extends Measured {
+export interface Difference extends SeedStatistics {
   title: string
-  /** what the paper has */
+  /** the difference that the paper reports */
   published?: number
 }
 
@@ -39,7 +39,10 @@ export interface Experiment {
   differences: Difference[]
 }
 
-/** Runs that the page can train by itself: tuned rivals with the experiment's median seed. */
+/**
+ * The competing runs that the page can train by itself, with tuned learning rates and the
+ * experiment's median seed.
+ */
 export interface Race {
   runs: { name: string; config: StoredConfig }[]
   /** With it, the runs are compared by their steps to this loss, and otherwise by accuracy. */

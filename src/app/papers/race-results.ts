@@ -1,4 +1,7 @@
-/* What the curves of a race say, as the rows of a chart and in a sentence. */
+/*
+ * Turns the curves of a *race*, in which competing runs train side by side, into the rows of a
+ * chart and a sentence.
+ */
 
 import { findStepsToLoss, smoothLosses } from '../../cluster/index.ts'
 import { formatCount, formatPercent } from '../base/format.ts'
@@ -11,33 +14,37 @@ export type RaceCurves = readonly (readonly RacePoint[])[]
 
 export const TARGET_KEY = 'target'
 
-/** Each run has its index as its key. */
+/** Returns the rows of the chart, in which each run's values have its index as their key. */
 export function listRaceRows({ targetLoss }: Race, curves: RaceCurves): ChartRow[] {
-  const rows = curves.flatMap((curve, run): ChartRow[] =>
+  const rows = curves.flatMap((curve, runIndex): ChartRow[] =>
     targetLoss === undefined
-      ? curve.map(({ step, accuracy }) => ({ x: step, step, [run]: 100 * accuracy }))
-      : smoothLosses(curve).map(({ step, loss }) => ({ x: step, step, [run]: loss })),
+      ? curve.map(({ step, accuracy }) => ({ x: step, step, [runIndex]: 100 * accuracy }))
+      : smoothLosses(curve).map(({ step, loss }) => ({ x: step, step, [runIndex]: loss })),
   )
   rows.sort((a, b) => a.x - b.x)
-  const last = rows.at(-1)
-  if (targetLoss === undefined || !last) return rows
-  const targetAt = (step: number) => ({ x: step, step, [TARGET_KEY]: targetLoss })
-  return [targetAt(0), ...rows, targetAt(last.x)]
+  const lastRow = rows.at(-1)
+  if (targetLoss === undefined || !lastRow) return rows
+  const createTargetRow = (step: number) => ({ x: step, step, [TARGET_KEY]: targetLoss })
+  return [createTargetRow(0), ...rows, createTargetRow(lastRow.x)]
 }
 
 export function describeRace({ runs, targetLoss }: Race, curves: RaceCurves): string {
   if (targetLoss === undefined) {
     const results = runs.map(
-      ({ name }, run) => `${name} ${formatPercent(curves[run].at(-1)?.accuracy ?? 0)}`,
+      ({ name }, runIndex) => `${name} ${formatPercent(curves[runIndex].at(-1)?.accuracy ?? 0)}`,
     )
     return `Test accuracy: ${results.join(', ')}.`
   }
-  const [ofOneWorker, ...ofOthers] = curves.map((curve) => findStepsToLoss(curve, targetLoss))
-  const results = [ofOneWorker, ...ofOthers].map((steps, run) => {
-    const { name } = runs[run]
+  const [singleWorkerSteps, ...otherSteps] = curves.map((curve) =>
+    findStepsToLoss(curve, targetLoss),
+  )
+  const results = [singleWorkerSteps, ...otherSteps].map((steps, runIndex) => {
+    const { name } = runs[runIndex]
     if (steps === null) return `${name} did not get there`
     const speedup =
-      run > 0 && ofOneWorker ? ` (a speedup of ${(ofOneWorker / steps).toFixed(1)})` : ''
+      runIndex > 0 && singleWorkerSteps
+        ? ` (a speedup of ${(singleWorkerSteps / steps).toFixed(1)})`
+        : ''
     return `${name} ${formatCount(steps)}${speedup}`
   })
   return `Steps to a loss of ${targetLoss}: ${results.join('; ')}.`

@@ -1,6 +1,7 @@
 /*
- * Trains the runs of a race in threads of their own, so that they disturb neither the room nor the
- * dashboard. Nothing of them is stored: the same settings give the same curves again.
+ * Trains the competing runs of a paper (a *race*) in threads of their own, so that they disturb
+ * neither the room nor the dashboard. Nothing is stored, because the same settings give the same
+ * curves again.
  */
 
 import { findStepsToLoss, type WorkerEvent } from '../../cluster/index.ts'
@@ -28,15 +29,15 @@ export async function trainRace(
   onCurve: (run: number, curve: readonly RacePoint[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const waiting = [...runs.entries()]
-  const trainWaitingRuns = async () => {
-    for (let next = waiting.shift(); next && !signal.aborted; next = waiting.shift()) {
+  const queue = [...runs.entries()]
+  const trainQueuedRuns = async () => {
+    for (let next = queue.shift(); next && !signal.aborted; next = queue.shift()) {
       const [index, { config }] = next
       const report = (curve: readonly RacePoint[]) => onCurve(index, curve)
       await trainRun(resolveStored(config).config, targetLoss, report, signal)
     }
   }
-  await Promise.all(Array.from({ length: MAX_PARALLEL_RUNS }, trainWaitingRuns))
+  await Promise.all(Array.from({ length: MAX_PARALLEL_RUNS }, trainQueuedRuns))
 }
 
 /** Ends after the last step, or as soon as the target loss is reached. */

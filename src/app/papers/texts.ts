@@ -1,3 +1,7 @@
+/*
+ * The texts and number formats of the page “Papers”.
+ */
+
 import type { PaperId } from '../base/papers.ts'
 import type { Difference, SpeedupPoint } from './findings.ts'
 
@@ -14,8 +18,8 @@ export const formatDifference = ({
 /** `5.9 [5.1, 6.8]` */
 export function formatSpeedup({ mean, interval, isUpperBound }: SpeedupPoint): string {
   if (isUpperBound) return `below ${mean.toFixed(1)}`
-  const ends = interval?.map((end) => end.toFixed(1))
-  return `${mean.toFixed(1)}${ends ? ` [${ends.join(', ')}]` : ''}`
+  const bounds = interval?.map((bound) => bound.toFixed(1))
+  return `${mean.toFixed(1)}${bounds ? ` [${bounds.join(', ')}]` : ''}`
 }
 
 export const paperTexts = {

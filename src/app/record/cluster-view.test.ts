@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { resolveDraftConfig } from '../../library/index.ts'
-import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
+import {
+  createShownRoom,
+  createShownRun,
+  createShownTab,
+  markWorkersLost,
+} from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
 import {
   createSimulatedWorkers,
@@ -14,14 +19,15 @@ import {
 } from './cluster-view.ts'
 import { MetricsStore } from './metrics/metrics-store.ts'
 
-const roomOf = (...ids: string[]) => roomWith(ids.map((id, rank) => memberOf(id, rank)))
+const roomOf = (...ids: string[]) =>
+  createShownRoom(ids.map((id, rank) => createShownTab(id, rank)))
 const gossip = (topology: RunConfig['topology']) => parseRunConfig({ topology })
 const runOf = (
   ids: string[],
   phase: ShownRun['phase'],
   config: RunConfigInput = {},
   lost: string[] = [],
-) => without(runWith(ids, phase, { config: parseRunConfig(config) }), lost)
+) => markWorkersLost(createShownRun(ids, phase, { config: parseRunConfig(config) }), lost)
 
 describe('listParticipants', () => {
   it('lists the tabs of the room before a run', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
-import { runWith } from '../base/state.fixture.ts'
+import { createShownRun } from '../base/state.fixture.ts'
 import { findHiddenSlowdown } from './hidden-tabs.ts'
 import { createMetricsStore } from './metrics/store.fixture.ts'
 
@@ -18,7 +18,7 @@ function slowdownOf(workers: Worker[], steps = 20) {
     Array.from({ length: steps }, (_, step) => stepEvent(rank, step + 1, { computeMs })),
   )
   const ids = tabs.map(({ id }) => id)
-  return findHiddenSlowdown(runWith(ids, 'running'), tabs, createMetricsStore(events))
+  return findHiddenSlowdown(createShownRun(ids, 'running'), tabs, createMetricsStore(events))
 }
 
 const visible: Worker = [100, 'visible']

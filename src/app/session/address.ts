@@ -1,3 +1,8 @@
+/*
+ * Keeps the page's URL and the browser's history in sync with the form (the *draft*), the lesson
+ * and the screen.
+ */
+
 import type { Draft } from '../../library/index.ts'
 import { repairLink } from '../../p2p/index.ts'
 import type { LessonPosition } from '../lab/lessons/schema.ts'
@@ -7,52 +12,52 @@ import { resolveRoom } from '../lab/room/home.ts'
 import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
-import { namesPaper, showLinkedPaper, withPaper } from './paper-address.ts'
+import { isPaperUrl, setUrlPaper, showLinkedPaper } from './paper-address.ts'
 
 /**
- * Time between a change and the new address, because browsers limit how often a page may change its
- * address.
+ * The delay between a change and the new URL. Browsers limit how often a page may change its URL.
  */
-const WRITE_AFTER_MS = 300
+const WRITE_DEBOUNCE_MS = 300
 /**
  * Changes of the same setting within this time are undone together, such as the digits of a number.
  */
-const SAME_CHANGE_MS = 3_000
+const MERGE_CHANGES_MS = 3_000
 
 type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson' | 'screen'>
 
-/** What the browser keeps with an entry of its history, because the address leaves it out. */
-interface EntryState {
+/** What is stored with a history entry, because the URL leaves it out. */
+interface HistoryEntryState {
   /** fields with invalid values */
   typed: Draft
   screen?: ScreenName
-  /** the form had the settings with which the page greets */
+  /** the form had its initial settings, which the user has not chosen */
   greets?: boolean
 }
 
 /**
- * Invalid values that were in the form before the page was reloaded. They stay in it, so that the
- * user can correct them.
+ * Returns the invalid values that were in the form before the page was reloaded. They go back into
+ * it, so that the user can correct them.
  */
-export const typedBefore = (): Draft => (history.state as EntryState | null)?.typed ?? {}
+export const readInvalidFields = (): Draft =>
+  (history.state as HistoryEntryState | null)?.typed ?? {}
 
 /**
  * Keeps the page's address equal to the form. The browser's Back button takes back the last change
  * of the settings, or leads to the previous screen or step of a lesson. Returns a function that
  * stops it.
  */
-export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
+export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
-  let due: (() => void) | null = null
-  const write = () => {
+  let pendingWrite: (() => void) | null = null
+  const flushPendingWrite = () => {
     clearTimeout(timer)
-    due?.()
-    due = null
+    pendingWrite?.()
+    pendingWrite = null
   }
-  let written: Settings = useLab.getState()
+  let writtenSettings: Settings = useLab.getState()
   let lastUrl = location.href
-  let last = { change: '', atMs: 0 }
-  const stop = useLab.subscribe(({ draft, simulated, lesson, screen, paper }, before) => {
+  let lastChange = { change: '', atMs: 0 }
+  const unsubscribe = useLab.subscribe(({ draft, simulated, lesson, screen, paper }, before) => {
     if (
       draft === before.draft &&
       simulated === before.simulated &&
@@ -61,72 +66,87 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     )
       return
     // Changes that are not written yet belong to the previous step or screen.
-    if (placeOf(lesson) !== placeOf(before.lesson) || screen !== before.screen) write()
+    if (toPositionKey(lesson) !== toPositionKey(before.lesson) || screen !== before.screen)
+      flushPendingWrite()
     clearTimeout(timer)
-    due = () => {
-      const now = { draft, simulated, lesson, screen }
-      const { good, bad } = separateBadFields(draft)
-      // What nobody has chosen stays out of the address, so that a copy of it is one more worker.
-      const greets = isInitialDraft(draft) && simulated
-      const chosen = greets ? { draft: {}, simulated: false } : { draft: good }
-      const here = new URL(location.href)
+    pendingWrite = () => {
+      const settings = { draft, simulated, lesson, screen }
+      const { good: validFields, bad: invalidFields } = separateBadFields(draft)
+      // Settings that the user has not chosen stay out of the URL, so that opening a copy of it
+      // just adds a worker to the room.
+      const hasInitialSettings = isInitialDraft(draft) && simulated
+      const userChoices = hasInitialSettings
+        ? { draft: {}, simulated: false }
+        : { draft: validFields }
+      const currentUrl = new URL(location.href)
       const hasForm = screen !== 'front' && screen !== 'papers'
-      const withSettings = hasForm ? writeUrl(here, { ...now, ...chosen, room, secret }) : here
-      const url = withPaper(withSettings, screen === 'papers' ? paper : null)
-      const state: EntryState = { typed: bad, screen, greets }
-      const change = changeBetween(written, now)
-      const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
+      const urlWithSettings = hasForm
+        ? writeUrl(currentUrl, { ...settings, ...userChoices, room, secret })
+        : currentUrl
+      const url = setUrlPaper(urlWithSettings, screen === 'papers' ? paper : null)
+      const state: HistoryEntryState = { typed: invalidFields, screen, greets: hasInitialSettings }
+      const change = listChangedFields(writtenSettings, settings)
+      const continuesLastChange =
+        change === lastChange.change && Date.now() - lastChange.atMs < MERGE_CHANGES_MS
       // Other tabs also change the form, when they start a run or lead a lesson. Going back should
       // not undo what they did.
-      const isOwn = navigator.userActivation?.isActive ?? true
-      const isStep = placeOf(lesson) !== placeOf(written.lesson) || screen !== written.screen
-      const isNew = isStep || (!lesson && change !== '' && !isSame && url.href !== location.href)
-      if (isNew && isOwn) history.pushState(state, '', url)
+      const isUserAction = navigator.userActivation?.isActive ?? true
+      const isNavigation =
+        toPositionKey(lesson) !== toPositionKey(writtenSettings.lesson) ||
+        screen !== writtenSettings.screen
+      const needsNewEntry =
+        isNavigation ||
+        (!lesson && change !== '' && !continuesLastChange && url.href !== location.href)
+      if (needsNewEntry && isUserAction) history.pushState(state, '', url)
       else history.replaceState(state, '', url)
-      last = { change, atMs: Date.now() }
+      lastChange = { change, atMs: Date.now() }
       lastUrl = url.href
-      written = now
+      writtenSettings = settings
     }
     // Back must lead to the previous screen from the moment that another one is there.
-    timer = setTimeout(write, screen === before.screen ? WRITE_AFTER_MS : 0)
+    timer = setTimeout(flushPendingWrite, screen === before.screen ? WRITE_DEBOUNCE_MS : 0)
   })
-  const goBack = () => {
-    due = null
+  const restoreFromHistory = () => {
+    pendingWrite = null
     const address = new URL(location.href)
-    const { draft, simulated, lesson, ...asked } = parseUrl(address)
-    const { room: here, meeting } = useLab.getState()
-    const there = resolveRoom(repairLink(address), asked, meeting.through === null)
+    const { draft, simulated, lesson, ...requestedRoom } = parseUrl(address)
+    const { room: currentRoom, signaling } = useLab.getState()
+    const entryRoom = resolveRoom(repairLink(address), requestedRoom, signaling.serverHost === null)
     // Browsers load nothing if only the fragment has changed, as with a link to another room.
-    if (there.room !== here.name || there.secret !== here.secret) return location.reload()
-    const entryScreen = (history.state as EntryState | null)?.screen ?? 'dashboard'
-    const screen = namesPaper(address) ? 'papers' : entryScreen
+    if (entryRoom.room !== currentRoom.name || entryRoom.secret !== currentRoom.secret)
+      return location.reload()
+    const entryScreen = (history.state as HistoryEntryState | null)?.screen ?? 'dashboard'
+    const screen = isPaperUrl(address) ? 'papers' : entryScreen
     // If only the screen differs, the form stays as it is, also where nobody has chosen its
     // settings.
-    const isSameAddress = withPaper(address, null).href === withPaper(new URL(lastUrl), null).href
-    const isSamePlace = isSameAddress && (screen !== written.screen || screen === 'papers')
-    written = isSamePlace
-      ? { ...written, screen }
-      : { draft: { ...draft, ...typedBefore() }, simulated, lesson, screen }
-    last = { change: '', atMs: 0 }
+    const isSameAddress =
+      setUrlPaper(address, null).href === setUrlPaper(new URL(lastUrl), null).href
+    const onlyScreenDiffers =
+      isSameAddress && (screen !== writtenSettings.screen || screen === 'papers')
+    writtenSettings = onlyScreenDiffers
+      ? { ...writtenSettings, screen }
+      : { draft: { ...draft, ...readInvalidFields() }, simulated, lesson, screen }
+    lastChange = { change: '', atMs: 0 }
     lastUrl = location.href
-    if (lesson && !isSamePlace) enterStep(lesson)
-    useLab.setState(isSamePlace ? { screen } : written)
+    if (lesson && !onlyScreenDiffers) enterStep(lesson)
+    useLab.setState(onlyScreenDiffers ? { screen } : writtenSettings)
     showLinkedPaper(address)
-    if (!isSamePlace && (history.state as EntryState | null)?.greets) simulateWhileAlone()
+    if (!onlyScreenDiffers && (history.state as HistoryEntryState | null)?.greets)
+      simulateWhileAlone()
   }
-  window.addEventListener('popstate', goBack)
+  window.addEventListener('popstate', restoreFromHistory)
   return () => {
     clearTimeout(timer)
-    stop()
-    window.removeEventListener('popstate', goBack)
+    unsubscribe()
+    window.removeEventListener('popstate', restoreFromHistory)
   }
 }
 
-const placeOf = (place: LessonPosition | null) =>
-  place && `${place.code ?? place.lesson.id} ${place.step}`
+const toPositionKey = (position: LessonPosition | null) =>
+  position && `${position.code ?? position.lesson.id} ${position.step}`
 
-/** The names of the settings that differ. */
-function changeBetween(a: Settings, b: Settings): string {
+/** Returns the names of the settings that differ, joined by spaces. */
+function listChangedFields(a: Settings, b: Settings): string {
   const paths = [...new Set([...Object.keys(a.draft), ...Object.keys(b.draft)])].filter(
     (path) => a.draft[path] !== b.draft[path],
   )
@@ -134,7 +154,10 @@ function changeBetween(a: Settings, b: Settings): string {
 }
 
 /** Adds a room to the page's address, which stays as it is otherwise. */
-export function writeRoom(address: URL, { room, secret }: Pick<UrlState, 'room' | 'secret'>): void {
+export function addRoomToUrl(
+  address: URL,
+  { room, secret }: Pick<UrlState, 'room' | 'secret'>,
+): void {
   const url = new URL(address)
   const fragment = new URLSearchParams(url.hash.slice(1))
   fragment.set(secret ? 'secret' : 'room', secret || room)

@@ -1,3 +1,8 @@
+/*
+ * Implements `window.lab`, the interface through which scripts control the page. The names of its
+ * methods are public.
+ */
+
 import {
   type AutomationState,
   encodeBase64,
@@ -15,10 +20,10 @@ import { leaveStartPage } from '../lab/page-actions.ts'
 import { continueAsHost } from '../lab/past-runs/continue-in-tabs.ts'
 import { listInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { buildShownModel, findModels, useInsight } from '../lab/predictions/insight-store.ts'
-import { checkRun, countTabWorkers } from '../lab/run/check-run.ts'
+import { checkRunDraft, countTabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { toRunEnd } from '../record/past-runs/stored-run.ts'
-import { simulatesForScripts } from './first-visit.ts'
+import { shouldScriptSimulate } from './first-visit.ts'
 
 declare global {
   interface Window {
@@ -26,41 +31,40 @@ declare global {
   }
 }
 
-function decoded(pieces: string[]): Uint8Array {
+function decodeBase64Pieces(pieces: string[]): Uint8Array {
   const text = pieces.map((piece) => atob(piece)).join('')
   const bytes = new Uint8Array(text.length)
-  for (let at = 0; at < bytes.length; at++) bytes[at] = text.charCodeAt(at)
+  for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i)
   return bytes
 }
 
-/** `window.lab`, through which scripts control the page. */
-export function automationOf({ actions, tab }: Session): LabAutomation {
-  const backends = rememberBackends()
+export function createAutomation({ actions, tab }: Session): LabAutomation {
+  const backends = trackBackends()
   return {
-    state: () => automationState(backends),
-    async start(config, { simulated = simulatesForScripts(useLab.getState()) } = {}) {
+    state: () => getAutomationState(backends),
+    async start(config, { simulated = shouldScriptSimulate(useLab.getState()) } = {}) {
       const { draft, room } = useLab.getState()
       const workers = countTabWorkers({ room, simulated })
-      const form = checkRun(draft, workers)
+      const form = checkRunDraft(draft, workers)
       const scripted =
         config &&
         resolveScripted(workers === null ? config : { ...config, workers }, {
           isSimulated: simulated,
         })
-      const chosen = scripted ? scripted.config : form.config
-      if (!chosen)
+      const runConfig = scripted ? scripted.config : form.config
+      if (!runConfig)
         throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
       if (scripted) useLab.setState({ settingsNotes: listNoteTexts(scripted.notes) })
-      await actions.start(chosen, simulated)
+      await actions.start(runConfig, simulated)
       // Scripts expect the dashboard.
       leaveStartPage()
     },
     async takeShard(shard) {
-      const { images, labels, targets, ...others } = Object.fromEntries(
-        Object.entries(shard).map(([name, pieces]) => [name, decoded(pieces)]),
+      const { images, labels, targets, ...otherArrays } = Object.fromEntries(
+        Object.entries(shard).map(([name, pieces]) => [name, decodeBase64Pieces(pieces)]),
       )
       tab.takeShard({
-        ...others,
+        ...otherArrays,
         images,
         labels,
         targets: targets && new Float32Array(targets.buffer),
@@ -96,63 +100,63 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     resume: actions.resume,
     stepRound: actions.stepRound,
     stop: actions.stop,
-    tunings: async (given = {}) =>
-      (await import('../lab/threads/tuning-store.ts')).mergeTunings(given),
+    tunings: async (tunings = {}) =>
+      (await import('../lab/threads/tuning-store.ts')).mergeTunings(tunings),
     misbehave: actions.injectFaults,
     metrics: (from = 0) => useLab.getState().metrics.eventsAfter(from),
     summary(): RunSummary | null {
       const { run, metrics, replay } = useLab.getState()
       if (!run) return null
       // A recording is summed up to its end, wherever its replay is.
-      const whole = replay?.cursor.recording.allMetrics ?? metrics
+      const allMetrics = replay?.cursor.recording.allMetrics ?? metrics
       const facts = {
         run: run.id,
         simulated: run.simulation !== null,
         config: run.config,
-        backends: backendsOf(run, backends),
+        backends: listWorkerBackends(run, backends),
       }
       const isRunning: boolean = isActive(run)
       return summarizeRun(
         { ...facts, notes: (replay?.storedRun ?? run).notes },
         replay?.storedRun.end ?? (isRunning ? 'unfinished' : toRunEnd(run.phase)),
-        [...whole.lastEvents(), ...whole.notes],
+        [...allMetrics.lastEvents(), ...allMetrics.notes],
       )
     },
     model(which) {
       const { run, replay } = useLab.getState()
-      const last = run && (findModels(run.id) ?? replay?.models)
-      if (!run || !last) return null
+      const models = run && (findModels(run.id) ?? replay?.models)
+      if (!run || !models) return null
       return encodeBase64(
-        writeSafetensors(buildShownModel(run, which === 'own' ? last.own : last.averaged)),
+        writeSafetensors(buildShownModel(run, which === 'own' ? models.own : models.averaged)),
       )
     },
     async links() {
       const links = await tab.room.measureLinks()
-      const direct = new Map(tab.directLinks.map(({ peer, counts }) => [peer, counts]))
+      const directCounts = new Map(tab.directLinks.map(({ peer, counts }) => [peer, counts]))
       return links.map(({ peer, counts, measured }) => ({
         peer,
         ...counts,
         measured,
-        direct: direct.get(peer) ?? null,
+        direct: directCounts.get(peer) ?? null,
       }))
     },
   }
 }
 
-/** What each worker computes with, by rank. */
-function backendsOf(
+/** Returns the backend of each worker, by rank. */
+function listWorkerBackends(
   { workers, simulation }: ShownRun,
-  ofTabs: ReadonlyMap<string, BackendChoice>,
+  backendsByTab: ReadonlyMap<string, BackendChoice>,
 ): (BackendChoice | null)[] {
   const { replay } = useLab.getState()
   return workers.map(
     ({ id }, rank) =>
       replay?.storedRun.backends[rank] ??
-      (simulation ? simulation.backend : (ofTabs.get(id) ?? null)),
+      (simulation ? simulation.backend : (backendsByTab.get(id) ?? null)),
   )
 }
 
-function automationState(backends: ReadonlyMap<string, BackendChoice>): AutomationState {
+function getAutomationState(backends: ReadonlyMap<string, BackendChoice>): AutomationState {
   const { room, run, metrics } = useLab.getState()
   const insight = useInsight.getState()
   const steps =
@@ -178,7 +182,7 @@ function automationState(backends: ReadonlyMap<string, BackendChoice>): Automati
       simulated: run.simulation !== null,
       phase: run.phase,
       message: run.message,
-      backends: backendsOf(run, backends),
+      backends: listWorkerBackends(run, backends),
       workers: steps.length,
       step: steps.length > 0 ? Math.min(...steps) : 0,
       clients: insight.run === run.id ? [...insight.clients.values()] : [],
@@ -187,7 +191,7 @@ function automationState(backends: ReadonlyMap<string, BackendChoice>): Automati
 }
 
 /** Collects the backends of all tabs, because a summary also needs those of tabs that have left. */
-function rememberBackends(): ReadonlyMap<string, BackendChoice> {
+function trackBackends(): ReadonlyMap<string, BackendChoice> {
   const backends = new Map<string, BackendChoice>()
   useLab.subscribe(({ room }) => {
     for (const { id, backend } of room.tabs) if (backend) backends.set(id, backend)

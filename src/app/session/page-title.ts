@@ -1,41 +1,48 @@
-import { atMostEvery } from '../base/at-most-every.ts'
 import { formatCount } from '../base/format.ts'
 import { headerTexts } from '../base/texts/header.ts'
+import { throttle } from '../base/throttle.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 
 /** The browser redraws its tab bar for every new title. */
-const TITLE_EVERY_MS = 1_000
+const TITLE_INTERVAL_MS = 1_000
 
-export function keepTitle(): void {
-  const show = atMostEvery(TITLE_EVERY_MS, () => {
-    const title = pageTitle(useLab.getState())
+export function syncPageTitle(): void {
+  const updateTitle = throttle(TITLE_INTERVAL_MS, () => {
+    const title = formatPageTitle(useLab.getState())
     if (document.title !== title) document.title = title
   })
-  useLab.subscribe(show)
+  useLab.subscribe(updateTitle)
 }
 
-/** Title of the browser tab. It begins with the state of the run, because tabs are narrow. */
-function pageTitle({ room, run, metrics }: Pick<LabState, 'room' | 'run' | 'metrics'>): string {
+/**
+ * Returns the title of the browser tab. It begins with the state of the run, because tabs are
+ * narrow.
+ */
+function formatPageTitle({
+  room,
+  run,
+  metrics,
+}: Pick<LabState, 'room' | 'run' | 'metrics'>): string {
   const name = room.tabs.find((tab) => tab.self)?.name
-  const place = name ? `${name} · ${headerTexts.brand}` : headerTexts.brand
-  if (!run) return place
+  const baseTitle = name ? `${name} · ${headerTexts.brand}` : headerTexts.brand
+  if (!run) return baseTitle
   switch (run.phase) {
     case 'running':
-      return `▶ ${formatCount(metrics.maxStep)}/${formatCount(run.config.steps)} · ${place}`
+      return `▶ ${formatCount(metrics.maxStep)}/${formatCount(run.config.steps)} · ${baseTitle}`
     case 'paused':
-      return `❚❚ ${formatCount(metrics.maxStep)}/${formatCount(run.config.steps)} · ${place}`
+      return `❚❚ ${formatCount(metrics.maxStep)}/${formatCount(run.config.steps)} · ${baseTitle}`
     case 'preparing':
-      return `… ${place}`
+      return `… ${baseTitle}`
     case 'finished':
-      return `✓ ${place}`
+      return `✓ ${baseTitle}`
     case 'stopped':
-      return `■ ${place}`
+      return `■ ${baseTitle}`
     case 'failed':
-      return `! ${place}`
+      return `! ${baseTitle}`
     case 'replay':
-      return `${headerTexts.runPhase.replay} · ${place}`
+      return `${headerTexts.runPhase.replay} · ${baseTitle}`
     default:
       run.phase satisfies never
-      return place
+      return baseTitle
   }
 }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { useDarkScreen } from '../base/phone.ts'
-import { memberOf, roomWith, runWith } from '../base/state.fixture.ts'
+import { useScreenSleep } from '../base/phone.ts'
+import { createShownRoom, createShownRun, createShownTab } from '../base/state.fixture.ts'
 import { useLab } from '../lab/store.ts'
 import { keepScreenOn } from './screen-lock.ts'
 
@@ -16,7 +16,7 @@ let stop = () => {}
 beforeEach(() => {
   page = Object.assign(new EventTarget(), { hidden: false })
   locks = 0
-  useDarkScreen.setState({ mayGoDark: 'no' })
+  useScreenSleep.setState({ mayGoDark: 'no' })
   useLab.setState({ run: null })
   vi.stubGlobal('document', page)
 })
@@ -34,8 +34,8 @@ function stubLocks(refuses = () => false) {
 
 const settled = () => new Promise((done) => setTimeout(done))
 
-async function locksWith(...run: Parameters<typeof runWith>): Promise<number> {
-  useLab.setState({ room: roomWith([memberOf('a', 0)]), run: runWith(...run) })
+async function locksWith(...run: Parameters<typeof createShownRun>): Promise<number> {
+  useLab.setState({ room: createShownRoom([createShownTab('a', 0)]), run: createShownRun(...run) })
   await settled()
   return locks
 }
@@ -81,9 +81,9 @@ it('asks again at the next tap where Safari refuses, because somebody else has s
   stop = keepScreenOn()
   await tap()
   expect(await locksWith(['a', 'b'], 'running')).toBe(0)
-  expect(useDarkScreen.getState().mayGoDark).toBe('until tapped')
+  expect(useScreenSleep.getState().mayGoDark).toBe('until tapped')
   await tap()
-  expect([locks, useDarkScreen.getState().mayGoDark]).toEqual([1, 'no'])
+  expect([locks, useScreenSleep.getState().mayGoDark]).toEqual([1, 'no'])
   expect(await locksWith(['a', 'b'], 'paused')).toBe(0)
   expect(await locksWith(['a', 'b'], 'running'), 'without another tap').toBe(1)
 })
@@ -96,7 +96,7 @@ it('says so if a phone refuses even after a tap', async () => {
     page.dispatchEvent(new Event('touchend'))
     await settled()
   }
-  expect([locks, request.mock.calls.length, useDarkScreen.getState().mayGoDark]).toEqual([
+  expect([locks, request.mock.calls.length, useScreenSleep.getState().mayGoDark]).toEqual([
     0,
     2,
     'yes',

@@ -1,44 +1,46 @@
-import { trainsHere, useDarkScreen } from '../base/phone.ts'
+import { isTrainingInThisTab, useScreenSleep } from '../base/phone.ts'
 import { useLab } from '../lab/store.ts'
 
 /**
- * Keeps the screen on while this tab trains. A laptop would fall asleep, and a dark phone stops its
- * pages. Browsers end this when the page is hidden, so it is asked for again when the page returns.
- * Only secure pages may ask, and no browser has to agree: Safari refuses until the page was tapped
- * a moment ago, and so it does where somebody else has started the run. Then the next tap asks
- * again. Returns a function that stops this.
+ * Holds a screen wake lock while this tab trains, because a laptop would fall asleep, and a dark
+ * phone suspends its pages. Returns a function that stops this.
+ * Browsers release the lock when the page is hidden, so it is requested again when the page
+ * returns. Only secure pages may ask, and a browser may refuse. Safari grants it only right after a
+ * tap, so it refuses if another tab has started the run. The next tap then asks again.
  */
 export function keepScreenOn(): () => void {
   if (!('wakeLock' in navigator)) return () => {}
-  let lock: Promise<WakeLockSentinel | null> | null = null
-  const ask = (refused: 'until tapped' | 'yes') => {
-    lock = navigator.wakeLock.request('screen').then(
+  let wakeLock: Promise<WakeLockSentinel | null> | null = null
+  const requestWakeLock = (stateIfRefused: 'until tapped' | 'yes') => {
+    wakeLock = navigator.wakeLock.request('screen').then(
       (sentinel) => {
-        useDarkScreen.setState({ mayGoDark: 'no' })
+        useScreenSleep.setState({ mayGoDark: 'no' })
         return sentinel
       },
       () => {
-        useDarkScreen.setState({ mayGoDark: refused })
+        useScreenSleep.setState({ mayGoDark: stateIfRefused })
         return null
       },
     )
   }
-  const follow = () => {
-    const trains = trainsHere(useLab.getState()) || useLab.getState().trainsAside
-    const wanted = trains && !document.hidden
-    if (wanted === (lock !== null)) return
-    if (wanted) return ask('until tapped')
-    void lock?.then((sentinel) => sentinel?.release())
-    lock = null
+  const updateWakeLock = () => {
+    const isTraining = isTrainingInThisTab(useLab.getState()) || useLab.getState().hasBackgroundRun
+    const needsWakeLock = isTraining && !document.hidden
+    if (needsWakeLock === (wakeLock !== null)) return
+    if (needsWakeLock) return requestWakeLock('until tapped')
+    void wakeLock?.then((sentinel) => sentinel?.release())
+    wakeLock = null
   }
-  const stop = useLab.subscribe(({ run, room, trainsAside }, before) => {
-    if (run !== before.run || room !== before.room || trainsAside !== before.trainsAside) follow()
+  const unsubscribe = useLab.subscribe(({ run, room, hasBackgroundRun }, before) => {
+    if (run !== before.run || room !== before.room || hasBackgroundRun !== before.hasBackgroundRun)
+      updateWakeLock()
   })
-  document.addEventListener('visibilitychange', follow)
+  document.addEventListener('visibilitychange', updateWakeLock)
   // Safari sends no click for a tap beside buttons.
   document.addEventListener(
     'touchend',
-    () => lock && useDarkScreen.getState().mayGoDark === 'until tapped' && ask('yes'),
+    () =>
+      wakeLock && useScreenSleep.getState().mayGoDark === 'until tapped' && requestWakeLock('yes'),
   )
-  return stop
+  return unsubscribe
 }

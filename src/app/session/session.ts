@@ -1,3 +1,8 @@
+/*
+ * Wires the page together at startup: the *room* (the group of tabs that train together), the
+ * training thread, and the store. Extras are optional features that plug into the page.
+ */
+
 import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
   createPeerjsSignaling,
@@ -21,32 +26,32 @@ import {
 import { pageTexts } from '../base/texts/page.ts'
 import { createActions } from '../lab/actions.ts'
 import type { Session } from '../lab/extras.ts'
-import { chooseEdition } from '../lab/lessons/edition.ts'
+import { switchToCifarWhenReady } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { setCores } from '../lab/page-actions.ts'
+import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/auto-store.ts'
 import { listenForContinuations } from '../lab/past-runs/continue-in-tabs.ts'
-import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
-import { storeRunsAutomatically, storeRunUnderWay } from '../lab/past-runs/keep-runs.ts'
+import { watchInterruptedRuns } from '../lab/past-runs/interrupted.ts'
 import { releaseIntactLock, watchRoomCheckpoints } from '../lab/past-runs/room-checkpoints.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { addInsight } from '../lab/predictions/insight-store.ts'
-import { keepConnections } from '../lab/room/connections.ts'
+import { monitorConnections } from '../lab/room/connections.ts'
 import { announcePresence, publishActivity, resolveRoom } from '../lab/room/home.ts'
 import { forbidFaultsInLockedRoom } from '../lab/room/lock.ts'
 import { NAME_KEY } from '../lab/room/room-actions.ts'
-import { canReachOthers, showLinks, syncRoomToStore } from '../lab/room/room-on-screen.ts'
+import { hasWebRtc, syncLinksToStore, syncRoomToStore } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
-import { yieldToSiblingTabs } from '../lab/run/own-tabs.ts'
 import { syncRunToStore } from '../lab/run/run-on-screen.ts'
+import { yieldToSiblingTabs } from '../lab/run/sibling-tabs.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
 import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
-import { keepClassLesson } from '../lessons/follow-class.ts'
-import { keepAddress, typedBefore, writeRoom } from './address.ts'
-import { greet } from './first-visit.ts'
-import { narrate } from './narrator.ts'
-import { keepTitle } from './page-title.ts'
+import { syncClassLesson } from '../lessons/follow-class.ts'
+import { addRoomToUrl, readInvalidFields, syncUrlWithStore } from './address.ts'
+import { logPageEvents } from './event-log.ts'
+import { showInitialScreen } from './first-visit.ts'
+import { syncPageTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
 
@@ -54,27 +59,34 @@ import { loadSettings } from './settings.ts'
  * Joins the room, starts the training worker, and connects both with the store. Must be called only
  * once per page.
  */
-export async function startSession(inRoom: readonly RoomExtra[]): Promise<Session> {
+export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Session> {
   const address = repairLink(new URL(location.href))
-  // So that a copy of the address is whole again.
+  // The repaired link replaces the damaged one, so that copies of the URL work.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
-  const { place, inAddress, isAnnounced, ofServer, options, iceServers } = await findRoom(address)
+  const {
+    place: roomIdentity,
+    inAddress: roomInUrl,
+    isAnnounced,
+    ofServer: serverSecret,
+    options,
+    iceServers,
+  } = await resolveRoomOptions(address)
   abortTransactionsOnPageHide()
-  narrate()
+  logPageEvents()
   if (!canStoreData()) addToLog('warning', pageTexts.storageBlocked)
-  tellFullStorage()
+  warnOnceIfStorageIsFull()
   storeRunsAutomatically()
   for (const extra of useLab.getState().extras) extra.beforeRoom?.()
-  watchInterrupted()
+  watchInterruptedRuns()
   keepScreenOn()
-  keepAddress(inAddress)
-  chooseEdition(address)
+  syncUrlWithStore(roomInUrl)
+  switchToCifarWhenReady(address)
   watchDatasets(address)
-  await greet(address)
+  await showInitialScreen(address)
 
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, inRoom)
+  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, roomExtras)
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({
     worker,
@@ -84,24 +96,24 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   publishActivity(tab)
   yieldToSiblingTabs(simulation)
   if (isAnnounced) announcePresence(address, tab)
-  syncRoomToStore(tab, place)
-  syncRunToStore(coordinator, simulation, () => showLinks(tab))
-  keepTitle()
-  if (canReachOthers) keepConnections(room, iceServers)
+  syncRoomToStore(tab, roomIdentity)
+  syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))
+  syncPageTitle()
+  if (hasWebRtc) monitorConnections(room, iceServers)
   else
-    useLab.setState(({ reach }) => ({
-      reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } },
+    useLab.setState(({ connectivity }) => ({
+      connectivity: { ...connectivity, device: { ...connectivity.device, server: 'no WebRTC' } },
     }))
   renewIceServers(
     async () => resolveConnection(address, await loadSettings(address)).iceServers,
     room,
     iceServers,
   )
-  followPage(room)
+  reportPageVisibility(room)
   const actions = createActions(tab, simulation, worker, (room, secret) =>
-    isRoomOccupied(options.signaling, room, secret || ofServer),
+    isRoomOccupied(options.signaling, room, secret || serverSecret),
   )
-  keepClassLesson((lesson) => actions.changePlan({ lesson }))
+  syncClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)
   watchRoomCheckpoints(tab)
   listenForContinuations(actions)
@@ -112,18 +124,18 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
  * Starts the training worker of an embedded page, which simulates all its workers. Must be called
  * only once per page, in place of `startSession`.
  */
-export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
+export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session {
   const address = new URL(location.href)
   address.searchParams.set('simulated', 'true')
   const { draft, lesson, problems, notes } = parseUrl(address)
   if (lesson) enterStep(lesson)
   useLab.setState({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
-  narrate()
-  // Lessons compare their runs.
+  logPageEvents()
+  // Runs are stored even here, in memory, because lessons compare them.
   storeRunsAutomatically()
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const alone = {
+  const offlineOptions = {
     room: DEFAULT_ROOM,
     secret: '',
     name: '',
@@ -131,9 +143,9 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
     storage: tabStorage,
   }
   const tab = new Tab(
-    alone,
+    offlineOptions,
     { post: worker.post, datasetsUrl, openSwitchboard: () => null },
-    inRoom,
+    roomExtras,
   )
   const simulation = new SimulatedRun({ worker, datasetsUrl })
   syncRunToStore(tab.coordinator, simulation, () => {})
@@ -148,65 +160,72 @@ export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
  * Puts the settings from the address and the server into the store, and returns which room to join
  * and how.
  */
-async function findRoom(address: URL) {
+async function resolveRoomOptions(address: URL) {
   const settings = await loadSettings(address)
-  const { server, own, iceServers, problems } = resolveConnection(address, settings)
+  const { server, own: isOwnServer, iceServers, problems } = resolveConnection(address, settings)
   const { draft, simulated, lesson, ...requested } = parseUrl(address)
-  const { room: name, secret, isHome } = resolveRoom(address, requested, own)
-  const place = { name, secret, isHome }
-  // A copy of the plain address invites nobody. Browsers that store nothing find their home again
-  // only by the address.
-  const inAddress = { room: isHome && own && canStoreData() ? '' : name, secret }
-  if (isHome && inAddress.room) writeRoom(address, inAddress)
-  const meeting = {
-    through: own ? null : server.host,
+  const { room: name, secret, isHome } = resolveRoom(address, requested, isOwnServer)
+  const roomIdentity = { name, secret, isHome }
+  // The browser's default room (its home) stays out of the URL, so that a copy of the URL is no
+  // invitation. But a browser that stores nothing can find its home again only through the URL.
+  const roomInUrl = { room: isHome && isOwnServer && canStoreData() ? '' : name, secret }
+  if (isHome && roomInUrl.room) addRoomToUrl(address, roomInUrl)
+  const signaling = {
+    serverHost: isOwnServer ? null : server.host,
     address: settings.address,
     command: settings.command,
   }
   if (lesson) enterStep(lesson)
   useLab.setState({
-    draft: { ...draft, ...typedBefore() },
-    simulated: simulated || !canReachOthers,
-    meeting,
+    draft: { ...draft, ...readInvalidFields() },
+    simulated: simulated || !hasWebRtc,
+    signaling,
     urlProblems: [...requested.problems, ...problems],
     settingsNotes: requested.notes,
   })
-  useLab.setState(({ room }) => ({ room: { ...room, ...place } }))
+  useLab.setState(({ room }) => ({ room: { ...room, ...roomIdentity } }))
   // The server tells its secret to all of its pages, so links do not need it.
-  const ofServer = (own && settings.secret) || ''
+  const serverSecret = (isOwnServer && settings.secret) || ''
   const options = {
     room: name,
-    secret: secret || ofServer,
+    secret: secret || serverSecret,
     name: tabStorage.getItem(NAME_KEY) ?? '',
-    signaling: canReachOthers
+    signaling: hasWebRtc
       ? createPeerjsSignaling({ ...server, key: 'peerjs' }, iceServers)
       : offlineSignaling,
     storage: tabStorage,
   }
-  const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isHomeRoom(name)
-  return { place, inAddress, isAnnounced, ofServer, options, iceServers }
+  const isAnnounced = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)
+  return {
+    place: roomIdentity,
+    inAddress: roomInUrl,
+    isAnnounced,
+    ofServer: serverSecret,
+    options,
+    iceServers,
+  }
 }
 
 /**
  * Starts the worker that trains for the room and for simulations in this tab. Its events about the
  * room's runs go to the tab.
  */
-function startWorker(tabOf: () => Tab): PageWorker {
-  const tellSettings = () => {
+function startWorker(getTab: () => Tab): PageWorker {
+  const sendThreadSettings = () => {
     const { faults, cores } = useLab.getState()
     worker.post({ type: 'faults', faults })
     worker.post({ type: 'cores', most: cores })
   }
   const worker = new PageWorker({
-    onEvent: (event) => takeEvent(event, tabOf()),
-    onDeath(message, replaced) {
-      addToLog(replaced ? 'warning' : 'error', message)
+    onEvent: (event) => handleWorkerEvent(event, getTab()),
+    onDeath(message, wasReplaced) {
+      addToLog(wasReplaced ? 'warning' : 'error', message)
       releaseIntactLock()
-      const { coordinator } = tabOf()
+      const { coordinator } = getTab()
       const run = coordinator.getState().run?.id
-      if (replaced) coordinator.onWorkerReplaced()
+      if (wasReplaced) coordinator.onWorkerReplaced()
       else if (run) coordinator.onWorkerEvent({ type: 'failed', run, message })
-      if (replaced) tellSettings()
+      if (wasReplaced) sendThreadSettings()
     },
     onSilence: () =>
       addToLog('warning', pageTexts.threadUnresponsive, {
@@ -222,14 +241,17 @@ function startWorker(tabOf: () => Tab): PageWorker {
 }
 
 /** Tells the user once when a small value, such as the name of this tab, is not stored. */
-function tellFullStorage(): void {
+function warnOnceIfStorageIsFull(): void {
   watchFullStorage(async (error) => {
     watchFullStorage(() => {})
-    addToLog('warning', pageTexts.notStored(pageTexts.small, await describeStorageError(error)))
+    addToLog(
+      'warning',
+      pageTexts.notStored(pageTexts.localStorageContents, await describeStorageError(error)),
+    )
   })
 }
 
-function takeEvent(event: WorkerEvent, tab: Tab): void {
+function handleWorkerEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return addInsight(event.run, event.insight)
   if (event.type === 'cores') return useLab.setState({ coresInUse: event.count })
   if (event.type === 'stored') return void storeRunUnderWay(event.run, event.step)
@@ -237,12 +259,13 @@ function takeEvent(event: WorkerEvent, tab: Tab): void {
     return addToLog('warning', pastRunTexts.interrupted.roomRunNotStored(event.message))
   tab.onWorkerEvent(event)
   if (event.type !== 'tick') return
-  showLinks(tab)
+  syncLinksToStore(tab)
   // Only during a run does anything on screen depend on the time.
   if (isActive(useLab.getState().run)) useLab.setState({ nowMs: Date.now() })
 }
 
 /**
+ * Connects to the shared worker that links the training threads of this browser's tabs directly.
  * Returns null in browsers without shared workers, and where site data is blocked, because none can
  * start there.
  */
@@ -254,10 +277,10 @@ function openSwitchboard(): MessagePort | null {
 }
 
 /** Tells the room when this page is hidden and when it closes. */
-function followPage(room: Room): void {
-  const sayHidden = () => room.updateOwnTab({ hidden: document.hidden })
-  sayHidden()
-  document.addEventListener('visibilitychange', sayHidden)
+function reportPageVisibility(room: Room): void {
+  const reportHidden = () => room.updateOwnTab({ hidden: document.hidden })
+  reportHidden()
+  document.addEventListener('visibilitychange', reportHidden)
   window.addEventListener('pagehide', () => room.leave())
   // A page that the browser restores from its back/forward cache has left the room already.
   window.addEventListener('pageshow', ({ persisted }) => persisted && location.reload())

@@ -7,15 +7,15 @@ import { addToLog } from '../lab/store.ts'
  * The page waits this long for its settings. Without the secret in them, it would enter another
  * room than the others.
  */
-const LIMIT_MS = 15_000
+const SETTINGS_TIMEOUT_MS = 15_000
 
 /**
- * Settings from the server of these pages; empty if it has none. Invalid settings are logged for
- * the user and left out.
+ * Loads the settings from the server of these pages; they are empty if it has none. Invalid
+ * settings are logged for the user and left out.
  */
 export async function loadSettings(page: URL): Promise<LabSettings> {
   try {
-    const request = { cache: 'no-cache', signal: AbortSignal.timeout(LIMIT_MS) } as const
+    const request = { cache: 'no-cache', signal: AbortSignal.timeout(SETTINGS_TIMEOUT_MS) } as const
     const { settings, problem } = await readSettingsResponse(
       await fetch(new URL(LAB_SETTINGS_FILE, page), request),
     )

@@ -1,20 +1,25 @@
+/*
+ * The layout of the page: the header, the current screen, and dialogs. Extras are optional
+ * features; they add screens, and fill each `Slot`.
+ */
+
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks'
 import { flushSync } from 'react-dom'
-import { isOneArea, ONE_AREA_QUERY } from '../base/phone.ts'
+import { isNarrowScreen, NARROW_SCREEN_QUERY } from '../base/phone.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { Look } from '../base/widgets/Look.tsx'
+import { ThemeProvider } from '../base/widgets/ThemeProvider.tsx'
 import { ReachDialog } from '../dashboard/room/ReachDialog.tsx'
 import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
 import type { LabActions } from '../lab/action-types.ts'
 import { ActionsProvider } from '../lab/actions-context.ts'
-import { followsLesson } from '../lab/lessons/position.ts'
+import { isFollowingHostLesson } from '../lab/lessons/position.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openSearch, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
 import { Slot } from '../lab/Slot.tsx'
-import { addToLog, hasOwnData, listExtraScreens, useLab } from '../lab/store.ts'
+import { addToLog, isUserDataScreen, listExtraScreens, useLab } from '../lab/store.ts'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
 import { shardTexts } from '../record/shard-texts.ts'
 import { DashboardPart } from './DashboardPart.tsx'
@@ -29,7 +34,7 @@ import { fromEvent } from 'file-selector'
 import { lazy, Suspense, useEffect, useState } from 'react'
 import { logIgnored } from '../../engine/index.ts'
 
-const Front = lazy(() => import('../front/Front.tsx'))
+const StartPage = lazy(() => import('../front/Front.tsx'))
 
 const Papers = lazy(() => import('../papers/Papers.tsx'))
 
@@ -41,36 +46,36 @@ const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
 
 /**
- * The whole page. Its component never changes, because every control on the page would be drawn
- * again with Mantine's provider.
+ * The whole page. This component has no state, because rendering Mantine's provider again would
+ * render every control again.
  */
 export function App({ actions }: { actions: LabActions }) {
   return (
-    <Look>
+    <ThemeProvider>
       <ActionsProvider value={actions}>
         <Screen actions={actions} />
       </ActionsProvider>
-    </Look>
+    </ThemeProvider>
   )
 }
 
 /** The header, then a screen, then the footer. */
 function Screen({ actions }: { actions: LabActions }) {
   const area = useArea()
-  const dropping = useFileDrop(actions)
+  const isDraggingFile = useFileDrop(actions)
   const screen = useLab((state) => state.screen)
-  const ofExtra = useLab((state) => listExtraScreens(state).find(({ name }) => name === screen))
+  const extraScreen = useLab((state) => listExtraScreens(state).find(({ name }) => name === screen))
   const isDashboard = screen === 'dashboard'
-  const searches = useLab(({ search }) => search !== null)
-  const follows = useLab(followsLesson)
+  const isSearching = useLab(({ search }) => search !== null)
+  const isFollowingHost = useLab(isFollowingHostLesson)
   useSearchKeys()
   return (
     <div
       className="app"
       data-area={area}
-      data-follows={follows || undefined}
-      data-searches={searches}
-      data-dropping={dropping || undefined}
+      data-follows={isFollowingHost || undefined}
+      data-searches={isSearching}
+      data-dropping={isDraggingFile || undefined}
     >
       {isDashboard && <SkipButton />}
       <DashboardPart name={pageTexts.failedPart.header}>
@@ -78,27 +83,27 @@ function Screen({ actions }: { actions: LabActions }) {
         {screen !== 'front' && <Slot name="belowHeader" />}
       </DashboardPart>
       {screen === 'front' && (
-        <DashboardPart name={headerTexts.brand} way={toDashboard}>
+        <DashboardPart name={headerTexts.brand} recovery={dashboardRecovery}>
           <Suspense>
-            <Front />
+            <StartPage />
           </Suspense>
         </DashboardPart>
       )}
       {screen === 'papers' && (
-        <DashboardPart name={headerTexts.papers} way={toDashboard}>
+        <DashboardPart name={headerTexts.papers} recovery={dashboardRecovery}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
             <Papers />
           </Suspense>
         </DashboardPart>
       )}
-      {ofExtra && (
-        <DashboardPart key={screen} name={ofExtra.title} way={toDashboard}>
+      {extraScreen && (
+        <DashboardPart key={screen} name={extraScreen.title} recovery={dashboardRecovery}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
-            <ofExtra.Content />
+            <extraScreen.Content />
           </Suspense>
         </DashboardPart>
       )}
-      {isDashboard && <Dashboard area={area} onArea={showArea} />}
+      {isDashboard && <Dashboard area={area} onAreaChange={showArea} />}
       <DashboardPart name={pageTexts.failedPart.dialogs}>
         <Notices />
         <RemovedDialog />
@@ -121,12 +126,13 @@ function Screen({ actions }: { actions: LabActions }) {
 function useSearchKeys(): void {
   useWindowEvent('keydown', (event) => {
     const { key, ctrlKey, metaKey, target } = event
-    const isIn = (selector: string) => target instanceof Element && target.closest(selector)
-    const isAsked =
+    const isTargetInside = (selector: string) =>
+      target instanceof Element && target.closest(selector)
+    const isSearchShortcut =
       ctrlKey || metaKey
         ? key === 'k'
-        : key === '/' && !isIn('input:read-write, textarea, [contenteditable]')
-    if (!isAsked || isIn('[role=dialog]')) return
+        : key === '/' && !isTargetInside('input:read-write, textarea, [contenteditable]')
+    if (!isSearchShortcut || isTargetInside('[role=dialog]')) return
     event.preventDefault()
     flushSync(openSearch)
     document.querySelector<HTMLElement>('.run-form [type=search]')?.focus()
@@ -147,13 +153,13 @@ function SkipButton() {
   )
 }
 
-const toDashboard = { label: headerTexts.toDashboard, go: () => showScreen('dashboard') }
+const dashboardRecovery = { label: headerTexts.toDashboard, onClick: () => showScreen('dashboard') }
 
 /** The form and the views. On a phone, buttons choose one of them. */
-function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
+function Dashboard({ area, onAreaChange }: { area: Area; onAreaChange(area: Area): void }) {
   const search = useLab((state) => state.search?.trim())
   const isStudent = useLab(({ room }) => isLockedByOtherTab(room))
-  const isNarrow = useMediaQuery(ONE_AREA_QUERY)
+  const isNarrow = useMediaQuery(NARROW_SCREEN_QUERY)
   return (
     <>
       <nav className="area-tabs" aria-label={pageTexts.regions.areas}>
@@ -162,7 +168,7 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
             key={name}
             type="button"
             aria-pressed={area === name}
-            onClick={() => onArea(name)}
+            onClick={() => onAreaChange(name)}
           >
             {pageTexts.tabs[name]}
           </button>
@@ -201,62 +207,64 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
 }
 
 /**
- * The chosen area of a narrow screen. On a phone, the views open first, and when a run or the
- * example starts, unless somebody is typing.
+ * Returns the area that a narrow screen shows: the form ('run') or the views. On a phone, the views
+ * open first, and again when a run or the example starts, unless the user is typing.
  */
 function useArea(): Area {
-  const run = useLab(({ run, replay }) => (isActive(run) || replay?.isExample ? run?.id : null))
+  const startedRunId = useLab(({ run: startedRunId, replay }) =>
+    isActive(startedRunId) || replay?.isExample ? startedRunId?.id : null,
+  )
   useEffect(() => {
     if (
-      run &&
+      startedRunId &&
       !document.activeElement?.matches('input, textarea') &&
       !useLab.getState().isQueueRunning
     )
       revealViews()
-  }, [run])
-  const place = useLab((state) => state.lesson)
+  }, [startedRunId])
+  const lesson = useLab((state) => state.lesson)
   useEffect(() => {
-    if (place) showArea('run')
-  }, [place])
-  const [first] = useState<Area>(isOneArea() ? 'views' : 'run')
-  return useLab(({ area }) => area) ?? first
+    if (lesson) showArea('run')
+  }, [lesson])
+  const [initialArea] = useState<Area>(isNarrowScreen() ? 'views' : 'run')
+  return useLab(({ area }) => area) ?? initialArea
 }
 
 /**
  * Accepts files that are dropped anywhere on the dashboard. Returns whether a file is being dragged
  * over the page.
  */
-function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
-  const [dragging, setDragging] = useState(false)
+function useFileDrop({ prepareDatasetFiles, openRun }: LabActions): boolean {
+  const [isDragging, setIsDragging] = useState(false)
   useEffect(() => {
-    const listening = new AbortController()
-    const { signal } = listening
+    const listeners = new AbortController()
+    const { signal } = listeners
     const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes('Files') ?? false
-    const over = (event: DragEvent) => {
+    const onDragOver = (event: DragEvent) => {
       if (!hasFiles(event)) return
       event.preventDefault()
-      setDragging(!hasOwnData(useLab.getState().screen))
+      setIsDragging(!isUserDataScreen(useLab.getState().screen))
     }
     // This event also fires between two elements. Only when the pointer leaves the window is there
     // no related target.
-    const leave = (event: DragEvent) => event.relatedTarget === null && setDragging(false)
-    const drop = (event: DragEvent) => {
+    const onDragLeave = (event: DragEvent) => event.relatedTarget === null && setIsDragging(false)
+    const onDrop = (event: DragEvent) => {
       if (!hasFiles(event)) return
       event.preventDefault()
-      setDragging(false)
-      take(event).catch(() => addToLog('error', pageTexts.notDropped))
+      setIsDragging(false)
+      openDroppedFiles(event).catch(() => addToLog('error', pageTexts.unreadableDrop))
     }
-    const take = async (event: DragEvent) => {
-      // With everything in a dropped folder.
+    const openDroppedFiles = async (event: DragEvent) => {
+      // This includes the files inside a dropped folder.
       const files = (await fromEvent(event)).filter((file) => file instanceof File)
-      await openFiles(files, { openRun }, (others) =>
-        prepareFiles(others).catch(logIgnored('data', 'preparing dropped files')),
+      await openFiles(files, { openRun }, (otherFiles) =>
+        prepareDatasetFiles(otherFiles).catch(logIgnored('data', 'preparing dropped files')),
       )
     }
-    window.addEventListener('dragover', over, { signal })
-    window.addEventListener('dragleave', leave, { signal })
-    window.addEventListener('drop', drop, { signal })
-    return () => listening.abort()
-  }, [prepareFiles, openRun])
-  return dragging
+    window.addEventListener('dragover', onDragOver, { signal })
+    window.addEventListener('dragleave', onDragLeave, { signal })
+    window.addEventListener('drop', onDrop, { signal })
+    return () => listeners.abort()
+  }, [prepareDatasetFiles, openRun])
+  return isDragging
 }

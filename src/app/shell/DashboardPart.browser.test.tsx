@@ -18,7 +18,7 @@ const page = () => document.body.textContent
 const press = (name: string) =>
   [...document.querySelectorAll('button')].find(({ textContent }) => textContent === name)?.click()
 
-it('a part that cannot show a recording says so, leaves the others alone, and comes back with another run', async () => {
+it('shows an error only in the section that fails to render a recording, and recovers with another run', async () => {
   const logged = vi.spyOn(console, 'error').mockImplementation(() => {})
   const root = createRoot(document.body.appendChild(document.createElement('div')))
   root.render(

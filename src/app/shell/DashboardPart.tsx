@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react'
 import { useShallow } from 'zustand/react/shallow'
-import { Part, type WayOn } from '../base/widgets/Part.tsx'
+import { type RecoveryAction, SectionBoundary } from '../base/widgets/SectionBoundary.tsx'
 import { leaveReplay } from '../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab } from '../lab/store.ts'
@@ -11,16 +11,16 @@ interface Props {
    * the button beside the error message; while a recording is shown, the button leaves the
    * recording instead
    */
-  way?: WayOn
+  recovery?: RecoveryAction
   children: ReactNode
 }
 
 /**
- * A part of the dashboard. After an error, it is drawn again as soon as another run, recording,
- * view or lesson is shown.
+ * An error boundary for a section of the dashboard. After an error, the section is rendered again
+ * as soon as another run, recording, view or lesson is shown.
  */
-export function DashboardPart({ name, way, children }: Props) {
-  const shows = useLab(
+export function DashboardPart({ name, recovery, children }: Props) {
+  const resetKeys = useLab(
     useShallow(({ run, replay, view, lesson, screen }) => [
       run?.id,
       replay?.storedRun,
@@ -29,14 +29,14 @@ export function DashboardPart({ name, way, children }: Props) {
       screen,
     ]),
   )
-  const replays = useLab((state) => state.replay !== null)
+  const isReplaying = useLab((state) => state.replay !== null)
   return (
-    <Part
+    <SectionBoundary
       name={name}
-      shows={shows}
-      way={replays ? { label: pastRunTexts.replay.leave, go: leaveReplay } : way}
+      resetKeys={resetKeys}
+      recovery={isReplaying ? { label: pastRunTexts.replay.leave, onClick: leaveReplay } : recovery}
     >
       {children}
-    </Part>
+    </SectionBoundary>
   )
 }

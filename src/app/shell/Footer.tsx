@@ -1,15 +1,20 @@
+/*
+ * The dashboard's footer: a sentence that says what is happening and what to try next, and buttons
+ * for the log and the export.
+ */
+
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
 import { isPersonalized } from '../../engine/index.ts'
-import { isActive, isHost, type ShownRun } from '../base/state.ts'
+import { isActive, isOwnTabHost, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { exportTexts } from '../dashboard/past-runs/texts.ts'
 import { useActions } from '../lab/actions-context.ts'
 import type { Exportable } from '../lab/extras.ts'
-import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
+import { useStoredRuns } from '../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
-import { useTrained } from '../lab/predictions/insight-store.ts'
-import { isKeptApart, listSiblingTabs } from '../lab/run/own-tabs.ts'
+import { useTrainedModel } from '../lab/predictions/insight-store.ts'
+import { isSimulationBlockingSiblings, listSiblingTabs } from '../lab/run/sibling-tabs.ts'
 import { runTexts } from '../lab/run/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { describeSituation } from '../lab/sentence.ts'
@@ -23,12 +28,11 @@ import { DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { logIgnored } from '../../engine/index.ts'
 
-/** What is happening and what to try next, with buttons for the log and the export. */
 export function Footer() {
   return (
     <Group component="footer" className="bottom" gap={8} wrap="nowrap">
-      <Sentence />
-      <TogetherButton />
+      <StatusSentence />
+      <TrainInTabsButton />
       <LogButton />
       <ExportButton />
     </Group>
@@ -39,16 +43,17 @@ export function Footer() {
  * A sentence about the latest numbers stays for this long, so that people and screen readers can
  * finish it.
  */
-const SENTENCE_MS = 8_000
+const MIN_SENTENCE_MS = 8_000
 const noMetrics = new MetricsStore()
 
-function Sentence() {
-  const now = useLab(describeSituation)
-  // Whatever does not follow from the numbers changes at once.
+function StatusSentence() {
+  const currentSentence = useLab(describeSituation)
+  // The topic is the sentence without the metrics. A change of it, unlike one of the numbers, is
+  // shown at once.
   const topic = useLab(
     (state) => `${state.run?.id} ${describeSituation({ ...state, metrics: noMetrics })}`,
   )
-  const text = useSteady(now, topic)
+  const text = useThrottledText(currentSentence, topic)
   return (
     <Box component="p" className="sentence" flex={1} miw={0} role="status">
       {text}
@@ -57,24 +62,24 @@ function Sentence() {
 }
 
 /** Returns a value that changes at once if the topic does, and otherwise only from time to time. */
-function useSteady(value: string, topic: string): string {
-  const [steady, setSteady] = useState({ value, topic, atMs: performance.now() })
+function useThrottledText(value: string, topic: string): string {
+  const [shown, setShown] = useState({ value, topic, atMs: performance.now() })
   useEffect(() => {
-    if (value === steady.value && topic === steady.topic) return
-    const update = () => setSteady({ value, topic, atMs: performance.now() })
-    const waitMs = topic === steady.topic ? steady.atMs + SENTENCE_MS - performance.now() : 0
+    if (value === shown.value && topic === shown.topic) return
+    const update = () => setShown({ value, topic, atMs: performance.now() })
+    const waitMs = topic === shown.topic ? shown.atMs + MIN_SENTENCE_MS - performance.now() : 0
     if (waitMs <= 0) return update()
     const timer = setTimeout(update, waitMs)
     return () => clearTimeout(timer)
-  }, [value, topic, steady])
-  return steady.value
+  }, [value, topic, shown])
+  return shown.value
 }
 
-/** One click from a simulation to a run in the tabs that this browser has open. */
-function TogetherButton() {
+/** Stops a simulation, and trains in the tabs that this browser has open instead. */
+function TrainInTabsButton() {
   const { trainTogether } = useActions()
-  const isOffered = useLab(isKeptApart)
-  const tabs = useLab(({ room }) => 1 + listSiblingTabs(room).length)
+  const isOffered = useLab(isSimulationBlockingSiblings)
+  const tabCount = useLab(({ room }) => 1 + listSiblingTabs(room).length)
   if (!isOffered) return null
   return (
     // A refusal is already in the log and on the screen.
@@ -84,7 +89,7 @@ function TogetherButton() {
       title={runTexts.together.help}
       onClick={() => void trainTogether().catch(logIgnored('run', 'starting a run'))}
     >
-      {runTexts.together.label(tabs)}
+      {runTexts.together.label(tabCount)}
     </Button>
   )
 }
@@ -127,7 +132,7 @@ function LogButton() {
 
 function ExportButton() {
   const run = useLab((state) => state.run)
-  const nothing = useLab(({ metrics }) => metrics.isEmpty)
+  const hasNoMetrics = useLab(({ metrics }) => metrics.isEmpty)
   return (
     <Menu position="top-end">
       <Menu.Target>
@@ -135,53 +140,53 @@ function ExportButton() {
           variant="subtle"
           color="gray"
           leftSection={<DownloadIcon />}
-          disabled={!run || nothing}
+          disabled={!run || hasNoMetrics}
         >
           {exportTexts.export}
         </Button>
       </Menu.Target>
       <Menu.Dropdown mah="calc(100dvh - 60px)" style={{ overflowY: 'auto' }}>
-        {run && <Exports run={run} />}
+        {run && <ExportMenuItems run={run} />}
       </Menu.Dropdown>
     </Menu>
   )
 }
 
 /** A recording is exported as a whole, whichever moment of it is on screen. */
-function runOnScreen(): Exportable {
+function getRunOnScreen(): Exportable {
   const { run, metrics, room, replay } = useLab.getState()
   if (replay) return { run: replay.storedRun, metrics: replay.cursor.recording.allMetrics }
   if (!run) throw new Error(chartTexts.empty)
-  const kept = useKeptRuns.getState().runs?.find(({ id }) => id === run.id)
-  return { run: kept ?? toStoredRun(run, metrics, room, Date.now()), metrics }
+  const storedRun = useStoredRuns.getState().runs?.find(({ id }) => id === run.id)
+  return { run: storedRun ?? toStoredRun(run, metrics, room, Date.now()), metrics }
 }
 
 /**
- * Besides its metrics, the run on screen has the model of its last evaluation, and a checkpoint
- * while it trains.
+ * The items of the export menu. Besides its metrics, the run on screen has the model of its last
+ * evaluation, and a checkpoint while it trains.
  */
-function Exports({ run }: { run: ShownRun }) {
+function ExportMenuItems({ run }: { run: ShownRun }) {
   const { saveRun } = useActions()
-  const hosts = useLab(({ room }) => isHost(room))
-  const model = useTrained(run)
+  const isHost = useLab(({ room }) => isOwnTabHost(room))
+  const model = useTrainedModel(run)
   const owner = isPersonalized(run.config) && model ? run.workers[model.rank].name : undefined
-  const saveable = run.phase !== 'preparing' && (run.simulation !== null || hosts) && isActive(run)
+  const canSave = run.phase !== 'preparing' && (run.simulation !== null || isHost) && isActive(run)
   const { save, unsaveable } = pastRunTexts.checkpoint
   return (
     <ExportItems
-      getRun={() => runOnScreen().run}
-      loadRun={async () => runOnScreen()}
+      getRun={() => getRunOnScreen().run}
+      loadRun={async () => getRunOnScreen()}
       model={model}
       owner={owner}
     >
       <Menu.Item
-        disabled={!saveable}
-        title={saveable ? undefined : unsaveable}
+        disabled={!canSave}
+        title={canSave ? undefined : unsaveable}
         onClick={() => void saveRun().catch(logIgnored('storage', 'saving a checkpoint'))}
       >
         {save}
       </Menu.Item>
-      <Slot name="modelExports" given={{ config: run.config, model }} />
+      <Slot name="modelExports" slotProps={{ config: run.config, model }} />
     </ExportItems>
   )
 }

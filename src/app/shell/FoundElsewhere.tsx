@@ -3,14 +3,14 @@
 import { NavLink } from '@mantine/core'
 import { useFetch } from '@mantine/hooks'
 import { paperIds, papers } from '../base/papers.ts'
-import { MANUAL_INDEX, type ManualHeading, siteLinks } from '../base/site.ts'
+import { MANUAL_INDEX_PATH, type ManualHeading, siteLinks } from '../base/site.ts'
 import { isActive } from '../base/state.ts'
-import { hasWords } from '../base/words.ts'
+import { matchesSearch } from '../base/words.ts'
 import { useStart } from '../dashboard/run/use-start.ts'
 import { useActions } from '../lab/actions-context.ts'
 import type { ExtraView } from '../lab/extras.ts'
-import { hasCifar } from '../lab/lessons/edition.ts'
-import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
+import { isCifarAvailable } from '../lab/lessons/edition.ts'
+import { listLessons, selectEdition } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import {
   revealViews,
@@ -22,72 +22,83 @@ import {
 import { useLab } from '../lab/store.ts'
 import { useViews } from './Views.tsx'
 
-const MAX_OF_A_KIND = 6
+const MAX_RESULTS_PER_GROUP = 6
 
-interface Entry {
+interface SearchEntry {
   title: string
   /** is searched, but not shown */
-  more?: string
+  keywords?: string
   href?: string
-  go?: (() => void) | null
+  /** void) | null => null hides an action that is not available now */
+  onSelect?: (() => void) | null
 }
 
-function entryOf({ name, label }: ExtraView): Entry {
-  const go = () => {
+function toViewEntry({ name, label }: ExtraView): SearchEntry {
+  const onSelect = () => {
     showView(name)
     revealViews()
   }
-  return { title: `Show ${label}`, go }
+  return { title: `Show ${label}`, onSelect }
 }
 
 export default function FoundElsewhere({ search }: { search: string }) {
-  const { start, hasPermission: allowed } = useStart()
+  const { start, hasPermission } = useStart()
   const { stop } = useActions()
   const isTraining = useLab(({ run }) => isActive(run))
-  const onCifar = useLab(hasCifar)
-  const kinds: Record<string, Entry[]> = {
+  const hasCifar = useLab(isCifarAvailable)
+  const entriesByGroup: Record<string, SearchEntry[]> = {
     Actions: [
-      { title: 'Start a run', more: 'train', go: start },
-      { title: 'Stop the run', go: allowed && isTraining ? stop : null },
-      ...useViews().map(entryOf),
+      { title: 'Start a run', keywords: 'train', onSelect: start },
+      { title: 'Stop the run', onSelect: hasPermission && isTraining ? stop : null },
+      ...useViews().map(toViewEntry),
       {
         title: 'Check the connections',
-        more: 'why webrtc firewall',
-        go: () => showConnectionHelp(true),
+        keywords: 'why webrtc firewall',
+        onSelect: () => showConnectionHelp(true),
       },
       { title: 'Open the playground', href: siteLinks.Playground },
-      { title: 'Test this device', more: 'gpu benchmark', href: 'device.html' },
+      { title: 'Test this device', keywords: 'gpu benchmark', href: 'device.html' },
     ],
     Papers: paperIds.map((id) => {
       const { name, title, authors, claim, keywords } = papers[id]
-      const more = [title, authors, claim, keywords, 'paper'].join(' ')
-      return { title: `${name}: its claim, and what we measured`, more, go: () => showPaper(id) }
+      const searchText = [title, authors, claim, keywords, 'paper'].join(' ')
+      return {
+        title: `${name}: its claim, and what we measured`,
+        more: searchText,
+        go: () => showPaper(id),
+      }
     }),
-    Lessons: allLessons().map((lesson) => ({
+    Lessons: listLessons().map((lesson) => ({
       title: lesson.title,
       more: lesson.summary,
-      go: () => openLesson(editionOf(lesson, onCifar)),
+      go: () => openLesson(selectEdition(lesson, hasCifar)),
     })),
-    Manual: useFetch<ManualHeading[]>(MANUAL_INDEX).data ?? [],
+    Manual: useFetch<ManualHeading[]>(MANUAL_INDEX_PATH).data ?? [],
   }
-  const choose = (go: () => void) => {
+  const selectEntry = (onSelect: () => void) => {
     document.querySelector<HTMLElement>('.run-form [type=search]')?.focus()
     setSearch(null)
-    go()
+    onSelect()
   }
-  return Object.entries(kinds).map(([kind, entries]) => {
-    const found = entries.filter(
-      ({ title, more = '', go }) => go !== null && hasWords(`${title} ${more}`, search),
+  return Object.entries(entriesByGroup).map(([group, entries]) => {
+    const matches = entries.filter(
+      ({ title, keywords = '', onSelect }) =>
+        onSelect !== null && matchesSearch(`${title} ${keywords}`, search),
     )
     return (
-      found.length > 0 && (
-        <section key={kind} aria-label={kind}>
-          <p className="caption">{kind}</p>
-          {found
-            .slice(0, MAX_OF_A_KIND)
-            .map(({ title, href, go }) =>
-              go ? (
-                <NavLink key={title} component="button" label={title} onClick={() => choose(go)} />
+      matches.length > 0 && (
+        <section key={group} aria-label={group}>
+          <p className="caption">{group}</p>
+          {matches
+            .slice(0, MAX_RESULTS_PER_GROUP)
+            .map(({ title, href, onSelect }) =>
+              onSelect ? (
+                <NavLink
+                  key={title}
+                  component="button"
+                  label={title}
+                  onClick={() => selectEntry(onSelect)}
+                />
               ) : (
                 <NavLink key={href} label={title} href={href} target="_blank" />
               ),

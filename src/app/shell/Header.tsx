@@ -1,3 +1,8 @@
+/*
+ * The page's header: the logo, the state of the room (the group of connected tabs), the run
+ * controls, and the navigation.
+ */
+
 import { useDebouncedState } from '@mantine/hooks'
 import { paperIds } from '../base/papers.ts'
 import { siteLinks } from '../base/site.ts'
@@ -11,7 +16,7 @@ import { Controls } from '../dashboard/run/Controls.tsx'
 import { RunProgress } from '../dashboard/run/RunProgress.tsx'
 import { showPaper, showScreen } from '../lab/page-actions.ts'
 import { enterRoom } from '../lab/room/home.ts'
-import { canReachOthers } from '../lab/room/room-on-screen.ts'
+import { hasWebRtc } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
@@ -23,15 +28,15 @@ import { type MouseEvent, useEffect, useRef } from 'react'
 export function Header() {
   const screen = useLab((state) => state.screen)
   const heading = useRef<HTMLHeadingElement>(null)
-  const shown = useRef(screen)
+  const previousScreen = useRef(screen)
   // The button that opened another screen is gone, and the focus with it. The heading takes the
   // focus, so that the keyboard starts at the top.
   useEffect(() => {
-    if (shown.current !== screen && document.activeElement === document.body)
+    if (previousScreen.current !== screen && document.activeElement === document.body)
       heading.current?.focus()
-    shown.current = screen
+    previousScreen.current = screen
   }, [screen])
-  const toDashboard = (
+  const dashboardButton = (
     <button
       type="button"
       aria-current={screen === 'dashboard' && 'page'}
@@ -63,60 +68,68 @@ export function Header() {
       <div className="top-buttons">
         <Slot name="headerButtons" />
       </div>
-      <SiteNav inLab={{ Lab: toDashboard, Papers: <PapersLink />, Lessons: <LessonMenu /> }} />
+      <SiteNav
+        linkReplacements={{ Lab: dashboardButton, Papers: <PapersLink />, Lessons: <LessonMenu /> }}
+      />
       <SchemeButton />
     </header>
   )
 }
 
-/** Its address would replace the room in this tab's, so a plain click only changes the screen. */
+/**
+ * Following the link would remove the room from this tab's URL, so a plain click only changes the
+ * screen.
+ */
 function PapersLink() {
   const isCurrent = useLab(({ screen }) => screen === 'papers')
-  const showHere = (event: MouseEvent) => {
+  const showPapersInPlace = (event: MouseEvent) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return
     event.preventDefault()
     showPaper(paperIds[0])
   }
   return (
-    <a href={siteLinks.Papers} aria-current={isCurrent && 'page'} onClick={showHere}>
+    <a href={siteLinks.Papers} aria-current={isCurrent && 'page'} onClick={showPapersInPlace}>
       {headerTexts.papers}
     </a>
   )
 }
 
-/** Leads to the first screen, except for tabs that somebody else leads. A run goes on meanwhile. */
+/**
+ * The logo, which leads to the start page unless the host has locked the room. A run goes on
+ * meanwhile.
+ */
 function HomeButton() {
-  const steered = useLab(({ room }) => isLockedByOtherTab(room))
-  if (steered) return <Logo />
-  const go = () => showScreen('front')
+  const isLockedByHost = useLab(({ room }) => isLockedByOtherTab(room))
+  if (isLockedByHost) return <Logo />
+  const showStartPage = () => showScreen('front')
   return (
     <UnstyledButton
       className="home-button"
       aria-label={headerTexts.home}
       title={headerTexts.home}
-      onClick={go}
+      onClick={showStartPage}
     >
       <Logo />
     </UnstyledButton>
   )
 }
 
-/** Connecting always takes a moment. */
+/** Connecting always takes a moment, so it counts as failing only after this time. */
 const FAILING_AFTER_MS = 3_000
 
-function useLasting(isSo: boolean): boolean {
+function useHasPersisted(condition: boolean): boolean {
   const [hasLasted, setHasLasted] = useDebouncedState(false, FAILING_AFTER_MS)
-  useEffect(() => setHasLasted(isSo), [isSo, setHasLasted])
-  return isSo && hasLasted
+  useEffect(() => setHasLasted(condition), [condition, setHasLasted])
+  return condition && hasLasted
 }
 
 function RoomLine() {
   const room = useLab((state) => state.room)
-  const self = room.tabs.find((tab) => tab.self)
-  const count = room.tabs.length
+  const ownTab = room.tabs.find((tab) => tab.self)
+  const tabCount = room.tabs.length
   const isTrying = room.phase === 'connecting' || room.phase === 'offline'
-  const isFailing = useLasting(isTrying)
-  if (!canReachOthers)
+  const isFailing = useHasPersisted(isTrying)
+  if (!hasWebRtc)
     return (
       <p className="room-line">
         {headerTexts.alone} <ConnectionHelpButton isInline />
@@ -128,9 +141,10 @@ function RoomLine() {
       {room.phase === 'open'
         ? [
             headerTexts.inRoom(room.name),
-            headerTexts.tabCount(count),
-            ...(self ? [headerTexts.youAre(self.name)] : []),
-            ...(isLockedByOtherTab(room) ? [headerTexts.teacherSteers] : []),
+            headerTexts.tabCount(tabCount),
+            ...(ownTab ? [headerTexts.youAre(ownTab.name)] : []),
+            ...(isLockedByOtherTab(room) ? [headerTexts.teacherInControl] : []),
+            /** The empty item adds a separator before the button that leaves the room. */
             ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}

@@ -1,3 +1,7 @@
+/*
+ * The notifications that appear over the page.
+ */
+
 import { dismissNotice } from '../lab/page-actions.ts'
 import './notices.css'
 import { Button, Notification, Progress } from '@mantine/core'
@@ -8,9 +12,9 @@ import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab } from '../lab/store.ts'
 import { useOpening } from '../record/past-runs/opening.ts'
 
-const SHOWN_MS = 12_000
+const NOTICE_MS = 12_000
 /** People need longer to decide what to do, or to notice that something they wanted is gone. */
-const WAY_SHOWN_MS = 30_000
+const NOTICE_WITH_ACTION_MS = 30_000
 
 /** Messages that must be seen, whatever else is on screen. */
 export function Notices() {
@@ -25,8 +29,8 @@ export function Notices() {
 /** The last warning or error, or an offer to undo something. Its text also stays in the log. */
 function Notice() {
   const notice = useLab((state) => state.notice)
-  // A problem of one run says nothing about the next one. A recording takes nothing away, such as
-  // the example with which the page may begin.
+  // A new run dismisses the notice, which says nothing about it. Opening a recording, such as the
+  // initial example, does not.
   useEffect(
     () =>
       useLab.subscribe(
@@ -36,11 +40,11 @@ function Notice() {
   )
   useEffect(() => {
     if (!notice) return
-    const timer = setTimeout(dismissNotice, notice.way ? WAY_SHOWN_MS : SHOWN_MS)
+    const timer = setTimeout(dismissNotice, notice.action ? NOTICE_WITH_ACTION_MS : NOTICE_MS)
     return () => clearTimeout(timer)
   }, [notice])
   if (!notice) return null
-  const { level, text, way } = notice
+  const { level, text, action } = notice
   return (
     <Notification
       color={colors[level]}
@@ -49,17 +53,17 @@ function Notice() {
       closeButtonProps={{ 'aria-label': pageTexts.dismiss }}
     >
       {text}
-      {way && (
+      {action && (
         <Button
           ml={8}
           size="compact-xs"
           variant="light"
           onClick={() => {
             dismissNotice()
-            way.go()
+            action.onClick()
           }}
         >
-          {way.label}
+          {action.label}
         </Button>
       )}
     </Notification>
@@ -76,7 +80,7 @@ function OpeningNote() {
   const opening = useOpening((state) => state.opening)
   if (!opening) return null
   const { name, percent, cancel } = opening
-  const title = pastRunTexts.keptRuns.opening(name)
+  const title = pastRunTexts.storedRuns.opening(name)
   return (
     <Notification
       className="opening"
@@ -87,7 +91,7 @@ function OpeningNote() {
     >
       <Progress my={8} value={percent} aria-label={title} />
       <Button size="compact-xs" variant="default" onClick={cancel}>
-        {pastRunTexts.keptRuns.cancel}
+        {pastRunTexts.storedRuns.cancel}
       </Button>
     </Notification>
   )

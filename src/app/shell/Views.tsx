@@ -1,3 +1,8 @@
+/*
+ * The *views* of the dashboard, such as the charts and the list of runs, and the tabs that choose
+ * one of them. Extras (optional features) can add or replace views.
+ */
+
 import { type ViewName, viewNames } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Charts } from '../dashboard/charts/Charts.tsx'
@@ -22,15 +27,12 @@ import { useShallow } from 'zustand/react/shallow'
 
 const StepPanels = lazy(() => import('../lessons/StepPanels.tsx'))
 
-/**
- * The results on the dashboard: the views and the tabs that choose one of them. Only the chosen
- * view is mounted, so that the others cost nothing.
- */
+/** Only the chosen view is mounted, so that the others cost nothing. */
 export function Views() {
-  const shown = useViews()
-  const chosen = useLab((state) => state.view)
-  const view = shown.some(({ name }) => name === chosen) ? chosen : 'charts'
-  const step = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
+  const availableViews = useViews()
+  const chosenView = useLab((state) => state.view)
+  const view = availableViews.some(({ name }) => name === chosenView) ? chosenView : 'charts'
+  const lessonRunKey = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
   const panels = useLab(getShownPanels)
   const root = useRef<HTMLDivElement>(null)
   // Recordings are opened from far down a list, but the new view should start at its top, and so
@@ -38,7 +40,7 @@ export function Views() {
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run when the view changes
   useLayoutEffect(() => {
     root.current?.parentElement?.scrollTo({ top: 0 })
-  }, [view, step])
+  }, [view, lessonRunKey])
   return (
     <Tabs
       ref={root}
@@ -53,15 +55,15 @@ export function Views() {
         <Slot name="aboveViews" />
       </DashboardPart>
       <Tabs.List aria-label={pageTexts.views.label}>
-        {shown.map(({ name, label }) => (
+        {availableViews.map(({ name, label }) => (
           <Tabs.Tab key={name} value={name}>
             {label}
           </Tabs.Tab>
         ))}
       </Tabs.List>
-      {shown.map(({ name, label, Content }) => (
+      {availableViews.map(({ name, label, Content }) => (
         <Tabs.Panel key={name} value={name}>
-          <DashboardPart name={label} way={name === 'charts' ? undefined : toCharts}>
+          <DashboardPart name={label} recovery={name === 'charts' ? undefined : chartsRecovery}>
             <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
               {panels ? (
                 <StepPanels names={panels}>{name !== 'charts' && <Content />}</StepPanels>
@@ -78,12 +80,16 @@ export function Views() {
 
 function PastRuns() {
   const actions = useActions()
-  return <Runs onOpen={(file) => openFiles([file], actions, ([other]) => void importRun(other))} />
+  return (
+    <Runs
+      onOpen={(file) => openFiles([file], actions, ([otherFile]) => void importRun(otherFile))}
+    />
+  )
 }
 
-const toCharts = { label: pageTexts.failedPart.toCharts, go: () => showView('charts') }
+const chartsRecovery = { label: pageTexts.failedPart.toCharts, onClick: () => showView('charts') }
 
-const views: readonly ExtraView[] = [
+const coreViews: readonly ExtraView[] = [
   { name: 'charts', label: pageTexts.views.charts, Content: Charts },
   { name: 'predictions', label: pageTexts.views.predictions, Content: Predictions },
   {
@@ -99,13 +105,14 @@ const views: readonly ExtraView[] = [
   },
 ]
 
-/** The views that there are now, in the order of their tabs. */
+/** Returns the views that are available now, in the order of their tabs. */
 export const useViews = (): ExtraView[] =>
   useLab(
     useShallow((state) => {
-      const all = [...state.extras.flatMap((extra) => extra.views ?? []), ...views].filter(
-        ({ when }) => when?.(state) ?? true,
-      )
-      return viewNames.flatMap((name) => all.find((view) => view.name === name) ?? [])
+      const candidates = [
+        ...state.extras.flatMap((extra) => extra.views ?? []),
+        ...coreViews,
+      ].filter(({ when }) => when?.(state) ?? true)
+      return viewNames.flatMap((name) => candidates.find((view) => view.name === name) ?? [])
     }),
   )

@@ -1,11 +1,17 @@
+/*
+ * Registers the classroom features with the page, as an *extra* (a plug-in): leading a class,
+ * composing lessons, and assignments that students hand in. Their code is loaded when it is first
+ * used.
+ */
+
 import { Button, Menu } from '@mantine/core'
 import { lazy } from 'react'
 import { isEmbedded, pageTexts } from '../../app/api/base.ts'
 import type { PageExtra, PageState } from '../../app/api/lab.ts'
 import { lazyExport, waitForState } from '../../app/api/lab.ts'
 import { getLessonStep, isAssignment } from '../../app/api/lessons.ts'
-import { HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
-import { isPupilIn, keepClass, leadsClass } from './class/leading.ts'
+import { HeaderCodeButton, LeadClassButton } from './class/ClassDialog.tsx'
+import { initializeClass, isPupilIn, isTeacherIn } from './class/classes.ts'
 import { openComposer } from './composer/open-composer.ts'
 
 declare module '../../app/lab/page-state.ts' {
@@ -20,10 +26,10 @@ declare module '../../app/lab/page-state.ts' {
   }
 }
 
-const words = { compose: 'Share as lesson…', check: 'Check what was handed in…', handIn: 'Hand in' }
+const texts = { compose: 'Share as lesson…', check: 'Check what was handed in…', handIn: 'Hand in' }
 
-const handedIn = () => import('./assignments/handed-in.ts')
-const classStart = () => import('./class/ClassStart.tsx')
+const importSubmissions = () => import('./assignments/handed-in.ts')
+const importClassStart = () => import('./class/ClassStart.tsx')
 const hasAssignment = ({ lesson }: PageState) => lesson !== null && isAssignment(lesson.lesson)
 
 export const classroomPage: PageExtra = {
@@ -31,7 +37,7 @@ export const classroomPage: PageExtra = {
     {
       name: 'class',
       title: pageTexts.views.class,
-      Content: lazyExport(classStart, 'ClassStart'),
+      Content: lazyExport(importClassStart, 'ClassStart'),
       waitsForOthers: true,
     },
   ],
@@ -49,11 +55,11 @@ export const classroomPage: PageExtra = {
     },
   ],
   parts: {
-    doors: { Content: LeadDoor },
-    headerButtons: { Content: HeaderCode },
+    doors: { Content: LeadClassButton },
+    headerButtons: { Content: HeaderCodeButton },
     belowHeader: {
-      Content: lazyExport(classStart, 'CodeBar'),
-      when: ({ room, screen }) => leadsClass(room) && screen !== 'class',
+      Content: lazyExport(importClassStart, 'CodeBar'),
+      when: ({ room, screen }) => isTeacherIn(room) && screen !== 'class',
     },
     dialogs: {
       Content: lazyExport(() => import('./class/NameDialog.tsx'), 'NameDialog'),
@@ -66,48 +72,54 @@ export const classroomPage: PageExtra = {
     lessonMenu: {
       Content: () => (
         <>
-          <Menu.Item onClick={openComposer}>{words.compose}</Menu.Item>
-          <Menu.Item onClick={() => void handedIn().then(({ openCheck }) => openCheck())}>
-            {words.check}
+          <Menu.Item onClick={openComposer}>{texts.compose}</Menu.Item>
+          <Menu.Item
+            onClick={() =>
+              void importSubmissions().then(({ openSubmissionCheck }) => openSubmissionCheck())
+            }
+          >
+            {texts.check}
           </Menu.Item>
         </>
       ),
     },
     lessonStep: {
       Content: lazyExport(() => import('./assignments/Questions.tsx'), 'Questions'),
-      when: (_, { place }) => getLessonStep(place).questions.length > 0,
+      when: (_, { position }) => getLessonStep(position).questions.length > 0,
     },
-    // Leaving the lesson would also close what is to be handed in.
+    // An assignment ends with “Hand in” instead of “Finish”, because leaving the lesson would also
+    // close what is to be handed in.
     lessonEnd: {
       Content: ({ variant }) => (
         <Button
           variant={variant}
-          onClick={() => void handedIn().then(({ openHandIn }) => openHandIn())}
+          onClick={() => void importSubmissions().then(({ openHandIn }) => openHandIn())}
         >
-          {words.handIn}
+          {texts.handIn}
         </Button>
       ),
-      when: (_, { place }) => isAssignment(place.lesson),
+      when: (_, { position }) => isAssignment(position.lesson),
     },
   },
   fileTypes: [
     {
       priority: 30,
-      takes: ([{ name }]) => /\.json$/i.test(name),
+      accepts: ([{ name }]) => /\.json$/i.test(name),
       open: async ([file]) => (await import('./composer/lesson-file.ts')).openLessonFile(file),
     },
     {
       priority: 20,
-      takes: (files, { checking }) => checking || files.some(({ name }) => /\.html?$/i.test(name)),
-      open: async (files) => (await handedIn()).checkFiles(files),
+      accepts: (files, { checking }) =>
+        checking || files.some(({ name }) => /\.html?$/i.test(name)),
+      open: async (files) => (await importSubmissions()).addSubmissionFiles(files),
     },
   ],
   isOccupied: ({ composing, view }) => composing || view === 'assignment',
   start({ tab, actions }) {
     if (isEmbedded) return
-    keepClass(actions)
+    initializeClass(actions)
     void waitForState((state) => hasAssignment(state) || state.room.sharedRows !== null)
       .then(() => import('./assignments/share-rows.ts'))
-      .then(({ keepSharedRows }) => keepSharedRows(tab, actions))
+      .then(({ joinRowSharing }) => joinRowSharing(tab, actions))
   },
 }

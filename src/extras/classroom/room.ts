@@ -3,20 +3,25 @@
 import { z } from 'zod'
 import { type RoomExtra, shownLesson } from '../../cluster/index.ts'
 
-/** Number of the run that the tab simulates. Older tabs do not have it. */
-const about = z.object({ row: z.int().min(0).nullable().default(null) })
+/**
+ * What each tab announces: the index of the run that it simulates. Tabs of older releases omit it.
+ */
+const aboutSchema = z.object({ row: z.int().min(0).nullable().default(null) })
 
-/** The assignment whose runs are shared, as a lesson in a link. Older hosts do not have it. */
-const plan = z.object({
+/**
+ * What the host announces: the assignment whose runs are shared, by its id or its encoded form.
+ * Hosts of older releases omit it.
+ */
+const planSchema = z.object({
   sharedRows: shownLesson.pick({ id: true, code: true }).nullable().default(null),
 })
 
 declare module '../../cluster/coordinator/plan.ts' {
-  interface ExtraAbout extends z.output<typeof about> {}
-  interface ExtraPlan extends z.output<typeof plan> {}
+  interface ExtraAbout extends z.output<typeof aboutSchema> {}
+  interface ExtraPlan extends z.output<typeof planSchema> {}
 }
 
-export const classroomInRoom: RoomExtra = {
-  about: { schema: about, initial: { row: null } },
-  plan: { schema: plan, initial: { sharedRows: null } },
+export const classroomRoomExtra: RoomExtra = {
+  about: { schema: aboutSchema, initial: { row: null } },
+  plan: { schema: planSchema, initial: { sharedRows: null } },
 }

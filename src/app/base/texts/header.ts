@@ -1,8 +1,12 @@
-import { isolated } from '../format.ts'
+/*
+ * The texts of the page's header: the room, the run controls and the status of the run.
+ */
+
+import { isolateBidi } from '../format.ts'
 import type { RoomPhase, ShownPhase } from '../state.ts'
 
 export const headerTexts = {
-  teacherSteers: 'the teacher is in control',
+  teacherInControl: 'the teacher is in control',
   toDashboard: 'Dashboard',
   papers: 'Papers',
   brand: 'Tabswarm',
@@ -11,7 +15,7 @@ export const headerTexts = {
   inRoom: (name: string) => `room ${name}`,
   /** in a browser that cannot connect tabs */
   alone: 'this tab alone ·',
-  youAre: (name: string) => `you are ${isolated(name)}`,
+  youAre: (name: string) => `you are ${isolateBidi(name)}`,
   roomPhase: {
     connecting: 'connecting',
     open: 'open',
@@ -35,11 +39,13 @@ export const headerTexts = {
     invalidHint: 'Some settings are not valid yet',
     closedHint: 'This tab is not in a room yet',
   },
-  /** of the current round; in a room, those that this tab plays */
-  clients: (learned: string, of: string, here: boolean) =>
-    `${learned} of ${of} clients${here ? ' here' : ''}`,
+  /**
+   * the progress of the current round; in a room, it counts only the clients that this tab
+   * simulates
+   */
+  clients: (trainedCount: string, totalCount: string, isInRoom: boolean) =>
+    `${trainedCount} of ${totalCount} clients${isInRoom ? ' here' : ''}`,
   idle: 'Ready',
-  /** what differential privacy counts: how much of one picture has been told so far */
   runPhase: {
     preparing: 'Preparing',
     running: 'Running',
@@ -63,4 +69,4 @@ export const headerTexts = {
   } as Record<string, string>,
 } as const
 
-export const stageText = (stage: string): string => headerTexts.stages[stage] ?? stage
+export const getStageLabel = (stage: string): string => headerTexts.stages[stage] ?? stage

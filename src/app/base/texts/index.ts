@@ -1,10 +1,10 @@
 export {
-  atStep,
-  axisNames,
-  fieldLabel,
-  fieldUnit,
-  optionLabel,
-  shortLabel,
-  stepsText,
+  adaptAxisNames,
+  formatStep,
+  formatStepCount,
+  getFieldLabel,
+  getFieldUnit,
+  getOptionLabel,
+  getShortOptionLabel,
 } from './labels.ts'
 export { pageTexts } from './page.ts'

@@ -1,3 +1,8 @@
+/*
+ * The labels that users see for settings, their options and their units. A setting is identified by
+ * its dotted path in the run's configuration, such as `algorithm.beta`.
+ */
+
 import {
   datasetFormats,
   findStandardName,
@@ -12,10 +17,10 @@ import {
 import { formatCount } from '../format.ts'
 
 /**
- * Names of parts of settings where splitting the schema's name into words is not good enough.
- * Settings have their own in `engine/settings`.
+ * Labels of nested fields for which splitting the key into words is not good enough. Top-level
+ * settings define their labels in `engine/settings`.
  */
-const partLabels: Record<string, string> = {
+const nestedFieldLabels: Record<string, string> = {
   'algorithm.beta': 'Momentum β',
   'algorithm.s': 'Momentum kind s',
   'optimizer.matrixBeta': 'Momentum of matrices',
@@ -26,27 +31,28 @@ const partLabels: Record<string, string> = {
   'privacy.clip': 'Clipping norm',
 }
 
-/** The setting with this path; undefined for a part of one. */
-const settingOf = (path: string) => {
+/** Returns the definition of the top-level setting at this path; undefined for a nested field. */
+const findSetting = (path: string) => {
   const name = path.replace(/\.id$/, '')
   return Object.hasOwn(settingDefinitions, name) ? settingDefinitions[name] : undefined
 }
 
-export function fieldLabel(path: string): string {
-  const known =
-    settingOf(path)?.label ?? (Object.hasOwn(partLabels, path) ? partLabels[path] : undefined)
-  if (known) return known
-  // A field with variants is called like what it chooses.
+export function getFieldLabel(path: string): string {
+  const explicitLabel =
+    findSetting(path)?.label ??
+    (Object.hasOwn(nestedFieldLabels, path) ? nestedFieldLabels[path] : undefined)
+  if (explicitLabel) return explicitLabel
+  // A path such as `topology.id`, which selects a variant, is labeled like its parent.
   const name = findStandardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
   const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
 
-/** What a number counts, where the label does not say it. */
-export function fieldUnit(path: string, counted: StepOrRound): string | undefined {
+/** Returns the unit of a numeric field, if its label does not say it. */
+export function getFieldUnit(path: string, progressUnit: StepOrRound): string | undefined {
   if (path === 'algorithm.localSteps') return 'steps'
-  const unit = settingOf(path)?.unit
-  return unit === 'steps' ? `${counted}s` : unit
+  const unit = findSetting(path)?.unit
+  return unit === 'steps' ? `${progressUnit}s` : unit
 }
 
 const optionLabels: Record<string, string> = {
@@ -133,29 +139,33 @@ const optionLabels: Record<string, string> = {
   'geometric-median': 'geometric median',
 }
 
-/** @param path the setting that has this value; only needed for numbers, whose unit it decides */
-export const optionLabel = (option: string, path?: string): string => {
+/**
+ * Returns the label of one value of a setting.
+ * @param path the setting; only needed for `recipe` and `valueBits`
+ */
+export const getOptionLabel = (option: string, path?: string): string => {
   if (path === 'recipe') return namedRecipes[option as RecipeName]?.title ?? option
   if (path === 'valueBits') return `${option}-bit values`
   return Object.hasOwn(optionLabels, option) ? optionLabels[option] : option
 }
 
-/** Without what stands in brackets: “Shapes-10” */
-export const shortLabel = (option: string): string => optionLabel(option).replace(/ \(.*\)$/, '')
+/** Returns an option's label without the part in parentheses: “Shapes-10”. */
+export const getShortOptionLabel = (option: string): string =>
+  getOptionLabel(option).replace(/ \(.*\)$/, '')
 
-type Counting = Pick<RunConfig, 'clients'>
+type ClientSettings = Pick<RunConfig, 'clients'>
 
-/** A moment of a run: “step 12”, or with clients “round 12”. */
-export const atStep = (config: Counting, step: number): string =>
+/** Formats a position in a run: “step 12”, or “round 12” in cross-device runs with clients. */
+export const formatStep = (config: ClientSettings, step: number): string =>
   `${getProgressUnit(config)} ${formatCount(step)}`
 
-/** A length: “1,200 steps”, or “100 rounds”. */
-export const stepsText = (config: Counting, steps: number): string =>
+/** Formats the length of a run: “1,200 steps”, or “100 rounds”. */
+export const formatStepCount = (config: ClientSettings, steps: number): string =>
   `${formatCount(steps)} ${getProgressUnit(config)}${steps === 1 ? '' : 's'}`
 
-/** The names of horizontal axes, of which one counts steps. */
-export const axisNames = <Names extends { steps: string }>(
+/** Returns the names of the x-axes, with the axis of steps renamed if the run counts rounds. */
+export const adaptAxisNames = <Names extends { steps: string }>(
   names: Names,
-  counted: StepOrRound,
+  progressUnit: StepOrRound,
 ): Names | (Omit<Names, 'steps'> & { steps: string }) =>
-  counted === 'round' ? { ...names, steps: 'Rounds' } : names
+  progressUnit === 'round' ? { ...names, steps: 'Rounds' } : names

@@ -1,4 +1,4 @@
-/** What stands on the page as a whole, or in several parts of it. */
+/** The texts that belong to the page as a whole, or that several of its components share. */
 export const pageTexts = {
   skip: 'Skip to the charts',
   regions: {
@@ -23,20 +23,20 @@ export const pageTexts = {
     assignment: 'Assignment',
     loading: 'Loading…',
   },
-  keepsNothing:
+  storageBlocked:
     'This browser blocks site data, so names, runs and lesson drafts are lost when you close or reload this tab.',
-  /** `what` is the user's own, such as "your texts" */
-  notStored: (what: string, why: string) =>
-    `If you reload or close this tab, ${what} will be lost, because they could not be stored: ${why}.`,
-  small: 'names and drafts of lessons',
-  workerDied: (reason: string, replaced: boolean) =>
-    `Training crashed in this tab: ${reason}. ${replaced ? 'It has been restarted.' : 'Reload this tab.'}`,
-  workerSilent:
+  /** `dataName` names the user's data, such as "your texts" */
+  notStored: (dataName: string, reason: string) =>
+    `If you reload or close this tab, ${dataName} will be lost, because they could not be stored: ${reason}.`,
+  localStorageContents: 'names and drafts of lessons',
+  threadCrashed: (reason: string, wasRestarted: boolean) =>
+    `Training crashed in this tab: ${reason}. ${wasRestarted ? 'It has been restarted.' : 'Reload this tab.'}`,
+  threadUnresponsive:
     'Training has not answered in this tab for a minute. It may be busy with a very large batch, or hang.',
-  partIsMissing:
+  chunkLoadFailed:
     'A part of the lab could not be loaded: its server is away, or has a new version. Save your model under “Export”, then reload this page.',
-  restartWorker: 'Restart training',
-  strayError: (message: string) => `Something went wrong on this page: ${message}`,
+  restartThread: 'Restart training',
+  uncaughtError: (message: string) => `Something went wrong on this page: ${message}`,
   failedPart: {
     title: (name: string) => `“${name}” cannot be shown.`,
     again: 'Try again',
@@ -59,6 +59,7 @@ export const pageTexts = {
     here: 'in the room',
     lost: 'gone',
     out: 'no longer in this run',
+    /** the tab is joining a run that has already started */
     coming: 'joining',
     training: 'training',
     paused: 'paused',
@@ -89,24 +90,25 @@ export const pageTexts = {
     hasOthers
       ? 'If this phone locks, the others go on without it.'
       : 'If this phone locks, training waits for it.',
+  /** warnings by whether the phone's screen may turn off during training */
   screen: {
     no: null,
     'until tapped': 'Tap this page once: the browser keeps the screen on only after a tap.',
     yes: 'The screen may go dark, because this phone does not keep it on. Perhaps its battery is low.',
   },
-  stoodStill: (duration: string, lost: string) =>
-    `This tab was hidden, and the browser stopped it for ${duration} to save energy. ${lost} To keep a run going, leave its tab in sight, or open a second tab.`,
+  tabWasSuspended: (duration: string, consequence: string) =>
+    `This tab was hidden, and the browser stopped it for ${duration} to save energy. ${consequence} To keep a run going, leave its tab in sight, or open a second tab.`,
   slowHiddenTabs: (slowdown: number) =>
     `Hidden tabs compute ${slowdown.toFixed(1)} times as long as this one, and every round waits for them. A covered window counts as hidden too. Drag each tab into a small window of its own, and make this window narrow enough to leave them in sight; the run goes on.`,
   nothingLost: 'The run goes on where it was.',
-  goneOn: 'The others went on without it meanwhile.',
+  othersContinued: 'The others went on without it meanwhile.',
   hiddenWarning:
     'Browsers throttle hidden tabs, and this one was hidden. Training continued in the background.',
   log: 'Log',
   undo: 'Undo',
-  noThread:
+  threadStartFailed:
     'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
-  notDropped: 'What you dropped cannot be read here. Save it as a file first.',
+  unreadableDrop: 'What you dropped cannot be read here. Save it as a file first.',
   dismiss: 'Dismiss',
   close: 'Close',
 } as const

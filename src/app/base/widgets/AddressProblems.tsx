@@ -1,7 +1,7 @@
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { pageTexts as page } from '../texts/page.ts'
 
-/** Says what of the page's address was left out, and why. */
+/** Lists the parts of the page's URL that were ignored, each with the reason. */
 export function AddressProblems({
   problems,
   onDismiss,

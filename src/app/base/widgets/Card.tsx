@@ -14,7 +14,7 @@ interface Props {
   /** distance between the parts inside, in pixels */
   gap?: number
   className?: string
-  /** stands in place of the children, which have nothing to show */
+  /** a message that replaces the children when there is nothing to show */
   empty?: string | false
   children?: ReactNode
 }

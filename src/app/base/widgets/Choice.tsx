@@ -4,7 +4,7 @@ import { useId } from 'react'
 interface Props<Value extends string> {
   /** what is chosen, for screen readers */
   label: string
-  /** the values, with what is written on them */
+  /** the label of each value */
   options: Readonly<Record<NoInfer<Value>, string>>
   /** null: none of them */
   value: Value | null
@@ -12,8 +12,8 @@ interface Props<Value extends string> {
 }
 
 /**
- * One of a few values, which stand side by side. It looks like Mantine's SegmentedControl, which
- * makes the browser lay out the whole page several times until it has placed its mark.
+ * A row of radio buttons. It looks like Mantine's SegmentedControl, which is avoided because it
+ * forces several layouts of the whole page to position its indicator.
  */
 export function Choice<Value extends string>({ label, options, value, onChange }: Props<Value>) {
   const name = useId()

@@ -1,9 +1,8 @@
 import './class-name.css'
 
 /** Number of letters at the end that are always shown. */
-const END = 5
-/** Names up to this length are not split. */
-const SHORT = 12
+const SUFFIX_LENGTH = 5
+const MAX_UNSPLIT_LENGTH = 12
 
 /**
  * The name of a class where there is little room. A long name is cut in the middle, because its end
@@ -11,11 +10,11 @@ const SHORT = 12
  */
 export function ClassName({ name }: { name: string }) {
   const letters = [...name]
-  const end = letters.length > SHORT ? letters.splice(-END).join('') : ''
+  const suffix = letters.length > MAX_UNSPLIT_LENGTH ? letters.splice(-SUFFIX_LENGTH).join('') : ''
   return (
     <span className="class-name" dir="auto" title={name}>
       <span>{letters.join('')}</span>
-      {end && <span>{end}</span>}
+      {suffix && <span>{suffix}</span>}
     </span>
   )
 }

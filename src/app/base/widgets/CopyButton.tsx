@@ -3,7 +3,7 @@ import { type ReactNode, useEffect, useState } from 'react'
 const SHOW_COPIED_MS = 2_000
 
 interface Props {
-  /** a function if it takes a while to write */
+  /** the text to copy, or a function that builds it on click if that is expensive */
   value: string | (() => string)
   children(button: { copied: boolean; copy(): void }): ReactNode
 }
@@ -31,14 +31,14 @@ async function copyText(text: string): Promise<boolean> {
   if (navigator.clipboard)
     return navigator.clipboard.writeText(text).then(
       () => true,
-      () => copySelected(text),
+      () => copyWithExecCommand(text),
     )
-  return copySelected(text)
+  return copyWithExecCommand(text)
 }
 
 /** Copies with `execCommand`, which is deprecated but works in all browsers, on plain http too. */
-function copySelected(text: string): boolean {
-  const before = document.activeElement
+function copyWithExecCommand(text: string): boolean {
+  const focusedElement = document.activeElement
   const area = document.createElement('textarea')
   area.value = text
   area.style.position = 'fixed'
@@ -46,6 +46,6 @@ function copySelected(text: string): boolean {
   area.select()
   const copied = document.execCommand('copy')
   area.remove()
-  if (before instanceof HTMLElement) before.focus()
+  if (focusedElement instanceof HTMLElement) focusedElement.focus()
   return copied
 }

@@ -1,11 +1,11 @@
 import { Children, type ComponentProps, type ReactNode } from 'react'
 
 interface Props extends ComponentProps<'table'> {
-  /** of the columns */
+  /** the header of each column */
   heads: readonly ReactNode[]
 }
 
-/** A table with a head for each column. Its children are the rows. */
+/** A table with a header row. Its children are the rows of the body. */
 export const HeadedTable = ({ heads, children, ...rest }: Props) => (
   <table {...rest}>
     <thead>

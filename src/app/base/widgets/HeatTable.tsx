@@ -1,3 +1,7 @@
+/*
+ * A heat map drawn as an HTML table, such as the share of each class in each worker's data.
+ */
+
 import './heat-table.css'
 import type { CSSProperties, ReactNode } from 'react'
 import { ClassName } from './ClassName.tsx'
@@ -14,40 +18,47 @@ export interface Column {
   /** full text of a row's cell, shown on hover */
   title(row: number): string
   /** separated from the columns before it */
-  apart?: boolean
+  hasGapBefore?: boolean
 }
 
 interface Props {
   /** for screen readers */
   label: string
   /** heading of the rows */
-  rowsAre: string
+  rowsHeading: string
   rows: string[]
-  /** what stands before a row, if not its name alone */
-  rowHead?(row: number): ReactNode
+  /** renders the header cell of a row; the default is the row's name */
+  renderRowHeader?(row: number): ReactNode
   columns: Column[]
   /** there is room for text in the cells */
-  numbered: boolean
+  showsNumbers: boolean
 }
 
-/** Most columns that leave room for a number in each cell. */
-export const MAX_NUMBERED = 8
+/** With more columns than this, a cell has no room for a number. */
+export const MAX_COLUMNS_WITH_NUMBERS = 8
 
 /** A table whose cells are darker the larger their values are. */
-export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: Props) {
+export function HeatTable({
+  label,
+  rowsHeading,
+  rows,
+  renderRowHeader,
+  columns,
+  showsNumbers,
+}: Props) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard
     <section className="heat scroll" tabIndex={0} aria-label={label}>
       <table
         className="heat-table"
-        data-numbered={numbered}
+        data-numbered={showsNumbers}
         style={{ '--columns': columns.length } as CSSProperties}
       >
         <thead>
           <tr>
-            <th scope="col">{rowsAre}</th>
-            {columns.map(({ key, header, apart }) => (
-              <th scope="col" key={key} data-apart={apart}>
+            <th scope="col">{rowsHeading}</th>
+            {columns.map(({ key, header, hasGapBefore }) => (
+              <th scope="col" key={key} data-apart={hasGapBefore}>
                 {header}
               </th>
             ))}
@@ -57,15 +68,17 @@ export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: 
           {rows.map((name, row) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: two tabs may have the same name
             <tr key={row}>
-              <th scope="row">{rowHead ? rowHead(row) : <ClassName name={name} />}</th>
-              {columns.map(({ key, fractions, text, picture, title, apart }) => (
+              <th scope="row">
+                {renderRowHeader ? renderRowHeader(row) : <ClassName name={name} />}
+              </th>
+              {columns.map(({ key, fractions, text, picture, title, hasGapBefore }) => (
                 <td
                   key={key}
-                  style={cellStyle(fractions[row])}
+                  style={getCellStyle(fractions[row])}
                   title={title(row)}
-                  data-apart={apart}
+                  data-apart={hasGapBefore}
                 >
-                  <Cell text={text(row)} picture={picture?.(row)} numbered={numbered} />
+                  <Cell text={text(row)} picture={picture?.(row)} numbered={showsNumbers} />
                 </td>
               ))}
             </tr>
@@ -79,7 +92,7 @@ export function HeatTable({ label, rowsAre, rows, rowHead, columns, numbered }: 
 function Cell({
   text,
   picture,
-  numbered,
+  numbered: showsNumbers,
 }: {
   text: string
   picture: ReactNode
@@ -92,11 +105,11 @@ function Cell({
         {text}
       </span>
     )
-  return numbered ? text : <span className="visually-hidden">{text}</span>
+  return showsNumbers ? text : <span className="visually-hidden">{text}</span>
 }
 
 /** Colors a cell by its value. */
-function cellStyle(fraction: number) {
+function getCellStyle(fraction: number) {
   const strength = Math.round(100 * Math.sqrt(fraction))
   return {
     background: `color-mix(in oklab, var(--heat) ${strength}%, var(--card))`,

@@ -8,8 +8,8 @@ import { useEffect, useState } from 'react'
 export function LazySelect({ comboboxProps, onFocus, ...props }: SelectProps) {
   const [wasFocused, setWasFocused] = useState(false)
   const [, setHasList] = useState(false)
-  // The field tells screen readers which list it opens, and that it is open. It only learns of the
-  // list, whose id comes in a second rendering, when it is rendered after it.
+  // Forces one more render. The input tells screen readers which list it controls and that the list
+  // is open, but the list gets its id only in a second render, so the input must render after that.
   useEffect(() => {
     if (!wasFocused) return
     const timer = setTimeout(() => setHasList(true))

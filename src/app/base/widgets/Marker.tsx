@@ -1,17 +1,22 @@
+/*
+ * The markers that identify workers in charts and in text. A worker's rank, which is its index in
+ * the run, decides the shape and color.
+ */
+
 import './marker.css'
 import { roundPixels } from '../format.ts'
-import { type MarkerShape, workerColor, workerMarker } from '../theme.ts'
+import { getWorkerColor, getWorkerShape, type MarkerShape } from '../theme.ts'
 
 type MarkerPoint = readonly [x: number, y: number]
 
 /**
  * Draws a worker's mark, in its shape and color, at each of these points. All marks are one path.
  */
-export function Marks({
+export function WorkerMarkers({
   rank,
   points,
   scale = 1,
-  color = workerColor(rank),
+  color = getWorkerColor(rank),
 }: {
   rank: number
   color?: string
@@ -20,7 +25,7 @@ export function Marks({
 }) {
   return (
     <path
-      d={marksPath(workerMarker(rank), points, scale)}
+      d={buildMarkersPath(getWorkerShape(rank), points, scale)}
       transform={scale === 1 ? undefined : `scale(${scale})`}
       fill={color}
       stroke="var(--card)"
@@ -46,7 +51,7 @@ export function Marker({
 }) {
   return (
     <svg className="marker" width={size} height={size} viewBox="-6 -6 12 12" aria-hidden="true">
-      <Marks rank={rank} points={origin} color={color} />
+      <WorkerMarkers rank={rank} points={origin} color={color} />
     </svg>
   )
 }
@@ -65,8 +70,8 @@ const outlines: Record<MarkerShape, string> = {
   star: 'm0-5l1.5 3.2l3.5.4l-2.6 2.4l.7 3.5l-3.1-1.7l-3.1 1.7l.7-3.5l-2.6-2.4l3.5-.4z',
 }
 
-/** SVG path data of a mark at each of these points, for a path that is drawn with this scale. */
-const marksPath = (
+/** Returns SVG path data with a marker at each point, for a path that is drawn with this scale. */
+const buildMarkersPath = (
   shape: MarkerShape,
   points: readonly (readonly [x: number, y: number])[],
   scale: number,

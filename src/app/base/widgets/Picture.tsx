@@ -4,7 +4,7 @@ import type { ImageShape } from '../../../engine/index.ts'
 interface Props {
   bytes: Uint8Array
   shape: ImageShape
-  /** absent if the text beside it says the same */
+  /** the text for screen readers; absent if the text beside the image says the same */
   label?: string
 }
 
@@ -24,7 +24,7 @@ export function Picture({ bytes, shape: [height, width, channels], label }: Prop
     }
     context.putImageData(image, 0, 0)
   }, [bytes, height, width, channels])
-  const spoken =
+  const ariaProps =
     label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label }
-  return <canvas ref={canvas} className="picture" width={width} height={height} {...spoken} />
+  return <canvas ref={canvas} className="picture" width={width} height={height} {...ariaProps} />
 }

@@ -2,18 +2,19 @@ import type { ReactNode } from 'react'
 import { siteLinks } from '../site.ts'
 
 /**
- * @param inLab buttons in place of some links. The others then open a new tab, because this one may
- * be a worker.
+ * The links to the site's pages.
+ * @param linkReplacements buttons that the lab shows instead of some links, by the link's name. The
+ * other links then open a new tab, because this tab may be training.
  */
-export function SiteNav({ inLab }: { inLab?: Record<string, ReactNode> }) {
+export function SiteNav({ linkReplacements }: { linkReplacements?: Record<string, ReactNode> }) {
   return (
     <nav className="site-nav" aria-label="Pages">
       {Object.entries(siteLinks).map(([name, href]) => (
         <span key={name}>
-          {inLab?.[name] ?? (
+          {linkReplacements?.[name] ?? (
             <a
               href={href}
-              target={inLab && '_blank'}
+              target={linkReplacements && '_blank'}
               aria-current={location.pathname.endsWith(`/${href}`) && 'page'}
             >
               {name}

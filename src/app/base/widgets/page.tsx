@@ -6,9 +6,9 @@ import './page.css'
 import { type ReactNode, StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { Logo } from './Logo.tsx'
-import { Look } from './Look.tsx'
-import { Part } from './Part.tsx'
 import { SchemeButton } from './SchemeButton.tsx'
+import { SectionBoundary } from './SectionBoundary.tsx'
+import { ThemeProvider } from './ThemeProvider.tsx'
 
 interface Props {
   title: string
@@ -39,15 +39,18 @@ export function Page({ title, subtitle, wide, className = '', children }: Props)
   )
 }
 
-/** Draws such a page. @param name is said if it cannot be drawn */
-export function showPage(name: string, page: ReactNode): void {
+/**
+ * Renders a page into the element #app.
+ * @param name names the page in the error message if it fails to render
+ */
+export function mountPage(name: string, page: ReactNode): void {
   const root = document.getElementById('app')
   if (!root) throw new Error(`${location.pathname} has no element #app`)
   createRoot(root).render(
     <StrictMode>
-      <Part name={name}>
-        <Look>{page}</Look>
-      </Part>
+      <SectionBoundary name={name}>
+        <ThemeProvider>{page}</ThemeProvider>
+      </SectionBoundary>
     </StrictMode>,
   )
 }

@@ -1,13 +1,13 @@
 import type { KeyboardEvent } from 'react'
 
-/** The key code of keys that an input method has used. */
-const USED = 229
+/** The key code of a key press that an input method editor (IME) has consumed. */
+const IME_KEY_CODE = 229
 
 /**
- * The key that was pressed in a text field; null if it belongs to an input method, as the Enter
+ * Returns the key that was pressed in a text field, or null if it belongs to an IME, like the Enter
  * that only confirms 山田. Safari ends the composition before it reports that Enter, so there only
- * the key code tells.
+ * the key code reveals it.
  */
-export function typedKey({ key, keyCode, nativeEvent }: KeyboardEvent): string | null {
-  return nativeEvent.isComposing || keyCode === USED ? null : key
+export function getTypedKey({ key, keyCode, nativeEvent }: KeyboardEvent): string | null {
+  return nativeEvent.isComposing || keyCode === IME_KEY_CODE ? null : key
 }

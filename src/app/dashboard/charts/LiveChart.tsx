@@ -6,7 +6,7 @@
 import { memo, useMemo } from 'react'
 import { findNextEvaluation, getProgressUnit } from '../../../engine/index.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { countSimulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
@@ -144,7 +144,10 @@ function listCurrentLines(
 }
 
 /** Returns whether the run on screen, or else the last earlier run, counts steps or rounds. */
-export const getShownProgressUnit = ({ run, earlier }: Pick<LabState, 'run' | 'earlier'>) =>
+export const getShownProgressUnit = ({
+  run,
+  earlierRuns: earlier,
+}: Pick<LabState, 'run' | 'earlierRuns'>) =>
   getProgressUnit((run ?? earlier[0])?.config ?? { clients: 0 })
 
 /** Says why a chart is empty. Before the first run, it says what the chart will show. */
@@ -161,7 +164,9 @@ function explainEmptyChart(chart: Chart, state: LabState): string {
 function describeNextEvaluation({ phase, config }: ShownRun, { maxStep }: MetricsStore): string {
   if (phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(config))
   const step = findNextEvaluation(config, maxStep)
-  return step === null ? chartTexts.emptyUntilEnd : chartTexts.emptyEvaluation(atStep(config, step))
+  return step === null
+    ? chartTexts.emptyUntilEnd
+    : chartTexts.emptyEvaluation(formatStep(config, step))
 }
 
 /** Says why the run on screen has no data, or, without a run, who can start one. */

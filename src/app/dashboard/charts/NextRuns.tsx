@@ -13,9 +13,9 @@ import type { ShownRun } from '../../base/state.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { compareWithNext } from '../../lab/past-runs/compare.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { findOriginalRun, type NextRun, suggestNextRuns } from '../../lab/run/next-runs.ts'
-import { listAvailableTabs } from '../../lab/run/own-tabs.ts'
+import { listAvailableTabs } from '../../lab/run/sibling-tabs.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { useAnnounceSuggestion, useNextStep } from '../run/use-next-step.ts'
@@ -23,7 +23,7 @@ import { useAnnounceSuggestion, useNextStep } from '../run/use-next-step.ts'
 /** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
 export function NextRuns({ run }: { run: ShownRun }) {
   const { trainTogether } = useActions()
-  const storedRuns = useKeptRuns(({ runs }) => runs)
+  const storedRuns = useStoredRuns(({ runs }) => runs)
   const tabCount = useLab(({ room }) => listAvailableTabs(room).length)
   const originalRun = useMemo(() => findOriginalRun(run, storedRuns ?? []), [run, storedRuns])
   const config = originalRun?.config ?? run.config

@@ -7,7 +7,7 @@ import { useMemo } from 'react'
 import type { Task } from '../../../engine/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { type ComparedRuns, nameComparedRuns } from '../../record/past-runs/earlier-runs.ts'
@@ -15,10 +15,10 @@ import { RunLineSample } from '../../record/past-runs/RunLineSample.tsx'
 
 /** Returns the names of the run on screen and of the earlier runs that have the same task. */
 export function useComparedRuns(task: Task): ComparedRuns {
-  const earlierRuns = useLab((state) => state.earlier)
+  const earlierRuns = useLab((state) => state.earlierRuns)
   const runId = useLab((state) => state.run?.id)
   const config = useLab((state) => state.run?.config)
-  const storedRuns = useKeptRuns(({ runs }) => runs)
+  const storedRuns = useStoredRuns(({ runs }) => runs)
   return useMemo(
     () =>
       nameComparedRuns(

@@ -3,7 +3,7 @@ import { createRoot } from 'react-dom/client'
 import { expect, it } from 'vitest'
 import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { runWith } from '../../base/state.fixture.ts'
+import { createShownRun } from '../../base/state.fixture.ts'
 import type { LabActions } from '../../lab/action-types.ts'
 import { ActionsProvider } from '../../lab/actions-context.ts'
 import { setDraft } from '../../lab/page-actions.ts'
@@ -29,12 +29,12 @@ it('shows the charts of the trained run, whichever data set the next run will us
   setDraft({ dataset: 'speeches' })
   await expect.poll(firstTitle).toContain(testBitsChart.title)
   useLab.setState({
-    run: runWith(['a', 'b'], 'finished'),
+    run: createShownRun(['a', 'b'], 'finished'),
     metrics: createMetricsStore([evaluationEvent(0, 10), evaluationEvent(1, 10)]),
   })
   await expect.poll(firstTitle).toContain(accuracyChart.title)
   const text = createFinishedRun('text', parseRunConfig({ dataset: 'speeches' }))
-  useLab.setState({ run: null, earlier: addPinnedRun([], text, useLab.getState().metrics) })
+  useLab.setState({ run: null, earlierRuns: addPinnedRun([], text, useLab.getState().metrics) })
   setDraft({ dataset: 'mnist' })
   await expect.poll(firstTitle).toContain(testBitsChart.title)
   root.unmount()

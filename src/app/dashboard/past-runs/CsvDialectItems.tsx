@@ -6,7 +6,7 @@ import {
   type SpreadsheetFormat,
   spreadsheetFormats,
 } from '../../../library/index.ts'
-import { download } from '../../base/download.ts'
+import { downloadFile } from '../../base/download.ts'
 import { browserStorage } from '../../base/storage.ts'
 import { exportTexts } from './texts.ts'
 
@@ -34,7 +34,7 @@ export function saveCsvTable(
   name: string,
   table: Parameters<typeof formatSpreadsheetCsv>[0],
 ): void {
-  download(
+  downloadFile(
     `${name}.csv`,
     new Blob([formatSpreadsheetCsv(table, useCsvDialect.getState().form)], { type: 'text/csv' }),
   )

@@ -13,14 +13,14 @@ const otherHostnames: Partial<Record<string, string>> = {
  * other name, and a redirect would hide them for good.
  */
 export function OtherAddress() {
-  const isServedByLab = useLab(({ meeting }) => meeting.through === null)
+  const isServedByLab = useLab(({ signaling: meeting }) => meeting.serverHost === null)
   const otherHostname = otherHostnames[location.hostname]
   if (!otherHostname || !isServedByLab) return null
   const otherUrl = new URL(location.pathname, location.href)
   otherUrl.hostname = otherHostname
   return (
     <Box component="p" className="dim small" mt={8}>
-      {pastRunTexts.keptRuns.otherAddress}{' '}
+      {pastRunTexts.storedRuns.otherAddress}{' '}
       <a href={otherUrl.href} target="_blank" rel="noreferrer">
         {otherUrl.host}
       </a>

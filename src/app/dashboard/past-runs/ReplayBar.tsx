@@ -5,11 +5,16 @@
 
 import { formatDateTime, formatDuration } from '../../base/format.ts'
 import { headerTexts } from '../../base/texts/header.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { copySettingsToForm } from '../../lab/page-actions.ts'
-import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { leaveReplay, playReplay, seekReplay, setReplaySpeed } from '../../lab/past-runs/replay.ts'
+import {
+  leaveReplay,
+  seekReplay,
+  setReplayPlaying,
+  setReplaySpeed,
+} from '../../lab/past-runs/replay.ts'
+import { useStoredRuns } from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Replay, type ReplaySpeed, replaySpeeds } from '../../record/past-runs/recording.ts'
@@ -50,7 +55,7 @@ function ExampleBar({ replay: { isPlaying, speed } }: { replay: Replay }) {
         <strong>{pastRunTexts.example.text}</strong>
       </p>
       <div className="replay-buttons">
-        <Button size="compact-xs" variant="default" onClick={() => playReplay(!isPlaying)}>
+        <Button size="compact-xs" variant="default" onClick={() => setReplayPlaying(!isPlaying)}>
           {isPlaying ? pastRunTexts.replay.pause : pastRunTexts.example.again}
         </Button>
         <Button size="compact-xs" variant="default" onClick={closeReplay}>
@@ -63,7 +68,7 @@ function ExampleBar({ replay: { isPlaying, speed } }: { replay: Replay }) {
 
 function StoredRunBar({ replay }: { replay: Replay }) {
   const { storedRun, isPlaying, speed } = replay
-  const name = useKeptRuns(
+  const name = useStoredRuns(
     ({ runs }) => runs?.find(({ id }) => id === storedRun.id)?.name ?? storedRun.name,
   )
   usePlaybackTimer(isPlaying, speed, TICK_MS)
@@ -113,7 +118,7 @@ function ReplaySlider({
   const positionText = pastRunTexts.replay.place(
     formatDuration(seconds),
     formatDuration(duration),
-    atStep(storedRun.config, cursor.metrics.maxStep),
+    formatStep(storedRun.config, cursor.metrics.maxStep),
   )
   return (
     <Group className="replay-slider" gap={10} w="100%" wrap="nowrap">
@@ -121,7 +126,7 @@ function ReplaySlider({
         size="compact-xs"
         variant="default"
         aria-label={isPlaying ? pastRunTexts.replay.pause : pastRunTexts.replay.play}
-        onClick={() => playReplay(!isPlaying)}
+        onClick={() => setReplayPlaying(!isPlaying)}
       >
         {isPlaying ? <PauseIcon size={13} /> : <PlayIcon size={13} />}
       </Button>

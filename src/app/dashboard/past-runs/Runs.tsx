@@ -9,15 +9,15 @@ import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
 import { type ReactNode, useEffect, useRef } from 'react'
-import { forgetsAfterAWeek } from '../../base/storage.ts'
+import { isStorageEvictedAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { Part } from '../../base/widgets/Part.tsx'
+import { SectionBoundary } from '../../base/widgets/SectionBoundary.tsx'
 import {
-  deleteRun,
+  deleteRunWithUndo,
   refreshStoredRuns,
-  undoDelete,
-  useKeptRuns,
-} from '../../lab/past-runs/kept-runs.ts'
+  restoreDeletedRun,
+  useStoredRuns,
+} from '../../lab/past-runs/stored-runs.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { OtherAddress } from './OtherAddress.tsx'
 import { RunRow } from './RunRow.tsx'
@@ -33,8 +33,8 @@ interface OpenFileProps {
 export function Runs({ onOpen }: OpenFileProps) {
   // Other tabs of this browser add their runs to the same list.
   useEffect(() => void refreshStoredRuns(), [])
-  const runs = useKeptRuns((state) => state.runs)
-  const storageError = useKeptRuns((state) => state.refusal)
+  const runs = useStoredRuns((state) => state.runs)
+  const storageError = useStoredRuns((state) => state.refusal)
   const [listedCount, setListedCount] = useState(PAGE_SIZE)
   const listedRuns = useMemo(() => runs?.slice(0, listedCount) ?? [], [runs, listedCount])
   const differences = useMemo(
@@ -44,59 +44,59 @@ export function Runs({ onOpen }: OpenFileProps) {
   return (
     <Stack className="runs" gap={10}>
       <Card
-        title={pastRunTexts.keptRuns.title}
-        help={pastRunTexts.keptRuns.help}
+        title={pastRunTexts.storedRuns.title}
+        help={pastRunTexts.storedRuns.help}
         legend={<OpenButtons onOpen={onOpen} />}
       >
-        {storageError && <p className="problem">{pastRunTexts.keptRuns.refused(storageError)}</p>}
-        {!storageError && runs && runs.length > 0 && forgetsAfterAWeek() && (
-          <p className="dim">{pastRunTexts.keptRuns.forgotten}</p>
+        {storageError && <p className="problem">{pastRunTexts.storedRuns.refused(storageError)}</p>}
+        {!storageError && runs && runs.length > 0 && isStorageEvictedAfterAWeek() && (
+          <p className="dim">{pastRunTexts.storedRuns.forgotten}</p>
         )}
         <UndoDelete />
         {runs && runs.length > 0 ? (
           <table className="run-table">
             <thead>
               <tr>
-                <th scope="col">{pastRunTexts.keptRuns.columns.name}</th>
-                <th scope="col">{pastRunTexts.keptRuns.columns.when}</th>
+                <th scope="col">{pastRunTexts.storedRuns.columns.name}</th>
+                <th scope="col">{pastRunTexts.storedRuns.columns.when}</th>
                 <th scope="col" className="figure">
-                  {pastRunTexts.keptRuns.columns.workers}
+                  {pastRunTexts.storedRuns.columns.workers}
                 </th>
-                <th scope="col" className="figure" title={pastRunTexts.keptRuns.accuracyHint}>
-                  {pastRunTexts.keptRuns.columns.accuracy}
+                <th scope="col" className="figure" title={pastRunTexts.storedRuns.accuracyHint}>
+                  {pastRunTexts.storedRuns.columns.accuracy}
                 </th>
-                <th scope="col" className="figure" title={pastRunTexts.keptRuns.sentHint}>
-                  {pastRunTexts.keptRuns.columns.sent}
+                <th scope="col" className="figure" title={pastRunTexts.storedRuns.sentHint}>
+                  {pastRunTexts.storedRuns.columns.sent}
                 </th>
                 <th scope="col">
-                  <span className="visually-hidden">{pastRunTexts.keptRuns.columns.actions}</span>
+                  <span className="visually-hidden">{pastRunTexts.storedRuns.columns.actions}</span>
                 </th>
               </tr>
             </thead>
             <tbody>
               {listedRuns.map((run, i) => (
-                <Part
+                <SectionBoundary
                   key={run.id}
                   name={run.name}
-                  way={{
-                    label: pastRunTexts.keptRuns.delete(run.name),
-                    go: () => void deleteRun(run),
+                  recovery={{
+                    label: pastRunTexts.storedRuns.delete(run.name),
+                    onClick: () => void deleteRunWithUndo(run),
                   }}
-                  wrap={wrapInRow}
+                  wrapError={wrapInRow}
                 >
                   <RunRow run={run} difference={differences[i]} />
-                </Part>
+                </SectionBoundary>
               ))}
             </tbody>
           </table>
         ) : (
           <p className="empty">
-            {runs ? pastRunTexts.keptRuns.empty : pastRunTexts.keptRuns.loading}
+            {runs ? pastRunTexts.storedRuns.empty : pastRunTexts.storedRuns.loading}
           </p>
         )}
         {runs && runs.length > listedCount && (
           <Button variant="subtle" onClick={() => setListedCount(listedCount + PAGE_SIZE)}>
-            {pastRunTexts.keptRuns.more(runs.length - listedCount)}
+            {pastRunTexts.storedRuns.more(runs.length - listedCount)}
           </Button>
         )}
         <OtherAddress />
@@ -116,7 +116,7 @@ function OpenButtons({ onOpen }: OpenFileProps) {
   return (
     <Group className="run-buttons" gap={2}>
       <Button size="compact-xs" variant="subtle" component="a" href="sweep.html" target="_blank">
-        {pastRunTexts.keptRuns.sweep}
+        {pastRunTexts.storedRuns.sweep}
       </Button>
       <OpenButton onOpen={onOpen} />
     </Group>
@@ -137,14 +137,14 @@ function OpenButton({ onOpen }: OpenFileProps) {
       accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx"
     >
       {(props) => (
-        <Tooltip label={pastRunTexts.keptRuns.importHint}>
+        <Tooltip label={pastRunTexts.storedRuns.importHint}>
           <Button
             size="compact-xs"
             variant="default"
             leftSection={<FileUpIcon size={14} />}
             {...props}
           >
-            {pastRunTexts.keptRuns.import}
+            {pastRunTexts.storedRuns.import}
           </Button>
         </Tooltip>
       )}
@@ -157,20 +157,20 @@ function OpenButton({ onOpen }: OpenFileProps) {
  * button is gone.
  */
 function UndoDelete() {
-  const deletion = useKeptRuns((state) => state.deleted)
+  const deletion = useStoredRuns((state) => state.deleted)
   return (
     <div role="status">
       {deletion && (
         <Group gap={10} py={6}>
-          {pastRunTexts.keptRuns.deleted(deletion.run.name)}
+          {pastRunTexts.storedRuns.deleted(deletion.run.name)}
           <Button
             key={deletion.run.id}
             size="compact-xs"
             variant="light"
             autoFocus
-            onClick={() => void undoDelete()}
+            onClick={() => void restoreDeletedRun()}
           >
-            {pastRunTexts.keptRuns.undo}
+            {pastRunTexts.storedRuns.undo}
           </Button>
         </Group>
       )}

@@ -10,7 +10,7 @@ import {
   formatSpreadsheetCsv,
   generatePerfettoTrace,
 } from '../../../library/index.ts'
-import { download } from '../../base/download.ts'
+import { downloadFile } from '../../base/download.ts'
 import type { Exportable } from '../../lab/extras.ts'
 import type { SvgFile } from '../../record/charts/drawing/chart-file.tsx'
 import { loadChartDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
@@ -44,14 +44,14 @@ export async function saveZip(
     file,
     typeof content === 'string' ? strToU8(content) : content,
   ])
-  download(
+  downloadFile(
     `${name}.zip`,
     new Blob([new Uint8Array(zipSync(Object.fromEntries(files), { level: 1 }))]),
   )
 }
 
 export function saveJsonLines({ run, metrics }: Exportable, name: string): void {
-  download(
+  downloadFile(
     `${name}.jsonl`,
     new Blob([formatMetricLines(toMetricHeader(run), metrics.sortedEvents())], {
       type: 'application/jsonl',
@@ -62,11 +62,11 @@ export function saveJsonLines({ run, metrics }: Exportable, name: string): void 
 export async function saveTrace({ metrics }: Exportable, name: string): Promise<void> {
   const pieces: string[] = []
   for await (const piece of generatePerfettoTrace(metrics.sortedEvents())) pieces.push(piece)
-  download(`${name} trace.json`, new Blob(pieces, { type: 'application/json' }))
+  downloadFile(`${name} trace.json`, new Blob(pieces, { type: 'application/json' }))
 }
 
 export function saveCsvWithSettings({ run, metrics }: Exportable): void {
-  download(
+  downloadFile(
     `${toStableFileName(run)}.csv`,
     new Blob([formatEventsCsv(toMetricHeader(run), metrics.sortedEvents())], { type: 'text/csv' }),
   )
@@ -86,7 +86,7 @@ export async function saveSvg(
   title: string | null,
 ): Promise<void> {
   const { svg } = await renderSvg(exportable, title)
-  download(`${name}${toFileSuffix(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
+  downloadFile(`${name}${toFileSuffix(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
 }
 
 export async function savePng(
@@ -94,7 +94,7 @@ export async function savePng(
   name: string,
   title: string | null,
 ): Promise<void> {
-  download(
+  downloadFile(
     `${name}${toFileSuffix(title)}.png`,
     await convertToPng(await renderSvg(exportable, title)),
   )

@@ -7,7 +7,7 @@ import type { Disagreement } from '../../../cluster/index.ts'
 import { findAlgorithm, findPartnerKind, sum } from '../../../engine/index.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { showChartsFor } from '../../lab/page-actions.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
@@ -40,7 +40,7 @@ export function PullCard() {
   return (
     <Card
       title={PULL_TITLE}
-      unit={lastStep && atStep(run.config, lastStep.step)}
+      unit={lastStep && formatStep(run.config, lastStep.step)}
       help={HELP}
       legend={
         !isEmbedded && (

@@ -3,7 +3,7 @@ import { FilmIcon } from 'lucide-react'
 import { lazy, Suspense, useState } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
-import { Part } from '../../base/widgets/Part.tsx'
+import { SectionBoundary } from '../../base/widgets/SectionBoundary.tsx'
 import type { RecordedAlgorithm } from './recorded-runs.ts'
 
 const Recording = lazy(() => import('./Recording.tsx'))
@@ -43,11 +43,11 @@ export function RecordingButton({ label, algorithm = 'gt-muon', onRun, ...button
         fullScreen
         className="recording"
       >
-        <Part name={TITLE}>
+        <SectionBoundary name={TITLE}>
           <Suspense fallback={<p className="empty">{pageTexts.views.loading}</p>}>
             <Recording algorithm={algorithm} onRun={onRun && closeAndRun} />
           </Suspense>
-        </Part>
+        </SectionBoundary>
       </Dialog>
     </>
   )

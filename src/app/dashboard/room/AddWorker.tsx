@@ -13,7 +13,7 @@ import { memo, useId, useMemo, useState } from 'react'
 import { encode } from 'uqr'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { createInvitation, type Invitation } from '../../lab/room/invitation.ts'
-import { canReachOthers } from '../../lab/room/room-on-screen.ts'
+import { hasWebRtc } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { writeUrl } from '../../lab/url-state.ts'
@@ -31,8 +31,8 @@ export const AddWorker = memo(function AddWorker({
   const roomLink = useRoomLink(false)
   const isSimulated = useLab(shouldLinkToSimulation) && !invitesToRoom
   const linkToCopy = useRoomLink(isSimulated)
-  const address = useLab((state) => state.meeting.address)
-  const signalingHost = useLab((state) => state.meeting.through)
+  const address = useLab((state) => state.signaling.address)
+  const signalingHost = useLab((state) => state.signaling.serverHost)
   const [showsDevices, setShowsDevices] = useState(false)
   const devicePanelId = useId()
   const title = invitesToRoom ? swarmTexts.add.invite : swarmTexts.add.title
@@ -47,7 +47,7 @@ export const AddWorker = memo(function AddWorker({
         <Box component="h3" mr={6}>
           {title}
         </Box>
-        {canReachOthers && (
+        {hasWebRtc && (
           <Button
             variant="light"
             leftSection={<FolderPlusIcon />}
@@ -56,8 +56,8 @@ export const AddWorker = memo(function AddWorker({
             {swarmTexts.add.tab}
           </Button>
         )}
-        {canReachOthers && <WindowButton open={openWorker} />}
-        {canReachOthers && (
+        {hasWebRtc && <WindowButton open={openWorker} />}
+        {hasWebRtc && (
           <Button
             variant="default"
             leftSection={<SmartphoneIcon />}
@@ -77,7 +77,7 @@ export const AddWorker = memo(function AddWorker({
         </CopyButton>
       </Group>
       {/* The note for other devices says the same. */}
-      {canReachOthers && signalingHost !== null && !showsDevices && (
+      {hasWebRtc && signalingHost !== null && !showsDevices && (
         <Box component="p" className="dim small" mt={6}>
           {swarmTexts.add.through(signalingHost)}
         </Box>
@@ -110,7 +110,7 @@ function useRoomLink(simulated: boolean): string {
 
 /** A QR code and an address for other devices, or the reason why they cannot reach this room. */
 function DeviceCode({ roomLink }: { roomLink: string }) {
-  const address = useLab((state) => state.meeting.address)
+  const address = useLab((state) => state.signaling.address)
   const invitation = createInvitation(new URL(roomLink), address)
   return (
     <Stack className="small" gap={6} mt={10} align="center" ref={scrollIntoView}>
@@ -123,7 +123,7 @@ function DeviceCode({ roomLink }: { roomLink: string }) {
 
 /** What people with other devices need to know about an invitation, or why there is none. */
 export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
-  const { through: signalingHost, address, command } = useLab((state) => state.meeting)
+  const { serverHost: signalingHost, address, command } = useLab((state) => state.signaling)
   const { add } = swarmTexts
   if (!invitation)
     return (

@@ -1,7 +1,7 @@
 import { Tooltip } from '@mantine/core'
 import { memo } from 'react'
 import { type BackendChoice, isOnGpu } from '../../../engine/index.ts'
-import { capitalized } from '../../base/format.ts'
+import { capitalize } from '../../base/format.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 
 interface Props {
@@ -25,7 +25,7 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
     .join(' · ')
   return (
     <Tooltip
-      label={`${facts}. ${capitalized(explanation)}`}
+      label={`${facts}. ${capitalize(explanation)}`}
       w={280}
       events={{ hover: true, focus: true, touch: true }}
     >

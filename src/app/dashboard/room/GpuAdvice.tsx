@@ -1,7 +1,7 @@
 import { UnstyledButton } from '@mantine/core'
 import { memo, useId, useState } from 'react'
 import type { BackendChoice } from '../../../engine/index.ts'
-import { webGpuAdvice } from '../../base/webgpu-advice.ts'
+import { getWebGpuAdvice } from '../../base/webgpu-advice.ts'
 import { createInvitation } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -17,10 +17,10 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
   const [isOpen, setIsOpen] = useState(false)
   const id = useId()
   const { userAgent, maxTouchPoints } = navigator
-  const advice = webGpuAdvice({
+  const advice = getWebGpuAdvice({
     backend,
-    secure: isSecureContext,
-    offered: 'gpu' in navigator,
+    isSecureContext,
+    hasWebGpu: 'gpu' in navigator,
     userAgent,
     maxTouchPoints,
   })
@@ -37,7 +37,7 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
       </UnstyledButton>
       <div id={id} hidden={!isOpen}>
         <p>
-          {advice.offers} {swarmTexts.gpu.meanwhile}
+          {advice.reason} {swarmTexts.gpu.meanwhile}
         </p>
         <ul>
           {advice.needsHttps && <HttpsAdvice />}
@@ -52,7 +52,7 @@ export const GpuAdvice = memo(function GpuAdvice({ backend, label = swarmTexts.g
 
 /** Links to the HTTPS address of this server, which WebGPU requires, or says how to get one. */
 function HttpsAdvice() {
-  const { address, command } = useLab((state) => state.meeting)
+  const { address, command } = useLab((state) => state.signaling)
   const invitation = createInvitation(new URL(location.href), address)
   return invitation?.secure ? (
     <li>

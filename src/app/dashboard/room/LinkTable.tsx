@@ -107,10 +107,10 @@ function describeDirectLinks(
   const runLinks = links.filter(({ peer }) =>
     run.workers.some(({ id, lost }) => id === peer && !lost),
   )
-  const sameBrowserCount = runLinks.filter((link) => link.near).length
+  const sameBrowserCount = runLinks.filter((link) => link.isInSameBrowserRun).length
   if (sameBrowserCount === 0) return null
   if (run.config.links === 'direct')
-    return swarmTexts.ways.areDirect(sameBrowserCount, runLinks.length)
+    return swarmTexts.transport.areDirect(sameBrowserCount, runLinks.length)
   // The worker that waits least is the slowest one. The others wait longer only for it to compute,
   // which direct links would not change.
   const waits = metrics.listWorkers().map(
@@ -122,6 +122,6 @@ function describeDirectLinks(
   )
   const minWaitMs = Math.min(...waits.map(({ send, wait }) => send + wait))
   return Number.isFinite(minWaitMs) && minWaitMs >= MIN_SAVING_MS
-    ? swarmTexts.ways.couldBeDirect(sameBrowserCount, runLinks.length, formatNumber(minWaitMs))
+    ? swarmTexts.transport.couldBeDirect(sameBrowserCount, runLinks.length, formatNumber(minWaitMs))
     : null
 }

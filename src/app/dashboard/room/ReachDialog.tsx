@@ -8,14 +8,14 @@ import { showConnectionHelp } from '../../lab/page-actions.ts'
 import './reach-dialog.css'
 import { Box, Stack } from '@mantine/core'
 import { formatBytes, formatNumber } from '../../base/format.ts'
-import { type Finding, findingOf } from '../../base/reach.ts'
+import { type ConnectionDiagnosis, diagnoseConnection } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
 import { useLab } from '../../lab/store.ts'
 import { reachTexts } from './reach-texts.ts'
 
 export function ReachDialog() {
-  const isOpen = useLab((state) => state.asksWhy)
+  const isOpen = useLab((state) => state.isConnectionHelpOpen)
   const isInRoom = useLab(({ room }) => room.phase !== 'connecting')
   return (
     <Dialog
@@ -33,7 +33,7 @@ export function ReachDialog() {
 
 function ThisDevice() {
   const { name: roomName } = useLab((state) => state.room)
-  const device = useLab((state) => state.reach.device)
+  const device = useLab((state) => state.connectivity.device)
   const describeAvailability = (kind: keyof typeof reachTexts.addresses) => {
     if (!device.addresses) return reachTexts.unknown
     return device.addresses[kind] ? reachTexts.found : reachTexts.missing
@@ -41,9 +41,9 @@ function ThisDevice() {
   return (
     <Box component="section" mb={14} aria-labelledby="reach-device">
       <h3 id="reach-device">{reachTexts.self}</h3>
-      <Advice finding={findingOf(device)} />
+      <Advice finding={diagnoseConnection(device)} />
       <Box component="ul" className="reach-kinds small" my={6}>
-        {(['own', 'outside', 'relay'] as const).map((kind) => (
+        {(['hasLocal', 'hasPublic', 'hasRelayed'] as const).map((kind) => (
           <li key={kind} data-found={device.addresses?.[kind]}>
             <strong>{describeAvailability(kind)}</strong> {reachTexts.addresses[kind]}
           </li>
@@ -56,7 +56,7 @@ function ThisDevice() {
 
 function OtherTabs() {
   const peers = useNamedPeers()
-  const device = useLab((state) => state.reach.device)
+  const device = useLab((state) => state.connectivity.device)
   return (
     <Box component="section" mb={14} aria-labelledby="reach-others">
       <h3 id="reach-others">{reachTexts.others}</h3>
@@ -65,8 +65,8 @@ function OtherTabs() {
         {peers.map((peer) => (
           <li key={peer.peer} className="reach-peer">
             <strong dir="auto">{peer.name}</strong>
-            {peer.way && <span className="number dim small">{formatLinkSpeed(peer)}</span>}
-            <Advice finding={findingOf(device, peer)} />
+            {peer.route && <span className="number dim small">{formatLinkSpeed(peer)}</span>}
+            <Advice finding={diagnoseConnection(device, peer)} />
           </li>
         ))}
       </Stack>
@@ -75,7 +75,7 @@ function OtherTabs() {
 }
 
 /** States a finding and its remedy. Screen readers announce changes. */
-function Advice({ finding }: { finding: Finding }) {
+function Advice({ finding }: { finding: ConnectionDiagnosis }) {
   const { diagnosis, remedy, command } = reachTexts.findings[finding]
   return (
     <p aria-live="polite">
@@ -84,7 +84,7 @@ function Advice({ finding }: { finding: Finding }) {
   )
 }
 
-function formatLinkSpeed({ way: route, bytesPerSecond }: PeerView): string {
+function formatLinkSpeed({ route, bytesPerSecond }: PeerView): string {
   const rate =
     bytesPerSecond < 1_000 ? reachTexts.idle : reachTexts.rate(formatBytes(bytesPerSecond))
   return route?.roundTripMs == null
@@ -99,13 +99,13 @@ interface NamedPeer extends PeerView {
 /** Returns the other tabs of the room by rank, followed by peers that fail to enter it. */
 function useNamedPeers(): NamedPeer[] {
   const { tabs } = useLab((state) => state.room)
-  const { peers } = useLab((state) => state.reach)
+  const { peers } = useLab((state) => state.connectivity)
   const otherTabs = tabs.filter(({ self }) => !self).sort((a, b) => a.rank - b.rank)
   const outsidePeers = peers.filter(({ peer }) => tabs.every(({ id }) => id !== peer))
   return [
     ...otherTabs.map(({ id, name }): NamedPeer => {
       const peerView = peers.find(({ peer }) => peer === id)
-      return { ...(peerView ?? { peer: id, reason: null, way: null, bytesPerSecond: 0 }), name }
+      return { ...(peerView ?? { peer: id, reason: null, route: null, bytesPerSecond: 0 }), name }
     }),
     ...outsidePeers.map((outsidePeer) => ({ ...outsidePeer, name: reachTexts.newcomer })),
   ]
@@ -113,11 +113,11 @@ function useNamedPeers(): NamedPeer[] {
 
 function TechnicalDetails() {
   const peers = useNamedPeers()
-  const { server, addresses, reason } = useLab((state) => state.reach.device)
+  const { server, addresses, reason } = useLab((state) => state.connectivity.device)
   const { details } = reachTexts
   const candidateTypes =
     addresses &&
-    [addresses.own && 'host', addresses.outside && 'srflx', addresses.relay && 'relay']
+    [addresses.hasLocal && 'host', addresses.hasPublic && 'srflx', addresses.hasRelayed && 'relay']
       .filter(Boolean)
       .join(', ')
   return (
@@ -127,7 +127,7 @@ function TechnicalDetails() {
         <li>{details.server(server)}</li>
         <li>{details.addresses(candidateTypes || '–')}</li>
         {reason && <li>{details.failed(reachTexts.self, reason)}</li>}
-        {peers.map(({ peer, name, way: route, reason }) => (
+        {peers.map(({ peer, name, route, reason }) => (
           <li key={peer}>
             {route
               ? details.route(name, route.local, route.remote, route.protocol)

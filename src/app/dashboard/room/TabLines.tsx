@@ -8,7 +8,7 @@ import type { ReactNode } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Marker } from '../../base/widgets/Marker.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import type { Status } from '../../lab/status.ts'
+import type { ParticipantStatus } from '../../lab/status.ts'
 
 interface Props {
   rank: number | null
@@ -17,7 +17,7 @@ interface Props {
   tags: ReactNode
   /** shown at the end of the first line: its rank in words, and a menu if there is one */
   rankLabel: ReactNode
-  status: Status
+  status: ParticipantStatus
   /** numbers beside the status, such as its speed */
   figures: string
 }

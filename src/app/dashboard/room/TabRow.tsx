@@ -13,18 +13,18 @@ import {
   type RunConfig,
   sum,
 } from '../../../engine/index.ts'
-import { classNamesOf } from '../../base/datasets.ts'
-import { formatBytes, isolated } from '../../base/format.ts'
+import { listClassNames } from '../../base/datasets.ts'
+import { formatBytes, isolateBidi } from '../../base/format.ts'
 import { isRelayed } from '../../base/reach.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { stageText } from '../../base/texts/header.ts'
-import { atStep } from '../../base/texts/labels.ts'
-import { workerColor } from '../../base/theme.ts'
-import { typedKey } from '../../base/widgets/typed-key.ts'
+import { getStageLabel } from '../../base/texts/header.ts'
+import { formatStep } from '../../base/texts/labels.ts'
+import { getWorkerColor } from '../../base/theme.ts'
+import { getTypedKey } from '../../base/widgets/typed-key.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { showConnectionHelp } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { useRateText } from '../../lab/run/live-metrics.ts'
+import { useThroughputFormatter } from '../../lab/run/live-metrics.ts'
 import { describeParticipant } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import type { Participant } from '../../record/cluster-view.ts'
@@ -50,7 +50,7 @@ interface RowProps {
 
 export function TabRow({ participant, run, metrics, waitingText, isDetailed }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
-  const formatRate = useRateText()
+  const formatRate = useThroughputFormatter()
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = describeParticipant(participant, run, waitingText)
@@ -67,7 +67,7 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
   ].filter(Boolean)
   const progressTexts =
     run && worker && isDetailed
-      ? [atStep(run.config, worker.step), formatBytes(worker.sentBytes)]
+      ? [formatStep(run.config, worker.step), formatBytes(worker.sentBytes)]
       : []
   const shard = rank === null || !run || hasClients(run.config) ? undefined : run.shards?.[rank]
   let rankText = ''
@@ -77,7 +77,7 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
     <li
       className="member"
       data-lost={lost || undefined}
-      style={rank === null ? undefined : { borderLeftColor: workerColor(rank) }}
+      style={rank === null ? undefined : { borderLeftColor: getWorkerColor(rank) }}
     >
       <TabLines
         rank={rank}
@@ -122,7 +122,7 @@ export function TabRow({ participant, run, metrics, waitingText, isDetailed }: R
         <Progress
           size={3}
           value={tab.preparing.fraction * 100}
-          aria-label={`${name}: ${stageText(tab.preparing.stage)}`}
+          aria-label={`${name}: ${getStageLabel(tab.preparing.stage)}`}
         />
       )}
     </li>
@@ -137,7 +137,7 @@ const MainClasses = memo(function MainClasses({
   shard: number[]
   config: RunConfig
 }) {
-  const classNames = classNamesOf(config, shard.length)
+  const classNames = listClassNames(config, shard.length)
   const shardSize = sum(shard)
   const labels = [...shard.keys()]
     .filter((label) => shard[label] > 0)
@@ -146,7 +146,7 @@ const MainClasses = memo(function MainClasses({
     .slice(0, MAX_LISTED_CLASSES)
     .map(
       (label) =>
-        `${isolated(classNames[label] ?? '')} ${Math.round((100 * shard[label]) / shardSize)} %`,
+        `${isolateBidi(classNames[label] ?? '')} ${Math.round((100 * shard[label]) / shardSize)} %`,
     )
     .join(', ')
   return (
@@ -195,7 +195,7 @@ const EditableName = memo(function EditableName({ name }: { name: string }) {
       onChange={(event) => setTypedName(event.currentTarget.value)}
       onBlur={commitName}
       onKeyDown={(event) => {
-        const key = typedKey(event)
+        const key = getTypedKey(event)
         if (key !== 'Enter' && key !== 'Escape') return
         // Otherwise the same key would press the button that replaces this field and gets the
         // focus, and so reopen the field.
@@ -210,9 +210,9 @@ const EditableName = memo(function EditableName({ name }: { name: string }) {
 
 /** A tag for tabs that are reached through a relay or not at all. A click explains more. */
 function ReachTag({ peer }: { peer: string }) {
-  const kind = useLab(({ reach }) => {
+  const kind = useLab(({ connectivity: reach }) => {
     const connection = reach.peers.find((candidate) => candidate.peer === peer)
-    if (connection?.way && isRelayed(connection.way)) return 'relayed'
+    if (connection?.route && isRelayed(connection.route)) return 'relayed'
     return connection?.reason ? 'unreached' : null
   })
   if (!kind) return null

@@ -5,9 +5,9 @@
 
 import type { SimulationState } from '../../../cluster/index.ts'
 import { isOnGpu } from '../../../engine/index.ts'
-import { findingOf, isKeptOutOffline } from '../../base/reach.ts'
+import { diagnoseConnection, isExcludedByBeingOffline } from '../../base/reach.ts'
 import { isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
-import { stageText } from '../../base/texts/header.ts'
+import { getStageLabel } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
@@ -32,13 +32,13 @@ import { memo, useEffect, useId, useRef, useState } from 'react'
 
 /** Says why this tab cannot enter the room. Renders nothing if there is no problem. */
 export function RoomProblem() {
-  const message = useLab(({ room, reach }) => {
-    const finding = findingOf(reach.device)
+  const message = useLab(({ room, connectivity: reach }) => {
+    const finding = diagnoseConnection(reach.device)
     const { diagnosis, remedy } = reachTexts.findings[finding]
     const isCauseKnown =
       finding === 'local-network-denied' ||
       finding === 'keeps-apart' ||
-      isKeptOutOffline(reach.device)
+      isExcludedByBeingOffline(reach.device)
     return isCauseKnown ? `${diagnosis} ${remedy}` : room.message
   })
   if (!message) return null
@@ -131,7 +131,7 @@ function SimulationNote({
         <Progress
           size={3}
           value={100 * preparing.fraction}
-          aria-label={stageText(preparing.stage)}
+          aria-label={getStageLabel(preparing.stage)}
         />
       )}
     </Stack>

@@ -1,7 +1,7 @@
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { AppWindowIcon } from 'lucide-react'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { listSiblingTabs } from '../../lab/run/own-tabs.ts'
+import { listSiblingTabs } from '../../lab/run/sibling-tabs.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 
 const WINDOW_SIZE = { width: 360, height: 280 }

@@ -3,7 +3,7 @@
  * written for users who know nothing of WebRTC.
  */
 
-import type { Finding } from '../../base/reach.ts'
+import type { ConnectionDiagnosis } from '../../base/reach.ts'
 
 /** The text of one finding: what is the case, what to do about it, and a command that does it. */
 export interface FindingText {
@@ -24,9 +24,9 @@ export const reachTexts = {
   room: (name: string) =>
     `You are in the room “${name}”. Only tabs that were opened with the same link are in it.`,
   addresses: {
-    own: 'can be found in its own network',
-    outside: 'can be found from outside',
-    relay: 'can use a relay, which forwards data if there is no direct way',
+    hasLocal: 'can be found in its own network',
+    hasPublic: 'can be found from outside',
+    hasRelayed: 'can use a relay, which forwards data if there is no direct way',
   },
   found: 'yes',
   missing: 'no',
@@ -130,5 +130,5 @@ export const reachTexts = {
       remedy:
         'The two devices cannot reach each other directly. This works, but can be slower. There is nothing to do.',
     },
-  } satisfies Record<Finding, FindingText> as Record<Finding, FindingText>,
+  } satisfies Record<ConnectionDiagnosis, FindingText> as Record<ConnectionDiagnosis, FindingText>,
 } as const

@@ -10,7 +10,7 @@ import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
-import { followsLesson } from '../../lab/lessons/position.ts'
+import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
 import { useLab } from '../../lab/store.ts'
 import { useNextStep } from './use-next-step.ts'
 import { useStart } from './use-start.ts'
@@ -21,7 +21,7 @@ export function Controls() {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
   const isPaused = useLab(({ run }) => run?.phase === 'paused')
-  const isLedByTeacher = useLab(followsLesson)
+  const isLedByTeacher = useLab(isFollowingHostLesson)
   const { hasPermission, start, hint: startHint } = useStart()
   const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()

@@ -7,14 +7,14 @@ import { Button, Tooltip } from '@mantine/core'
 import { useLayoutEffect, useRef } from 'react'
 import { logIgnored } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import type { InterruptedRun } from '../../lab/action-types.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { logErrors } from '../../lab/log-errors.ts'
 import { openTabsAndContinue, requestContinuation } from '../../lab/past-runs/continue-in-tabs.ts'
-import { discardInterrupted, useInterrupted } from '../../lab/past-runs/interrupted.ts'
+import { discardInterrupted, useInterruptedRun } from '../../lab/past-runs/interrupted.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
-import { canReachOthers } from '../../lab/room/room-on-screen.ts'
+import { hasWebRtc } from '../../lab/room/room-on-screen.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { listFreeTabs } from '../../record/cluster-view.ts'
 import { useNextStep } from './use-next-step.ts'
@@ -24,7 +24,7 @@ import { useNextStep } from './use-next-step.ts'
  * one.
  */
 export function InterruptedBar() {
-  const interruptedRun = useInterrupted((state) => state.interrupted)
+  const interruptedRun = useInterruptedRun((state) => state.interrupted)
   const isRunActive = useLab(({ run }) => isActive(run))
   return (
     <div role="status">
@@ -38,7 +38,7 @@ function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
   const { run, step, wasInTabs } = interruptedRun
   const texts = pastRunTexts.interrupted
   const tabCount = useLab(({ room }) => listFreeTabs(room).length)
-  const isInRoom = useLab(({ room }) => canReachOthers && room.phase === 'open')
+  const isInRoom = useLab(({ room }) => hasWebRtc && room.phase === 'open')
   const missingTabCount = run.config.workers - tabCount
   const canContinueInTabs = wasInTabs && missingTabCount === 0
   const canOpenTabs = wasInTabs && missingTabCount > 0 && isInRoom
@@ -59,7 +59,7 @@ function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
   return (
     <section ref={bar} className="replay-bar" aria-label={texts.title}>
       <p className="replay-title">
-        {texts.text(run.name, atStep(run.config, step), run.config.steps)}
+        {texts.text(run.name, formatStep(run.config, step), run.config.steps)}
         {wasInTabs && !canContinueInTabs && ` ${texts.needsTabs(run.config.workers, tabCount)}`}
         {canOpenTabs && missingTabCount > 1 && ` ${texts.oneTabPerClick}`}
       </p>

@@ -1,4 +1,4 @@
-import { isPhone, trainsHere, useDarkScreen } from '../../base/phone.ts'
+import { isPhone, isTrainingInThisTab, useScreenSleep } from '../../base/phone.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useLab } from '../../lab/store.ts'
 
@@ -9,10 +9,10 @@ import { useLab } from '../../lab/store.ts'
 export function PhoneNote() {
   // Null while this tab is not training.
   const otherTabCount = useLab((state) => {
-    if (!trainsHere(state)) return null
+    if (!isTrainingInThisTab(state)) return null
     return state.run?.simulation ? 0 : (state.run?.workers.length ?? 1) - 1
   })
-  const screenWarning = useDarkScreen(({ mayGoDark }) => pageTexts.screen[mayGoDark])
+  const screenWarning = useScreenSleep(({ mayGoDark }) => pageTexts.screen[mayGoDark])
   if (otherTabCount === null || !isPhone()) return null
   return (
     <p className={screenWarning ? 'note warn' : 'dim'}>

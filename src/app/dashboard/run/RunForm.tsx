@@ -24,13 +24,13 @@ import {
   recipeField,
 } from '../../../library/index.ts'
 import { isActive } from '../../base/state.ts'
-import { fieldLabel } from '../../base/texts/labels.ts'
+import { getFieldLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
-import { typedKey } from '../../base/widgets/typed-key.ts'
+import { getTypedKey } from '../../base/widgets/typed-key.ts'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
 import {
@@ -40,7 +40,7 @@ import {
   setSimulated,
   showAllControls,
 } from '../../lab/page-actions.ts'
-import { checkRun, countTabWorkers, nextDraft } from '../../lab/run/check-run.ts'
+import { checkRunDraft, countTabWorkers, getNextRunDraft } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -54,9 +54,9 @@ export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
   const tabWorkerCount = useLab(countTabWorkers)
-  const nextRunDraft = useLab(nextDraft)
+  const nextRunDraft = useLab(getNextRunDraft)
   const lessonControls = useLab(({ lesson }) => lesson?.lesson.controls)
-  const { issues } = useMemo(() => checkRun(draft, tabWorkerCount), [draft, tabWorkerCount])
+  const { issues } = useMemo(() => checkRunDraft(draft, tabWorkerCount), [draft, tabWorkerCount])
   // Errors of settings that have no visible field are listed at the top of the form.
   const issuesWithoutField = Object.entries(issues).filter(
     ([path]) => !fieldByPath.has(path) || !isFieldShown(path, draft, simulated),
@@ -75,7 +75,7 @@ export function RunForm() {
     />
   )
   const hasAdvancedIssue = advancedFields.some(({ path }) => issues[path])
-  const isAdvancedOpen = useLab((state) => state.allControls) || hasAdvancedIssue
+  const isAdvancedOpen = useLab((state) => state.showsAllControls) || hasAdvancedIssue
   // The advanced settings stay open, so that a field does not vanish while the user corrects it.
   useEffect(() => {
     if (hasAdvancedIssue) showAllControls(true)
@@ -95,7 +95,7 @@ export function RunForm() {
       <NextRunNote />
       {issuesWithoutField.map(([path, message]) => (
         <p key={path} className="problem" role="alert">
-          {fieldLabel(path)}: {formatFieldAdvice(path, message)}
+          {getFieldLabel(path)}: {formatFieldAdvice(path, message)}
         </p>
       ))}
       {(!lessonControls || isAdvancedOpen || search !== null) && (
@@ -107,7 +107,7 @@ export function RunForm() {
           placeholder={runTexts.searchHint}
           aria-keyshortcuts="/ Control+K"
           value={search ?? ''}
-          onKeyDown={(event) => typedKey(event) === 'Escape' && setSearch(null)}
+          onKeyDown={(event) => getTypedKey(event) === 'Escape' && setSearch(null)}
           onBlur={() => search || setSearch(null)}
           onChange={({ currentTarget }) => setSearch(currentTarget.value)}
         />
@@ -169,7 +169,7 @@ function searchFields(query: string, shownFields: readonly FieldSpec[]) {
   const inactiveFields = matches.filter((field) => !shownFields.includes(field))
   return {
     activeFields: matches.filter((field) => shownFields.includes(field)),
-    inactiveLabels: [...new Set(inactiveFields.map(({ path }) => fieldLabel(path)))],
+    inactiveLabels: [...new Set(inactiveFields.map(({ path }) => getFieldLabel(path)))],
   }
 }
 
@@ -197,7 +197,7 @@ function NextRunNote() {
   const simulated = useLab((state) => state.simulated)
   const differsFromActiveRun = useMemo(() => {
     if (!isActive(run)) return false
-    const { config } = checkRun(draft, simulated ? null : run.config.workers)
+    const { config } = checkRunDraft(draft, simulated ? null : run.config.workers)
     return (
       !config ||
       !isSameConfig(resetMeasuredBatchSizes(config), resetMeasuredBatchSizes(run.config)) ||

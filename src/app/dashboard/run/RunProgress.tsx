@@ -8,8 +8,8 @@ import { estimateLastEvaluation, estimateSecondsLeft } from '../../../cluster/in
 import { countTrainedClients } from '../../../engine/index.ts'
 import { formatCount, formatDuration, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { headerTexts, stageText } from '../../base/texts/header.ts'
-import { stepsText } from '../../base/texts/labels.ts'
+import { getStageLabel, headerTexts } from '../../base/texts/header.ts'
+import { formatStepCount } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
@@ -60,8 +60,8 @@ export function RunProgress() {
   const preparation = run.simulation ? run.simulation.preparing : weightsProgress
   const preparing = run.phase === 'preparing' ? preparation : null
   const facts = preparing
-    ? [`${stageText(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
-    : [`${formatCount(step)} of ${stepsText(run.config, steps)}`]
+    ? [`${getStageLabel(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
+    : [`${formatCount(step)} of ${formatStepCount(run.config, steps)}`]
   if (clientProgress)
     facts.push(
       headerTexts.clients(
@@ -99,7 +99,12 @@ export function RunProgress() {
  * Returns the whole seconds since the last step while the final evaluation runs, and otherwise
  * null.
  */
-function countFinalEvaluationSeconds({ run, metrics, nowMs, lastNewsMs }: LabState): number | null {
+function countFinalEvaluationSeconds({
+  run,
+  metrics,
+  nowMs,
+  lastActivityAtMs: lastNewsMs,
+}: LabState): number | null {
   if (run?.phase !== 'running' || metrics.maxStep < run.config.steps) return null
   return Math.max(0, Math.floor((nowMs - lastNewsMs) / 1_000))
 }

@@ -1,7 +1,7 @@
 import { useLayoutEffect } from 'react'
 import { create } from 'zustand'
 import { isActive } from '../../base/state.ts'
-import { useInterrupted } from '../../lab/past-runs/interrupted.ts'
+import { useInterruptedRun } from '../../lab/past-runs/interrupted.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
@@ -14,9 +14,9 @@ const useSuggestionStore = create(() => ({ isShown: false }))
 
 /** Returns what the user is expected to do next. Only the button for that is drawn as primary. */
 export function useNextStep(): NextStep {
-  const hasInterruptedRun = useInterrupted(({ interrupted }) => interrupted !== null)
+  const hasInterruptedRun = useInterruptedRun(({ interrupted }) => interrupted !== null)
   const isSuggestionShown = useSuggestionStore(({ isShown }) => isShown)
-  return useLab(({ run, lesson, changedDuring }) => {
+  return useLab(({ run, lesson, runIdAtLastEdit: changedDuring }) => {
     const hasFormChanged = changedDuring === run?.id
     if (run?.phase === 'paused') return 'resume'
     if (isActive(run)) return 'wait'

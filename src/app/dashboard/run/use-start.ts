@@ -4,7 +4,7 @@ import { isActive, isLockedByOtherTab } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
-import { checkRun, countTabWorkers } from '../../lab/run/check-run.ts'
+import { checkRunDraft, countTabWorkers } from '../../lab/run/check-run.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 
 interface StartControl {
@@ -24,7 +24,10 @@ export function useStart(): StartControl {
   const formValues = useLab(({ draft }) => draft)
   const simulated = useLab((state) => state.simulated)
   const workerCount = useLab(countTabWorkers)
-  const config = useMemo(() => checkRun(formValues, workerCount).config, [formValues, workerCount])
+  const config = useMemo(
+    () => checkRunDraft(formValues, workerCount).config,
+    [formValues, workerCount],
+  )
 
   if (refusal) return { hasPermission: false, start: null, hint: refusal }
   if (!config) return { hasPermission: true, start: null, hint: headerTexts.controls.invalidHint }

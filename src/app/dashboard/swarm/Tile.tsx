@@ -5,8 +5,8 @@
  */
 
 import { memo } from 'react'
-import { formatCount, isolated } from '../../base/format.ts'
-import { workerColor } from '../../base/theme.ts'
+import { formatCount, isolateBidi } from '../../base/format.ts'
+import { getWorkerColor } from '../../base/theme.ts'
 import { abbreviateWorkerName } from '../../record/cluster-view.ts'
 
 export interface TileSize {
@@ -55,7 +55,9 @@ interface Props {
 }
 
 const truncate = (text: string, maxLength: number) =>
-  isolated([...text].length > maxLength ? `${[...text].slice(0, maxLength - 1).join('')}…` : text)
+  isolateBidi(
+    [...text].length > maxLength ? `${[...text].slice(0, maxLength - 1).join('')}…` : text,
+  )
 
 /** The tile is centered on the origin. */
 export const Tile = memo(function Tile({
@@ -124,7 +126,7 @@ export const Tile = memo(function Tile({
         height={height}
         rx={padding}
         fill="none"
-        stroke={workerColor(rank)}
+        stroke={getWorkerColor(rank)}
         strokeWidth={isSelf ? 4 : 2}
       />
       {headerHeight > 0 && (

@@ -11,9 +11,9 @@ import { formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { useLiveMetrics, useRateText } from '../../lab/run/live-metrics.ts'
+import { useLiveMetrics, useThroughputFormatter } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { inThread } from '../../lab/threads/job-thread.ts'
+import { runInThread } from '../../lab/threads/job-thread.ts'
 import { findOwnRank } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
@@ -119,7 +119,7 @@ function TimeBar({
   parts,
   longestMs,
 }: TimeBarProps) {
-  const formatRate = useRateText()
+  const formatRate = useThroughputFormatter()
   return (
     <li>
       <span className="cut" style={{ maxWidth: 160 }}>
@@ -190,7 +190,7 @@ function BottleneckNote() {
     if (!run || doublings === 0) return
     const abortController = new AbortController()
     const getWorkerName = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
-    inThread((jobs) => jobs.findLimit(measurePace(run, metrics)), abortController.signal).then(
+    runInThread((jobs) => jobs.findLimit(measurePace(run, metrics)), abortController.signal).then(
       (bottleneck) => setText(bottleneck ? describeBottleneck(bottleneck, getWorkerName) : ''),
       () => setText(''),
     )
@@ -206,7 +206,7 @@ function measurePace(run: ShownRun, metrics: MetricsStore): RunPace {
     ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
   )
   const isOneBrowser = otherWorkers.every(({ id }) =>
-    links.some(({ peer, near }) => peer === id && near),
+    links.some(({ peer, isInSameBrowserRun: near }) => peer === id && near),
   )
   const workers = metrics.listWorkers().flatMap((worker) => {
     const times = run.workers[worker.rank]?.lost

@@ -7,7 +7,7 @@ import { createMixingSchedule } from '../../../cluster/index.ts'
 import { findAlgorithm, findPartnerKind, hasClients, stepsPerRound } from '../../../engine/index.ts'
 import { formatDuration, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
@@ -125,7 +125,9 @@ function Invariants() {
   return (
     <Card
       title={texts.invariants}
-      unit={run && lastEvaluation && predictionTexts.after(atStep(run.config, lastEvaluation.step))}
+      unit={
+        run && lastEvaluation && predictionTexts.after(formatStep(run.config, lastEvaluation.step))
+      }
       help={texts.invariantsHelp}
       className="invariants"
     >

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parseUrl, writeUrl } from '../url-state.ts'
 import { encodeLesson } from './code.ts'
-import { allLessons } from './library/index.ts'
+import { listLessons } from './library/index.ts'
 import { listTrialDrafts } from './position.ts'
 
 const base = new URL('http://localhost:8080/')
@@ -20,7 +20,7 @@ it('names the lessons and steps there are', () => {
   const unknown = parseUrl(new URL('?lesson=alchemy&step=2', base))
   expect(unknown.lesson).toBeNull()
   expect(unknown.problems[0].message).toBe(
-    `got "alchemy"; allowed: ${allLessons()
+    `got "alchemy"; allowed: ${listLessons()
       .map(({ id }) => id)
       .join(', ')}`,
   )
@@ -32,7 +32,7 @@ it('names the lessons and steps there are', () => {
 it('is read back as it was written, at every step, changed in the form or not', {
   tags: 'long',
 }, () => {
-  for (const lesson of allLessons())
+  for (const lesson of listLessons())
     for (const step of lesson.steps.keys()) {
       const place = { lesson, step, code: null }
       for (const draft of listTrialDrafts(place)) {

@@ -3,12 +3,12 @@
 import { deflateSync, strToU8 } from 'fflate'
 import { expect, it } from 'vitest'
 import { parseUrl } from '../url-state.ts'
-import { MAX_CODE } from './code.ts'
+import { MAX_LESSON_CODE_LENGTH } from './code.ts'
 
 /** The link to a lesson with this JSON text, as “Share as lesson” makes it. */
 function linkOf(text: string): URL {
   const code = Buffer.from(deflateSync(strToU8(text), { level: 9 })).toString('base64url')
-  expect(code.length).toBeLessThan(MAX_CODE)
+  expect(code.length).toBeLessThan(MAX_LESSON_CODE_LENGTH)
   return new URL(`http://localhost/#lesson=${code}`)
 }
 

@@ -1,41 +1,45 @@
 /*
- * Some lessons run on CIFAR-10 where it is at hand, and on the built-in shapes otherwise. This
- * chooses between their two editions.
+ * Some lessons have two *editions*: one on CIFAR-10, and one on the built-in Shapes-10 data set for
+ * when CIFAR-10 is not available. This file chooses between them.
  */
 
 import type { ScreenName } from '../page-state.ts'
-import { isServed } from '../run/data-sets.ts'
+import { isDatasetServed } from '../run/data-sets.ts'
 import { type LabState, listExtraScreens, useLab } from '../store.ts'
-import { editionOf } from './library/index.ts'
+import { selectEdition } from './library/index.ts'
 import { enterStep } from './visit.ts'
 
-const expectsOthers = (screen: ScreenName) =>
+const expectsOtherDevices = (screen: ScreenName) =>
   listExtraScreens().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
 
-/** Files that were dropped into this browser are of no use to a class. */
-export const hasCifar = ({ datasets, room, screen }: LabState): boolean =>
+/**
+ * Whether every tab that may train can get CIFAR-10. A copy that exists only in this browser is of
+ * no use to other devices.
+ */
+export const isCifarAvailable = ({ datasets, room, screen }: LabState): boolean =>
   datasets.cifar10?.state === 'ready' &&
-  (isServed('cifar10') ||
-    (!expectsOthers(screen) && room.tabs.every(({ self, browser }) => self || browser === 'this')))
+  (isDatasetServed('cifar10') ||
+    (!expectsOtherDevices(screen) &&
+      room.tabs.every(({ self, browser }) => self || browser === 'this')))
 
 /**
- * An address with nothing but a lesson's id leaves the edition open: the lesson moves to CIFAR-10
- * as soon as that is ready, unless it has been begun. Links that the page writes name a step, and
- * keep their data set.
+ * Switches the open lesson to its CIFAR-10 edition as soon as that data set is ready, unless the
+ * user has begun the lesson. This applies only to a URL with nothing but the lesson's id. Links
+ * that the page writes name a step, and keep their data set.
  */
-export function chooseEdition({ searchParams }: URL): void {
-  const { lesson: place, draft } = useLab.getState()
-  if (!place || place.code !== null || searchParams.size > 1) return
-  const lesson = editionOf(place.lesson, true)
-  if (lesson === place.lesson) return
-  const stop = useLab.subscribe((state) => {
-    const isBegun =
-      state.lesson !== place ||
+export function switchToCifarWhenReady({ searchParams }: URL): void {
+  const { lesson: position, draft } = useLab.getState()
+  if (!position || position.code !== null || searchParams.size > 1) return
+  const lesson = selectEdition(position.lesson, true)
+  if (lesson === position.lesson) return
+  const unsubscribe = useLab.subscribe((state) => {
+    const hasUserBegun =
+      state.lesson !== position ||
       state.draft !== draft ||
       state.run !== null ||
       state.room.lesson !== null
-    if (!isBegun && !hasCifar(state)) return
-    stop()
-    if (!isBegun) enterStep({ ...place, lesson })
+    if (!hasUserBegun && !isCifarAvailable(state)) return
+    unsubscribe()
+    if (!hasUserBegun) enterStep({ ...position, lesson })
   })
 }

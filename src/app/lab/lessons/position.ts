@@ -1,6 +1,12 @@
+/*
+ * A *position* is a lesson together with the index of its current step. Each step has one or more
+ * *trials*: sets of settings that a button puts into the form. The host of a room can present its
+ * position to all tabs, as a `ShownLesson`.
+ */
+
 import type { ShownLesson } from '../../../cluster/index.ts'
 import { type Draft, findMinimalDraft } from '../../../library/index.ts'
-import { isHost, isLockedByOtherTab } from '../../base/state.ts'
+import { isLockedByOtherTab, isOwnTabHost } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
 import { findLesson } from './library/index.ts'
@@ -9,7 +15,7 @@ import { type LessonStep, listTrialConfigs } from './schema.ts'
 
 export const getLessonStep = ({ lesson, step }: LessonPosition): LessonStep => lesson.steps[step]
 
-/** The form's contents for each trial of the step. The step begins with the first. */
+/** Returns the form's values for each trial of the step. The step begins with the first. */
 export function listTrialDrafts(position: LessonPosition): Draft[] {
   return listTrialConfigs(position.lesson, getLessonStep(position)).map((config) =>
     findMinimalDraft(config),
@@ -33,14 +39,17 @@ export const isShownToRoom = (
  * Whether this tab only follows the lesson that its host shows. If the host unlocks the room,
  * others can use its buttons too.
  */
-export const followsLesson = ({ lesson, room }: Pick<LabState, 'lesson' | 'room'>): boolean =>
+export const isFollowingHostLesson = ({
+  lesson,
+  room,
+}: Pick<LabState, 'lesson' | 'room'>): boolean =>
   isShownToRoom(lesson, room) && isLockedByOtherTab(room)
 
 /** Whether this tab is the host of others, so that it can show them a lesson. */
-export const mayLead = ({ room }: Pick<LabState, 'room'>): boolean =>
-  isHost(room) && room.tabs.length > 1
+export const canLeadLesson = ({ room }: Pick<LabState, 'room'>): boolean =>
+  isOwnTabHost(room) && room.tabs.length > 1
 
-/** What the host tells the other tabs about its position in a lesson. */
+/** Returns what the host tells the other tabs about its position in a lesson. */
 export const toShownLesson = (
   { lesson, step, code }: LessonPosition,
   trial: number,
@@ -52,8 +61,9 @@ export const toShownLesson = (
 })
 
 /**
- * The position that the host shows. Null if this version of the lab does not know the lesson.
- * @throws LessonError for an invalid code
+ * Returns the position that the host presents, or null if this version of the lab does not know the
+ * lesson.
+ * @throws LessonError if the encoded lesson is invalid
  */
 export function findShownPosition({ id, code, step }: ShownLesson): LessonPosition | null {
   const lesson = code === null ? findLesson(id) : decodeLesson(code)

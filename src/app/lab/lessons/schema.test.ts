@@ -22,7 +22,7 @@ function issuesOf(input: unknown) {
 }
 
 describe('parseLesson', () => {
-  it('fills in what a lesson need not say', () => {
+  it('fills in defaults', () => {
     expect(parseLesson(lesson)).toMatchObject({
       simulated: true,
       config: {},
@@ -48,7 +48,7 @@ describe('parseLesson', () => {
     expect(issuesOf('lesson')[0].field).toBe('lesson')
   })
 
-  it('takes no page but those of the lab', () => {
+  it('allows links only to pages of the lab', () => {
     const links = [{ label: 'Look', page: 'https://elsewhere.example/' }]
     expect(issuesOf({ ...lesson, steps: [{ ...lesson.steps[0], links }] })[0].field).toBe(
       'steps.0.links.0.page',
@@ -74,7 +74,7 @@ describe('parseLesson', () => {
   })
 })
 
-it('makes a configuration of lesson, step and trial, the last word being the trial’s', () => {
+it('merges the settings of lesson, step and trial, with the trial taking precedence', () => {
   const { config, steps } = parseLesson({
     ...lesson,
     config: { alpha: 1, steps: 10, seed: 1, algorithm: { id: 'd-sum', localSteps: 8 } },
@@ -97,7 +97,7 @@ it('makes a configuration of lesson, step and trial, the last word being the tri
   })
 })
 
-it('finds a step without trials runnable by itself', () => {
+it('gives a step without trials a configuration of its own', () => {
   const { config, steps } = parseLesson({ ...lesson, config: { alpha: 7 } })
   expect(
     listTrialConfigs({ version: 1, config }, steps[0]).map((part) => parseRunConfig(part).alpha),

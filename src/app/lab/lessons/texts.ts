@@ -1,5 +1,9 @@
+/*
+ * The texts of the lesson menu and the lesson panel.
+ */
+
 export const lessonTexts = {
-  notOpened: (file: string, why: string) => `${file}: ${why}`,
+  notOpened: (file: string, reason: string) => `${file}: ${reason}`,
   notJson:
     'expected a lesson that was saved with “Save as file”, or the config.json or summary.json of a run',
   lessons: {
@@ -30,6 +34,7 @@ export const lessonTexts = {
     allControls: 'Show all controls',
     fewControls: 'Show only the controls of this lesson',
   },
+  /** for a lesson that the host presents to all tabs of the room */
   forAll: {
     show: 'Show this lesson in every tab',
     leads: (tabs: number) => `All ${tabs} tabs show this lesson and train together. You lead.`,

@@ -10,9 +10,9 @@ import {
   chooseTrial,
   enterStep,
   findChosenTrial,
+  getShownControls,
   leaveLesson,
   openLesson,
-  shownControls,
 } from './visit.ts'
 
 const lesson = parseLesson({
@@ -45,7 +45,7 @@ it('puts the lab in the state of the step, and leaves it there', () => {
     xAxis: 'megabytes',
     draft: { workers: '3' },
   })
-  expect(shownControls(useLab.getState())).toEqual(['alpha'])
+  expect(getShownControls(useLab.getState())).toEqual(['alpha'])
   enterStep(second)
   expect(useLab.getState()).toMatchObject({
     xAxis: 'megabytes',
@@ -54,7 +54,7 @@ it('puts the lab in the state of the step, and leaves it there', () => {
   chooseTrial(second, 1)
   leaveLesson()
   expect(useLab.getState()).toMatchObject({ lesson: null, draft: { workers: '3', alpha: '2' } })
-  expect(shownControls(useLab.getState())).toBeNull()
+  expect(getShownControls(useLab.getState())).toBeNull()
 })
 
 it('compares only runs that began since it was opened', () => {
@@ -64,10 +64,10 @@ it('compares only runs that began since it was opened', () => {
   openLesson(lesson)
   compareWithNext(createFinishedRun('old'), metrics)
   compareWithNext(createFinishedRun('new'), metrics)
-  expect(useLab.getState().earlier.map(({ id }) => id)).toEqual(['new'])
+  expect(useLab.getState().earlierRuns.map(({ id }) => id)).toEqual(['new'])
 })
 
-it('knows which trial stands in the form', () => {
+it('finds the trial whose settings are in the form', () => {
   enterStep(second)
   expect(findChosenTrial(second, useLab.getState())).toBe(0)
   chooseTrial(second, 1)

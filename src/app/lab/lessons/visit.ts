@@ -4,7 +4,7 @@
  */
 
 import { leaveStartPage } from '../page-actions.ts'
-import { checkRun } from '../run/check-run.ts'
+import { checkRunDraft } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
 import { getLessonStep, isShownToRoom, listTrialDrafts } from './position.ts'
 import type { ControlName, Lesson, LessonPosition } from './schema.ts'
@@ -16,8 +16,8 @@ import type { ControlName, Lesson, LessonPosition } from './schema.ts'
 export function openLesson(lesson: Lesson, code: string | null = null): void {
   // The charts of a lesson compare only its own runs, so the earlier ones are cleared.
   useLab.setState(({ run }) => ({
-    allControls: false,
-    earlier: [],
+    showsAllControls: false,
+    earlierRuns: [],
     runIdBeforeLesson: run?.id ?? null,
   }))
   enterStep({ lesson, step: 0, code })
@@ -28,7 +28,7 @@ export function openLesson(lesson: Lesson, code: string | null = null): void {
  * Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees
  * uses the room's tabs instead.
  */
-export const isSimulated = (position: LessonPosition) =>
+export const isLessonSimulated = (position: LessonPosition) =>
   position.lesson.simulated && !isShownToRoom(position, useLab.getState().room)
 
 /** Applies the step's settings, axis and view. Does not stop a run. */
@@ -37,7 +37,7 @@ export function enterStep(position: LessonPosition): void {
   useLab.setState({
     lesson: position,
     draft: listTrialDrafts(position)[0],
-    simulated: isSimulated(position),
+    simulated: isLessonSimulated(position),
     view,
     ...(axis && { xAxis: axis }),
   })
@@ -45,42 +45,50 @@ export function enterStep(position: LessonPosition): void {
 
 /** Leaves the lesson. Its settings stay in the form. */
 export function leaveLesson(): void {
-  useLab.setState({ lesson: null, allControls: false })
+  useLab.setState({ lesson: null, showsAllControls: false })
 }
 
 /** Puts the settings of a trial into the form. */
 export function chooseTrial(position: LessonPosition, trial: number): void {
-  useLab.setState({ draft: listTrialDrafts(position)[trial], simulated: isSimulated(position) })
+  useLab.setState({
+    draft: listTrialDrafts(position)[trial],
+    simulated: isLessonSimulated(position),
+  })
 }
 
-/** Index of the trial whose settings are in the form; -1 if the form has other settings. */
+/**
+ * Returns the index of the trial whose settings are in the form, or -1 if the form has other
+ * settings.
+ */
 export function findChosenTrial(
   position: LessonPosition,
   { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>,
 ): number {
-  if (simulated !== isSimulated(position)) return -1
+  if (simulated !== isLessonSimulated(position)) return -1
   // In a room, the tabs decide the number of workers, so both sides get the same arbitrary one.
   const workers = simulated ? null : 1
   const serializeConfig = (formValues: typeof draft) =>
-    JSON.stringify(checkRun(formValues, workers).config)
+    JSON.stringify(checkRunDraft(formValues, workers).config)
   const formConfigJson = serializeConfig(draft)
   return listTrialDrafts(position).findIndex((trial) => serializeConfig(trial) === formConfigJson)
 }
 
-/** The controls that a lesson leaves in sight; null for all. */
-export const shownControls = ({
+/** Returns the form's controls that the lesson shows; null means all of them. */
+export const getShownControls = ({
   lesson,
-  allControls,
-}: Pick<LabState, 'lesson' | 'allControls'>): readonly ControlName[] | null =>
-  allControls ? null : (lesson?.lesson.controls ?? null)
+  showsAllControls,
+}: Pick<LabState, 'lesson' | 'showsAllControls'>): readonly ControlName[] | null =>
+  showsAllControls ? null : (lesson?.lesson.controls ?? null)
 
-/** The panels that the lesson's step leaves in sight in its view; null for the whole view. */
+/**
+ * Returns the panels that the lesson's step shows in the current view; null means the whole view.
+ */
 export function getShownPanels({
   lesson,
-  allControls,
+  showsAllControls,
   view,
-}: Pick<LabState, 'lesson' | 'allControls' | 'view'>): readonly string[] | null {
-  if (!lesson || allControls) return null
+}: Pick<LabState, 'lesson' | 'showsAllControls' | 'view'>): readonly string[] | null {
+  if (!lesson || showsAllControls) return null
   const step = getLessonStep(lesson)
   return step.view === view ? (step.panels ?? null) : null
 }

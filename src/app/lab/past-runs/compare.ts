@@ -1,3 +1,7 @@
+/*
+ * Chooses the earlier runs whose curves the charts show beside those of the current run.
+ */
+
 import type { ShownRun } from '../../base/state.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -10,7 +14,7 @@ import {
 import { formatRunTitle } from '../../record/past-runs/stored-run.ts'
 import { changeWithUndo } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
-import { loadMetrics } from './kept-runs.ts'
+import { loadMetrics } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
@@ -18,48 +22,60 @@ import { pastRunTexts } from './texts.ts'
  * user.
  */
 export async function toggleComparison(run: ArchivedRun): Promise<void> {
-  const isCompared = useLab.getState().earlier.some(({ id }) => id === run.id)
+  const isCompared = useLab.getState().earlierRuns.some(({ id }) => id === run.id)
   if (isCompared) return endComparison(run.id)
   const metrics = await loadMetrics(run)
   if (metrics.evaluationCount === 0)
-    addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
-  else useLab.setState(({ earlier }) => ({ earlier: addPinnedRun(earlier, run, metrics) }))
+    addToLog('warning', pastRunTexts.storedRuns.notEvaluated(run.name))
+  else
+    useLab.setState(({ earlierRuns }) => ({ earlierRuns: addPinnedRun(earlierRuns, run, metrics) }))
 }
 
 /** Makes the charts draw these runs, or as many of the first as fit, and no others. */
-export async function selectRuns(runs: readonly ArchivedRun[]): Promise<void> {
-  const wanted = runs.slice(0, MAX_COMPARED_RUNS)
-  useLab.setState(({ earlier }) => ({
-    earlier: earlier.filter(({ id }) => wanted.some((run) => run.id === id)),
+export async function compareOnlyRuns(runs: readonly ArchivedRun[]): Promise<void> {
+  const selectedRuns = runs.slice(0, MAX_COMPARED_RUNS)
+  useLab.setState(({ earlierRuns }) => ({
+    earlierRuns: earlierRuns.filter(({ id }) => selectedRuns.some((run) => run.id === id)),
   }))
-  for (const run of wanted.toReversed()) {
-    if (useLab.getState().earlier.some(({ id }) => id === run.id)) continue
+  for (const run of selectedRuns.toReversed()) {
+    if (useLab.getState().earlierRuns.some(({ id }) => id === run.id)) continue
     const metrics = await loadMetrics(run)
-    useLab.setState(({ earlier }) => ({ earlier: addPreviousRun(earlier, run, metrics) }))
+    useLab.setState(({ earlierRuns }) => ({
+      earlierRuns: addPreviousRun(earlierRuns, run, metrics),
+    }))
   }
 }
 
 /** Removes the lines of a run from the charts. */
 export function endComparison(id: string): void {
-  useLab.setState(({ earlier }) => ({ earlier: earlier.filter((other) => other.id !== id) }))
+  useLab.setState(({ earlierRuns }) => ({
+    earlierRuns: earlierRuns.filter((other) => other.id !== id),
+  }))
 }
 
 /** Removes the lines of all earlier runs from the charts. Can be undone. */
 export const endComparisons = (): void =>
-  changeWithUndo(useLab, { earlier: [] }, chartTexts.runs.cleared)
+  changeWithUndo(useLab, { earlierRuns: [] }, chartTexts.runs.cleared)
 
 /**
- * Keeps the lines of the run on screen when the next one replaces it. If another run has to give
- * way, or there is no room for this one, that is logged.
+ * Keeps the curves of the run on screen in the charts when the next run replaces it. Logs a message
+ * if that evicts another run, or if there is no room for this one.
  */
 export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
-  const { earlier, runIdBeforeLesson } = useLab.getState()
+  const { earlierRuns, runIdBeforeLesson } = useLab.getState()
   if (run.id === runIdBeforeLesson) return
-  const now = addPreviousRun(earlier, run, metrics)
-  useLab.setState({ earlier: now })
-  const left = earlier.find((other) => !now.includes(other))
-  if (left)
-    addToLog('info', chartTexts.runs.evicted(left.lineStyle.letter, formatRunTitle(left.config)))
-  else if (now === earlier && metrics.evaluationCount > 0 && now.every(({ id }) => id !== run.id))
+  const updatedRuns = addPreviousRun(earlierRuns, run, metrics)
+  useLab.setState({ earlierRuns: updatedRuns })
+  const evictedRun = earlierRuns.find((other) => !updatedRuns.includes(other))
+  if (evictedRun)
+    addToLog(
+      'info',
+      chartTexts.runs.evicted(evictedRun.lineStyle.letter, formatRunTitle(evictedRun.config)),
+    )
+  else if (
+    updatedRuns === earlierRuns &&
+    metrics.evaluationCount > 0 &&
+    updatedRuns.every(({ id }) => id !== run.id)
+  )
     addToLog('warning', chartTexts.runs.notAdded(formatRunTitle(run.config)))
 }

@@ -1,30 +1,30 @@
 /* Continues a run from a checkpoint, and puts its earlier metrics back into the charts. */
 
 import { RunRefused } from '../../../cluster/index.ts'
-import { takeRun } from '../../base/locks.ts'
-import { atStep } from '../../base/texts/labels.ts'
+import { takeRunLock } from '../../base/locks.ts'
+import { formatStep } from '../../base/texts/labels.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { EMPTY_INSIGHT } from '../../record/predictions/recorded-insight.ts'
-import type { InterruptedRun, Launch, RunActions } from '../action-types.ts'
+import type { InterruptedRun, LaunchRequest, RunActions } from '../action-types.ts'
 import { leaveStartPage } from '../page-actions.ts'
 import { useInsight } from '../predictions/insight-store.ts'
 import type { SimulatedRun } from '../run/simulated-run.ts'
 import { addToLog, useLab } from '../store.ts'
 import { convertToSimulation } from './continue-in-tabs.ts'
-import { truncateMetrics, useInterrupted } from './interrupted.ts'
-import { loadRecording } from './kept-runs.ts'
+import { truncateMetrics, useInterruptedRun } from './interrupted.ts'
 import { readRunFile } from './run-files.ts'
+import { loadRecording } from './stored-runs.ts'
 import { pastRunTexts } from './texts.ts'
 
 export async function continueFromFile(file: File, launch: RunActions['launch']): Promise<void> {
-  const { saved: checkpoint, metrics } = await readRunFile(file)
+  const { checkpoint, metrics } = await readRunFile(file)
   const { config, workers } = checkpoint
   const simulated = checkpoint.simulated || useLab.getState().simulated
   const earlierEvents = metrics.events()
-  await launch({ config, simulated, kind: 'continued', saved: workers, earlierEvents })
+  await launch({ config, simulated, kind: 'continued', savedWorkers: workers, earlierEvents })
   leaveStartPage()
   showMetrics(metrics)
-  addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(config, workers[0].steps)))
+  addToLog('info', pastRunTexts.checkpoint.opened(file.name, formatStep(config, workers[0].steps)))
 }
 
 /**
@@ -34,20 +34,20 @@ export async function continueFromFile(file: File, launch: RunActions['launch'])
 export async function continueInterrupted(
   interrupted: InterruptedRun,
   simulation: SimulatedRun,
-  applyExtras: (request: Launch) => Promise<Launch>,
+  applyExtras: (request: LaunchRequest) => Promise<LaunchRequest>,
 ): Promise<void> {
   const { run, step } = interrupted
   const { metrics, insight } = await loadRecording(run)
-  const { brought: userExamples } = await applyExtras({
+  const { userExamples } = await applyExtras({
     config: run.config,
     simulated: true,
     kind: 'continued',
     earlierShards: run.shards,
   })
-  // All tabs of this browser offer the run, and a lock lets only one continue it.
-  const releaseLock = await takeRun(run.id)
+  // Every tab of this browser offers to continue the run, and the lock lets only one of them do it.
+  const releaseLock = await takeRunLock(run.id)
   if (!releaseLock) {
-    useInterrupted.setState({ interrupted: null })
+    useInterruptedRun.setState({ interrupted: null })
     throw new RunRefused(pastRunTexts.interrupted.elsewhere)
   }
   try {
@@ -57,7 +57,7 @@ export async function continueInterrupted(
     releaseLock()
     throw error
   }
-  useInterrupted.setState({ interrupted: null })
+  useInterruptedRun.setState({ interrupted: null })
   // The steps after the checkpoint will be measured again.
   showMetrics(truncateMetrics(metrics, step))
   useInsight.setState({
@@ -66,7 +66,7 @@ export async function continueInterrupted(
     models: new Map(),
     clients: new Map(),
   })
-  addToLog('info', pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step)))
+  addToLog('info', pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step)))
 }
 
 function showMetrics(metrics: MetricsStore): void {

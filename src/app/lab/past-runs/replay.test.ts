@@ -5,7 +5,13 @@ import type { ShownPhase, ShownRun } from '../../base/state.ts'
 import { createMetricsStore } from '../../record/metrics/store.fixture.ts'
 import { toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { useLab } from '../store.ts'
-import { leaveReplay, openReplay, playReplay, seekReplay, watchReplay } from './replay.ts'
+import {
+  leaveReplay,
+  openAndPlayReplay,
+  openReplay,
+  seekReplay,
+  setReplayPlaying,
+} from './replay.ts'
 
 const runOf = (id: string, phase: ShownPhase): ShownRun => ({
   id,
@@ -39,7 +45,7 @@ it('shows the whole run, and gives back what was on screen before, also after a 
   expect(useLab.getState()).toMatchObject({ ...own, replay: null })
 })
 
-it('winds the metrics, tells the charts each time, and stays within the recording', () => {
+it('seeks in the metrics, notifies the charts each time, and stays within the recording', () => {
   openReplay(kept('one'), recorded, null)
   const version = useLab.getState().metricsVersion
   seekReplay(1)
@@ -60,7 +66,7 @@ it('winds the metrics, tells the charts each time, and stays within the recordin
 
 it('plays from the beginning when it is at its end, and stops there', () => {
   openReplay(kept('one'), recorded, null)
-  playReplay(true)
+  setReplayPlaying(true)
   expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0 })
   seekReplay(1.5)
   expect(useLab.getState().replay?.isPlaying).toBe(true)
@@ -68,15 +74,15 @@ it('plays from the beginning when it is at its end, and stops there', () => {
   expect(useLab.getState().replay?.isPlaying).toBe(false)
 })
 
-it('is watched from the beginning, as fast as it takes to see the end soon', () => {
+it('plays from the beginning, at a speed that reaches the end soon', () => {
   const long = createMetricsStore([stepEvent(0, 1), stepEvent(0, 2, { seconds: 100 })])
-  watchReplay(kept('one'), recorded, null)
+  openAndPlayReplay(kept('one'), recorded, null)
   expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0, speed: 1 })
-  watchReplay(kept('two'), long, null)
+  openAndPlayReplay(kept('two'), long, null)
   expect(useLab.getState().replay).toMatchObject({ isPlaying: true, seconds: 0, speed: 4 })
 })
 
-it('leaves a run alone that is under way', () => {
+it('refuses to open during a run', () => {
   useLab.setState({ run: runOf('own', 'running') })
   expect(() => openReplay(kept('one'), recorded, null)).toThrow(
     'Stop it before you open a recording',

@@ -1,3 +1,8 @@
+/*
+ * Replays a stored run (a *recording*) in the dashboard's charts. Its *insight* is the sample
+ * predictions that were stored with its metrics.
+ */
+
 import { isActive } from '../../base/state.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
@@ -8,69 +13,69 @@ import {
 } from '../../record/past-runs/recording.ts'
 import { type StoredRun, toReplayedRun, toRunEnd } from '../../record/past-runs/stored-run.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
-import { hasOwnData, type LabState, useLab } from '../store.ts'
+import { isUserDataScreen, type LabState, useLab } from '../store.ts'
 import { loadModels } from './stored-models.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
  * Shows a recording at its end, as the finished run looked.
- * @param greeting what visitors see first: the example, or a run of theirs. Nobody has asked for
- * it.
+ * @param autoOpenedAs set if the page opens it unasked at the start of a visit: the built-in
+ * example, or the user's last run
  * @throws Error during a run
  */
 export function openReplay(
-  kept: StoredRun,
+  storedRun: StoredRun,
   metrics: MetricsStore,
   insight: RecordedInsight | null,
-  greeting?: 'example' | 'own run',
+  autoOpenedAs?: 'example' | 'own run',
 ): void {
-  const { run, metrics: shown, replay, metricsVersion, screen } = useLab.getState()
+  const { run, metrics: shownMetrics, replay, metricsVersion, screen } = useLab.getState()
   if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
   const cursor = new ReplayCursor(new Recording(metrics))
   useLab.setState({
-    screen: hasOwnData(screen) ? screen : 'dashboard',
-    run: toReplayedRun(kept),
+    screen: isUserDataScreen(screen) ? screen : 'dashboard',
+    run: toReplayedRun(storedRun),
     metrics: cursor.metrics,
     metricsVersion: metricsVersion + 1,
     view: 'charts',
     replay: {
-      storedRun: kept,
+      storedRun,
       cursor,
-      isExample: greeting === 'example',
-      isAutoOpened: greeting !== undefined,
+      isExample: autoOpenedAs === 'example',
+      isAutoOpened: autoOpenedAs !== undefined,
       insight,
       seconds: cursor.recording.duration,
       speed: replay?.speed ?? 1,
       isPlaying: false,
-      previousView: replay?.previousView ?? { run, metrics: shown },
+      previousView: replay?.previousView ?? { run, metrics: shownMetrics },
     },
   })
-  void addStoredModels(kept.id)
+  void addStoredModels(storedRun.id)
 }
 
-async function addStoredModels(run: string): Promise<void> {
-  const models = await loadModels(run)
+async function addStoredModels(runId: string): Promise<void> {
+  const models = await loadModels(runId)
   const { replay } = useLab.getState()
-  if (models && replay?.storedRun.id === run) useLab.setState({ replay: { ...replay, models } })
+  if (models && replay?.storedRun.id === runId) useLab.setState({ replay: { ...replay, models } })
 }
 
 /** Playing a recording should not take longer than this, if the highest speed allows it. */
-const PLAYED_WITHIN_SECONDS = 30
+const MAX_PLAYBACK_SECONDS = 30
 
 /**
  * Opens a recording and plays it from its beginning. For people who want less motion, it stands
  * still at its end instead.
  * @throws Error during a run
  */
-export function watchReplay(...recording: Parameters<typeof openReplay>): void {
-  openReplay(...recording)
+export function openAndPlayReplay(...replayArguments: Parameters<typeof openReplay>): void {
+  openReplay(...replayArguments)
   if (globalThis.matchMedia?.('(prefers-reduced-motion: reduce)').matches) return
   const duration = useLab.getState().replay?.cursor.recording.duration ?? 0
   setReplaySpeed(
-    replaySpeeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ??
+    replaySpeeds.find((speed) => duration / speed <= MAX_PLAYBACK_SECONDS) ??
       replaySpeeds[replaySpeeds.length - 1],
   )
-  playReplay(true)
+  setReplayPlaying(true)
 }
 
 /** Closes the recording, and restores what was on screen before. */
@@ -88,28 +93,31 @@ export function seekReplay(seconds: number): void {
     const { duration } = cursor.recording
     const clampedSeconds = Math.min(duration, Math.max(0, seconds))
     cursor.seek(clampedSeconds)
-    const playing = replay.isPlaying && clampedSeconds < duration
+    const isPlaying = replay.isPlaying && clampedSeconds < duration
     return {
       metrics: cursor.metrics,
       metricsVersion: metricsVersion + 1,
-      replay: { ...replay, seconds: clampedSeconds, isPlaying: playing },
+      replay: { ...replay, seconds: clampedSeconds, isPlaying },
     }
   })
 }
 
 /** Plays or pauses the recording. At its end, playing starts from the beginning. */
-export function playReplay(playing: boolean): void {
+export function setReplayPlaying(isPlaying: boolean): void {
   const { replay } = useLab.getState()
   if (!replay) return
-  if (playing && replay.seconds >= replay.cursor.recording.duration) seekReplay(0)
-  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, isPlaying: playing } }))
+  if (isPlaying && replay.seconds >= replay.cursor.recording.duration) seekReplay(0)
+  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, isPlaying } }))
 }
 
 export function setReplaySpeed(speed: ReplaySpeed): void {
   useLab.setState(({ replay }) => ({ replay: replay && { ...replay, speed } }))
 }
 
-/** How the run on screen ended. Null during a run, and in a recording before its end. */
+/**
+ * Returns how the run on screen ended. Returns null during a run, and in a recording before its
+ * end.
+ */
 export function getShownOutcome({ run, replay }: Pick<LabState, 'run' | 'replay'>) {
   if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.storedRun.end
   const phase = run?.phase

@@ -1,6 +1,7 @@
 /*
- * When the checkpoints of a run are deleted: after its results have taken their place, when the
- * user asks, or after 30 days. While the run trains, newer ones replace them (`isReplaced`).
+ * Decides when the checkpoints of a run are deleted: after its results are stored, when the user
+ * asks, or after 30 days. While the run trains, newer checkpoints replace older ones
+ * (`isCheckpointSuperseded`).
  */
 
 import { z } from 'zod'
@@ -18,32 +19,32 @@ export const checkpointStores: readonly CheckpointStore[] = [
 const RETENTION_MS = 30 * 24 * 3_600_000
 const ORPHANS_KEY = 'tabswarm-orphaned-checkpoints'
 
-/** The run cannot continue afterwards. Rejects if the browser stores nothing. */
-export async function deleteCheckpoints(run: string): Promise<void> {
-  await Promise.all(checkpointStores.map((store) => store.delete(run)))
+/** Deletes all checkpoints of a run. Rejects if the browser blocks storage. */
+export async function deleteCheckpoints(runId: string): Promise<void> {
+  await Promise.all(checkpointStores.map((store) => store.delete(runId)))
 }
 
-/** A run that has diverged would do so again, so that is its result. */
+/** Whether there is no point in continuing a run. One that has diverged would diverge again. */
 export const hasResult = (run: StoredRun): boolean => run.end === 'finished' || hasDiverged(run)
 
 /**
- * Nothing was stored before the lab existed. A device that says so had a wrong clock, as tablets
- * have until the network tells them the time.
+ * Whether the retention period is over. A time from before the lab existed never expires, because
+ * it comes from a wrong clock, as tablets have until the network sets it.
  */
 export const hasExpired = (storedAtMs: number): boolean =>
   storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
 
 /**
- * An *orphan* has checkpoints, but no record that this page can read. A newer release may have
- * written it, or a page may be about to. So its 30 days count from when it was first noticed.
- * @param runs the ids of all orphans
+ * Deletes the checkpoints of expired orphans. An *orphan* has checkpoints, but no record that this
+ * page can read. A newer release may have written the record, or a page may be about to. So its 30
+ * days count from when it was first noticed.
  */
-export async function expireOrphans(runs: readonly string[]): Promise<void> {
+export async function expireOrphans(orphanIds: readonly string[]): Promise<void> {
   const noticedAtMs = readOrphans()
-  const orphans = runs.map((run) => [run, noticedAtMs[run] ?? Date.now()] as const)
+  const orphans = orphanIds.map((runId) => [runId, noticedAtMs[runId] ?? Date.now()] as const)
   if (orphans.length === 0) return browserStorage.removeItem(ORPHANS_KEY)
   browserStorage.setItem(ORPHANS_KEY, JSON.stringify(Object.fromEntries(orphans)))
-  for (const [run, sinceMs] of orphans) if (hasExpired(sinceMs)) await deleteCheckpoints(run)
+  for (const [runId, sinceMs] of orphans) if (hasExpired(sinceMs)) await deleteCheckpoints(runId)
 }
 
 function readOrphans(): Record<string, number> {

@@ -1,5 +1,6 @@
 /*
- * The page's part in the common checkpoints of its room's run, while that trains and when it ends.
+ * Manages the checkpoints of a run that trains in the tabs of a room: holds the run's lock while it
+ * trains, tells the user if it gets no checkpoints, and deletes them if the user gives it up.
  */
 
 import {
@@ -11,10 +12,10 @@ import {
   type Tab,
 } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import { shareRun, takeLock, takenLocks, usableLocks } from '../../base/locks.ts'
+import { getLockManager, listExclusiveLocks, queueForRunLock, takeLock } from '../../base/locks.ts'
 import { addToLog } from '../store.ts'
-import { refreshOffer } from './interrupted.ts'
-import { waitUntilRunsStored } from './keep-runs.ts'
+import { waitUntilRunsStored } from './auto-store.ts'
+import { refreshInterruptedOffer } from './interrupted.ts'
 import { deleteCheckpoints } from './retention.ts'
 import { pastRunTexts } from './texts.ts'
 
@@ -22,7 +23,7 @@ import { pastRunTexts } from './texts.ts'
  * Each worker's tab holds this lock from the start of a run for as long as its worker is intact. A
  * crashed tab loses it at once, long before the room notices that it is gone.
  */
-const getIntactLockName = (run: string, tab: string) => `tabswarm-intact ${run} ${tab}`
+const getIntactLockName = (runId: string, tabId: string) => `tabswarm-intact ${runId} ${tabId}`
 let intactLock: Promise<(() => void) | null> | null = null
 
 /** Called when this tab's worker has crashed or was removed from its run. */
@@ -32,28 +33,28 @@ export function releaseIntactLock(): void {
 }
 
 /**
- * Stop gives a run up, unless it has lost a worker: then the user may want to go back to the
- * checkpoint that has them all. Whoever stops a run right after continuing it has only cancelled
- * that.
+ * Whether the user has stopped the run for good. That is not so if the run has lost a worker,
+ * because the user may want to go back to the checkpoint that has them all. Nor is it so if a
+ * resumed run is stopped before its first new checkpoint, which only cancels the resumption.
  */
 async function wasGivenUp(status: RunStatus): Promise<boolean> {
   const hasOwnCheckpoint = status.checkpointAt !== undefined
   if (status.phase !== 'stopped' || !hasOwnCheckpoint || !hasOriginalWorkers(status)) return false
-  if (!(await usableLocks())) return true
-  const lockNames = await takenLocks()
+  if (!(await getLockManager())) return true
+  const lockNames = await listExclusiveLocks()
   return status.roster.members.every((id) => lockNames.has(getIntactLockName(status.run, id)))
 }
 
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
-  let current: { id: string; leave(): void; lastReason: string | null } | null = null
+  let activeRun: { id: string; leaveLockQueue(): void; lastReason: string | null } | null = null
 
   /** @param status null if this tab has lost the room, where the run may go on */
-  async function endRun(status: RunStatus | null, leave: () => void): Promise<void> {
+  async function endRun(status: RunStatus | null, leaveLockQueue: () => void): Promise<void> {
     if (status && (await wasGivenUp(status)))
       await deleteCheckpoints(status.run).catch(logIgnored('storage', 'deleting checkpoints'))
-    leave()
+    leaveLockQueue()
     await waitUntilRunsStored()
-    refreshOffer()
+    refreshInterruptedOffer()
   }
 
   function explainIfNotStored({ config, facts, roster, workers }: RunStatus): string | null {
@@ -68,13 +69,13 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
   coordinator.subscribe(() => {
     const status = readRoomPlan(room.getState()).run
     const activeId = status && isActive(status) ? status.run : null
-    if (current && current.id !== activeId) {
-      void endRun(status?.run === current.id ? status : null, current.leave)
-      current = null
+    if (activeRun && activeRun.id !== activeId) {
+      void endRun(status?.run === activeRun.id ? status : null, activeRun.leaveLockQueue)
+      activeRun = null
     }
     if (!status || activeId === null) return
-    if (!current) {
-      current = { id: activeId, leave: shareRun(activeId), lastReason: null }
+    if (!activeRun) {
+      activeRun = { id: activeId, leaveLockQueue: queueForRunLock(activeId), lastReason: null }
       releaseIntactLock()
       intactLock = takeLock(getIntactLockName(activeId, room.selfId))
     }
@@ -82,7 +83,7 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
     const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
     if (status.phase === 'preparing' || !areAllPresent) return
     const reason = explainIfNotStored(status)
-    if (reason && reason !== current.lastReason) addToLog('info', reason)
-    current.lastReason = reason
+    if (reason && reason !== activeRun.lastReason) addToLog('info', reason)
+    activeRun.lastReason = reason
   })
 }

@@ -7,8 +7,8 @@ import { createFinishedRun } from '../../record/past-runs/finished-run.fixture.t
 import { useOpening } from '../../record/past-runs/opening.ts'
 import { toMetricHeader, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { useLab } from '../store.ts'
-import { useKeptRuns } from './kept-runs.ts'
-import { importRun, openSettings } from './run-files.ts'
+import { importRun, importSettings } from './run-files.ts'
+import { useStoredRuns } from './stored-runs.ts'
 
 beforeEach(() => useLab.setState(useLab.getInitialState()))
 // Other files of tests look at the same log.
@@ -23,7 +23,7 @@ function recording(id: string, broken = ''): File {
   return new File([formatMetricLines(toMetricHeader(run), events), broken], `${id}.jsonl`)
 }
 const onScreen = () => useLab.getState().run?.id
-const kept = () => useKeptRuns.getState().runs?.map(({ id }) => id) ?? []
+const kept = () => useStoredRuns.getState().runs?.map(({ id }) => id) ?? []
 
 it('shows a recording and keeps its run', async () => {
   const opening = importRun(recording('one'))
@@ -62,16 +62,16 @@ it('takes the settings of a run from its config.json and its summary.json, and n
   )
   for (const json of [config, { schema: 'tabswarm/summary/1', config }]) {
     useLab.setState({ draft: {}, simulated: false })
-    expect(openSettings('run.json', json)).toBe(true)
+    expect(importSettings('run.json', json)).toBe(true)
     expect(useLab.getState()).toMatchObject({
       simulated: true,
       draft: { workers: '3', alpha: '0.2', 'algorithm.id': 'gt-dsum' },
     })
   }
   for (const json of [null, [], 'text', { id: 'a-lesson', steps: [] }])
-    expect(openSettings('other.json', json)).toBe(false)
-  expect(() => openSettings('summary.json', { schema: 'tabswarm/sweep/1' })).toThrow(
+    expect(importSettings('other.json', json)).toBe(false)
+  expect(() => importSettings('summary.json', { schema: 'tabswarm/sweep/1' })).toThrow(
     'results of a sweep',
   )
-  expect(() => openSettings('config.json', { dataset: 'cifar11' })).toThrow(/dataset.*cifar11/)
+  expect(() => importSettings('config.json', { dataset: 'cifar11' })).toThrow(/dataset.*cifar11/)
 })

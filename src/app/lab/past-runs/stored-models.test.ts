@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { listBeyondBudget } from './stored-models.ts'
 
-it('gives up the oldest models first', () => {
+it('evicts the oldest models first', () => {
   const dropped = listBeyondBudget(
     [
       ['middle', 2, 40],

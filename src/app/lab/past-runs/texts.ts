@@ -1,11 +1,13 @@
 import { formatCount } from '../../base/format.ts'
 
-/** Runs that are over. */
+/**
+ * The texts about past runs: the list of stored runs, checkpoints, interrupted runs and replays.
+ */
 export const pastRunTexts = {
-  keptRuns: {
+  storedRuns: {
     hasModel: 'model kept',
-    modelNotKept: (why: string) =>
-      `The model will be lost when this page closes, because ${why}. “Export” saves it.`,
+    modelNotKept: (reason: string) =>
+      `The model will be lost when this page closes, because ${reason}. “Export” saves it.`,
     title: 'Runs kept in this browser',
     help: 'This browser keeps every run that ends on this page, with its metrics and predictions: the newest 300, up to 100 MB. Nothing is sent anywhere.',
     import: 'Open run…',
@@ -20,8 +22,8 @@ export const pastRunTexts = {
     cancel: 'Cancel',
     empty: 'No runs yet. Every run that ends on this page is kept here.',
     otherAddress: 'Is a run or model missing? The browser keeps separate ones for this lab at',
-    refused: (why: string) =>
-      `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${why}.`,
+    refused: (reason: string) =>
+      `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${reason}.`,
     forgotten:
       'This browser may delete these runs after seven days without a visit to this page. Export those that you want to keep for longer.',
     columns: {
@@ -49,26 +51,26 @@ export const pastRunTexts = {
     more: (count: number) => `Show older runs (${count})`,
     dropped: (names: string[]) =>
       `To make room, the oldest runs were deleted: ${names.map((name) => `“${name}”`).join(', ')}. Export runs that you want to keep.`,
-    notKept: (name: string, why: string) =>
-      `“${name}” could not be stored in this browser: ${why}. Export it to keep it.`,
+    notKept: (name: string, reason: string) =>
+      `“${name}” could not be stored in this browser: ${reason}. Export it to keep it.`,
     gone: (name: string) => `Another tab has deleted the metrics of “${name}”.`,
     imported: (name: string) => `Opened “${name}” and added it to the runs in this browser.`,
     cutOff: (file: string) =>
       `The last line of ${file} is incomplete and was skipped. The program that wrote it was probably interrupted.`,
     notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
-    notImported: (file: string, why: string) => `${file}: ${why}`,
+    notImported: (file: string, reason: string) => `${file}: ${reason}`,
   },
   checkpoint: {
     save: 'Save checkpoint (.npz)',
     unsaveable:
       'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
-    opened: (file: string, at: string) => `Continuing ${file} after ${at}.`,
+    opened: (file: string, position: string) => `Continuing ${file} after ${position}.`,
   },
   /** a simulated run that ended with its page */
   interrupted: {
     title: 'Interrupted run',
-    text: (name: string, at: string, steps: number) =>
-      `“${name}” was interrupted. Continue from ${at} of ${formatCount(steps)}?`,
+    text: (name: string, position: string, steps: number) =>
+      `“${name}” was interrupted. Continue from ${position} of ${formatCount(steps)}?`,
     continue: 'Continue',
     continueSimulated: 'Continue simulated',
     needsTabs: (needed: number, open: number) =>
@@ -80,19 +82,19 @@ export const pastRunTexts = {
       'The host of this room is in another browser, which does not have this run. Continue it simulated, or leave the room.',
     workersDiffer: (count: number) =>
       `This run gets no checkpoints, because it does not have exactly the ${count} workers with which it began. An earlier one stays.`,
-    cannotContinue: (why: string) =>
-      `This run cannot continue once all its tabs are closed, because ${why}.`,
-    roomRunNotStored: (why: string) =>
-      `This run could not be stored: ${why}. It trains on, but cannot continue from here once all its tabs are closed.`,
+    cannotContinue: (reason: string) =>
+      `This run cannot continue once all its tabs are closed, because ${reason}.`,
+    roomRunNotStored: (reason: string) =>
+      `This run could not be stored: ${reason}. It trains on, but cannot continue from here once all its tabs are closed.`,
     discard: 'Discard',
     discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
     discarded: (name: string) =>
       `“${name}” will not continue. What it has measured is in the “Runs” view.`,
     elsewhere: 'Another tab has already continued this run.',
-    dataMissing: (things: string, before: number, now: number) =>
-      `This run learned from ${formatCount(before)} ${things === 'passages' ? 'passages of text' : things} of your own, and this tab has ${formatCount(now)}. Bring back the same ones to continue it.`,
-    notStored: (why: string) =>
-      `This run will be lost if you close or reload this page, because it could not be stored: ${why}. “Save checkpoint” in the “Export” menu writes it to a file.`,
+    dataMissing: (examplesNoun: string, trainedCount: number, availableCount: number) =>
+      `This run learned from ${formatCount(trainedCount)} ${examplesNoun === 'passages' ? 'passages of text' : examplesNoun} of your own, and this tab has ${formatCount(availableCount)}. Bring back the same ones to continue it.`,
+    notStored: (reason: string) =>
+      `This run will be lost if you close or reload this page, because it could not be stored: ${reason}. “Save checkpoint” in the “Export” menu writes it to a file.`,
   },
   /** what plays in the charts before the first run of a browser */
   example: {
@@ -107,8 +109,9 @@ export const pastRunTexts = {
       'This is a recording; nothing is being trained. Use the slider above the charts to move through it.',
     title: 'Recording',
     slider: 'Position in the recording',
-    place: (at: string, whole: string, step: string) => `${at} of ${whole}, ${step}`,
-    playing: (whole: string) => `playing, ${whole} in all`,
+    place: (position: string, duration: string, step: string) =>
+      `${position} of ${duration}, ${step}`,
+    playing: (duration: string) => `playing, ${duration} in all`,
     play: 'Play',
     pause: 'Pause playing',
     speed: 'Speed',

@@ -1,3 +1,8 @@
+/*
+ * The store for *insight*: what the training thread reports for display besides metrics, such as
+ * sample predictions, generated texts and the weights of models.
+ */
+
 import { create } from 'zustand'
 import { toModelWithProvenance } from '../../../cluster/index.ts'
 import {
@@ -7,7 +12,7 @@ import {
   type LearningClients,
   type TrainedModel,
 } from '../../../engine/index.ts'
-import { fileNameOf } from '../../base/download.ts'
+import { buildRunFileName } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { formatRunTitle } from '../../record/past-runs/stored-run.ts'
 import {
@@ -20,8 +25,8 @@ import {
 import { useLab } from '../store.ts'
 
 /**
- * What this tab's training worker has shown of its last run: its own worker's insight, or that of
- * all workers that it simulates.
+ * The insight into the last run of this tab: that of its own worker, or of all workers that it
+ * simulates.
  */
 interface InsightState {
   run: string | null
@@ -36,7 +41,7 @@ interface InsightState {
   finalAccuracy: number | null
 }
 
-/** A worker's local model and the averaged one. */
+/** The weights of a worker's local model (`own`) and of the averaged model. */
 export type ShownModels = Extract<Insight, { type: 'models' }>
 
 const createInsightState = (run: string | null): InsightState => ({
@@ -49,76 +54,86 @@ const createInsightState = (run: string | null): InsightState => ({
 
 export const useInsight = create<InsightState>()(() => createInsightState(null))
 
-/** Adds insight into a run. Insight into another run replaces everything from before. */
+/** Adds an insight message of a run. A message of another run discards everything from before. */
 export function addInsight(run: string, insight: Insight): void {
-  // Otherwise the page would say during a long round that there is no news.
-  if (insight.type === 'clients') useLab.setState({ lastNewsMs: Date.now() })
-  useInsight.setState((last) => {
-    const before = last.run === run ? last : createInsightState(run)
-    if (insight.type === 'result') return { ...before, finalAccuracy: insight.averagedAccuracy }
+  // Progress of the clients counts as activity, or the page would report a long round as stalled.
+  if (insight.type === 'clients') useLab.setState({ lastActivityAtMs: Date.now() })
+  useInsight.setState((state) => {
+    const runState = state.run === run ? state : createInsightState(run)
+    if (insight.type === 'result') return { ...runState, finalAccuracy: insight.averagedAccuracy }
     if (insight.type === 'models')
-      return { ...before, models: new Map(before.models).set(insight.rank, insight) }
+      return { ...runState, models: new Map(runState.models).set(insight.rank, insight) }
     if (insight.type === 'clients')
-      return { ...before, clients: new Map(before.clients).set(insight.rank, insight) }
-    return { ...before, insight: addInsightMessage(before.insight, insight) }
+      return { ...runState, clients: new Map(runState.clients).set(insight.rank, insight) }
+    return { ...runState, insight: addInsightMessage(runState.insight, insight) }
   })
 }
 
 /** Adds what the models of a run have written, unless another run has begun. */
-export function addText(run: string, sample: TextSample): void {
-  useInsight.setState((last) =>
-    last.run === run ? { insight: addTextSample(last.insight, sample) } : {},
+export function addGeneratedText(run: string, sample: TextSample): void {
+  useInsight.setState((state) =>
+    state.run === run ? { insight: addTextSample(state.insight, sample) } : {},
   )
 }
 
 /** Weights that differ by less than this count as equal. */
-const ROUNDING = 1e-5
+const WEIGHT_TOLERANCE = 1e-5
 
-/** The weights of a worker's local model; null if they equal those of the averaged one. */
+/**
+ * Returns the weights of a worker's local model, or null if they equal those of the averaged model.
+ */
 export const findDistinctLocalModel = ({ own, averaged }: ShownModels): Float32Array | null =>
-  own.every((value, i) => Math.abs(value - averaged[i]) < ROUNDING) ? null : own
+  own.every((value, i) => Math.abs(value - averaged[i]) < WEIGHT_TOLERANCE) ? null : own
 
-/** The insight into a run; null if there is none. */
+/** Returns the insight into a run, or null if there is none. */
 export function findInsight(run: string): RecordedInsight | null {
-  const shown = useInsight.getState()
-  return shown.run === run && shown.insight.pictures.size > 0 ? shown.insight : null
+  const state = useInsight.getState()
+  return state.run === run && state.insight.pictures.size > 0 ? state.insight : null
 }
 
-/** The models of this tab's first worker in a run. All workers have the same averaged one. */
+/**
+ * Returns the models of this tab's first worker in a run. All workers have the same averaged model.
+ */
 export function findModels(run: string): ShownModels | undefined {
-  const shown = useInsight.getState()
-  return shown.run === run ? shown.models.values().next().value : undefined
+  const state = useInsight.getState()
+  return state.run === run ? state.models.values().next().value : undefined
 }
 
-/** A recording's model is that of its end, wherever its replay is. */
+/**
+ * Returns the last metric events of the run on screen. For a replay they come from the end of the
+ * recording, as its model does.
+ */
 function listFinalEvents() {
   const { replay, metrics } = useLab.getState()
   return (replay?.cursor.recording.allMetrics ?? metrics).lastEvents()
 }
 
-interface OnePicture {
+interface LabeledImage {
   key: string
   bytes: Uint8Array
   label: number
 }
 
-/** Splits images and labels into single pictures. The key is the picture's position. */
+/** Splits a batch into single images. The key contains the image's index. */
 export function splitImages({
   images,
   labels,
 }: {
   images: Uint8Array
   labels: Uint8Array
-}): OnePicture[] {
-  const size = images.length / labels.length
+}): LabeledImage[] {
+  const bytesPerImage = images.length / labels.length
   return Array.from(labels, (label, i) => ({
     key: `picture ${i}`,
-    bytes: images.subarray(i * size, (i + 1) * size),
+    bytes: images.subarray(i * bytesPerImage, (i + 1) * bytesPerImage),
     label,
   }))
 }
 
-/** A model of the run on screen, with the privacy budget that its metrics show. */
+/**
+ * Wraps weights as an exportable model of the run on screen, with the privacy budget that its
+ * metrics show.
+ */
 export const buildShownModel = (
   { config, simulation }: ShownRun,
   weights: Float32Array,
@@ -130,10 +145,10 @@ export const buildShownModel = (
   )
 
 /**
- * Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and
- * a name for its files. Null if this page does not have it.
+ * Returns the averaged model of a run's last evaluation, or a worker's local model if the run is
+ * personalized, and a name for its files. Returns null if this page does not have the model.
  */
-export function useTrained(
+export function useTrainedModel(
   run: ShownRun | null,
 ): { trained: TrainedModel; name: string; rank: number } | null {
   const liveModels = useInsight(() => run && findModels(run.id))
@@ -145,7 +160,7 @@ export function useTrained(
     ? {
         trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),
         rank: model.rank,
-        name: fileNameOf(formatRunTitle(run.config), Date.now()),
+        name: buildRunFileName(formatRunTitle(run.config), Date.now()),
       }
     : null
 }

@@ -12,7 +12,7 @@ import {
   type RecordedInsight,
   unpackPredictions,
 } from '../../record/predictions/recorded-insight.ts'
-import { addInsight, addText, findInsight } from './insight-store.ts'
+import { addGeneratedText, addInsight, findInsight } from './insight-store.ts'
 
 const pictures = (rank: number): RecordableInsight => {
   const two = { images: Uint8Array.of(1, 2), labels: Uint8Array.of(0, 1) }
@@ -33,10 +33,10 @@ const said = (insight: RecordedInsight, rank: number, step: number) =>
 const recorded = (insights: RecordableInsight[], maxBytes?: number) =>
   insights.reduce((insight, next) => addInsightMessage(insight, next, maxBytes), EMPTY_INSIGHT)
 
-describe('what a training worker shows', () => {
+describe('the insight from a training thread', () => {
   beforeEach(() => addInsight('a', pictures(0)))
 
-  it('is kept by worker and step, as it came', () => {
+  it('is stored unchanged by worker and step', () => {
     const original = [predictions(1, 10), predictions(0, 10), predictions(1, 20)]
     for (const insight of original) addInsight('a', insight)
     const insight = findInsight('a') ?? EMPTY_INSIGHT
@@ -53,7 +53,7 @@ describe('what a training worker shows', () => {
     }
   })
 
-  it('goes when another run is shown', () => {
+  it('is discarded when another run is shown', () => {
     addInsight('a', predictions(0, 10))
     addInsight('b', pictures(2))
     expect(findInsight('a')).toBeNull()
@@ -61,7 +61,7 @@ describe('what a training worker shows', () => {
     expect(findInsight('b')?.evaluations).toEqual([])
   })
 
-  it('gives every cell of a confusion matrix back', () => {
+  it('restores every cell of a confusion matrix', () => {
     const counts = fc.array(fc.integer({ min: 0, max: 10_000 }), { minLength: 49, maxLength: 49 })
     fc.assert(
       fc.property(counts, (cells) => {
@@ -80,7 +80,7 @@ describe('what a training worker shows', () => {
     )
   })
 
-  it('of two pages joins to what all their workers have said, however often', () => {
+  it('merges with that of another page, and merging again changes nothing', () => {
     const [a, b] = [
       recorded([pictures(0), predictions(0, 10)]),
       recorded([pictures(1), predictions(1, 10), predictions(1, 20)]),
@@ -110,9 +110,9 @@ describe('what a training worker shows', () => {
     averaged: `text ${step}`,
   })
 
-  it('has what the models of text have written, once for each evaluation, whichever page it is from', () => {
-    for (const each of [sample(20, 0), sample(10, 0), sample(10, 0)]) addText('a', each)
-    addText('b', sample(30, 0))
+  it('holds the generated texts once per evaluation, whichever page they come from', () => {
+    for (const each of [sample(20, 0), sample(10, 0), sample(10, 0)]) addGeneratedText('a', each)
+    addGeneratedText('b', sample(30, 0))
     const own = findInsight('a') ?? EMPTY_INSIGHT
     expect(own.texts).toEqual([sample(10, 0), sample(20, 0)])
     const other = addTextSample(recorded([pictures(1)]), sample(10, 1))
@@ -151,7 +151,7 @@ describe('what a training worker shows', () => {
 describe('Confusion', () => {
   const confusion = new Confusion(Uint32Array.of(6, 2, 0, 1, 3, 4, 0, 0, 0))
 
-  it('tells each cell with the images of its class', () => {
+  it('describes each cell with the number of images of its class', () => {
     expect(confusion.at(1, 2)).toEqual({ actual: 1, predicted: 2, count: 4, total: 8 })
     expect(computeCellShare(confusion.at(1, 2))).toBe(0.5)
     expect(computeCellShare(confusion.at(2, 0))).toBe(0)

@@ -1,3 +1,7 @@
+/*
+ * Measures this tab's WebRTC connections, for the diagnosis in the dialog “Why can’t we connect?”.
+ */
+
 import { logIgnored } from '../../../engine/index.ts'
 import { LOOPBACK_HOST_PATTERN, type PeerId, type Room } from '../../../p2p/index.ts'
 import type { IceCandidateKinds } from '../../base/reach.ts'
@@ -6,92 +10,99 @@ import { useLab } from '../store.ts'
 import { createInvitation } from './invitation.ts'
 import { reuseIfEqual } from './room-view.ts'
 
-const MEASURE_EVERY_MS = 1_000
+const MEASURE_INTERVAL_MS = 1_000
 /**
  * Used while “Why can’t we connect?” is closed, because each measurement makes the browser collect
  * statistics about every channel.
  */
-const MEASURE_RARELY_MS = 5_000
-const FIND_EVERY_MS = 15_000
+const IDLE_MEASURE_INTERVAL_MS = 5_000
+const ICE_GATHERING_INTERVAL_MS = 15_000
 
 /**
  * Keeps the store up to date on how this tab reaches the others. While “Why can’t we connect?” is
  * open, it also tries to reach all of them.
  */
-export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
-  const bytes = new Map<PeerId, { total: number; atMs: number }>()
+export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void {
+  const lastByteCounts = new Map<PeerId, { total: number; atMs: number }>()
   let addresses: IceCandidateKinds | null = null
   let measuredAtMs = 0
-  let foundAtMs = Number.NEGATIVE_INFINITY
+  let gatheredAtMs = Number.NEGATIVE_INFINITY
 
-  const rateOf = (peer: PeerId, total: number): number => {
+  const updateByteRate = (peer: PeerId, totalBytes: number): number => {
     const nowMs = performance.now()
-    const before = bytes.get(peer)
-    bytes.set(peer, { total, atMs: nowMs })
-    return before ? Math.max(0, ((total - before.total) * 1_000) / (nowMs - before.atMs)) : 0
+    const before = lastByteCounts.get(peer)
+    lastByteCounts.set(peer, { total: totalBytes, atMs: nowMs })
+    return before ? Math.max(0, ((totalBytes - before.total) * 1_000) / (nowMs - before.atMs)) : 0
   }
 
   const measure = async () => {
-    const linked = await room.measureLinks()
-    const peers: PeerView[] = linked.map(({ peer, measured }) => ({
+    const links = await room.measureLinks()
+    const peers: PeerView[] = links.map(({ peer, measured }) => ({
       peer,
       reason: null,
-      way: measured?.way ?? null,
-      bytesPerSecond: measured ? rateOf(peer, measured.sent + measured.received) : 0,
+      route: measured?.way ?? null,
+      bytesPerSecond: measured ? updateByteRate(peer, measured.sent + measured.received) : 0,
     }))
-    const failed = room.listUnreachablePeers()
-    for (const { peer, reason } of failed)
+    const unreachablePeers = room.listUnreachablePeers()
+    for (const { peer, reason } of unreachablePeers)
       if (peer !== null) peers.push({ peer, reason, route: null, bytesPerSecond: 0 })
     const { signaling, phase, tabs } = room.getState()
     const device = {
       server: signaling,
-      reason: phase === 'joining' ? (failed.at(-1)?.reason ?? null) : null,
-      others: new Set([
+      reason: phase === 'joining' ? (unreachablePeers.at(-1)?.reason ?? null) : null,
+      otherTabCount: new Set([
         ...tabs.filter(({ self }) => !self).map(({ id }) => id),
         ...peers.map(({ peer }) => peer),
       ]).size,
       online: navigator.onLine,
       // If the signaling server also serves the pages, this tab has reached it already.
       localNetworkDenied:
-        useLab.getState().meeting.through !== null &&
+        useLab.getState().signaling.serverHost !== null &&
         (await isLocalNetworkDenied(navigator.permissions)),
-      onlyHere:
-        createInvitation(new URL(location.href), useLab.getState().meeting.address) === null,
+      isLocalhostUrl:
+        createInvitation(new URL(location.href), useLab.getState().signaling.address) === null,
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
       addresses,
     }
-    useLab.setState(({ reach }) => ({ reach: reuseIfEqual(reach, { device, peers }) }))
+    useLab.setState(({ connectivity: reach }) => ({
+      connectivity: reuseIfEqual(reach, { device, peers }),
+    }))
   }
 
   setInterval(() => {
     if (document.hidden) return
-    const { asksWhy } = useLab.getState()
+    const { isConnectionHelpOpen } = useLab.getState()
     const nowMs = performance.now()
-    if (asksWhy && nowMs - foundAtMs > FIND_EVERY_MS) {
-      foundAtMs = nowMs
-      const keep = (current: IceCandidateKinds) => {
+    if (isConnectionHelpOpen && nowMs - gatheredAtMs > ICE_GATHERING_INTERVAL_MS) {
+      gatheredAtMs = nowMs
+      const storeAddresses = (current: IceCandidateKinds) => {
         addresses = current
       }
-      findOwnAddresses(iceServers).then(keep, logIgnored('room', 'finding this tab’s addresses'))
+      gatherIceCandidates(iceServers).then(
+        storeAddresses,
+        logIgnored('room', 'finding this tab’s addresses'),
+      )
     }
-    if (!asksWhy && nowMs - measuredAtMs < MEASURE_RARELY_MS) return
+    if (!isConnectionHelpOpen && nowMs - measuredAtMs < IDLE_MEASURE_INTERVAL_MS) return
     measuredAtMs = nowMs
     void measure()
-  }, MEASURE_EVERY_MS)
+  }, MEASURE_INTERVAL_MS)
   useLab.subscribe(
-    ({ asksWhy }, before) => asksWhy !== before.asksWhy && room.setDialingAllTabs(asksWhy),
+    ({ isConnectionHelpOpen }, before) =>
+      isConnectionHelpOpen !== before.isConnectionHelpOpen &&
+      room.setDialingAllTabs(isConnectionHelpOpen),
   )
 }
 
-const LIMIT_MS = 10_000
+const ICE_GATHERING_TIMEOUT_MS = 10_000
 /** Error code “Unauthorized” of a TURN server (RFC 8489, section 14.8). */
 const UNAUTHORIZED = 401
 
 /**
- * Finds the addresses at which others may reach this device, in the way the browser does it for
- * every connection.
+ * Gathers ICE candidates, as the browser does for every connection, and returns which kinds this
+ * device has.
  */
-async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<IceCandidateKinds> {
+async function gatherIceCandidates(iceServers: RTCIceServer[]): Promise<IceCandidateKinds> {
   const addresses: IceCandidateKinds = {
     hasLocal: false,
     hasPublic: false,
@@ -99,8 +110,8 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<IceCandidat
     isRelayLoginRefused: false,
   }
   const connection = new RTCPeerConnection({ iceServers })
-  const done = new Promise<void>((resolve) => {
-    setTimeout(resolve, LIMIT_MS)
+  const gatheringDone = new Promise<void>((resolve) => {
+    setTimeout(resolve, ICE_GATHERING_TIMEOUT_MS)
     connection.addEventListener('icecandidate', ({ candidate }) => {
       if (!candidate) return resolve()
       if (candidate.type === 'host') addresses.hasLocal = true
@@ -116,7 +127,7 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<IceCandidat
   try {
     connection.createDataChannel('')
     await connection.setLocalDescription()
-    await done
+    await gatheringDone
   } finally {
     connection.close()
   }
@@ -128,18 +139,18 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<IceCandidat
  * on the same computer. Chrome 142 had one for both; newer versions have one for each. Since Chrome
  * 147 it also applies to the signaling server.
  */
-const NAMES = ['local-network-access', 'local-network', 'loopback-network']
+const LOCAL_NETWORK_PERMISSIONS = ['local-network-access', 'local-network', 'loopback-network']
 
 /**
- * Whether the user, or an administrator, has denied this page that permission. Other browsers know
- * none of its names.
+ * Whether the user or an administrator has denied this page access to the local network. Browsers
+ * other than Chrome do not know these permissions.
  */
 export async function isLocalNetworkDenied(
   permissions: Pick<Permissions, 'query'> | undefined,
 ): Promise<boolean> {
   if (!permissions) return false
   const states = await Promise.all(
-    NAMES.map(async (name) => {
+    LOCAL_NETWORK_PERMISSIONS.map(async (name) => {
       try {
         return (await permissions.query({ name: name as PermissionName })).state
       } catch {

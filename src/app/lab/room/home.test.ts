@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { pageExtras } from '../../../extras/page.ts'
-import { memberOf, roomWith } from '../../base/state.fixture.ts'
+import { createShownRoom, createShownTab } from '../../base/state.fixture.ts'
 import { findLesson } from '../lessons/library/index.ts'
 import { useLab } from '../store.ts'
 import { parseUrl } from '../url-state.ts'
@@ -51,7 +51,7 @@ it('gives the lobby of a PeerServer that others use too a secret, the same for a
   expect(open('https://pages.example/', browser(), false).secret).not.toBe(home.secret)
 })
 
-it.each([true, false])('leaves alone what the address names (own PeerServer: %s)', (own) => {
+it.each([true, false])('keeps the room that the URL names (own PeerServer: %s)', (own) => {
   expect(open('https://lab.example/#room=class-7', browser(), own)).toEqual({
     room: 'class-7',
     secret: '',
@@ -64,8 +64,11 @@ it.each([true, false])('leaves alone what the address names (own PeerServer: %s)
   })
 })
 
-it('keeps a tab that teaches or is in a lesson from strangers, but not from its own browser or its teacher', () => {
-  const room = roomWith([memberOf('a', 0), memberOf('b', 1, { browser: 'other' })])
+it('protects a tab with user data or a lesson from the runs of strangers, but not from its own browser or its teacher', () => {
+  const room = createShownRoom([
+    createShownTab('a', 0),
+    createShownTab('b', 1, { browser: 'other' }),
+  ])
   const state = { ...useLab.getInitialState(), room, extras: pageExtras }
   const lesson = findLesson('assignment-what-federated-learning-costs')
   const atWork = { ...state, lesson: lesson ? { lesson, step: 0, code: null } : null }
@@ -75,7 +78,10 @@ it('keeps a tab that teaches or is in a lesson from strangers, but not from its 
     findProtectedActivity(atWork),
   ]).toEqual([null, 'pictures', 'itself'])
   expect(
-    findProtectedActivity({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) }),
+    findProtectedActivity({
+      ...atWork,
+      room: createShownRoom([createShownTab('a', 0), createShownTab('b', 1)]),
+    }),
   ).toBeNull()
   expect(findProtectedActivity({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
 })

@@ -1,7 +1,8 @@
 /*
- * The room that the plain address leads to. Each browser has its own, so that its tabs meet by
- * themselves and nobody's page changes when somebody else opens the address. Others come in with a
- * link or a code, or with a click when the server tells them who is there.
+ * Chooses the room of this tab, and tells the room and the server what its user is doing. A
+ * browser's *home* is the room that it joins if the URL names none. Each browser has its own, so
+ * its tabs find each other, and another visitor of the site does not disturb them. Others join with
+ * a link or a code, or with a click when the server suggests the room.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
@@ -25,18 +26,22 @@ import { type UrlState, writeUrl } from '../url-state.ts'
 import { reuseIfEqual } from './room-view.ts'
 import { swarmTexts } from './texts.ts'
 
-const keys = { home: 'tabswarm-home', secret: 'tabswarm-room-secret', browser: 'tabswarm-browser' }
+const storageKeys = {
+  home: 'tabswarm-home',
+  secret: 'tabswarm-room-secret',
+  browser: 'tabswarm-browser',
+}
 
 type RoomAddress = Pick<UrlState, 'room' | 'secret'>
 
-/** A name for a room that is easy to say, hear and type, such as “vulito”. */
+/** Returns a random room name that is easy to say, hear and type, such as “vulito”. */
 export function generateRoomCode(
-  of: keyof typeof roomCodeSyllables,
+  kind: keyof typeof roomCodeSyllables,
   { uniform } = secretStream(),
 ): string {
   const pickLetter = (letters: string) => letters[Math.floor(uniform() * letters.length)]
   return Array.from(
-    { length: roomCodeSyllables[of] },
+    { length: roomCodeSyllables[kind] },
     () => pickLetter(roomCodeLetters.consonants) + pickLetter(roomCodeLetters.vowels),
   ).join('')
 }
@@ -46,21 +51,22 @@ type KeyValueStorage = Omit<SmallStorage, 'removeItem'>
 function getOrCreate(
   storage: KeyValueStorage,
   key: string,
-  make = () => bytesToHex(randomBytes(8)),
+  createValue = () => bytesToHex(randomBytes(8)),
 ): string {
-  if (!storage.getItem(key)) storage.setItem(key, make())
+  if (!storage.getItem(key)) storage.setItem(key, createValue())
   return storage.getItem(key) ?? ''
 }
 
 /**
- * The room that an address leads to. Everything on the server's own computer shares the lobby, so
- * that scripts with several browsers form a cluster. On a PeerServer that other sites use too, a
- * code could be guessed, so there a home is the lobby with a secret.
- * @param isOwnServer whether the PeerServer is that of these pages
+ * Returns the room that a URL leads to. On the server's own computer, all browsers share the
+ * default room (the lobby), so that scripts with several browsers form a cluster. On a signaling
+ * server that other sites use too, a code could be guessed, so there a home is the lobby with a
+ * secret.
+ * @param isOwnServer whether the signaling server is the one that serves these pages
  */
 export function resolveRoom(
   address: URL,
-  asked: RoomAddress,
+  requestedRoom: RoomAddress,
   isOwnServer: boolean,
   storage: KeyValueStorage = browserStorage,
 ): RoomAddress & { isHome: boolean } {
@@ -68,24 +74,26 @@ export function resolveRoom(
     ? {
         room: LOOPBACK_HOST_PATTERN.test(address.hostname)
           ? DEFAULT_ROOM
-          : getOrCreate(storage, keys.home, () => generateRoomCode('home')),
+          : getOrCreate(storage, storageKeys.home, () => generateRoomCode('home')),
         secret: '',
       }
-    : { room: DEFAULT_ROOM, secret: getOrCreate(storage, keys.secret) }
-  const namesLobby = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(address.href)
+    : { room: DEFAULT_ROOM, secret: getOrCreate(storage, storageKeys.secret) }
+  const isLobbyExplicit = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(address.href)
   const { room, secret } =
-    asked.room === DEFAULT_ROOM && asked.secret === '' && !namesLobby ? home : asked
+    requestedRoom.room === DEFAULT_ROOM && requestedRoom.secret === '' && !isLobbyExplicit
+      ? home
+      : requestedRoom
   return { room, secret, isHome: room === home.room && secret === home.secret }
 }
 
 /**
- * What a link says about the room if it invites nobody, as one to a lesson or to simulated workers
- * does: nothing about a home.
+ * Returns the room for a link that is not an invitation, such as a link to a lesson. A home room is
+ * left out.
  */
 export const omitHomeRoom = ({ name, secret, isHome }: ShownRoom): RoomAddress =>
   isHome ? { room: '', secret: '' } : { room: name, secret }
 
-/** Loads the page anew, in the room with this name, or at home if it is empty. */
+/** Reloads the page in the room with this name, or in the home room if the name is empty. */
 export function enterRoom(room: string): void {
   enterLink(
     writeUrl(new URL(location.href), {
@@ -104,7 +112,10 @@ export function enterLink(link: URL): void {
   location.reload()
 }
 
-/** What a person is doing that a stranger must not interrupt. */
+/**
+ * Returns the user's activity that other people's runs must not interrupt: the name that an extra's
+ * screen gives it, 'itself' for any other, or null if there is none.
+ */
 function findActivity(state: LabState): About['keepsTo'] {
   const { screen, lesson, room, replay, extras } = state
   const isInLesson = lesson?.lesson.simulated && !isShownToRoom(lesson, room)
@@ -113,29 +124,32 @@ function findActivity(state: LabState): About['keepsTo'] {
     (replay && !replay.isAutoOpened) ||
     extras.some((extra) => extra.isOccupied?.(state))
   return (
-    listExtraScreens(state).find(({ name }) => name === screen)?.keepsTo ??
+    listExtraScreens(state).find(({ name }) => name === screen)?.protectedActivity ??
     (isOccupied ? 'itself' : null)
   )
 }
 
 /**
- * What this tab keeps to while strangers are in its room. Whoever has entered a class, or a room
- * with a name, has chosen to be taken along.
+ * Returns the activity that this tab protects while other browsers are in its home room. A user who
+ * has entered a class or a named room has chosen to take part, so nothing is protected there.
  */
 export const findProtectedActivity = (state: LabState): ReturnType<typeof findActivity> =>
   isHomeRoom(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other')
     ? findActivity(state)
     : null
 
-/** Tells the room which browser this tab is in, and when it keeps out of what others start. */
+/**
+ * Tells the room which browser this tab is in, and keeps it informed of this tab's protected
+ * activity.
+ */
 export function publishActivity({ coordinator }: Tab): void {
-  coordinator.updateAbout({ browser: getOrCreate(browserStorage, keys.browser) })
-  let published: ReturnType<typeof findProtectedActivity> = null
+  coordinator.updateAbout({ browser: getOrCreate(browserStorage, storageKeys.browser) })
+  let publishedActivity: ReturnType<typeof findProtectedActivity> = null
   useLab.subscribe(() => {
-    const now = findProtectedActivity(useLab.getState())
-    if (now === published) return
-    published = now
-    coordinator.updateAbout({ keepsTo: now })
+    const activity = findProtectedActivity(useLab.getState())
+    if (activity === publishedActivity) return
+    publishedActivity = activity
+    coordinator.updateAbout({ keepsTo: activity })
   })
 }
 
@@ -147,34 +161,42 @@ function describePresence(state: LabState): Presence['doing'] {
 }
 
 /**
- * Tells the server what this tab is doing. A newcomer is told once who else is there; later the
- * page does not change by itself.
+ * Keeps the server informed of what this tab is doing. The server answers with a room of other
+ * people, if there is one. It is offered only once, when the page opens.
  */
 export function announcePresence(address: URL, { room }: Tab): void {
-  const browser = getOrCreate(browserStorage, keys.browser)
-  const sendPresence = (doing: Presence['doing']) =>
-    postPresence(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
-  const refresh = async () => {
-    const company = await sendPresence(describePresence(useLab.getState()))
-    useLab.setState((state) => ({ company: reuseIfEqual(state.company, company) }))
-    return company
+  const browser = getOrCreate(browserStorage, storageKeys.browser)
+  const sendPresence = (presence: Presence['doing']) =>
+    postPresence(address, {
+      tab: room.selfId,
+      browser,
+      room: useLab.getState().room.name,
+      doing: presence,
+    })
+  const refreshPresence = async () => {
+    const suggestedRoom = await sendPresence(describePresence(useLab.getState()))
+    useLab.setState((state) => ({
+      suggestedRoom: reuseIfEqual(state.suggestedRoom, suggestedRoom),
+    }))
+    return suggestedRoom
   }
-  const join = async () => {
-    const company = await refresh()
-    if (company) enterRoom(company.room)
-    else addToLog('warning', swarmTexts.company.gone)
+  const joinSuggestedRoom = async () => {
+    const suggestedRoom = await refreshPresence()
+    if (suggestedRoom) enterRoom(suggestedRoom.room)
+    else addToLog('warning', swarmTexts.suggestedRoom.gone)
   }
-  void refresh().then((company) => {
+  void refreshPresence().then((suggestedRoom) => {
     const state = useLab.getState()
-    if (!company || !state.room.isHome || state.lesson || state.room.tabs.length > 1) return
-    addToLog('info', swarmTexts.company.offer(company), {
-      label: swarmTexts.company.join,
-      onClick: () => void join(),
+    if (!suggestedRoom || !state.room.isHome || state.lesson || state.room.tabs.length > 1) return
+    addToLog('info', swarmTexts.suggestedRoom.offer(suggestedRoom), {
+      label: swarmTexts.suggestedRoom.join,
+      onClick: () => void joinSuggestedRoom(),
     })
   })
-  setInterval(refresh, ANNOUNCE_EVERY_MS)
+  setInterval(refreshPresence, ANNOUNCE_EVERY_MS)
   useLab.subscribe(
-    (state, before) => describePresence(state) !== describePresence(before) && void refresh(),
+    (state, before) =>
+      describePresence(state) !== describePresence(before) && void refreshPresence(),
   )
   window.addEventListener('pagehide', () => void sendPresence('leaving'))
 }

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { noFaults } from '../../../cluster/index.ts'
-import { memberOf, roomWith } from '../../base/state.fixture.ts'
+import { createShownRoom, createShownTab } from '../../base/state.fixture.ts'
 import { createActions } from '../actions.ts'
 import { useLab } from '../store.ts'
 import { forbidFaultsInLockedRoom, rememberLock, updateLessonLock } from './lock.ts'
 
 it('a lesson locks the room until it ends, unless somebody has locked or unlocked it', () => {
   const lesson = { id: 'x', code: null, step: 0, trial: 0 }
-  const free = roomWith([])
+  const free = createShownRoom([])
   const taught = { ...free, lesson, locked: true }
   expect(updateLessonLock(lesson, free)).toBe(true)
   expect(updateLessonLock({ ...lesson, step: 1 }, taught)).toBeNull()
@@ -24,7 +24,7 @@ it('a lesson locks the room until it ends, unless somebody has locked or unlocke
   }
 })
 
-it('the worker of a pupil in a locked room is left without trouble', () => {
+it('clears the injected faults of a pupil in a locked room', () => {
   const posted: unknown[] = []
   const actions = createActions(
     {} as never,
@@ -34,7 +34,10 @@ it('the worker of a pupil in a locked room is left without trouble', () => {
   )
   useLab.setState({
     room: {
-      ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]),
+      ...createShownRoom([
+        createShownTab('a', 0, { self: false }),
+        createShownTab('b', 1, { self: true }),
+      ]),
       locked: true,
     },
   })

@@ -1,6 +1,6 @@
 /*
- * What a tab remembers of the lock that it has put on its room, and what the lock of another tab
- * forbids.
+ * In a locked room, only the host tab controls runs. This file remembers across reloads why this
+ * tab has locked its room, and enforces a lock that another tab has set.
  */
 
 import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
@@ -11,39 +11,40 @@ import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
 
 /**
- * Storage key of the class that this tab has locked. If it reloads while nobody else is there, the
- * room begins anew, and is locked again.
+ * The storage key for the name of the classroom that this tab has locked. If the tab reloads while
+ * nobody else is there, the room is created anew and must be locked again.
  */
-export const CLASS_KEY = 'tabswarm-class'
+export const LOCKED_CLASS_KEY = 'tabswarm-class'
 
 /** Storage key of the room that is locked only until a lesson ends. */
-const LESSON_KEY = 'tabswarm-lesson-lock'
+const LESSON_LOCK_KEY = 'tabswarm-lesson-lock'
 
 /**
  * Called when the user of this tab locks or unlocks the room: from now on, the lock has nothing to
  * do with a lesson.
  */
 export function rememberLock(locked: boolean, { name }: ShownRoom): void {
-  tabStorage.removeItem(LESSON_KEY)
-  if (locked && !isHomeRoom(name)) tabStorage.setItem(CLASS_KEY, name)
-  else tabStorage.removeItem(CLASS_KEY)
+  tabStorage.removeItem(LESSON_LOCK_KEY)
+  if (locked && !isHomeRoom(name)) tabStorage.setItem(LOCKED_CLASS_KEY, name)
+  else tabStorage.removeItem(LOCKED_CLASS_KEY)
 }
 
 /**
- * Whoever leads a room through a lesson also locks it, until the lesson ends.
- * @param next the lesson that all tabs see from now on; null for none
- * @returns whether the room must be locked or unlocked for that; null if it stays as it is
+ * Decides the lock when the host starts or ends presenting a lesson, which locks the room until it
+ * ends.
+ * @param nextLesson the lesson that all tabs see from now on; null for none
+ * @returns true to lock the room, false to unlock it, and null to leave it as it is
  */
 export function updateLessonLock(
-  next: ShownLesson | null,
+  nextLesson: ShownLesson | null,
   { name, lesson, locked }: Pick<ShownRoom, 'name' | 'lesson' | 'locked'>,
 ): boolean | null {
-  if (next && !lesson && !locked) {
-    tabStorage.setItem(LESSON_KEY, name)
+  if (nextLesson && !lesson && !locked) {
+    tabStorage.setItem(LESSON_LOCK_KEY, name)
     return true
   }
-  if (next || tabStorage.getItem(LESSON_KEY) !== name) return null
-  tabStorage.removeItem(LESSON_KEY)
+  if (nextLesson || tabStorage.getItem(LESSON_LOCK_KEY) !== name) return null
+  tabStorage.removeItem(LESSON_LOCK_KEY)
   return false
 }
 

@@ -3,11 +3,14 @@
 import { useLab } from '../store.ts'
 import { writeUrl } from '../url-state.ts'
 
-/** In the fragment. Without it, only a first visit to the plain address shows the start page. */
-const START_PAGE = 'start'
+/**
+ * This parameter in the URL's fragment opens the start page, which otherwise appears only on a
+ * first visit.
+ */
+const START_PAGE_PARAMETER = 'start'
 
-export const namesStartPage = (address: URL): boolean =>
-  new URLSearchParams(address.hash.slice(1)).has(START_PAGE)
+export const isStartPageUrl = (address: URL): boolean =>
+  new URLSearchParams(address.hash.slice(1)).has(START_PAGE_PARAMETER)
 
 function createRoomAddress(): URL {
   const { name: room, secret } = useLab.getState().room
@@ -22,6 +25,6 @@ export function openDashboardTab(): void {
 /** @param features for `window.open` */
 export function openStartPageTab(features: string): void {
   const address = createRoomAddress()
-  address.hash = [address.hash.slice(1), START_PAGE].filter(Boolean).join('&')
+  address.hash = [address.hash.slice(1), START_PAGE_PARAMETER].filter(Boolean).join('&')
   window.open(address, '_blank', features)
 }

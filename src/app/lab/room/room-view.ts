@@ -1,3 +1,8 @@
+/*
+ * Combines the state of the room (its tabs and their connections) with that of the run coordinator
+ * into what the page shows. Each tab publishes an `About` record that describes it to the others.
+ */
+
 import {
   type About,
   type CoordinatorState,
@@ -9,27 +14,38 @@ import type { LinkBytes, ShownRoom, ShownTab } from '../../base/state.ts'
 
 type RoomSnapshot = ReturnType<Room['getState']>
 
-/** The room as the dashboard shows it. */
 export function buildRoomView(
   room: RoomSnapshot,
-  runs: CoordinatorState,
+  coordinator: CoordinatorState,
   address: Pick<ShownRoom, 'name' | 'secret' | 'isHome'>,
 ): ShownRoom {
-  const { run, roster, participates, until, assignment, tabs: abouts, ...decided } = runs
-  const coming = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
+  // Fields that are destructured but not used below are only named to keep them out of the spreads.
+  const {
+    run,
+    roster,
+    participates,
+    until,
+    assignment,
+    tabs: aboutByTab,
+    ...hostDecisions
+  } = coordinator
+  const joiningIds = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
   const orderedIds = sortByAssignment(room.tabs, assignment).map(({ id }) => id)
   // The coordinator hears of a change of the room first, so it knows each of these tabs.
   const tabs = room.tabs.map(({ about: _, ...tab }): ShownTab => {
-    const { before, hasShard, preparing, browser, keepsTo, ...about } = abouts.get(tab.id) as About
-    const whichBrowser = tab.self || browser === abouts.get(room.selfId)?.browser ? 'this' : 'other'
+    const { before, hasShard, preparing, browser, keepsTo, ...about } = aboutByTab.get(
+      tab.id,
+    ) as About
+    const whichBrowser =
+      tab.self || browser === aboutByTab.get(room.selfId)?.browser ? 'this' : 'other'
     return {
       ...about,
       ...tab,
-      // Whoever stands in for the teacher has no more rights than the others.
+      // An interim host, which stands in for the teacher, has no more rights than the other tabs.
       host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
       isOccupied: keepsTo !== null && !tab.self,
-      preparing: run?.phase === 'preparing' || coming.has(tab.id) ? preparing : null,
+      preparing: run?.phase === 'preparing' || joiningIds.has(tab.id) ? preparing : null,
       place: orderedIds.indexOf(tab.id),
       sitsOut: assignment.sitOut.includes(tab.id),
     }
@@ -39,7 +55,7 @@ export function buildRoomView(
     phase: toShownPhase(room),
     message: room.errors.join(' '),
     locked: room.locked,
-    ...decided,
+    ...hostDecisions,
     tabs,
   }
 }
@@ -62,10 +78,15 @@ function toShownPhase({ phase, signaling, dismissed }: RoomSnapshot): ShownRoom[
  * Returns the old value if both are equal, so that React does not redraw what shows it. Both must
  * be plain JSON.
  */
-export const reuseIfEqual = <T>(before: T, now: T): T =>
-  JSON.stringify(before) === JSON.stringify(now) ? before : now
+export const reuseIfEqual = <T>(previous: T, current: T): T =>
+  JSON.stringify(previous) === JSON.stringify(current) ? previous : current
 
-/** Bytes over this tab's own links. */
+/** Returns the bytes that have crossed each of this tab's links. */
 export function buildLinkView(links: TabLink[]): LinkBytes[] {
-  return links.map(({ peer, counts: { sent, received }, near }) => ({ peer, sent, received, near }))
+  return links.map(({ peer, counts: { sent, received }, near: isInSameBrowserRun }) => ({
+    peer,
+    sent,
+    received,
+    isInSameBrowserRun,
+  }))
 }

@@ -1,3 +1,8 @@
+/*
+ * The texts about the swarm: the drawing of the workers and their links, the room's controls,
+ * invitations and fault injection.
+ */
+
 import type { RefusedEvent } from '../../../engine/index.ts'
 import type { SuggestedRoom } from '../../../p2p/index.ts'
 import { formatCount } from '../../base/format.ts'
@@ -16,7 +21,7 @@ export const swarmTexts = {
   completeHint: 'This graph is complete, so one round of gossip reaches everybody.',
   topologyOf: (label: string, workers: number) =>
     `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
-  /** the graph of a global average */
+  /** the topology over which an all-reduce runs */
   averagedOver: {
     complete: 'average of all',
     star: 'average through the first worker',
@@ -38,14 +43,14 @@ export const swarmTexts = {
   simulationNote: (cores: string | null) =>
     `All workers are simulated in this tab${cores ? `, on ${cores}` : ''}. Nothing leaves the tab; bytes are counted as if they were sent.`,
   /** how vectors go from tab to tab */
-  ways: {
+  transport: {
     direct: 'direct',
-    areDirect: (near: number, all: number) =>
-      near === all
+    areDirect: (sameBrowserCount: number, tabCount: number) =>
+      sameBrowserCount === tabCount
         ? 'Direct links: vectors stay within this browser, which is faster than WebRTC.'
-        : `Direct links to ${near} of ${all} tabs. The others are in another browser and use WebRTC.`,
-    couldBeDirect: (near: number, all: number, ms: string) =>
-      `${near === all ? 'These tabs are in one browser' : `${near} of ${all} tabs are in this browser`}. Direct links would save most of the ${ms} ms that each step spends waiting for messages.`,
+        : `Direct links to ${sameBrowserCount} of ${tabCount} tabs. The others are in another browser and use WebRTC.`,
+    couldBeDirect: (sameBrowserCount: number, tabCount: number, ms: string) =>
+      `${sameBrowserCount === tabCount ? 'These tabs are in one browser' : `${sameBrowserCount} of ${tabCount} tabs are in this browser`}. Direct links would save most of the ${ms} ms that each step spends waiting for messages.`,
   },
   links: {
     title: 'Bytes between this tab and the others',
@@ -73,13 +78,13 @@ export const swarmTexts = {
     rename: 'Name of this tab',
     leave: 'Leave room',
   },
-  company: {
+  suggestedRoom: {
     offer({ people, isTraining }: SuggestedRoom) {
       if (people === 0) return 'Workers without a browser are waiting here. Join them?'
-      const who =
+      const subject =
         ['One person is', 'Two people are', 'Three people are'][people - 1] ??
         `${people} people are`
-      return `${who} ${isTraining ? 'training ' : ''}here. Join them?`
+      return `${subject} ${isTraining ? 'training ' : ''}here. Join them?`
     },
     join: 'Join them',
     gone: 'They have left, or are doing something else now.',
@@ -127,9 +132,9 @@ export const swarmTexts = {
       'not-finite': 'numbers that are not finite',
       'too-large': 'numbers far too large',
     } satisfies Record<RefusedEvent['reason'], string>,
-    status: (what: string) => `sends ${what}: left out`,
-    log: (who: string, sender: string, what: string) =>
-      `${who} left out what ${sender} sent: ${what}.`,
+    status: (reason: string) => `sends ${reason}: left out`,
+    log: (subject: string, sender: string, reason: string) =>
+      `${subject} left out what ${sender} sent: ${reason}.`,
   },
   details: 'Details',
 } as const

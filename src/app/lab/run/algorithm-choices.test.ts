@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { algorithms } from '../../../engine/index.ts'
-import { algorithmChoices, isFound } from './algorithm-choices.ts'
+import { algorithmChoices, matchesAlgorithmSearch } from './algorithm-choices.ts'
 
 const found = (search: string) =>
   algorithmChoices.flatMap(({ group, items }) =>
-    items.map(({ value }) => value).filter((id) => isFound(id, group, search)),
+    items.map(({ value }) => value).filter((id) => matchesAlgorithmSearch(id, group, search)),
   )
 
 it('has every algorithm in one group', () => {

@@ -1,8 +1,12 @@
+/*
+ * The grouped options of the form's algorithm selector, and its search.
+ */
+
 import { type AlgorithmDefinition, algorithms } from '../../../engine/index.ts'
-import { hasWords } from '../../base/words.ts'
+import { matchesSearch } from '../../base/words.ts'
 import { runTexts } from './texts.ts'
 
-type Choice = Pick<AlgorithmDefinition, 'id' | 'title' | 'goodFor' | 'source'>
+type AlgorithmInfo = Pick<AlgorithmDefinition, 'id' | 'title' | 'goodFor' | 'source'>
 type GroupName = keyof typeof runTexts.algorithms.groups
 
 const findGroup = ({
@@ -29,15 +33,18 @@ export const algorithmChoices = groupNames.map((name) => ({
     .map(({ id, title }) => ({ value: id as string, label: title })),
 }))
 
-const choices = new Map<string, Choice>(algorithms.map((algorithm) => [algorithm.id, algorithm]))
+const algorithmsById = new Map<string, AlgorithmInfo>(
+  algorithms.map((algorithm) => [algorithm.id, algorithm]),
+)
 
-export const describePurpose = (id: string): string => choices.get(id)?.goodFor ?? ''
+export const describeAlgorithmPurpose = (id: string): string =>
+  algorithmsById.get(id)?.goodFor ?? ''
 
 /**
  * Whether each word of the search occurs in what is known about the algorithm: its names, its
  * paper, its group or what it is good for.
  */
-export function isFound(id: string, group: string, search: string): boolean {
-  const { title = '', goodFor = '', source = '' } = choices.get(id) ?? {}
-  return hasWords([id, title, goodFor, source, group].join(' '), search)
+export function matchesAlgorithmSearch(id: string, group: string, search: string): boolean {
+  const { title = '', goodFor = '', source = '' } = algorithmsById.get(id) ?? {}
+  return matchesSearch([id, title, goodFor, source, group].join(' '), search)
 }

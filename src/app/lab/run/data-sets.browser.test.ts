@@ -4,7 +4,7 @@ import { afterEach, expect, it } from 'vitest'
 import { buildIdxFiles } from '../../../engine/data/sets/idx.fixture.ts'
 import { idxFormats } from '../../../engine/data/sets/index.ts'
 import { useLab } from '../store.ts'
-import { prepareFiles } from './data-sets.ts'
+import { prepareDatasetFiles } from './data-sets.ts'
 
 afterEach(async () => {
   const root = await navigator.storage.getDirectory()
@@ -18,20 +18,20 @@ it('prepares four files that are dropped one after the other, and takes the righ
   const state = () => useLab.getState().datasets.mnist?.state
   const lastLine = () => useLab.getState().log.at(-1)?.text
 
-  await prepareFiles([labels, testLabels])
+  await prepareDatasetFiles([labels, testLabels])
   expect(lastLine()).toBe(
     'To prepare the data set, drop train-images-idx3-ubyte and t10k-images-idx3-ubyte as well.',
   )
-  await prepareFiles([images])
+  await prepareDatasetFiles([images])
   expect(state()).toBeUndefined()
   expect(useLab.getState().notice?.text).toBe(
     'To prepare the data set, drop t10k-images-idx3-ubyte as well.',
   )
   await expect(
-    prepareFiles([new File([await labels.arrayBuffer()], testImages.name)]),
+    prepareDatasetFiles([new File([await labels.arrayBuffer()], testImages.name)]),
   ).rejects.toThrow(/has labels, expected images/)
   expect(state()).toBe('unavailable')
-  await prepareFiles([testImages])
+  await prepareDatasetFiles([testImages])
   expect(state()).toBe('ready')
   expect(lastLine()).toBe('MNIST is ready in this browser; other tabs of this browser have it too.')
 })

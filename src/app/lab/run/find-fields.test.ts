@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { getFieldFlag, listShownFields } from '../../../library/index.ts'
-import { fieldLabel } from '../../base/texts/labels.ts'
+import { getFieldLabel } from '../../base/texts/labels.ts'
 import { findFields } from './find-fields.ts'
 
 const fields = listShownFields({}, true)
@@ -8,7 +8,7 @@ const found = (search: string) => findFields(fields, search).map(({ path }) => p
 
 it('finds every setting by its label and by its flag', () => {
   for (const field of fields)
-    for (const search of [fieldLabel(field.path), getFieldFlag(field)])
+    for (const search of [getFieldLabel(field.path), getFieldFlag(field)])
       expect(found(search)).toContain(field.path)
 })
 

@@ -1,14 +1,18 @@
+/*
+ * The search for settings in the form.
+ */
+
 import { settingDefinitions } from '../../../engine/index.ts'
 import { type FieldSpec, getFieldFlag, getStoredFieldName, toFlag } from '../../../library/index.ts'
-import { fieldLabel } from '../../base/texts/labels.ts'
-import { hasWords } from '../../base/words.ts'
+import { getFieldLabel } from '../../base/texts/labels.ts'
+import { matchesSearch } from '../../base/words.ts'
 
-/** Whether the form shows a field at once. */
+/** Whether the form shows a field outside its “Advanced” section. */
 export const isBasicField = (path: string): boolean =>
   Boolean(settingDefinitions[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
 
 /** What people call a setting, where neither its label nor its flag has these words. */
-const usualNames: Record<string, string> = {
+const searchSynonyms: Record<string, string> = {
   learningRate: 'lr eta step size',
   schedule: 'lr scheduler learning rate decay annealing',
   weightDecay: 'wd l2 regularization',
@@ -31,25 +35,25 @@ const usualNames: Record<string, string> = {
   'privacy.id': 'dp differential epsilon secure aggregation',
 }
 
-const namesOf = (field: FieldSpec) =>
+const joinSearchableNames = (field: FieldSpec) =>
   [
-    fieldLabel(field.path),
+    getFieldLabel(field.path),
     field.path,
     getFieldFlag(field),
     toFlag(getStoredFieldName(field)),
-    usualNames[field.path],
+    searchSynonyms[field.path],
   ].join(' ')
 
 /**
- * Finds fields by their label, flag or usual name, and if none has these words, by their help and
- * values.
+ * Finds fields by their label, flag or synonyms. If none matches, searches their help texts and
+ * options.
  */
 export function findFields(fields: readonly FieldSpec[], search: string): FieldSpec[] {
   const words = search.replaceAll('_', ' ')
-  const named = fields.filter((field) => hasWords(namesOf(field), words))
-  return named.length > 0
-    ? named
+  const matchesByName = fields.filter((field) => matchesSearch(joinSearchableNames(field), words))
+  return matchesByName.length > 0
+    ? matchesByName
     : fields.filter((field) =>
-        hasWords(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, words),
+        matchesSearch(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, words),
       )
 }

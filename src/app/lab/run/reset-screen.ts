@@ -1,4 +1,6 @@
-/* The Reset button, and the way to undo it. */
+/*
+ * The Reset button and its undo.
+ */
 
 import type { RunCoordinator } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
@@ -18,7 +20,7 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
   leaveReplay()
   coordinator.forgetEndedRun()
   simulation.forget()
-  useLab.setState({ urlProblems: [], settingsNotes: [], earlier: [] })
+  useLab.setState({ urlProblems: [], settingsNotes: [], earlierRuns: [] })
   const { lesson } = useLab.getState()
   if (lesson) enterStep(lesson)
   else restoreDefaults()
@@ -29,16 +31,19 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
  * Returns a function that brings back the current settings, and the current results as a recording.
  */
 function rememberScreen(): () => void {
-  const { draft, simulated, urlProblems, earlier, view, xAxis } = useLab.getState()
+  const { draft, simulated, urlProblems, earlierRuns: earlier, view, xAxis } = useLab.getState()
   const results = captureResults()
   return () => {
     if (results && !isActive(useLab.getState().run))
       openReplay(results.run, results.metrics, results.insight)
-    useLab.setState({ draft, simulated, urlProblems, earlier, view, xAxis })
+    useLab.setState({ draft, simulated, urlProblems, earlierRuns: earlier, view, xAxis })
   }
 }
 
-/** Null if the screen has no results, or only the example for first visitors. */
+/**
+ * Returns the results on screen, or null if there are none, or only the example for first-time
+ * visitors.
+ */
 function captureResults() {
   const { run, metrics, room, replay } = useLab.getState()
   if (replay?.isExample) return null

@@ -141,7 +141,7 @@ describe('a simulated run', () => {
     expect(written).toEqual([0, 0])
   })
 
-  it('cannot be steered before it trains or after it is over', () => {
+  it('cannot be controlled before it trains or after it is over', () => {
     expect(() => run.resume()).toThrow(/no run to steer/)
     run.start(config)
     expect(() => run.pause()).toThrow(/still being prepared/)
@@ -150,7 +150,7 @@ describe('a simulated run', () => {
     expect(types()).toEqual(['simulate', 'stop'])
   })
 
-  it('keeps what it was when stopped, whatever the worker says later', () => {
+  it('stays stopped, whatever the training thread reports later', () => {
     run.start(config)
     run.stop()
     tell({ type: 'ready', ...facts })
@@ -175,7 +175,7 @@ describe('a simulated run', () => {
     expect(followers.size).toBe(0)
   })
 
-  it('says why it failed, and takes no news of another run', () => {
+  it('reports why it failed, and ignores the events of another run', () => {
     run.start(config)
     tell({ type: 'failed', message: 'no such data' })
     expect(run.getState()).toMatchObject({ phase: 'failed', message: 'no such data' })
@@ -184,7 +184,7 @@ describe('a simulated run', () => {
     expect([...followers.keys()]).toEqual([run.getState()?.id])
   })
 
-  it('tells what happens while it trains', () => {
+  it('reports what happens while it trains', () => {
     run.start(config)
     tell({ type: 'ready', ...facts })
     tell({

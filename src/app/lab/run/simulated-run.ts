@@ -1,3 +1,8 @@
+/*
+ * Controls a run whose workers are all simulated in this tab's training thread, and tracks its
+ * state from that thread's events.
+ */
+
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import {
   RunRefused,
@@ -6,7 +11,7 @@ import {
   type WorkerCommand,
 } from '../../../cluster/index.ts'
 import { isOnGpu, logIgnored, type MetricEvent, type RunConfig } from '../../../engine/index.ts'
-import { takeRun } from '../../base/locks.ts'
+import { takeRunLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { createSimulatedWorkers } from '../../record/cluster-view.ts'
 import type { InterruptedRun, SimulationControls, SimulationListener } from '../action-types.ts'
@@ -19,26 +24,25 @@ export interface SimulatingPage {
   worker: Pick<PageWorker, 'post' | 'follow' | 'leave'>
   datasetsUrl: string
   /**
-   * Reserves the training worker for the simulated run, or releases it. Absent for a run that gives
-   * way to those of the room, and is not stored.
-   * @throws RunRefused while the worker takes part in another run
+   * Reserves the training thread for the simulated run, or releases it. Absent for a background
+   * run, which yields to runs of the room and is not stored.
+   * @throws RunRefused while the thread takes part in another run
    */
   setBusy?(busy: boolean): void
 }
 
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
 
-/** A run of simulated workers in this tab's training worker. */
 export class SimulatedRun implements SimulationControls {
   private state: RunState | null = null
-  private finishedWorkers = 0
+  private finishedWorkerCount = 0
   /** the user has asked for a pause, whether it has begun or not */
   private isPauseRequested = false
   /** Ends `save` with the states of all workers, or with null if the run is over first. */
   private resolveSave: ((workers: SimulatedWorkerState[] | null) => void) | null = null
   private listener: SimulationListener | null = null
-  /** Lets other tabs of this browser continue the run. */
-  private release: (() => void) | null = null
+  /** Releases the run's lock, so that other tabs of this browser can continue it. */
+  private releaseLock: (() => void) | null = null
 
   constructor(private readonly page: SimulatingPage) {}
 
@@ -57,55 +61,60 @@ export class SimulatedRun implements SimulationControls {
 
   /**
    * Starts `config.workers` workers in place of the last run.
-   * @param brought what each worker learns from in a run with user data
-   * @throws RunRefused while the training worker is in a run
+   * @param userExamples the examples of each worker, in a run with user data
+   * @throws RunRefused while the training thread is in a run
    */
   start(
     config: RunConfig,
-    saved?: SimulatedWorkerState[],
-    brought?: SimulateCommand['brought'],
+    savedWorkers?: SimulatedWorkerState[],
+    userExamples?: SimulateCommand['brought'],
     { evaluatesAtStart }: Pick<SimulateCommand, 'evaluatesAtStart'> = {},
   ): void {
     const id = bytesToHex(randomBytes(16))
-    this.begin(id, config, { config, saved, brought, evaluatesAtStart })
+    this.begin(id, config, { config, saved: savedWorkers, brought: userExamples, evaluatesAtStart })
     // Nobody else knows this run, so the lock is free.
-    void takeRun(id).then((release) => {
-      if (this.active && this.state?.id === id) this.release = release
-      else release?.()
+    void takeRunLock(id).then((releaseLock) => {
+      if (this.active && this.state?.id === id) this.releaseLock = releaseLock
+      else releaseLock?.()
     })
   }
 
   /**
-   * Continues a run that ended with its page, from what the browser has stored of it.
-   * @param release ends this tab's claim on the run
-   * @throws RunRefused while the training worker is in a run
+   * Continues a run whose page was closed, from its checkpoint in the browser's storage.
+   * @param releaseLock releases the run's lock, which the caller has taken
+   * @throws RunRefused while the training thread is in a run
    */
   continue(
     { run, step }: InterruptedRun,
-    release: () => void,
-    brought?: SimulateCommand['brought'],
+    releaseLock: () => void,
+    userExamples?: SimulateCommand['brought'],
   ): void {
-    const [before] = run.backends
-    // The CPU gives bitwise equal results, but `auto` might choose a GPU this time. Such a device
-    // may be gone, so it is chosen anew.
+    const [previousBackend] = run.backends
+    // A run that was on the CPU stays there, which keeps it bitwise reproducible; `auto` might
+    // choose a GPU this time. A run that was on a GPU chooses anew, because that device may be
+    // gone.
     const backend =
-      run.config.backend === 'auto' && before && !isOnGpu(before.name)
-        ? before.name
+      run.config.backend === 'auto' && previousBackend && !isOnGpu(previousBackend.name)
+        ? previousBackend.name
         : run.config.backend
-    this.begin(run.id, run.config, { config: { ...run.config, backend }, saved: step, brought })
-    this.release = release
+    this.begin(run.id, run.config, {
+      config: { ...run.config, backend },
+      saved: step,
+      brought: userExamples,
+    })
+    this.releaseLock = releaseLock
   }
 
   private begin(
     id: string,
     config: RunConfig,
-    order: Pick<SimulateCommand, 'config' | 'saved' | 'brought' | 'evaluatesAtStart'>,
+    command: Pick<SimulateCommand, 'config' | 'saved' | 'brought' | 'evaluatesAtStart'>,
   ): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)
     if (this.state) this.page.worker.leave(this.state.id)
     this.page.worker.follow(id, (event) => this.onWorkerEvent(event))
-    this.finishedWorkers = 0
+    this.finishedWorkerCount = 0
     this.isPauseRequested = false
     this.resolveSave?.(null)
     this.setState({
@@ -123,7 +132,7 @@ export class SimulatedRun implements SimulationControls {
       run: id,
       datasetsUrl: this.page.datasetsUrl,
       storing: this.page.setBusy !== undefined,
-      ...order,
+      ...command,
     })
   }
 
@@ -141,19 +150,19 @@ export class SimulatedRun implements SimulationControls {
 
   async save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void> {
     this.requireControllable()
-    const paused = this.isPauseRequested
-    if (!paused) this.page.worker.post({ type: 'runUntil', step: 0 })
-    const saved = new Promise<SimulatedWorkerState[] | null>((resolve) => {
+    const wasPaused = this.isPauseRequested
+    if (!wasPaused) this.page.worker.post({ type: 'runUntil', step: 0 })
+    const savedWorkers = new Promise<SimulatedWorkerState[] | null>((resolve) => {
       this.resolveSave = resolve
     })
     this.page.worker.post({ type: 'save' })
     try {
-      const workers = await saved
+      const workers = await savedWorkers
       if (!workers) throw new RunRefused('The run was over before it could be saved.')
       await write(workers)
     } finally {
       this.resolveSave = null
-      if (!paused && this.active) this.page.worker.post({ type: 'runUntil', step: null })
+      if (!wasPaused && this.active) this.page.worker.post({ type: 'runUntil', step: null })
     }
   }
 
@@ -169,12 +178,12 @@ export class SimulatedRun implements SimulationControls {
   }
 
   /**
-   * Removes a run that is over, so that the room's run can be shown again, or one that has to give
-   * way to another.
-   * @param givesWay the training worker has begun another run
+   * Removes a run that is over, so that the room's run can be shown again.
+   * @param isPreempted the training thread has begun another run, so this one is removed even if it
+   * is not over
    */
-  forget(givesWay = this.page.setBusy === undefined): void {
-    if (!this.state || (this.active && !givesWay)) return
+  forget(isPreempted = this.page.setBusy === undefined): void {
+    if (!this.state || (this.active && !isPreempted)) return
     this.page.worker.leave(this.state.id)
     this.setState(null)
   }
@@ -239,14 +248,14 @@ export class SimulatedRun implements SimulationControls {
     this.listener?.onMetrics(events)
     for (const event of events) {
       if (event.type === 'view') this.updateState({ message: event.message })
-      if (event.type === 'finished' && ++this.finishedWorkers === state.workers.length)
+      if (event.type === 'finished' && ++this.finishedWorkerCount === state.workers.length)
         this.updateState({ phase: 'finished' })
     }
   }
 
   /**
-   * Workers stop at the end of the current round if `step` has already passed, and never if it is
-   * null.
+   * Lets the workers train until `step`, or without a limit if it is null. If the step has passed,
+   * as 0 always has, they pause at the end of the current round.
    */
   private runUntil(step: number | null): void {
     this.requireControllable()
@@ -269,8 +278,8 @@ export class SimulatedRun implements SimulationControls {
   private setState(state: RunState | null): void {
     if (this.active && !isActive(state)) {
       this.page.setBusy?.(false)
-      this.release?.()
-      this.release = null
+      this.releaseLock?.()
+      this.releaseLock = null
     }
     this.state = state
     this.listener?.onState(state)

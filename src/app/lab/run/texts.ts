@@ -1,7 +1,7 @@
 import type { Nouns, SettingOrigin } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
-/** The form of the next run. */
+/** The texts of the form in which the user configures the next run. */
 export const runTexts = {
   where: {
     label: 'Where the workers run',
@@ -25,6 +25,7 @@ export const runTexts = {
     },
     none: 'No algorithm found',
   },
+  /** where the value of a setting comes from */
   origins: {
     schema: 'the default',
     version: 'an earlier default',
@@ -45,14 +46,14 @@ export const runTexts = {
     full: (epochs: number) => `Full (${epochs} epochs)`,
     help: (epochs: number) =>
       `A short run shows that the model learns: a tenth of a recipe’s length, one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
-    left: (seconds: number) => `${roughly(seconds)} left`,
+    left: (seconds: number) => `${formatRoughDuration(seconds)} left`,
     compress: 'Send 2 bits per value',
     pacedByWebRtc:
       'WebRTC takes longer here than the gradients. Tabs of one browser can bypass it, with the same results. Their times then say nothing about a network.',
     useDirectLinks: 'Use direct links',
     measuring: 'Measuring how long this run takes here…',
     takes: (seconds: number, isOnGpu: boolean, hasOtherDevices: boolean) =>
-      `This run takes ${roughly(seconds)} on this device’s ${isOnGpu ? 'GPU' : 'CPU'}${hasOtherDevices ? ', if the other devices and the network keep up' : ''}.`,
+      `This run takes ${formatRoughDuration(seconds)} on this device’s ${isOnGpu ? 'GPU' : 'CPU'}${hasOtherDevices ? ', if the other devices and the network keep up' : ''}.`,
   },
   together: {
     label: (tabs: number) => `Train in ${tabs} tabs`,
@@ -64,10 +65,10 @@ export const runTexts = {
     `${count || 'No'} ${count === 1 ? 'setting' : 'settings'} found.${unused.length > 0 ? ` The chosen data, model and algorithm do not use: ${unused.join(', ')}.` : ''}`,
   nextStart: 'Changes apply to the next run.',
   advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),
-  batchTooLarge: (most: number, { example, examples }: Nouns) =>
-    most === 0
+  batchTooLarge: (shardSize: number, { example, examples }: Nouns) =>
+    shardSize === 0
       ? `There are fewer training ${examples} than workers. Choose a larger training set.`
-      : `Each worker has only ${formatCount(most)} ${most === 1 ? example : examples}. Choose a batch size of at most ${formatCount(most)}.`,
+      : `Each worker has only ${formatCount(shardSize)} ${shardSize === 1 ? example : examples}. Choose a batch size of at most ${formatCount(shardSize)}.`,
   next: {
     label: 'Train next',
     full: 'The full run',
@@ -83,18 +84,18 @@ export const runTexts = {
     'The run begins when the pretrained backbone has been downloaded (88 MB, once).',
   datasetMissing: 'not available',
   drop: (files: string[]) =>
-    `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
+    `To use it in this browser, drop ${joinWithAnd(files)} anywhere on this page.`,
   moreInArchive:
     'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',
-  stillMissing: (files: string[]) => `To prepare the data set, drop ${inWords(files)} as well.`,
+  stillMissing: (files: string[]) => `To prepare the data set, drop ${joinWithAnd(files)} as well.`,
 } as const
 
-function inWords(names: string[]): string {
+function joinWithAnd(names: string[]): string {
   return names.length === 1 ? names[0] : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-/** A duration with no more digits than an estimate has. */
-export function roughly(seconds: number): string {
+/** Formats a duration with no more precision than an estimate has. */
+export function formatRoughDuration(seconds: number): string {
   if (seconds < 8) return 'a few seconds'
   if (seconds < 85) return `about ${10 * Math.round(seconds / 10)} seconds`
   const minutes = seconds / 60

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { browserName } from './browser-name.ts'
+import { describeBrowser } from './browser-name.ts'
 
 it.each([
   [
@@ -20,4 +20,4 @@ it.each([
     'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/18.0 Safari/605.1.15',
   ],
   ['unknown browser', 'something else'],
-])('%s', (name, userAgent) => expect(browserName(userAgent)).toBe(name))
+])('%s', (name, userAgent) => expect(describeBrowser(userAgent)).toBe(name))

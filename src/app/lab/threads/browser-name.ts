@@ -10,8 +10,8 @@ const browsers: [name: string, version: RegExp][] = [
   ['Safari', /Version\/(\d+).*Safari\//],
 ]
 
-/** Name and version of a browser, for messages about a tab. */
-export function browserName(userAgent: string): string {
+/** Returns the name and major version of a browser, for messages about a tab. */
+export function describeBrowser(userAgent: string): string {
   for (const [name, version] of browsers) {
     const match = version.exec(userAgent)
     if (match) return `${name} ${match[1]}`

@@ -1,4 +1,7 @@
-/* The checkpoints of simulated runs, in IndexedDB. */
+/*
+ * Stores the checkpoints of simulated runs in IndexedDB. A checkpoint is a file that is written in
+ * pieces, and marked as complete at the end.
+ */
 
 import { type DBSchema, openDB } from 'idb'
 import {
@@ -7,8 +10,8 @@ import {
   openCheckpoint,
 } from '../../../cluster/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import { answered, completed, reopened } from '../../base/database.ts'
-import { storageProblem } from '../../base/storage.ts'
+import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
+import { describeStorageError } from '../../base/storage.ts'
 
 /** A stored file: the state of a simulated run after a step. */
 interface StoredFile {
@@ -29,14 +32,14 @@ interface Tables extends DBSchema {
 const PIECE_BYTES = 4_000_000
 
 /** Training waits while its workers are stored. A piece may take seconds on a slow disk. */
-const STORED_MS = 10_000
-const stored = <T>(writing: Promise<T>) => answered(writing, STORED_MS)
+const WRITE_TIMEOUT_MS = 10_000
+const withWriteTimeout = <T>(writing: Promise<T>) => withStorageTimeout(writing, WRITE_TIMEOUT_MS)
 
-const database = reopened((terminated) =>
+const getDatabase = createLazyConnection((terminated) =>
   openDB<Tables>('tabswarm-simulated', 1, {
-    upgrade(fresh) {
-      fresh.createObjectStore('files', { keyPath: ['run', 'step'] })
-      fresh.createObjectStore('pieces')
+    upgrade(newDatabase) {
+      newDatabase.createObjectStore('files', { keyPath: ['run', 'step'] })
+      newDatabase.createObjectStore('pieces')
     },
     terminated,
   }),
@@ -44,84 +47,90 @@ const database = reopened((terminated) =>
 
 export const simulationCheckpoints: CheckpointFileStore = {
   listRuns: async () => [...new Set((await listFiles()).map(({ run }) => run))],
-  listWholeSteps,
+  listWholeSteps: listCompleteSteps,
   async write({ run, step, bytes }, pieces) {
-    const wholeSteps = await listWholeSteps(run)
-    if (wholeSteps.includes(step)) return
-    const ownFiles = (await listFiles()).filter((file) => file.run === run)
-    for (const file of ownFiles)
-      if (!file.complete || isCheckpointSuperseded(file.step, wholeSteps, step))
-        await stored(remove(run, file.step))
+    const completeSteps = await listCompleteSteps(run)
+    if (completeSteps.includes(step)) return
+    const runFiles = (await listFiles()).filter((file) => file.run === run)
+    for (const file of runFiles)
+      if (!file.complete || isCheckpointSuperseded(file.step, completeSteps, step))
+        await withWriteTimeout(deleteByKeyPrefix(run, file.step))
     try {
       const file = { run, step, storedAtMs: Date.now(), complete: false }
-      await stored(putFile(file))
+      await withWriteTimeout(putFile(file))
       let index = 0
-      for await (const piece of joined(pieces)) {
-        const transaction = (await database()).transaction('pieces', 'readwrite')
-        await stored(completed(transaction, [transaction.store.put(piece, [run, step, index++])]))
+      for await (const piece of mergeSmallPieces(pieces)) {
+        const transaction = (await getDatabase()).transaction('pieces', 'readwrite')
+        await withWriteTimeout(
+          awaitTransaction(transaction, [transaction.store.put(piece, [run, step, index++])]),
+        )
       }
-      await stored(putFile({ ...file, complete: true }))
+      await withWriteTimeout(putFile({ ...file, complete: true }))
     } catch (error) {
-      await answered(remove(run, step)).catch(
+      await withStorageTimeout(deleteByKeyPrefix(run, step)).catch(
         logIgnored('storage', 'deleting an incomplete checkpoint'),
       )
-      throw new Error(await storageProblem(error, bytes), { cause: error })
+      throw new Error(await describeStorageError(error, bytes), { cause: error })
     }
   },
   async load(run, step) {
-    if (!(await listWholeSteps(run)).includes(step)) return null
+    if (!(await listCompleteSteps(run)).includes(step)) return null
     let file = new Blob()
     for (let index = 0; ; index++) {
-      const piece = await (await database()).get('pieces', [run, step, index])
+      const piece = await (await getDatabase()).get('pieces', [run, step, index])
       if (!piece) return (await openCheckpoint(file)).readWorker
       // The browser can keep a Blob outside of the memory.
       file = new Blob([file, piece])
     }
   },
-  delete: (run) => answered(remove(run)),
+  delete: (run) => withStorageTimeout(deleteByKeyPrefix(run)),
 }
 
 /** Rejects if the browser stores nothing. */
 export async function openCheckpointStore(): Promise<CheckpointFileStore> {
-  await answered(database())
+  await withStorageTimeout(getDatabase())
   return simulationCheckpoints
 }
 
-const listFiles = () => answered(database().then((opened) => opened.getAll('files')))
+const listFiles = () =>
+  withStorageTimeout(getDatabase().then((connection) => connection.getAll('files')))
 
-async function listWholeSteps(run: string): Promise<number[]> {
+async function listCompleteSteps(run: string): Promise<number[]> {
   const files = await listFiles()
   return files.filter((file) => file.run === run && file.complete).map(({ step }) => step)
 }
 
 async function putFile(file: StoredFile): Promise<void> {
-  const transaction = (await database()).transaction('files', 'readwrite')
-  await completed(transaction, [transaction.store.put(file)])
+  const transaction = (await getDatabase()).transaction('files', 'readwrite')
+  await awaitTransaction(transaction, [transaction.store.put(file)])
 }
 
-/** Deletes everything whose key begins like this: an array sorts after all numbers. */
-async function remove(...prefix: [run: string, step?: number]): Promise<void> {
+/**
+ * Deletes the files and pieces whose key has this prefix. In IndexedDB, an array sorts after all
+ * numbers, so it serves as the upper bound.
+ */
+async function deleteByKeyPrefix(...prefix: [run: string, step?: number]): Promise<void> {
   const range = IDBKeyRange.bound(prefix, [...prefix, []])
-  const transaction = (await database()).transaction(['files', 'pieces'], 'readwrite')
-  await completed(transaction, [
+  const transaction = (await getDatabase()).transaction(['files', 'pieces'], 'readwrite')
+  await awaitTransaction(transaction, [
     transaction.objectStore('files').delete(range),
     transaction.objectStore('pieces').delete(range),
   ])
 }
 
-async function* joined(
+async function* mergeSmallPieces(
   pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
 ): AsyncGenerator<Uint8Array<ArrayBuffer>> {
-  let waiting: Uint8Array<ArrayBuffer>[] = []
+  let pendingPieces: Uint8Array<ArrayBuffer>[] = []
   let bytes = 0
-  const join = async () => new Uint8Array(await new Blob(waiting).arrayBuffer())
+  const concatenatePending = async () => new Uint8Array(await new Blob(pendingPieces).arrayBuffer())
   for await (const piece of pieces) {
-    waiting.push(piece)
+    pendingPieces.push(piece)
     bytes += piece.length
     if (bytes < PIECE_BYTES) continue
-    yield await join()
-    waiting = []
+    yield await concatenatePending()
+    pendingPieces = []
     bytes = 0
   }
-  yield await join()
+  yield await concatenatePending()
 }

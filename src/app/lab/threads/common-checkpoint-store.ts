@@ -1,6 +1,8 @@
 /*
- * The common checkpoints of runs in tabs, in IndexedDB. All tabs of a browser share it. Each change
- * is one transaction, so a crash never leaves a run with less than it had.
+ * Stores *common checkpoints* in IndexedDB, which all tabs of a browser share. Each tab of a run
+ * stores its own worker's state as one *part*, and the checkpoint of a step is *whole* when all
+ * parts are there. Each change is one transaction, so a crash never leaves a run with less than it
+ * had.
  */
 
 import { type DBSchema, openDB } from 'idb'
@@ -12,8 +14,8 @@ import {
   type StoreCheckpointPart,
 } from '../../../cluster/index.ts'
 import type { WorkerState } from '../../../engine/index.ts'
-import { answered, completed, reopened } from '../../base/database.ts'
-import { storageProblem } from '../../base/storage.ts'
+import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
+import { describeStorageError } from '../../base/storage.ts'
 
 type Key = [run: string, step: number, worker: number]
 
@@ -23,15 +25,17 @@ interface Tables extends DBSchema {
 
 const TIMEOUT_MS = 30_000
 
-const getDatabase = reopened((terminated) =>
+const getDatabase = createLazyConnection((terminated) =>
   openDB<Tables>('tabswarm-checkpoints', 1, {
     upgrade: (database) => void database.createObjectStore('states'),
     terminated,
   }),
 )
 
-/** All keys that begin like this. An array sorts after all numbers. */
-const createRange = (...prefix: [run: string, step?: number]) =>
+/**
+ * Returns the range of all keys with this prefix. In IndexedDB, an array sorts after all numbers.
+ */
+const createKeyRange = (...prefix: [run: string, step?: number]) =>
   IDBKeyRange.bound(prefix, [...prefix, []])
 
 const toPart = ([, step, worker]: Key): CheckpointPart => ({ step, worker })
@@ -50,7 +54,7 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
     const { store } = transaction
     const putAndPrune = async () => {
       await store.put(state, [run, state.steps, worker])
-      const parts = (await store.getAllKeys(createRange(run))).map(toPart)
+      const parts = (await store.getAllKeys(createKeyRange(run))).map(toPart)
       const wholeSteps = listWholeSteps(parts, workerCount)
       for (const part of parts)
         if (isCheckpointSuperseded(part.step, wholeSteps, state.steps))
@@ -58,18 +62,18 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
       return { isWhole: wholeSteps.includes(state.steps) }
     }
     const result = putAndPrune()
-    await completed(transaction, [result])
+    await awaitTransaction(transaction, [result])
     return result
   }
   try {
-    return await answered(write(), TIMEOUT_MS)
+    return await withStorageTimeout(write(), TIMEOUT_MS)
   } catch (error) {
-    throw new Error(await storageProblem(error), { cause: error })
+    throw new Error(await describeStorageError(error), { cause: error })
   }
 }
 
 const listKeys = (range?: IDBKeyRange) =>
-  answered(
+  withStorageTimeout(
     getDatabase().then((database) => database.getAllKeys('states', range)),
     TIMEOUT_MS,
   )
@@ -77,26 +81,26 @@ const listKeys = (range?: IDBKeyRange) =>
 export const commonCheckpoints = {
   listRuns: async () => [...new Set((await listKeys()).map(([run]) => run))],
   listWholeSteps: async (run, workerCount) =>
-    listWholeSteps((await listKeys(createRange(run))).map(toPart), workerCount),
+    listWholeSteps((await listKeys(createKeyRange(run))).map(toPart), workerCount),
   async load(run, step) {
-    const states = await (await getDatabase()).getAll('states', createRange(run, step))
+    const states = await (await getDatabase()).getAll('states', createKeyRange(run, step))
     return states.length > 0 ? states : null
   },
-  delete: async (run) => (await getDatabase()).delete('states', createRange(run)),
+  delete: async (run) => (await getDatabase()).delete('states', createKeyRange(run)),
 } satisfies CheckpointStore
 
 /** A run gets a new id when it continues, and takes its checkpoint along. */
 export async function moveCommonCheckpoint(
   run: string,
   step: number,
-  newRun: string,
+  newRunId: string,
 ): Promise<void> {
   const transaction = (await getDatabase()).transaction('states', 'readwrite')
   const { store } = transaction
   const move = async () => {
-    const states = await store.getAll(createRange(run, step))
-    for (const [worker, state] of states.entries()) await store.put(state, [newRun, step, worker])
-    await store.delete(createRange(run))
+    const states = await store.getAll(createKeyRange(run, step))
+    for (const [worker, state] of states.entries()) await store.put(state, [newRunId, step, worker])
+    await store.delete(createKeyRange(run))
   }
-  await completed(transaction, [move()])
+  await awaitTransaction(transaction, [move()])
 }

@@ -1,3 +1,8 @@
+/*
+ * Shares the CPU cores among the tabs of a browser, with one Web Lock per core, and starts the
+ * helper threads that compute on them.
+ */
+
 import {
   type Cores,
   createServerDataAccess,
@@ -6,37 +11,44 @@ import {
   serveThread,
 } from '../../../cluster/index.ts'
 import { addDebugChannels, type ThreadPort } from '../../../engine/index.ts'
-import { usableLocks } from '../../base/locks.ts'
+import { getLockManager } from '../../base/locks.ts'
 
-const LOCK = 'tabswarm core'
+const CORE_LOCK_PREFIX = 'tabswarm core'
 
 /**
  * Reserves up to `maxCount` of the cores that no other tab of this browser uses, which may be none.
  * Without locks, other tabs cannot be seen, so it reserves `maxCount`.
  */
 export async function takeCores(maxCount: number): Promise<Cores> {
-  const locks = await usableLocks()
+  const locks = await getLockManager()
   if (!locks) return { count: maxCount, release() {} }
-  const taken: (() => void)[] = []
-  for (let core = 0; core < navigator.hardwareConcurrency && taken.length < maxCount; core++) {
-    const release = await tryLock(locks, `${LOCK} ${core}`)
-    if (release) taken.push(release)
+  const lockReleases: (() => void)[] = []
+  for (
+    let core = 0;
+    core < navigator.hardwareConcurrency && lockReleases.length < maxCount;
+    core++
+  ) {
+    const release = await tryLock(locks, `${CORE_LOCK_PREFIX} ${core}`)
+    if (release) lockReleases.push(release)
   }
   return {
-    count: taken.length,
+    count: lockReleases.length,
     release() {
-      for (const release of taken) release()
+      for (const release of lockReleases) release()
     },
   }
 }
 
-/** The number of cores per tab if all tabs of this browser that compute now got the same share. */
+/**
+ * Returns the number of cores per tab if all tabs of this browser that compute now got the same
+ * share.
+ */
 export async function countFairShareOfCores(): Promise<number> {
-  const locks = await usableLocks()
+  const locks = await getLockManager()
   if (!locks) return 1
   const { held = [] } = await locks.query()
   const tabs = new Set(
-    held.filter(({ name }) => name?.startsWith(LOCK)).map(({ clientId }) => clientId),
+    held.filter(({ name }) => name?.startsWith(CORE_LOCK_PREFIX)).map(({ clientId }) => clientId),
   )
   return Math.floor(navigator.hardwareConcurrency / Math.max(1, tabs.size))
 }
@@ -44,17 +56,21 @@ export async function countFairShareOfCores(): Promise<number> {
 /** Returns a function that releases the lock; null if somebody else has it. */
 function tryLock(locks: LockManager, name: string): Promise<(() => void) | null> {
   return new Promise((resolve, reject) => {
-    const hold = (lock: Lock | null) => (lock ? new Promise<void>(resolve) : resolve(null))
-    locks.request(name, { ifAvailable: true }, hold).catch(reject)
+    const holdUntilReleased = (lock: Lock | null) =>
+      lock ? new Promise<void>(resolve) : resolve(null)
+    locks.request(name, { ifAvailable: true }, holdUntilReleased).catch(reject)
   })
 }
 
-/** Starts threads in the browser. @param start starts a script that calls `serveStarter` */
+/**
+ * Returns a function that, given the URL of the data sets, returns a starter of helper threads.
+ * @param startWorker starts a Web Worker whose script calls `serveParentThread`
+ */
 export const createThreadFactory =
-  (start: () => Worker) =>
+  (startWorker: () => Worker) =>
   (datasetsUrl: string): StartThread =>
   (onBroken) => {
-    const worker = start()
+    const worker = startWorker()
     worker.onerror = ({ message }) =>
       onBroken(new Error(message || 'the script of a thread could not be loaded'))
     worker.postMessage(datasetsUrl)
@@ -69,7 +85,7 @@ export const createThreadStarter = createThreadFactory(
 )
 
 /** Makes this thread serve the one that has started it with `createThreadFactory`. */
-export function serveStarter(sources: readonly DataSource[]): void {
+export function serveParentThread(sources: readonly DataSource[]): void {
   self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => {
     self.onmessage = null
     serveThread(self as ThreadPort, { ...createServerDataAccess(datasetsUrl), sources })

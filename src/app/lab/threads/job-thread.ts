@@ -1,16 +1,21 @@
+/*
+ * Runs *jobs*, which are functions that would block the page, in a Web Worker through Comlink. Jobs
+ * come in named groups: the core has one, and optional features add their own.
+ */
+
 import { type Remote, wrap } from 'comlink'
 import { addDebugChannels } from '../../../engine/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import type { jobs } from './jobs.ts'
 
-/** Modules with functions for threads. A thread loads only the one that it is named after. */
+/** Loaders of the job modules, by group. A thread loads only the group that it is named after. */
 export type JobGroups = Record<string, () => Promise<{ jobs: object }>>
 
 /**
  * Starts a thread of the page. All run the same script, so that the build has what they share only
  * once.
  */
-export const startScript = (name: string): Worker =>
+export const startPageThread = (name: string): Worker =>
   new Worker(new URL('../../thread.ts', import.meta.url), {
     type: 'module',
     name: addDebugChannels(name),
@@ -20,20 +25,21 @@ export function connectJobGroup<Jobs>(group: string) {
   type Job<Result> = (jobs: Remote<Jobs>) => Promise<Result>
 
   /**
-   * Comlink would wait forever for a thread that fails to load or dies, so its jobs reject then.
+   * Starts a thread for this group. Its jobs reject if it fails to load or dies, where Comlink
+   * alone would wait forever.
    */
   function startThread() {
-    const thread = startScript(`jobs ${group}`)
-    const broken = new Promise<never>((_, reject) => {
-      thread.onerror = ({ message }) => reject(new Error(message || pageTexts.noThread))
+    const thread = startPageThread(`jobs ${group}`)
+    const failure = new Promise<never>((_, reject) => {
+      thread.onerror = ({ message }) => reject(new Error(message || pageTexts.threadStartFailed))
     })
-    // It listens only once it has loaded its jobs, and says so.
+    // The thread listens only after it has loaded its jobs, and announces that with a message.
     const ready = new Promise((resolve) =>
       thread.addEventListener('message', resolve, { once: true }),
     )
     const remote = wrap<Jobs>(thread)
     return {
-      run: <Result>(job: Job<Result>) => Promise.race([ready.then(() => job(remote)), broken]),
+      run: <Result>(job: Job<Result>) => Promise.race([ready.then(() => job(remote)), failure]),
       end: () => thread.terminate(),
     }
   }
@@ -44,13 +50,13 @@ export function connectJobGroup<Jobs>(group: string) {
    *
    *     await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), signal)
    */
-  function inThread<Result>(job: Job<Result>, signal?: AbortSignal): Promise<Result> {
+  function runInThread<Result>(job: Job<Result>, signal?: AbortSignal): Promise<Result> {
     const { run, end } = startThread()
     signal?.addEventListener('abort', end)
     return run(job).finally(end)
   }
 
-  return { startThread, inThread }
+  return { startThread, inThread: runInThread }
 }
 
-export const { inThread } = connectJobGroup<typeof jobs>('core')
+export const { inThread: runInThread } = connectJobGroup<typeof jobs>('core')

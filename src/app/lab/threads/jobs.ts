@@ -17,10 +17,11 @@ import {
   type RunConfig,
   type RunSpeed,
 } from '../../../engine/index.ts'
-import { browserName } from './browser-name.ts'
+import { describeBrowser } from './browser-name.ts'
 import { createThreadStarter } from './cores.ts'
 import { browserTunings } from './tuning-store.ts'
 
+/** How fast this device carries out a run. */
 export interface DevicePace {
   speed: RunSpeed
   /** how many threads compute at that speed; 1 on a GPU */
@@ -28,8 +29,8 @@ export interface DevicePace {
   exchangeSecondsPerStep: number
 }
 
-/** Runs of faster models are over before a second measurement would pay. */
-const SLOW_SECONDS_PER_IMAGE = 0.001
+/** Runs of faster models are too short to be worth a second measurement. */
+const MIN_SECONDS_PER_IMAGE_TO_REMEASURE = 0.001
 
 export const jobs = {
   /** Finds the bottleneck of a run: computing, the network, or a slow worker. */
@@ -62,7 +63,7 @@ export const jobs = {
    */
   async measurePace(config: RunConfig, workers: LocalWorkers, cores: number): Promise<DevicePace> {
     const backends = new BackendSelector({
-      name: browserName(navigator.userAgent),
+      name: describeBrowser(navigator.userAgent),
       tunings: browserTunings,
     })
     const startThread = createThreadStarter('')
@@ -70,8 +71,9 @@ export const jobs = {
       const backend = await openBackendFor(config, workers, { backends, cores, startThread })
       const speed = await measureSpeedOn(backend, config)
       const threads = speed.isOnGpu ? 1 : countCpuThreads(config, workers, cores)
-      // A run has neither the best moment of a core, nor a whole one if hyper-threads share it.
-      if (!speed.isOnGpu && speed.secondsPerImage >= SLOW_SECONDS_PER_IMAGE) {
+      // The first measurement is the best case of a single core. A run keeps several threads busy,
+      // which may share cores as hyper-threads, so it is measured again under that load.
+      if (!speed.isOnGpu && speed.secondsPerImage >= MIN_SECONDS_PER_IMAGE_TO_REMEASURE) {
         const stepMs = await measureContendedStepMs(
           config,
           backend.choice.name,

@@ -1,9 +1,9 @@
 import { type DBSchema, openDB } from 'idb'
 import type { StateStore, StoredState } from '../../../cluster/index.ts'
-import { answered } from '../../base/database.ts'
+import { withStorageTimeout } from '../../base/database.ts'
 
 /** The state of a worker may have several megabytes. */
-const STATE_MS = 10_000
+const READ_TIMEOUT_MS = 10_000
 
 interface Tables extends DBSchema {
   states: { key: string; value: StoredState; indexes: { savedAt: number } }
@@ -13,21 +13,21 @@ interface Tables extends DBSchema {
  * Stores the state of workers in IndexedDB, where it survives the page and a crash. Each state is
  * written completely or not at all.
  */
-export async function browserStateStore(): Promise<StateStore> {
-  const database = await answered(
+export async function openBrowserStateStore(): Promise<StateStore> {
+  const database = await withStorageTimeout(
     openDB<Tables>('tabswarm-workers', 1, {
-      upgrade(fresh) {
-        fresh.createObjectStore('states').createIndex('savedAt', 'savedAt')
+      upgrade(newDatabase) {
+        newDatabase.createObjectStore('states').createIndex('savedAt', 'savedAt')
       },
     }),
   )
   return {
-    get: (key) => answered(database.get('states', key), STATE_MS),
-    put: (key, kept) => database.put('states', kept, key),
+    get: (key) => withStorageTimeout(database.get('states', key), READ_TIMEOUT_MS),
+    put: (key, state) => database.put('states', state, key),
     delete: (key) => database.delete('states', key),
-    async forgetBefore(time) {
+    async forgetBefore(cutoffMs) {
       const { store, done } = database.transaction('states', 'readwrite')
-      for (const key of await store.index('savedAt').getAllKeys(IDBKeyRange.upperBound(time)))
+      for (const key of await store.index('savedAt').getAllKeys(IDBKeyRange.upperBound(cutoffMs)))
         void store.delete(key)
       await done
     },

@@ -6,30 +6,34 @@ import type { PeerId, SwitchboardHello, SwitchboardLink } from '../../../p2p/ind
  * messages between them do not pass through here.
  */
 
-const runs = new Map<string, Map<PeerId, MessagePort>>()
+const portsByRun = new Map<string, Map<PeerId, MessagePort>>()
 
-export function connect(worker: MessagePort): void {
-  let leave = () => {}
-  worker.onmessage = ({ data }: MessageEvent<SwitchboardHello | null>) => {
-    leave()
-    if (!data) return worker.close()
-    const { run, self } = data
-    const workers = runs.get(run) ?? new Map<PeerId, MessagePort>()
-    runs.set(run, workers)
+export function connect(workerPort: MessagePort): void {
+  let unregister = () => {}
+  workerPort.onmessage = ({ data }: MessageEvent<SwitchboardHello | null>) => {
+    unregister()
+    // A message of null means that the worker is leaving.
+    if (!data) return workerPort.close()
+    const { run, self: ownId } = data
+    const portsByPeer = portsByRun.get(run) ?? new Map<PeerId, MessagePort>()
+    portsByRun.set(run, portsByPeer)
     // Removes the port of a dead training worker that this one replaces.
-    workers.delete(self)
-    for (const [peer, other] of workers) {
+    portsByPeer.delete(ownId)
+    for (const [peer, peerPort] of portsByPeer) {
       const { port1, port2 } = new MessageChannel()
-      worker.postMessage({ peer } satisfies SwitchboardLink, [port1])
-      other.postMessage({ peer: self } satisfies SwitchboardLink, [port2])
+      workerPort.postMessage({ peer } satisfies SwitchboardLink, [port1])
+      peerPort.postMessage({ peer: ownId } satisfies SwitchboardLink, [port2])
     }
-    worker.postMessage(null)
-    workers.set(self, worker)
-    leave = () => {
-      if (workers.get(self) === worker) workers.delete(self)
-      if (workers.size === 0) runs.delete(run)
+    /** Null tells the worker that it has all links to the peers that are already there. */
+    workerPort.postMessage(null)
+    portsByPeer.set(ownId, workerPort)
+    unregister = () => {
+      if (portsByPeer.get(ownId) === workerPort) portsByPeer.delete(ownId)
+      if (portsByPeer.size === 0) portsByRun.delete(run)
     }
   }
 }
 
-Object.assign(globalThis, { onconnect: ({ ports: [worker] }: MessageEvent) => connect(worker) })
+Object.assign(globalThis, {
+  onconnect: ({ ports: [workerPort] }: MessageEvent) => connect(workerPort),
+})

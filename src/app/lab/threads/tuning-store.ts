@@ -1,26 +1,27 @@
 import { openDB } from 'idb'
 import { TUNING_TURN_TIMEOUT_MS, type TuningStore } from '../../../engine/index.ts'
-import { answered, reopened } from '../../base/database.ts'
-import { usableLocks } from '../../base/locks.ts'
+import { createLazyConnection, withStorageTimeout } from '../../base/database.ts'
+import { getLockManager } from '../../base/locks.ts'
 
 const TABLE = 'tunings'
 
-const database = reopened((terminated) =>
+const getDatabase = createLazyConnection((terminated) =>
   openDB('tabswarm-autotuning', 1, {
-    upgrade: (fresh) => void fresh.createObjectStore(TABLE),
+    upgrade: (newDatabase) => void newDatabase.createObjectStore(TABLE),
     terminated,
   }),
 )
 
 /**
- * Keeps the results of autotuning in IndexedDB. Of tabs that start together, one tunes, and the
- * others read its result.
+ * Stores the results of GPU kernel autotuning in IndexedDB. If several tabs start together, one
+ * tunes, and the others read its result.
  */
 export const browserTunings: TuningStore = {
-  get: (key) => answered(database().then((opened) => opened.get(TABLE, key))),
-  put: (key, tuning) => answered(database().then((opened) => opened.put(TABLE, tuning, key))),
+  get: (key) => withStorageTimeout(getDatabase().then((connection) => connection.get(TABLE, key))),
+  put: (key, tuning) =>
+    withStorageTimeout(getDatabase().then((connection) => connection.put(TABLE, tuning, key))),
   async takeTurn() {
-    const locks = await usableLocks()
+    const locks = await getLockManager()
     return new Promise((resolve, reject) => {
       if (!locks) return resolve(() => {})
       locks
@@ -34,7 +35,7 @@ export const browserTunings: TuningStore = {
   },
 }
 
-const measuredAt = (tuning: unknown) =>
+const getMeasuredAtMs = (tuning: unknown) =>
   (tuning as { measuredAtMs?: number } | undefined)?.measuredAtMs ?? 0
 
 /**
@@ -42,12 +43,15 @@ const measuredAt = (tuning: unknown) =>
  * has.
  */
 export async function mergeTunings(
-  given: Record<string, unknown>,
+  importedTunings: Record<string, unknown>,
 ): Promise<Record<string, unknown>> {
-  const opened = await database()
-  for (const [key, tuning] of Object.entries(given))
-    if (measuredAt(tuning) >= measuredAt(await opened.get(TABLE, key)))
-      await opened.put(TABLE, tuning, key)
-  const [keys, tunings] = await Promise.all([opened.getAllKeys(TABLE), opened.getAll(TABLE)])
-  return Object.fromEntries(keys.map((key, at) => [key, tunings[at]]))
+  const connection = await getDatabase()
+  for (const [key, tuning] of Object.entries(importedTunings))
+    if (getMeasuredAtMs(tuning) >= getMeasuredAtMs(await connection.get(TABLE, key)))
+      await connection.put(TABLE, tuning, key)
+  const [keys, tunings] = await Promise.all([
+    connection.getAllKeys(TABLE),
+    connection.getAll(TABLE),
+  ])
+  return Object.fromEntries(keys.map((key, i) => [key, tunings[i]]))
 }

@@ -4,7 +4,7 @@
  */
 
 import { bitsPerCharacter, scores } from '../../../engine/index.ts'
-import { formatBits, formatPlace } from '../../base/format.ts'
+import { formatAxisValue, formatBits } from '../../base/format.ts'
 import { type Chart, listAggregateLines } from './chart.ts'
 import { buildResultRows } from './rows.ts'
 import { chartTexts } from './texts.ts'
@@ -96,7 +96,7 @@ export const testBitsChart: Chart = {
   unit: chartTexts.languageModel.unit,
   help: 'The cross-entropy on texts that nobody trained on, in bits per character. Lower is better. Each worker tests its local model; the averaged model is the mean of all of them.',
   format: (value) => chartTexts.languageModel.bits(formatBits(value)),
-  formatTick: formatPlace,
+  formatTick: formatAxisValue,
   canSmooth: true,
   redrawsOn: 'evaluations',
   buildRows: (metrics, axis, smoothing) =>

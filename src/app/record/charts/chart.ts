@@ -9,7 +9,7 @@ import {
   type Task,
 } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { workerColor } from '../../base/theme.ts'
+import { getWorkerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import type { Smoothing } from '../metrics/smoothing.ts'
 import type { TrafficContext } from '../metrics/traffic.ts'
@@ -164,6 +164,6 @@ export const createWorkerLines = (names: readonly string[]): ChartLine[] =>
     key: workerKey(rank),
     name,
     rank,
-    color: workerColor(rank),
+    color: getWorkerColor(rank),
     width: 1.25,
   }))

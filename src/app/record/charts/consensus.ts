@@ -5,7 +5,7 @@
  */
 
 import { findPartnerKind } from '../../../engine/index.ts'
-import { formatNumber, formatPlace } from '../../base/format.ts'
+import { formatAxisValue, formatNumber } from '../../base/format.ts'
 import { isAveragingGlobal } from '../cluster-view.ts'
 import { findLatestResult, isExactConsensus } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
@@ -19,7 +19,7 @@ export const consensusChart: Chart = {
   help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. It is exact at evaluations, which usually follow a round, and estimated from sketches before rounds.',
   format: formatNumber,
   formatTick: (value) =>
-    (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatPlace(value),
+    (value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatAxisValue(value),
   logY: true,
   redrawsOn: 'sketches',
   buildRows: (metrics, axis) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
-import { archiveStashedRun, stashRun } from '../../lab/past-runs/left-run.ts'
+import { archiveStashedRun, stashRun } from '../../lab/past-runs/stashed-run.ts'
 import { createMetricsStore } from '../metrics/store.fixture.ts'
 import { addMemoryFallback, createMemoryArchive, listRunsOverLimits } from './archive.ts'
 import { createArchivedRun } from './finished-run.fixture.ts'

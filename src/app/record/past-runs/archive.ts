@@ -6,7 +6,7 @@
 
 import { type DBSchema, openDB } from 'idb'
 import { ConfigError, readPastConfig, toStoredConfig } from '../../../engine/index.ts'
-import { completed, reopened } from '../../base/database.ts'
+import { awaitTransaction, createLazyConnection } from '../../base/database.ts'
 import {
   countInsightBytes,
   mergeInsight,
@@ -76,7 +76,7 @@ interface ArchiveSchema extends DBSchema {
  * refuses to store anything.
  */
 export async function openArchive(): Promise<RunArchive> {
-  const getDatabase = reopened((terminated) =>
+  const getDatabase = createLazyConnection((terminated) =>
     openDB<ArchiveSchema>('tabswarm-runs', 1, {
       upgrade(newDatabase) {
         newDatabase.createObjectStore('runs', { keyPath: 'id' })
@@ -97,7 +97,10 @@ export async function openArchive(): Promise<RunArchive> {
       const fileStore = transaction.objectStore('metrics')
       const entry = buildArchiveEntry(run, files, readStoredInsight(await fileStore.get(run.id)))
       const storedRun = { ...entry.run, config: toStoredConfig(entry.run.config) }
-      await completed(transaction, [runStore.put(storedRun), fileStore.put(entry.files, run.id)])
+      await awaitTransaction(transaction, [
+        runStore.put(storedRun),
+        fileStore.put(entry.files, run.id),
+      ])
     },
     files: async (id) => readStoredFiles(await (await getDatabase()).get('metrics', id)),
     async rename(id, name) {

@@ -4,7 +4,7 @@ import {
   nameTensorboardFolders,
   TENSORBOARD_EVENT_FILE,
 } from '../../../library/index.ts'
-import { download } from '../../base/download.ts'
+import { downloadFile } from '../../base/download.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 
 interface NamedMetrics {
@@ -30,7 +30,7 @@ export async function saveTensorBoard(
       await new Blob(records).arrayBuffer(),
     )
   }
-  download(
+  downloadFile(
     `${baseName} tensorboard.zip`,
     new Blob([new Uint8Array(zipSync(files, { level: 0 }))], { type: 'application/zip' }),
   )

@@ -7,8 +7,8 @@
 import './pull.css'
 import type { Disagreement } from '../../../cluster/index.ts'
 import { formatNumber } from '../../base/format.ts'
-import { workerColor } from '../../base/theme.ts'
-import { Marks } from '../../base/widgets/Marker.tsx'
+import { getWorkerColor } from '../../base/theme.ts'
+import { WorkerMarkers } from '../../base/widgets/Marker.tsx'
 import { isExactConsensus } from '../metrics/latest.ts'
 import { type DrawnPull, type PlanePoint, type PullFrame, scalePlanePoint } from './plane.ts'
 
@@ -51,9 +51,13 @@ export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
   <g className="pull-arrows" data-many={workers.length > MAX_UNCROWDED_WORKERS || undefined}>
     {workers.map(({ rank, at, gradient, direction }) => (
       <g key={rank}>
-        <Arrow kind="gradient" origin={at} vector={gradient} color={workerColor(rank)} />
-        <Arrow kind="direction" origin={at} vector={direction} color={workerColor(rank)} />
-        <Marks rank={rank} points={[at]} scale={workers.length > MAX_UNCROWDED_WORKERS ? 1 : 1.7} />
+        <Arrow kind="gradient" origin={at} vector={gradient} color={getWorkerColor(rank)} />
+        <Arrow kind="direction" origin={at} vector={direction} color={getWorkerColor(rank)} />
+        <WorkerMarkers
+          rank={rank}
+          points={[at]}
+          scale={workers.length > MAX_UNCROWDED_WORKERS ? 1 : 1.7}
+        />
       </g>
     ))}
   </g>

@@ -4,13 +4,13 @@
  */
 
 import type { Tab, WorkerCheckpoint } from '../../../cluster/index.ts'
-import type { LabActions, Launch } from '../../lab/action-types.ts'
+import type { LabActions, LaunchRequest } from '../../lab/action-types.ts'
+import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/auto-store.ts'
 import {
   listenForContinuations,
   requestContinuation,
 } from '../../lab/past-runs/continue-in-tabs.ts'
-import { useInterrupted, watchInterrupted } from '../../lab/past-runs/interrupted.ts'
-import { storeRunsAutomatically, storeRunUnderWay } from '../../lab/past-runs/keep-runs.ts'
+import { useInterruptedRun, watchInterruptedRuns } from '../../lab/past-runs/interrupted.ts'
 import { releaseIntactLock, watchRoomCheckpoints } from '../../lab/past-runs/room-checkpoints.ts'
 import { syncRoomToStore } from '../../lab/room/room-on-screen.ts'
 import { syncRunToStore } from '../../lab/run/run-on-screen.ts'
@@ -20,18 +20,18 @@ import { storeCheckpointPart } from '../../lab/threads/common-checkpoint-store.t
 
 export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator'>) {
   const tab = { room, coordinator } as Tab
-  const launch = ({ config, saved, earlierEvents }: Launch) =>
+  const launch = ({ config, savedWorkers: saved, earlierEvents }: LaunchRequest) =>
     coordinator.start(config, saved, earlierEvents)
   const worker = { post() {}, follow() {}, leave() {} }
   storeRunsAutomatically()
-  watchInterrupted()
+  watchInterruptedRuns()
   syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
   syncRunToStore(coordinator, new SimulatedRun({ worker, datasetsUrl: '' }), () => {})
   watchRoomCheckpoints(tab)
   listenForContinuations({ tab, launch } as LabActions)
   return {
     getScreen: useLab.getState,
-    getOffer: () => useInterrupted.getState().interrupted,
+    getOffer: () => useInterruptedRun.getState().interrupted,
     requestContinuation,
     onThreadReplaced(): void {
       releaseIntactLock()

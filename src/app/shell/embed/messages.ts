@@ -1,6 +1,6 @@
 /*
- * What an embedded page tells the page around it (docs/guides/hosting.md). It takes no orders from
- * there.
+ * The messages that an embedded page posts to its parent page (docs/guides/hosting.md). It accepts
+ * no messages from there.
  */
 
 import { type RunSummary, summarizeRun } from '../../../cluster/index.ts'
@@ -19,20 +19,24 @@ export type EmbedMessage = { schema: 'tabswarm/embed/1' } & (
 
 const schema = 'tabswarm/embed/1'
 
-/** Any origin may hear this, because nothing in it is the reader's own. */
-const tell = (message: EmbedMessage) => window.parent.postMessage(message, '*')
+/** Any origin may receive the messages, because they contain none of the reader's data. */
+const postToParent = (message: EmbedMessage) => window.parent.postMessage(message, '*')
 
-/** Tells the height of an element whenever it changes. Returns a function that stops it. */
-export function tellHeight(element: HTMLElement): () => void {
+/** Posts the height of an element whenever it changes. Returns a function that stops this. */
+export function postHeightChanges(element: HTMLElement): () => void {
   const observer = new ResizeObserver(() =>
-    tell({ schema, type: 'height', height: Math.ceil(element.getBoundingClientRect().height) }),
+    postToParent({
+      schema,
+      type: 'height',
+      height: Math.ceil(element.getBoundingClientRect().height),
+    }),
   )
   observer.observe(element)
   return () => observer.disconnect()
 }
 
-/** Tells the result of each run when it ends. Returns a function that stops it. */
-export const tellResults = (): (() => void) =>
+/** Posts the result of each run when it ends. Returns a function that stops this. */
+export const postRunResults = (): (() => void) =>
   useLab.subscribe(({ run, metrics }, before) => {
     const isUnderWay: boolean = isActive(run)
     if (!run || isUnderWay || !isActive(before.run)) return
@@ -47,5 +51,14 @@ export const tellResults = (): (() => void) =>
       toRunEnd(run.phase),
       metrics.lastEvents(),
     )
-    tell({ schema, type: 'result', status, config, steps, accuracy, sentBytes, parametersSha256 })
+    postToParent({
+      schema,
+      type: 'result',
+      status,
+      config,
+      steps,
+      accuracy,
+      sentBytes,
+      parametersSha256,
+    })
   })

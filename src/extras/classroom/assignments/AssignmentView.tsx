@@ -4,28 +4,28 @@ import { isAssignment } from '../../../app/api/lessons.ts'
 import { overSeeds } from '../../experiments/figures/methods.ts'
 import { SweepPlots } from '../../experiments/page/results/SweepPlots.tsx'
 import { CheckCard } from './CheckCard.tsx'
-import { openCheck } from './handed-in.ts'
+import { openSubmissionCheck } from './handed-in.ts'
 import { RowShards } from './RowShards.tsx'
 import { RowTable } from './RowTable.tsx'
-import { linesOf, useResults } from './results.ts'
-import { rowsOf } from './rows.ts'
+import { toFigureLines, useRowResults } from './results.ts'
+import { listAssignmentRows } from './rows.ts'
 import { SaveCard } from './SaveCard.tsx'
 import { handInTexts } from './texts.ts'
 import './hand-in.css'
 
 /**
- * Everything about assignments: the runs of the one that is open, their curves and what to hand in,
- * and what a teacher checks.
+ * The view for assignments, which are lessons with questions. A student sees the runs of the open
+ * assignment, their curves, and the file to hand in. A teacher also sees the check of submissions.
  */
 export default function AssignmentView() {
-  const place = useLab((state) => state.lesson)
-  const checking = useLab((state) => state.checking)
+  const position = useLab((state) => state.lesson)
+  const isChecking = useLab((state) => state.checking)
   return (
     <div className="view">
-      {checking && <CheckCard />}
-      {place && isAssignment(place.lesson) && <OwnWork place={place} />}
-      {!checking && (
-        <button type="button" className="plain for-teachers" onClick={openCheck}>
+      {isChecking && <CheckCard />}
+      {position && isAssignment(position.lesson) && <StudentWork position={position} />}
+      {!isChecking && (
+        <button type="button" className="plain for-teachers" onClick={openSubmissionCheck}>
           {handInTexts.check.forTeachers}
         </button>
       )}
@@ -33,23 +33,23 @@ export default function AssignmentView() {
   )
 }
 
-function OwnWork({ place }: { place: LessonPosition }) {
-  const rows = rowsOf(place.lesson)
-  const results = useResults(rows)
-  if (!results) return <p className="empty">{pastRunTexts.keptRuns.loading}</p>
+function StudentWork({ position }: { position: LessonPosition }) {
+  const rows = listAssignmentRows(position.lesson)
+  const results = useRowResults(rows)
+  if (!results) return <p className="empty">{pastRunTexts.storedRuns.loading}</p>
   return (
     <>
-      <RowTable place={place} rows={rows} results={results} />
+      <RowTable position={position} rows={rows} results={results} />
       <SweepPlots
-        name={place.lesson.title}
-        curves={linesOf(rows, results).map((method, rank) => ({
+        name={position.lesson.title}
+        curves={toFigureLines(rows, results).map((method, rank) => ({
           rank,
           method,
           points: overSeeds(method.runs),
         }))}
       />
       <RowShards rows={rows} results={results} />
-      <SaveCard place={place} rows={rows} results={results} />
+      <SaveCard position={position} rows={rows} results={results} />
     </>
   )
 }

@@ -1,91 +1,93 @@
+/*
+ * The teacher's table of submissions: one line per student, with a *verdict* for each run of the
+ * assignment (a *row*) that says whether the submitted result matches the reference. check.ts
+ * computes the verdicts.
+ */
+
 import { Button, FileButton, Group, Menu } from '@mantine/core'
 import { CheckIcon, FileUpIcon, MinusIcon, XIcon } from 'lucide-react'
 import { useEffect, useMemo, useRef } from 'react'
-import { fileNameOf, formatDateTime } from '../../../app/api/base.ts'
+import { buildRunFileName, formatDateTime } from '../../../app/api/base.ts'
 import { CsvDialectItems, exportTexts, saveCsvTable } from '../../../app/api/dashboard.ts'
 import { listQuestions } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
 import {
-  answeredIn,
-  answerIn,
-  type Group as FileGroup,
-  groupsOf,
+  computeVerdicts,
+  countAnswers,
+  type SubmissionGroup as FileGroup,
+  findAnswer,
+  groupSubmissions,
   type Verdict,
-  verdictsOf,
 } from './check.ts'
-import type { HandedIn } from './file.ts'
-import { checkFiles, closeCheck, useHandedIn } from './handed-in.ts'
+import type { Submission } from './file.ts'
+import { addSubmissionFiles, closeSubmissionCheck, useSubmissions } from './handed-in.ts'
 import { RowState } from './RowTable.tsx'
-import { useResults } from './results.ts'
+import { useRowResults } from './results.ts'
 import { handInTexts } from './texts.ts'
 
-const { check: words } = handInTexts
+const { check: texts } = handInTexts
 
-/**
- * For teachers: what students have handed in, one row for each, and whether their runs are what the
- * lab gives.
- */
 export function CheckCard() {
-  const { files, problems } = useHandedIn()
-  const groups = useMemo(() => groupsOf(files), [files])
-  const top = useRef<HTMLDivElement>(null)
-  // Whoever opens it may be far down in the view.
+  const { files, problems } = useSubmissions()
+  const groups = useMemo(() => groupSubmissions(files), [files])
+  const topAnchor = useRef<HTMLDivElement>(null)
+  // The user may have scrolled far down in the view before opening the check.
   useEffect(() => {
-    top.current?.closest('.card')?.scrollIntoView({ block: 'start' })
+    topAnchor.current?.closest('.card')?.scrollIntoView({ block: 'start' })
   }, [])
   return (
-    <Card title={words.title} help={words.help} legend={<Buttons />} gap={8}>
-      <div ref={top} />
+    <Card title={texts.title} help={texts.help} legend={<CheckButtons />} gap={8}>
+      <div ref={topAnchor} />
       {problems.length > 0 && (
         <ul className="problem" role="alert">
           {problems.map(({ file, message }) => (
-            <li key={file}>{words.refused(file, message)}</li>
+            <li key={file}>{texts.refused(file, message)}</li>
           ))}
         </ul>
       )}
-      {files.length === 0 && <p className="empty">{words.empty}</p>}
+      {files.length === 0 && <p className="empty">{texts.empty}</p>}
       {groups.map((group) => (
-        <Checked key={group.key} group={group} />
+        <SubmissionTable key={group.key} group={group} />
       ))}
     </Card>
   )
 }
 
-function Buttons() {
+function CheckButtons() {
   // Browsers do not report files that are chosen twice in a row, unless the input has been reset.
-  const forget = useRef<() => void>(null)
-  const open = (files: File[]) => {
-    forget.current?.()
-    if (files.length > 0) void checkFiles(files)
+  const resetFileInput = useRef<() => void>(null)
+  const openFiles = (files: File[]) => {
+    resetFileInput.current?.()
+    if (files.length > 0) void addSubmissionFiles(files)
   }
   return (
     <Group gap={6}>
-      <FileButton multiple accept=".html,.htm,.zip" onChange={open} resetRef={forget}>
+      <FileButton multiple accept=".html,.htm,.zip" onChange={openFiles} resetRef={resetFileInput}>
         {(props) => (
           <Button size="compact-sm" leftSection={<FileUpIcon size={14} />} {...props}>
-            {words.open}
+            {texts.open}
           </Button>
         )}
       </FileButton>
-      <Button size="compact-sm" variant="default" onClick={closeCheck}>
-        {words.close}
+      <Button size="compact-sm" variant="default" onClick={closeSubmissionCheck}>
+        {texts.close}
       </Button>
     </Group>
   )
 }
 
-/** The files of one assignment. */
-function Checked({ group }: { group: FileGroup }) {
+/** The submissions for one assignment. */
+function SubmissionTable({ group }: { group: FileGroup }) {
   const { lesson, rows, files } = group
-  const results = useResults(rows)
-  const verdicts = useMemo(() => results && verdictsOf(group, results), [group, results])
+  const results = useRowResults(rows)
+  const verdicts = useMemo(() => results && computeVerdicts(group, results), [group, results])
   if (!results || !verdicts) return null
   const findings = files.flatMap((file, i) =>
     rows.flatMap(({ label }, j) => {
       const verdict = verdicts[j][i]
       return 'why' in verdict
-        ? [{ key: `${i} ${j}`, text: words.finding(nameOf(file), label, verdict.why) }]
+        ? [{ key: `${i} ${j}`, text: texts.finding(getStudentName(file), label, verdict.why) }]
         : []
     }),
   )
@@ -93,26 +95,28 @@ function Checked({ group }: { group: FileGroup }) {
     <section className="checked" aria-label={lesson.title}>
       <h3 dir="auto">{lesson.title}</h3>
       <p className="dim" role="status">
-        {words.summary(
+        {texts.summary(
           files.length,
           files.filter(
-            (file, i) => isComplete(file) && verdicts.every((ofRow) => ofRow[i].kind !== 'missing'),
+            (file, i) =>
+              hasAllAnswers(file) &&
+              verdicts.every((rowVerdicts) => rowVerdicts[i].kind !== 'missing'),
           ).length,
         )}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
       <section className="figures scroll row-table" tabIndex={0} aria-label={lesson.title}>
-        <HeadedTable heads={[words.student, words.answers, ...rows.map(({ label }) => label)]}>
+        <HeadedTable heads={[texts.student, texts.answers, ...rows.map(({ label }) => label)]}>
           <tr>
-            <th scope="row">{words.own}</th>
+            <th scope="row">{texts.own}</th>
             <td />
             {rows.map((row) => (
               <td key={row.key}>
                 <RowState
                   row={row}
                   results={results}
-                  button={words.repeat}
-                  label={words.repeatRow(row.label)}
+                  button={texts.repeat}
+                  label={texts.repeatRow(row.label)}
                 />
               </td>
             ))}
@@ -121,30 +125,30 @@ function Checked({ group }: { group: FileGroup }) {
             // biome-ignore lint/suspicious/noArrayIndexKey: two files may have the same name
             <tr key={i}>
               <th scope="row" title={file.file}>
-                <bdi>{nameOf(file)}</bdi> <Written file={file} among={files} />
+                <bdi>{getStudentName(file)}</bdi> <SubmissionDate file={file} allFiles={files} />
                 {!file.isUntouched && (
-                  <span className="tag" title={words.editedHint}>
-                    {words.edited}
+                  <span className="tag" title={texts.editedHint}>
+                    {texts.edited}
                   </span>
                 )}
               </th>
-              <Answered file={file} />
-              {verdicts.map((ofRow, j) => (
+              <AnswerCountCell file={file} />
+              {verdicts.map((rowVerdicts, j) => (
                 <td key={rows[j].key}>
-                  <Judged verdict={ofRow[i]} />
+                  <VerdictLabel verdict={rowVerdicts[i]} />
                 </td>
               ))}
             </tr>
           ))}
         </HeadedTable>
       </section>
-      <p className="dim small">{words.sameMeans}</p>
+      <p className="dim small">{texts.sameMeans}</p>
       {files.some(({ isUntouched }) => !isUntouched) && (
-        <p className="dim small">{`“${words.edited}”: ${words.editedHint}`}</p>
+        <p className="dim small">{`“${texts.edited}”: ${texts.editedHint}`}</p>
       )}
       {findings.length > 0 && (
         <div className="note warn">
-          {words.findings}
+          {texts.findings}
           <ul className="missing">
             {findings.map(({ key, text }) => (
               <li key={key}>{text}</li>
@@ -153,8 +157,8 @@ function Checked({ group }: { group: FileGroup }) {
         </div>
       )}
       <p className="for-teachers">
-        <button type="button" className="plain" onClick={() => saveTable(group, verdicts)}>
-          {words.table}
+        <button type="button" className="plain" onClick={() => saveVerdictsCsv(group, verdicts)}>
+          {texts.table}
         </button>
         {' · '}
         <Menu>
@@ -168,85 +172,82 @@ function Checked({ group }: { group: FileGroup }) {
           </Menu.Dropdown>
         </Menu>
       </p>
-      <Answers group={group} />
+      <AnswersByQuestion group={group} />
     </section>
   )
 }
 
-/** The same table for spreadsheets, in which teachers keep their marks. */
-function saveTable({ lesson, rows, files }: FileGroup, verdicts: Verdict[][]): void {
+/** Saves the table as CSV, for the spreadsheet in which the teacher keeps grades. */
+function saveVerdictsCsv({ lesson, rows, files }: FileGroup, verdicts: Verdict[][]): void {
   const heads = [
-    words.student,
-    words.file,
-    words.edited,
-    words.answers,
+    texts.student,
+    texts.file,
+    texts.edited,
+    texts.answers,
     ...rows.map(({ label }) => label),
-    words.written,
+    texts.written,
   ]
   const lines = files.map((file, i) => [
     file.student,
     file.file,
-    file.isUntouched ? '' : words.edited,
-    answeredIn(file).answered,
-    ...verdicts.map((ofRow) => words.verdicts[ofRow[i].kind]),
+    file.isUntouched ? '' : texts.edited,
+    countAnswers(file).answered,
+    ...verdicts.map((rowVerdicts) => texts.verdicts[rowVerdicts[i].kind]),
     file.writtenAt,
   ])
-  saveCsvTable(fileNameOf(lesson.title, Date.now()), [heads, ...lines])
+  saveCsvTable(buildRunFileName(lesson.title, Date.now()), [heads, ...lines])
 }
 
-/** Which file counts of a student who has handed in several times. */
-function Written({ file, among }: { file: HandedIn; among: readonly HandedIn[] }) {
-  const own = among.filter((other) => nameOf(other) === nameOf(file))
-  if (own.length === 1) return null
-  const isNewest = own.every(({ writtenAt }) => writtenAt <= file.writtenAt)
+/** If a student has handed in several files, shows this one's date and whether it is the newest. */
+function SubmissionDate({ file, allFiles }: { file: Submission; allFiles: readonly Submission[] }) {
+  const studentFiles = allFiles.filter((other) => getStudentName(other) === getStudentName(file))
+  if (studentFiles.length === 1) return null
+  const isNewest = studentFiles.every(({ writtenAt }) => writtenAt <= file.writtenAt)
   return (
     <>
       <span className="dim small">{formatDateTime(Date.parse(file.writtenAt))}</span>{' '}
-      {isNewest && <span className="tag you">{words.newest}</span>}{' '}
+      {isNewest && <span className="tag you">{texts.newest}</span>}{' '}
     </>
   )
 }
 
-const nameOf = ({ student, file }: HandedIn) => student || file
+const getStudentName = ({ student, file }: Submission) => student || file
 
-function isComplete(file: HandedIn): boolean {
-  const { answered, questions } = answeredIn(file)
+function hasAllAnswers(file: Submission): boolean {
+  const { answered, questions } = countAnswers(file)
   return answered === questions
 }
 
-function Answered({ file }: { file: HandedIn }) {
-  const { answered, questions } = answeredIn(file)
-  return <td>{words.ofQuestions(answered, questions)}</td>
+function AnswerCountCell({ file }: { file: Submission }) {
+  const { answered, questions } = countAnswers(file)
+  return <td>{texts.ofQuestions(answered, questions)}</td>
 }
 
-const looks = {
+const verdictIcons = {
   same: CheckIcon,
   differs: XIcon,
   missing: MinusIcon,
   unknown: MinusIcon,
 } satisfies Record<Verdict['kind'], unknown>
 
-function Judged({ verdict }: { verdict: Verdict }) {
-  const Icon = looks[verdict.kind]
-  const why =
-    'why' in verdict
-      ? verdict.why
-      : verdict.kind === 'same'
-        ? words.sameAs[verdict.with]
-        : undefined
+function VerdictLabel({ verdict }: { verdict: Verdict }) {
+  const Icon = verdictIcons[verdict.kind]
+  let explanation: string | undefined
+  if ('why' in verdict) explanation = verdict.why
+  else if (verdict.kind === 'same') explanation = texts.sameAs[verdict.with]
   return (
-    <span className="judged" data-verdict={verdict.kind} title={why}>
+    <span className="judged" data-verdict={verdict.kind} title={explanation}>
       <Icon size={13} />
-      {words.verdicts[verdict.kind]}
+      {texts.verdicts[verdict.kind]}
     </span>
   )
 }
 
-/** All answers to each question below each other, as they are marked. */
-function Answers({ group: { lesson, files } }: { group: FileGroup }) {
+/** Lists all students' answers question by question, which is how they are graded. */
+function AnswersByQuestion({ group: { lesson, files } }: { group: FileGroup }) {
   return (
     <details>
-      <summary>{words.allAnswers}</summary>
+      <summary>{texts.allAnswers}</summary>
       {listQuestions(lesson).map((question) => (
         <section key={question} className="all-answers">
           <h4 dir="auto">{question}</h4>
@@ -255,10 +256,10 @@ function Answers({ group: { lesson, files } }: { group: FileGroup }) {
               // biome-ignore lint/suspicious/noArrayIndexKey: two files may have the same name
               <div key={i}>
                 <dt>
-                  <bdi>{nameOf(file)}</bdi>
+                  <bdi>{getStudentName(file)}</bdi>
                 </dt>
                 <dd dir="auto">
-                  {answerIn(file, question) || <span className="dim">{words.noAnswer}</span>}
+                  {findAnswer(file, question) || <span className="dim">{texts.noAnswer}</span>}
                 </dd>
               </div>
             ))}

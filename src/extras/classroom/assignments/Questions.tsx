@@ -5,9 +5,9 @@ import { MAX_ANSWER_LENGTH, useAnswers } from './answers.ts'
 import { handInTexts } from './texts.ts'
 
 /** The questions of a lesson's step, with a field for each answer. */
-export function Questions({ place }: { place: LessonPosition }) {
-  const { questions } = getLessonStep(place)
-  const { answerTo, answer } = useAnswers(place.lesson)
+export function Questions({ position }: { position: LessonPosition }) {
+  const { questions } = getLessonStep(position)
+  const { getAnswer, setAnswer } = useAnswers(position.lesson)
   if (questions.length === 0) return null
   return (
     <Stack component="section" gap={8} aria-label={handInTexts.questions}>
@@ -19,8 +19,8 @@ export function Questions({ place }: { place: LessonPosition }) {
           minRows={3}
           maxLength={MAX_ANSWER_LENGTH}
           dir="auto"
-          value={answerTo(question)}
-          onChange={({ currentTarget }) => answer(question, currentTarget.value)}
+          value={getAnswer(question)}
+          onChange={({ currentTarget }) => setAnswer(question, currentTarget.value)}
         />
       ))}
       <p className="dim small">{handInTexts.answerHint}</p>

@@ -1,35 +1,45 @@
-import { classNamesOf, formatCount, pageTexts } from '../../../app/api/base.ts'
-import { type Column, HeatTable, MAX_NUMBERED } from '../../../app/api/tables.ts'
+import { formatCount, listClassNames, pageTexts } from '../../../app/api/base.ts'
+import { type Column, HeatTable, MAX_COLUMNS_WITH_NUMBERS } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
-import { type Deal, dealsOf, type Results } from './results.ts'
-import type { Row } from './rows.ts'
+import { listRowPartitions, type RowPartition, type RowResults } from './results.ts'
+import type { AssignmentRow } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-/** Who has what, once for each way in which the rows divide their images. */
-export function RowShards({ rows, results }: { rows: readonly Row[]; results: Results }) {
-  const deals = dealsOf(rows, results)
-  if (deals.length === 0) return null
+/**
+ * The class counts of each worker's shard, once for each distinct partition among the runs (rows)
+ * of an assignment.
+ */
+export function RowShards({
+  rows,
+  results,
+}: {
+  rows: readonly AssignmentRow[]
+  results: RowResults
+}) {
+  const partitions = listRowPartitions(rows, results)
+  if (partitions.length === 0) return null
   return (
     <Card title={handInTexts.page.shards}>
-      {deals.map((deal) => (
-        <DealTable key={deal.labels[0]} deal={deal} />
+      {partitions.map((partition) => (
+        <PartitionTable key={partition.labels[0]} partition={partition} />
       ))}
     </Card>
   )
 }
 
-function DealTable({ deal: { labels, config, shards } }: { deal: Deal }) {
+function PartitionTable({ partition: { labels, config, shards } }: { partition: RowPartition }) {
   const name = labels.join(', ')
-  const classes = classNamesOf(config, shards[0].length)
-  const most = Math.max(1, ...shards.flat())
+  const classes = listClassNames(config, shards[0].length)
+  const largestCount = Math.max(1, ...shards.flat())
   const columns = shards.map((shard, rank): Column => {
-    const whose = pageTexts.worker(rank)
+    const workerName = pageTexts.worker(rank)
     return {
       key: rank,
-      header: <span title={whose}>{rank}</span>,
-      fractions: shard.map((count) => count / most),
-      text: (row) => formatCount(shard[row]),
-      title: (row) => `${whose}, ${classes[row]}: ${formatCount(shard[row])}`,
+      header: <span title={workerName}>{rank}</span>,
+      fractions: shard.map((count) => count / largestCount),
+      text: (classIndex) => formatCount(shard[classIndex]),
+      title: (classIndex) =>
+        `${workerName}, ${classes[classIndex]}: ${formatCount(shard[classIndex])}`,
     }
   })
   return (
@@ -39,10 +49,10 @@ function DealTable({ deal: { labels, config, shards } }: { deal: Deal }) {
       </h3>
       <HeatTable
         label={name}
-        rowsAre={handInTexts.shardsHead}
+        rowsHeading={handInTexts.shardsHead}
         rows={classes}
         columns={columns}
-        numbered={shards.length <= MAX_NUMBERED}
+        showsNumbers={shards.length <= MAX_COLUMNS_WITH_NUMBERS}
       />
     </section>
   )

@@ -1,47 +1,48 @@
+/*
+ * The table of an assignment. Each *row* is one run that the student has to do, with its result and
+ * the settings in which it differs from the others. Missing runs can be started here.
+ */
+
 import { Button, Group, Progress } from '@mantine/core'
 import { CheckIcon, PlayIcon, SquareIcon } from 'lucide-react'
 import { formatBytes, formatDuration, isActive } from '../../../app/api/base.ts'
 import { useActions, useLab, useLiveMetrics } from '../../../app/api/lab.ts'
 import type { LessonPosition } from '../../../app/api/lessons.ts'
-import { mayLead } from '../../../app/api/lessons.ts'
+import { canLeadLesson } from '../../../app/api/lessons.ts'
 import { HeadedTable } from '../../../app/api/tables.ts'
 import { Card } from '../../../app/api/widgets.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import { outcomeOf, type Results } from './results.ts'
-import { keyOf, type Row, sentIn, settingsAmong } from './rows.ts'
-import { runMissingRows, runRow, stopRows, useRowsUnderWay } from './run-rows.ts'
+import { formatRowScore, type RowResults } from './results.ts'
+import { type AssignmentRow, getSentBytesHeading, listVaryingSettings, toRowKey } from './rows.ts'
+import { runMissingRows, runRow, stopRows, useRowQueue } from './run-rows.ts'
 import { handInTexts } from './texts.ts'
 
-const { table: words } = handInTexts
+const { table: texts } = handInTexts
 
 interface Props {
-  place: LessonPosition
-  rows: readonly Row[]
-  results: Results
+  position: LessonPosition
+  rows: readonly AssignmentRow[]
+  results: RowResults
 }
 
-/**
- * All runs of an assignment: the settings in which they differ, and what each has reached. Those
- * that are missing can be run from here.
- */
-export function RowTable({ place, rows, results }: Props) {
-  const settings = settingsAmong(rows)
+export function RowTable({ position, rows, results }: Props) {
+  const settings = listVaryingSettings(rows)
   return (
     <Card
-      title={words.title}
-      help={words.help}
-      legend={<RunMissing place={place} rows={rows} results={results} />}
+      title={texts.title}
+      help={texts.help}
+      legend={<RunMissingButtons position={position} rows={rows} results={results} />}
     >
-      <Done rows={rows} results={results} />
+      <ProgressSummary rows={rows} results={results} />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
-      <section className="figures scroll row-table" tabIndex={0} aria-label={words.label}>
+      <section className="figures scroll row-table" tabIndex={0} aria-label={texts.label}>
         <HeadedTable
           heads={[
-            words.name,
-            words.state,
-            words.accuracy,
-            sentIn(rows),
-            words.time,
+            texts.name,
+            texts.state,
+            texts.accuracy,
+            getSentBytesHeading(rows),
+            texts.time,
             ...settings.map(({ label }) => label),
           ]}
         >
@@ -50,7 +51,7 @@ export function RowTable({ place, rows, results }: Props) {
               <th scope="row">
                 <bdi>{row.label}</bdi>
               </th>
-              <Outcome row={row} results={results} />
+              <ResultCells row={row} results={results} />
               {settings.map(({ label, values }) => (
                 <td key={label} className="setting">
                   {values[i] ?? '–'}
@@ -64,14 +65,14 @@ export function RowTable({ place, rows, results }: Props) {
   )
 }
 
-function Outcome({ row, results }: { row: Row; results: Results }) {
+function ResultCells({ row, results }: { row: AssignmentRow; results: RowResults }) {
   const result = results.get(row.key)
   return (
     <>
       <td>
-        <RowState row={row} results={results} button={words.run} label={words.runRow(row.label)} />
+        <RowState row={row} results={results} button={texts.run} label={texts.runRow(row.label)} />
       </td>
-      <td>{result ? outcomeOf(result) : '–'}</td>
+      <td>{result ? formatRowScore(result) : '–'}</td>
       <td>{result ? formatBytes(result.sentBytes) : '–'}</td>
       <td>{result ? formatDuration(result.seconds) : '–'}</td>
     </>
@@ -79,8 +80,8 @@ function Outcome({ row, results }: { row: Row; results: Results }) {
 }
 
 interface StateProps {
-  row: Row
-  results: Results
+  row: AssignmentRow
+  results: RowResults
   /** text of the button that runs the row */
   button: string
   /** the same for screen readers, who need to hear which row */
@@ -90,27 +91,27 @@ interface StateProps {
 /** Whether a row has been run, how far its run is, or a button that runs it. */
 export function RowState({ row, results, button, label }: StateProps) {
   const actions = useActions()
-  const active = useLab(({ run }) => isActive(run))
-  const other = useLab(({ room }) =>
+  const isBusy = useLab(({ run }) => isActive(run))
+  const trainingTabName = useLab(({ room }) =>
     room.sharedRows ? room.tabs.find((tab) => !tab.self && tab.row === row.index)?.name : undefined,
   )
-  const isHere = useLab(({ run }) => isActive(run) && keyOf(run.config) === row.key)
+  const isTrainingHere = useLab(({ run }) => isActive(run) && toRowKey(run.config) === row.key)
   if (results.has(row.key))
     return (
       <span className="tried">
         <CheckIcon size={14} />
-        <span className="visually-hidden">{words.done}</span>
+        <span className="visually-hidden">{texts.done}</span>
       </span>
     )
-  if (isHere) return <RowProgress steps={row.config.steps} label={row.label} />
-  if (other) return <span className="dim">{words.inTab(other)}</span>
+  if (isTrainingHere) return <RowProgress steps={row.config.steps} label={row.label} />
+  if (trainingTabName) return <span className="dim">{texts.inTab(trainingTabName)}</span>
   return (
     <Button
       size="compact-xs"
       variant="default"
       aria-label={label}
-      title={active ? words.busy : undefined}
-      disabled={active}
+      title={isBusy ? texts.busy : undefined}
+      disabled={isBusy}
       onClick={() =>
         void runRow(row, actions).catch(logIgnored('run', 'running a row of an assignment'))
       }
@@ -125,66 +126,70 @@ function RowProgress({ steps, label }: { steps: number; label: string }) {
   return <Progress size={6} miw={44} value={(100 * metrics.maxStep) / steps} aria-label={label} />
 }
 
-function Done({ rows, results }: Omit<Props, 'place'>) {
-  const host = useLab(({ room }) =>
+function ProgressSummary({ rows, results }: Omit<Props, 'position'>) {
+  const hostName = useLab(({ room }) =>
     room.sharedRows ? undefined : room.tabs.find((tab) => tab.host && !tab.self)?.name,
   )
-  const times = [...results.values()].map(({ seconds }) => seconds)
-  const missing = rows.length - times.length
-  const seconds = times.reduce((sum, one) => sum + one, 0) / times.length
+  const durations = [...results.values()].map(({ seconds }) => seconds)
+  const missingCount = rows.length - durations.length
+  const meanSeconds = durations.reduce((sum, duration) => sum + duration, 0) / durations.length
   return (
     <p className="dim" role="status">
-      {words.ofAll(rows.length - missing, rows.length)}{' '}
-      {missing > 0 && times.length > 0 && words.left(missing * seconds)}{' '}
-      {missing > 1 && host && words.hostShares(host)}
+      {texts.ofAll(rows.length - missingCount, rows.length)}{' '}
+      {missingCount > 0 && durations.length > 0 && texts.left(missingCount * meanSeconds)}{' '}
+      {missingCount > 1 && hostName && texts.hostShares(hostName)}
     </p>
   )
 }
 
-/** Runs all rows that have no result, one after the other. */
-function RunMissing({ place, rows, results }: Props) {
-  const { lesson, code } = place
+/**
+ * Buttons that train all rows without a result, either in this tab or shared among the tabs of the
+ * room.
+ */
+function RunMissingButtons({ position, rows, results }: Props) {
+  const { lesson, code } = position
   const actions = useActions()
-  const tabs = useLab(({ room }) => room.tabs.length)
-  const leads = useLab(mayLead)
-  const active = useLab(({ run }) => isActive(run))
-  const isUnderWay = useRowsUnderWay(({ of }) => of !== null)
-  const missing = rows.filter(({ key }) => !results.has(key)).length
-  if (missing === 0 && !isUnderWay) return null
+  const tabCount = useLab(({ room }) => room.tabs.length)
+  const canLead = useLab(canLeadLesson)
+  const isBusy = useLab(({ run }) => isActive(run))
+  const isUnderWay = useRowQueue(({ assignmentId }) => assignmentId !== null)
+  const missingCount = rows.filter(({ key }) => !results.has(key)).length
+  if (missingCount === 0 && !isUnderWay) return null
   return (
     <Group gap={6}>
-      {leads && missing > 1 && !isUnderWay && (
+      {canLead && missingCount > 1 && !isUnderWay && (
         <Button
           size="compact-sm"
           variant="light"
-          title={words.shareHint}
-          disabled={active}
+          title={texts.shareHint}
+          disabled={isBusy}
           onClick={() => {
-            // A former host may have left before the end.
+            // The plan is cleared first, because a former host may have left before its sharing
+            // ended.
             actions.changePlan({ sharedRows: null })
             actions.changePlan({ sharedRows: { id: lesson.id, code } })
           }}
         >
-          {words.share(tabs)}
+          {texts.share(tabCount)}
         </Button>
       )}
       {/* One button, which keeps the keyboard's focus when a run begins. */}
       <Button
-        ref={passFocusOn}
+        ref={moveFocusToTableOnUnmount}
         size="compact-sm"
         variant={isUnderWay ? 'default' : 'filled'}
         leftSection={isUnderWay ? <SquareIcon size={12} /> : <PlayIcon size={12} />}
-        disabled={active && !isUnderWay}
+        disabled={isBusy && !isUnderWay}
         onClick={() => (isUnderWay ? stopRows(actions) : void runMissingRows(lesson, actions))}
       >
-        {isUnderWay ? words.stop : words.runMissing(missing, rows.length)}
+        {isUnderWay ? texts.stop : texts.runMissing(missingCount, rows.length)}
       </Button>
     </Group>
   )
 }
 
-/** After the last run the button goes. If it has the focus, the table gets it. */
-function passFocusOn(button: HTMLButtonElement | null) {
+/** The button disappears after the last run. If it has the focus, the table gets it. */
+function moveFocusToTableOnUnmount(button: HTMLButtonElement | null) {
   const table = button?.closest('.card')?.querySelector<HTMLElement>('.row-table')
   return () => {
     if (button && document.activeElement === button) table?.focus()

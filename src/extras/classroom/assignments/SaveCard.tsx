@@ -1,116 +1,128 @@
+/*
+ * The card in which a student enters their name, sees what is still missing from an assignment, and
+ * saves the file to hand in.
+ */
+
 import { Button, Group, TextInput } from '@mantine/core'
 import { DownloadIcon, EyeIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
-import { download, fileNameOf } from '../../../app/api/base.ts'
+import { buildRunFileName, downloadFile } from '../../../app/api/base.ts'
 import { useLab } from '../../../app/api/lab.ts'
 import type { LessonPosition } from '../../../app/api/lessons.ts'
 import { enterStep, listQuestions } from '../../../app/api/lessons.ts'
 import { Card } from '../../../app/api/widgets.ts'
-import { forgetStudent, useAnswers, useStudent } from './answers.ts'
-import { type HandIn, MAX_NAME_LENGTH } from './file.ts'
-import { reachedName, useHandedIn } from './handed-in.ts'
-import { handInPage } from './page.ts'
-import type { Results } from './results.ts'
-import type { Row } from './rows.ts'
+import { clearStudentData, useAnswers, useStudentName } from './answers.ts'
+import { type HandIn, MAX_STUDENT_NAME_LENGTH } from './file.ts'
+import { clearNameFocusRequest, useSubmissions } from './handed-in.ts'
+import { renderHandInPage } from './page.ts'
+import type { RowResults } from './results.ts'
+import type { AssignmentRow } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-const { save: words } = handInTexts
+const { save: texts } = handInTexts
 
-/** Time in which a new tab has read a page that was made here. */
-const READ_WITHIN_MS = 60_000
+/** Long enough for the new tab to load the preview. */
+const PREVIEW_URL_LIFETIME_MS = 60_000
 
 interface Props {
-  place: LessonPosition
-  rows: readonly Row[]
-  results: Results
+  position: LessonPosition
+  rows: readonly AssignmentRow[]
+  results: RowResults
 }
 
-/** Says what is missing, and saves the file to hand in. */
-export function SaveCard({ place, rows, results }: Props) {
-  const { lesson } = place
-  const [student, rename] = useStudent()
-  const { answerTo } = useAnswers(lesson)
-  const [saved, setSaved] = useState('')
-  const name = useRef<HTMLInputElement>(null)
-  const handsIn = useHandedIn((state) => state.handsIn)
+export function SaveCard({ position, rows, results }: Props) {
+  const { lesson } = position
+  const [student, setStudent] = useStudentName()
+  const { getAnswer } = useAnswers(lesson)
+  const [savedMessage, setSavedMessage] = useState('')
+  const nameInput = useRef<HTMLInputElement>(null)
+  const shouldFocusName = useSubmissions((state) => state.shouldFocusName)
   useEffect(() => {
-    if (!handsIn) return
-    name.current?.focus()
-    reachedName()
-  }, [handsIn])
-  const page = () => {
+    if (!shouldFocusName) return
+    nameInput.current?.focus()
+    clearNameFocusRequest()
+  }, [shouldFocusName])
+  const buildFile = () => {
     const handIn: HandIn = {
       student: student.trim(),
       writtenAt: new Date().toISOString(),
       lesson,
       runs: rows.flatMap(({ key }) => results.get(key) ?? []),
-      answers: listQuestions(lesson).map((question) => ({ question, answer: answerTo(question) })),
+      answers: listQuestions(lesson).map((question) => ({ question, answer: getAnswer(question) })),
     }
-    return new Blob([handInPage(handIn, useLab.getState().meeting.command)], { type: 'text/html' })
+    return new Blob([renderHandInPage(handIn, useLab.getState().signaling.command)], {
+      type: 'text/html',
+    })
   }
   const save = () => {
-    const fileName = fileNameOf(`${student.trim()} ${lesson.title}`, Date.now())
-    download(`${fileName}.html`, page())
-    setSaved(words.saved(fileName))
+    const fileName = buildRunFileName(`${student.trim()} ${lesson.title}`, Date.now())
+    downloadFile(`${fileName}.html`, buildFile())
+    setSavedMessage(texts.saved(fileName))
   }
   const preview = () => {
-    const url = URL.createObjectURL(page())
+    const url = URL.createObjectURL(buildFile())
     window.open(url, '_blank', 'noopener')
-    setTimeout(() => URL.revokeObjectURL(url), READ_WITHIN_MS)
+    setTimeout(() => URL.revokeObjectURL(url), PREVIEW_URL_LIFETIME_MS)
   }
   return (
-    <Card title={words.title} help={words.help} gap={8}>
+    <Card title={texts.title} help={texts.help} gap={8}>
       <TextInput
-        ref={name}
-        label={words.name}
+        ref={nameInput}
+        label={texts.name}
         autoComplete="name"
         maw={360}
-        maxLength={MAX_NAME_LENGTH}
+        maxLength={MAX_STUDENT_NAME_LENGTH}
         value={student}
-        onChange={({ currentTarget }) => rename(currentTarget.value)}
+        onChange={({ currentTarget }) => setStudent(currentTarget.value)}
       />
-      <Missing place={place} rows={rows} results={results} hasName={student.trim() !== ''} />
+      <MissingItems
+        position={position}
+        rows={rows}
+        results={results}
+        hasName={student.trim() !== ''}
+      />
       <Group gap={8}>
         <Button leftSection={<DownloadIcon size={14} />} onClick={save}>
-          {words.save}
+          {texts.save}
         </Button>
         <Button variant="default" leftSection={<EyeIcon size={14} />} onClick={preview}>
-          {words.preview}
+          {texts.preview}
         </Button>
-        <button type="button" className="plain" onClick={() => forgetStudent(lesson)}>
-          {words.forget}
+        <button type="button" className="plain" onClick={() => clearStudentData(lesson)}>
+          {texts.forget}
         </button>
       </Group>
-      <p role="status">{saved}</p>
+      <p role="status">{savedMessage}</p>
     </Card>
   )
 }
 
 /** What the file would lack. */
-function Missing({ place, rows, results, hasName }: Props & { hasName: boolean }) {
-  const { answerTo } = useAnswers(place.lesson)
-  const notRun = rows.filter(({ key }) => !results.has(key)).map(({ label }) => label)
-  const unanswered = place.lesson.steps.flatMap(({ questions }, step) =>
-    questions.flatMap((question) => (answerTo(question).trim() === '' ? [step] : [])),
+function MissingItems({ position, rows, results, hasName }: Props & { hasName: boolean }) {
+  const { getAnswer } = useAnswers(position.lesson)
+  const missingRunLabels = rows.filter(({ key }) => !results.has(key)).map(({ label }) => label)
+  const unansweredSteps = position.lesson.steps.flatMap(({ questions }, step) =>
+    questions.flatMap((question) => (getAnswer(question).trim() === '' ? [step] : [])),
   )
-  if (hasName && notRun.length + unanswered.length === 0) return <p>{words.nothingMissing}</p>
+  if (hasName && missingRunLabels.length + unansweredSteps.length === 0)
+    return <p>{texts.nothingMissing}</p>
   return (
     <div className="note warn">
-      {words.missing}
+      {texts.missing}
       <ul className="missing">
-        {!hasName && <li>{words.noName}</li>}
-        {notRun.length > 0 && <li>{words.noRuns(notRun)}</li>}
-        {unanswered.length > 0 && (
+        {!hasName && <li>{texts.noName}</li>}
+        {missingRunLabels.length > 0 && <li>{texts.noRuns(missingRunLabels)}</li>}
+        {unansweredSteps.length > 0 && (
           <li>
-            {words.noAnswers(unanswered.length)}{' '}
-            {[...new Set(unanswered)].map((step) => (
+            {texts.noAnswers(unansweredSteps.length)}{' '}
+            {[...new Set(unansweredSteps)].map((step) => (
               <button
                 key={step}
                 type="button"
                 className="plain"
-                onClick={() => enterStep({ ...place, step })}
+                onClick={() => enterStep({ ...position, step })}
               >
-                {words.inStep(step + 1)}
+                {texts.inStep(step + 1)}
               </button>
             ))}
           </li>

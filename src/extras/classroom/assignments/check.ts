@@ -1,78 +1,88 @@
+/*
+ * Checks the runs in students' submissions. Each *row* of an assignment is one run with fixed
+ * settings. Training is bitwise reproducible, so the same settings give the same model (by its
+ * sha256), accuracy and bytes on every computer. Each run is compared with the teacher's own, or if
+ * there is none, with the majority's.
+ */
+
 import { formatBytes } from '../../../app/api/base.ts'
 import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { buildRepeatCommand } from '../../../library/index.ts'
-import type { HandedIn } from './file.ts'
-import { engineOf, outcomeOf, type Results, type RowResult } from './results.ts'
-import { keyOf, type Row, rowsOf } from './rows.ts'
+import type { Submission } from './file.ts'
+import { describeBackends, formatRowScore, type RowResult, type RowResults } from './results.ts'
+import { type AssignmentRow, listAssignmentRows, toRowKey } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-/*
- * Compares what students have handed in. The same settings give the same model on every computer,
- * down to its sha256, and so the same accuracy and the same bytes. Each run is compared with the
- * teacher's own, or if there is none, with what most others have.
- */
-
-const { check: words } = handInTexts
+const { check: texts } = handInTexts
 
 export type Verdict =
   /** `with`: the teacher's own run, or those of others */
   | { kind: 'same'; with: 'own' | 'others' }
-  /** `why`: in which numbers */
+  /** `why` names the numbers that differ */
   | { kind: 'differs'; why: string }
   | { kind: 'missing' }
   /**
-   * nobody is to blame: these settings give slightly different models, or there is nothing to
-   * compare with
+   * no comparison is possible: these settings are not bitwise reproducible, or there is no
+   * reference
    */
   | { kind: 'unknown'; why: string }
 
 /** Files of the same assignment. */
-export interface Group {
+export interface SubmissionGroup {
   key: string
   lesson: Lesson
-  rows: readonly Row[]
-  files: readonly HandedIn[]
+  rows: readonly AssignmentRow[]
+  files: readonly Submission[]
 }
 
 /**
- * Puts files together that have the same runs and questions, whatever else a teacher has changed in
- * the lesson, by the names of the students, the newest first.
+ * Groups the files that have the same runs and questions, whatever else a teacher has changed in
+ * the lesson. Each group is sorted by student, with the newest file first.
  */
-export function groupsOf(files: readonly HandedIn[]): Group[] {
-  const groups = new Map<string, Group>()
+export function groupSubmissions(files: readonly Submission[]): SubmissionGroup[] {
+  const groups = new Map<string, SubmissionGroup>()
   for (const file of files) {
-    const rows = rowsOf(file.lesson)
+    const rows = listAssignmentRows(file.lesson)
     const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(file.lesson)])
-    const { files: before = [], ...group } = groups.get(key) ?? { key, lesson: file.lesson, rows }
-    groups.set(key, { ...group, files: [...before, file] })
+    const { files: earlierFiles = [], ...group } = groups.get(key) ?? {
+      key,
+      lesson: file.lesson,
+      rows,
+    }
+    groups.set(key, { ...group, files: [...earlierFiles, file] })
   }
-  const names = new Intl.Collator(undefined, { numeric: true })
+  const collator = new Intl.Collator(undefined, { numeric: true })
   return [...groups.values()].map((group) => ({
     ...group,
     files: [...group.files].sort(
-      (a, b) => names.compare(a.student, b.student) || b.writtenAt.localeCompare(a.writtenAt),
+      (a, b) => collator.compare(a.student, b.student) || b.writtenAt.localeCompare(a.writtenAt),
     ),
   }))
 }
 
-export const resultIn = ({ runs }: HandedIn, { key }: Row): RowResult | undefined =>
-  runs.find(({ config }) => keyOf(config) === key)
+export const findRowResult = (
+  { runs }: Submission,
+  { key }: AssignmentRow,
+): RowResult | undefined => runs.find(({ config }) => toRowKey(config) === key)
 
-/** For each row, what to think of each file. */
-export const verdictsOf = (
-  { rows, files }: Pick<Group, 'rows' | 'files'>,
-  own: Results,
+/** Returns the verdicts as `verdicts[row][file]`. */
+export const computeVerdicts = (
+  { rows, files }: Pick<SubmissionGroup, 'rows' | 'files'>,
+  teacherResults: RowResults,
 ): Verdict[][] =>
   rows.map((row) => {
-    const results = files.map((file) => resultIn(file, row))
-    const reference = referenceOf(own.get(row.key), results)
+    const results = files.map((file) => findRowResult(file, row))
+    const reference = chooseReference(teacherResults.get(row.key), results)
     return results.map((result) => {
       if (!result) return { kind: 'missing' }
-      const verdict = verdictOn(result, reference)
-      const alike =
-        results.filter((other) => other && factsIn(other) === factsIn(result)).length - 1
-      return verdict.kind === 'differs' && alike > 0
-        ? { ...verdict, why: verdict.why + words.likeOthers(alike) }
+      const verdict = compareWithReference(result, reference)
+      const identicalCount =
+        results.filter(
+          (otherResult) =>
+            otherResult && fingerprintResult(otherResult) === fingerprintResult(result),
+        ).length - 1
+      return verdict.kind === 'differs' && identicalCount > 0
+        ? { ...verdict, why: verdict.why + texts.likeOthers(identicalCount) }
         : verdict
     })
   })
@@ -82,39 +92,52 @@ interface Reference {
   from: 'own' | 'others'
 }
 
-/** The result that the others should have. A string says why there is none. */
-function referenceOf(
-  own: RowResult | undefined,
+/**
+ * Returns the result that all submissions should have, or a sentence that says why there is none.
+ */
+function chooseReference(
+  teacherResults: RowResult | undefined,
   results: readonly (RowResult | undefined)[],
 ): Reference | string {
-  if (own && !doubtOn(own)) return { result: own, from: 'own' }
+  if (teacherResults && !findReproducibilityCaveat(teacherResults))
+    return { result: teacherResults, from: 'own' }
   const votes = new Map<string, RowResult[]>()
   for (const result of results) {
-    if (!result || doubtOn(result)) continue
-    votes.set(factsIn(result), [...(votes.get(factsIn(result)) ?? []), result])
+    if (!result || findReproducibilityCaveat(result)) continue
+    votes.set(fingerprintResult(result), [...(votes.get(fingerprintResult(result)) ?? []), result])
   }
-  const [first, second] = [...votes.values()].sort((a, b) => b.length - a.length)
-  if (!first || (first.length === 1 && !second)) return words.alone
-  return first.length > (second?.length ?? 0)
-    ? { result: first[0], from: 'others' }
-    : words.disagree
+  const [largestGroup, runnerUp] = [...votes.values()].sort((a, b) => b.length - a.length)
+  if (!largestGroup || (largestGroup.length === 1 && !runnerUp)) return texts.alone
+  return largestGroup.length > (runnerUp?.length ?? 0)
+    ? { result: largestGroup[0], from: 'others' }
+    : texts.disagree
 }
 
-function verdictOn(result: RowResult, reference: Reference | string): Verdict {
-  const doubt = doubtOn(result)
-  if (doubt) return { kind: 'unknown', why: doubt }
+function compareWithReference(result: RowResult, reference: Reference | string): Verdict {
+  const caveat = findReproducibilityCaveat(result)
+  if (caveat) return { kind: 'unknown', why: caveat }
   if (typeof reference === 'string') return { kind: 'unknown', why: reference }
-  const { result: other, from } = reference
-  if (factsIn(result) === factsIn(other)) return { kind: 'same', with: from }
-  const engines = [result, other].map(engineOf)
-  if (engines[0] !== engines[1])
-    return { kind: 'unknown', why: words.otherEngine(engines[0], engines[1]) }
-  return { kind: 'differs', why: differencesBetween(result, other) }
+  const { result: otherResult, from } = reference
+  if (fingerprintResult(result) === fingerprintResult(otherResult))
+    return { kind: 'same', with: from }
+  const backends = [result, otherResult].map(describeBackends)
+  if (backends[0] !== backends[1])
+    return { kind: 'unknown', why: texts.otherEngine(backends[0], backends[1]) }
+  return { kind: 'differs', why: describeResultDifferences(result, otherResult) }
 }
 
-/** What two runs with the same settings have in common. Their times differ. */
-const factsIn = ({ parametersSha256, accuracy, loss, steps, sentBytes, diverged }: RowResult) =>
-  // How far the workers came before one of them noticed is chance.
+/**
+ * Serializes what must be equal in two runs with the same settings. Their durations need not be.
+ */
+const fingerprintResult = ({
+  parametersSha256,
+  accuracy,
+  loss,
+  steps,
+  sentBytes,
+  diverged,
+}: RowResult) =>
+  // The step at which a worker notices divergence depends on timing.
   diverged
     ? 'diverged'
     : JSON.stringify([
@@ -128,46 +151,51 @@ const factsIn = ({ parametersSha256, accuracy, loss, steps, sentBytes, diverged 
       ])
 
 /**
- * What `buildRepeatCommand` says, which takes some milliseconds, by settings and backend. A class has the
- * same runs again and again.
+ * The caveats from `buildRepeatCommand`, by backend and settings. It takes some milliseconds, and a
+ * class hands in the same runs many times.
  */
-const notes = new Map<string, string | null>()
+const caveatCache = new Map<string, string | null>()
 
-/** Why a run need not be the same elsewhere; null if it must be. */
-function doubtOn(result: RowResult): string | null {
-  if (result.parametersSha256 === null && !result.diverged) return words.noChecksum
-  if (engineOf(result) === 'auto') return words.unknownEngine
-  const key = `${engineOf(result)} ${keyOf(result.config)}`
-  const known = notes.get(key)
-  if (known !== undefined) return known
+/**
+ * Returns why a run may give other results on another computer, or null if it is bitwise
+ * reproducible.
+ */
+function findReproducibilityCaveat(result: RowResult): string | null {
+  if (result.parametersSha256 === null && !result.diverged) return texts.noChecksum
+  if (describeBackends(result) === 'auto') return texts.unknownEngine
+  const key = `${describeBackends(result)} ${toRowKey(result.config)}`
+  const cachedCaveat = caveatCache.get(key)
+  if (cachedCaveat !== undefined) return cachedCaveat
   const { note } = buildRepeatCommand({
     config: result.config,
     backends: result.backends.map((name) => ({ name })),
   })
-  notes.set(key, note)
+  caveatCache.set(key, note)
   return note
 }
 
-function differencesBetween(result: RowResult, other: RowResult): string {
+function describeResultDifferences(result: RowResult, otherResult: RowResult): string {
   const pairs: [string, string, string][] = [
-    [words.accuracy, outcomeOf(result), outcomeOf(other)],
-    [words.sent, formatBytes(result.sentBytes), formatBytes(other.sentBytes)],
+    [texts.accuracy, formatRowScore(result), formatRowScore(otherResult)],
+    [texts.sent, formatBytes(result.sentBytes), formatBytes(otherResult.sentBytes)],
   ]
-  const parts = pairs.flatMap(([name, one, two]) =>
-    one === two ? [] : [words.instead(name, one, two)],
+  const parts = pairs.flatMap(([name, submittedValue, expectedValue]) =>
+    submittedValue === expectedValue ? [] : [texts.instead(name, submittedValue, expectedValue)],
   )
-  if (result.parametersSha256 !== other.parametersSha256) parts.push(words.otherModel)
-  return parts.join(', ') || words.otherNumbers
+  if (result.parametersSha256 !== otherResult.parametersSha256) parts.push(texts.otherModel)
+  return parts.join(', ') || texts.otherNumbers
 }
 
-/** How many questions have an answer. */
-export function answeredIn({ lesson, answers }: HandedIn): { answered: number; questions: number } {
+export function countAnswers({ lesson, answers }: Submission): {
+  answered: number
+  questions: number
+} {
   const questions = listQuestions(lesson)
   return {
-    answered: questions.filter((question) => answerIn({ answers }, question) !== '').length,
+    answered: questions.filter((question) => findAnswer({ answers }, question) !== '').length,
     questions: questions.length,
   }
 }
 
-export const answerIn = ({ answers }: Pick<HandedIn, 'answers'>, question: string): string =>
-  answers.find((one) => one.question === question)?.answer.trim() ?? ''
+export const findAnswer = ({ answers }: Pick<Submission, 'answers'>, question: string): string =>
+  answers.find((entry) => entry.question === question)?.answer.trim() ?? ''

@@ -1,31 +1,31 @@
+/*
+ * The format of the file that a student hands in. It is an HTML page, which opens anywhere and
+ * prints well. At its end are the same data as JSON, for the teacher's check, and a checksum of
+ * everything before it. That checksum only reveals casual edits, because anybody can recompute it.
+ * What counts are the checksums of the models, which can be verified by repeating the runs.
+ */
+
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { type Lesson, parseLesson } from '../../../app/api/lessons.ts'
 import { ConfigError, decodeText, getErrorMessage, quoteValue } from '../../../engine/index.ts'
 import { MAX_ANSWER_LENGTH } from './answers.ts'
-import { type RowResult, readResult, resultSchema, toStore } from './results.ts'
+import { fromStoredResult, type RowResult, rowResultSchema, toStoredResult } from './results.ts'
 import { handInTexts } from './texts.ts'
 
-/*
- * The file that a student hands in is a page, which opens anywhere and prints well. At its end are
- * the same facts as JSON, for the check, and a checksum of everything before it. The checksum only
- * tells that somebody has edited the page. Whoever wants to can compute a new one, so what counts
- * are the models' own checksums, which anybody can repeat.
- */
-
 const SCHEMA = 'tabswarm/hand-in/1'
-export const MAX_NAME_LENGTH = 120
-/** Most bytes of a file. One with twenty long runs has 1 MB. */
-const MAX_BYTES = 20_000_000
+export const MAX_STUDENT_NAME_LENGTH = 120
+/** A file with twenty long runs has 1 MB. */
+const MAX_FILE_BYTES = 20_000_000
 
 const handInSchema = z.object({
   schema: z.literal(SCHEMA),
-  student: z.string().max(MAX_NAME_LENGTH),
+  student: z.string().max(MAX_STUDENT_NAME_LENGTH),
   writtenAt: z.iso.datetime(),
   /** the whole lesson, as in a link to it */
   lesson: z.unknown(),
-  runs: z.array(resultSchema).max(200),
+  runs: z.array(rowResultSchema).max(200),
   answers: z
     .array(z.object({ question: z.string().max(500), answer: z.string().max(MAX_ANSWER_LENGTH) }))
     .max(200),
@@ -37,42 +37,45 @@ export interface HandIn extends Omit<z.output<typeof handInSchema>, 'schema' | '
   runs: readonly RowResult[]
 }
 
-const BEGIN = '<script type="application/json" id="tabswarm-hand-in">'
-const END = '</script>'
+const DATA_START_TAG = '<script type="application/json" id="tabswarm-hand-in">'
+const DATA_END_TAG = '</script>'
 
-/** The facts as a part of the page. Browsers do not run it. */
-export function dataElement({ runs, ...rest }: HandIn): string {
-  const json = JSON.stringify({ schema: SCHEMA, ...rest, runs: runs.map(toStore) })
-  // An answer may contain the end of this element.
-  return `${BEGIN}${json.replaceAll('<', '\\u003c')}${END}`
+/** Returns the data as a script element, which browsers do not execute. */
+export function renderHandInData({ runs, ...rest }: HandIn): string {
+  const json = JSON.stringify({ schema: SCHEMA, ...rest, runs: runs.map(toStoredResult) })
+  // An answer may contain the closing tag, so `<` is escaped.
+  return `${DATA_START_TAG}${json.replaceAll('<', '\\u003c')}${DATA_END_TAG}`
 }
 
-const checksumOf = (page: string) => bytesToHex(sha256(utf8ToBytes(page.replaceAll('\r\n', '\n'))))
-const SEAL = /<!-- sha256 of all lines above: ([0-9a-f]{64}) -->\s*$/
+const computeChecksum = (page: string) =>
+  bytesToHex(sha256(utf8ToBytes(page.replaceAll('\r\n', '\n'))))
+const CHECKSUM_PATTERN = /<!-- sha256 of all lines above: ([0-9a-f]{64}) -->\s*$/
 
-export const sealed = (page: string): string =>
-  `${page}<!-- sha256 of all lines above: ${checksumOf(page)} -->\n`
+export const appendChecksum = (page: string): string =>
+  `${page}<!-- sha256 of all lines above: ${computeChecksum(page)} -->\n`
 
 /** A file that somebody has handed in. */
-export interface HandedIn extends HandIn {
+export interface Submission extends HandIn {
   file: string
   /** the page is as the lab has written it */
   isUntouched: boolean
 }
 
-/** Thrown for a file that is none. The message says what is wrong. */
+/** Thrown for a file that is not a valid submission. The message says what is wrong. */
 export class HandInError extends Error {
   readonly kind = 'hand-in'
 }
 
-const EXPECTED = handInTexts.check.expected
+const EXPECTED_FILE_MESSAGE = handInTexts.check.expected
 
 /** Reads a file that may come from anybody. @throws HandInError */
-export async function readHandIn(file: File): Promise<HandedIn> {
-  if (file.size > MAX_BYTES)
-    throw new HandInError(`got ${file.size} bytes; ${EXPECTED}, which has at most ${MAX_BYTES}`)
+export async function readHandIn(file: File): Promise<Submission> {
+  if (file.size > MAX_FILE_BYTES)
+    throw new HandInError(
+      `got ${file.size} bytes; ${EXPECTED_FILE_MESSAGE}, which has at most ${MAX_FILE_BYTES}`,
+    )
   try {
-    return { file: file.name, ...handInOf(decodeText(new Uint8Array(await file.arrayBuffer()))) }
+    return { file: file.name, ...parseHandIn(decodeText(new Uint8Array(await file.arrayBuffer()))) }
   } catch (error) {
     throw error instanceof HandInError
       ? error
@@ -81,13 +84,16 @@ export async function readHandIn(file: File): Promise<HandedIn> {
 }
 
 /** @throws HandInError, LessonError */
-export function handInOf(text: string): Omit<HandedIn, 'file'> {
-  const from = text.lastIndexOf(BEGIN)
-  const to = text.indexOf(END, from)
-  if (from < 0 || to < 0) throw new HandInError(EXPECTED)
-  const result = handInSchema.safeParse(jsonIn(text.slice(from + BEGIN.length, to)), {
-    reportInput: true,
-  })
+export function parseHandIn(text: string): Omit<Submission, 'file'> {
+  const dataStart = text.lastIndexOf(DATA_START_TAG)
+  const dataEnd = text.indexOf(DATA_END_TAG, dataStart)
+  if (dataStart < 0 || dataEnd < 0) throw new HandInError(EXPECTED_FILE_MESSAGE)
+  const result = handInSchema.safeParse(
+    parseHandInJson(text.slice(dataStart + DATA_START_TAG.length, dataEnd)),
+    {
+      reportInput: true,
+    },
+  )
   if (!result.success) {
     const { path, input, message } = result.error.issues[0]
     throw new HandInError(
@@ -95,26 +101,28 @@ export function handInOf(text: string): Omit<HandedIn, 'file'> {
     )
   }
   const { schema: _, lesson, runs, ...rest } = result.data
-  const seal = SEAL.exec(text)
+  const checksumMatch = CHECKSUM_PATTERN.exec(text)
   return {
     ...rest,
     lesson: parseLesson(lesson),
     runs: runs.map((run, i) => {
       try {
-        return readResult(run)
+        return fromStoredResult(run)
       } catch (error) {
         if (error instanceof ConfigError) throw new HandInError(`runs.${i}.config.${error.message}`)
         throw error
       }
     }),
-    isUntouched: seal !== null && checksumOf(text.slice(0, seal.index)) === seal[1],
+    isUntouched:
+      checksumMatch !== null &&
+      computeChecksum(text.slice(0, checksumMatch.index)) === checksumMatch[1],
   }
 }
 
-function jsonIn(text: string): unknown {
+function parseHandInJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw new HandInError(`the facts at its end are damaged; ${EXPECTED}`)
+    throw new HandInError(`the facts at its end are damaged; ${EXPECTED_FILE_MESSAGE}`)
   }
 }

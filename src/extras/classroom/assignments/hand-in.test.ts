@@ -2,7 +2,7 @@
 
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
-import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'
+import { createShownRoom, createShownTab } from '../../../app/base/state.fixture.ts'
 import { isAssignment, LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
 import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
 import { createArchivedRun } from '../../../app/record/past-runs/finished-run.fixture.ts'
@@ -10,14 +10,19 @@ import { computeRunFigures } from '../../../app/record/past-runs/stored-run.ts'
 import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION, DIVERGED, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 import { escapeText } from '../../experiments/figures/drawing.ts'
-import { answeredIn, groupsOf, verdictsOf } from './check.ts'
-import { type HandedIn, type HandIn, handInOf, readHandIn } from './file.ts'
-import { checkFiles, useHandedIn } from './handed-in.ts'
-import { handInPage } from './page.ts'
+import { computeVerdicts, countAnswers, groupSubmissions } from './check.ts'
+import { type HandIn, parseHandIn, readHandIn, type Submission } from './file.ts'
+import { addSubmissionFiles, useSubmissions } from './handed-in.ts'
+import { renderHandInPage } from './page.ts'
 import type { RowResult } from './results.ts'
-import { type Row, rowsOf, runOf, settingsAmong } from './rows.ts'
-import { freeRow } from './run-rows.ts'
-import { withLastSteps } from './share-rows.ts'
+import {
+  type AssignmentRow,
+  findRunForRow,
+  listAssignmentRows,
+  listVaryingSettings,
+} from './rows.ts'
+import { chooseFreeRow } from './run-rows.ts'
+import { keepOnlyLastSteps } from './share-rows.ts'
 
 const lesson = parseLesson({
   version: CONFIG_VERSION,
@@ -40,7 +45,7 @@ const lesson = parseLesson({
     { title: 'Even again', text: ['.'], config: { alpha: 100 } },
   ],
 })
-const rows = rowsOf(lesson)
+const rows = listAssignmentRows(lesson)
 
 it('has a row for each run that the lesson compares, once', () => {
   expect(rows.map(({ label, step, trial }) => [label, step, trial])).toEqual([
@@ -48,7 +53,7 @@ it('has a row for each run that the lesson compares, once', () => {
     ['Skewed', 0, 1],
     ['Alone', 1, 0],
   ])
-  expect(settingsAmong(rows)).toEqual([
+  expect(listVaryingSettings(rows)).toEqual([
     { label: 'Dirichlet α', values: ['100', '0.1', null] },
     { label: 'Algorithm', values: ['D-SUM', 'D-SUM', 'Centralized'] },
     { label: 'Workers', values: ['3', '3', '1'] },
@@ -58,19 +63,21 @@ it('has a row for each run that the lesson compares, once', () => {
 it('takes only finished runs with exactly the settings of a row', () => {
   const [even] = rows
   const run = { ...createArchivedRun('a', 1), config: even.config }
-  expect(runOf(even, [run])).toBe(run)
-  expect(runOf(even, [{ ...run, end: 'stopped' as const }])).toBeUndefined()
+  expect(findRunForRow(even, [run])).toBe(run)
+  expect(findRunForRow(even, [{ ...run, end: 'stopped' as const }])).toBeUndefined()
   const failed = { ...run, end: 'failed' as const }
-  expect(runOf(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
+  expect(findRunForRow(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
   expect(
-    runOf(even, [
+    findRunForRow(even, [
       { ...failed, message: `the loss is NaN: ${DIVERGED}; take a smaller learning rate` },
     ]),
     'it always diverges',
   ).toBeDefined()
-  expect(runOf(even, [{ ...run, seats: [{ id: 'w', name: 'w', lost: true }] }])).toBeUndefined()
   expect(
-    runOf(even, [{ ...run, config: parseRunConfig({ ...even.config, seed: 7 }) }]),
+    findRunForRow(even, [{ ...run, seats: [{ id: 'w', name: 'w', lost: true }] }]),
+  ).toBeUndefined()
+  expect(
+    findRunForRow(even, [{ ...run, config: parseRunConfig({ ...even.config, seed: 7 }) }]),
     'another seed gives another model',
   ).toBeUndefined()
 })
@@ -86,14 +93,16 @@ it('is an assignment only with questions, of which each is asked once', () => {
 })
 
 it('lets the tabs of a room train different rows, and leaves out what others train', () => {
-  const tabs = [memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]
-  const shared = { ...roomWith(tabs), sharedRows: { id: lesson.id, code: null } }
-  expect(freeRow(rows, shared)?.label).toBe('Skewed')
-  expect(freeRow(rows, { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })?.label).toBe('Alone')
+  const tabs = [createShownTab('a', 0, { self: false }), createShownTab('b', 1, { self: true })]
+  const shared = { ...createShownRoom(tabs), sharedRows: { id: lesson.id, code: null } }
+  expect(chooseFreeRow(rows, shared)?.label).toBe('Skewed')
+  expect(chooseFreeRow(rows, { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })?.label).toBe(
+    'Alone',
+  )
   expect(
-    freeRow(rows.slice(1, 2), { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] }),
+    chooseFreeRow(rows.slice(1, 2), { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] }),
   ).toBeUndefined()
-  expect(freeRow(rows, roomWith(tabs))?.label, 'alone, in their order').toBe('Even')
+  expect(chooseFreeRow(rows, createShownRoom(tabs))?.label, 'alone, in their order').toBe('Even')
 })
 
 const EVIL = `</script><img src=x onerror="alert('1')">`
@@ -142,7 +151,7 @@ describe('the file to hand in', () => {
     const handIn = handInOfStudent(EVIL, {
       answers: [{ question: 'Why?', answer: `${EVIL}\n2 < 3` }],
     })
-    const page = handInPage(handIn)
+    const page = renderHandInPage(handIn)
     expect(page).not.toContain('<img')
     expect(page.match(/<script/g)).toHaveLength(1)
     expect(
@@ -160,15 +169,15 @@ describe('the file to hand in', () => {
       'Test accuracy',
     ])
       expect(page).toContain(text)
-    expect(handInOf(page)).toEqual({ ...handIn, isUntouched: true })
+    expect(parseHandIn(page)).toEqual({ ...handIn, isUntouched: true })
     // Mail programs change the ends of lines.
-    expect(handInOf(page.replaceAll('\n', '\r\n')).isUntouched).toBe(true)
+    expect(parseHandIn(page.replaceAll('\n', '\r\n')).isUntouched).toBe(true)
   })
 
   it('shows when somebody has edited it, in the page or in its facts', () => {
-    const page = handInPage(handInOfStudent('Ada'))
-    expect(handInOf(page.replace('80.0 %', '99.0 %')).isUntouched).toBe(false)
-    expect(handInOf(page.replaceAll('"averaged":0.8', '"averaged":0.9'))).toMatchObject({
+    const page = renderHandInPage(handInOfStudent('Ada'))
+    expect(parseHandIn(page.replace('80.0 %', '99.0 %')).isUntouched).toBe(false)
+    expect(parseHandIn(page.replaceAll('"averaged":0.8', '"averaged":0.9'))).toMatchObject({
       isUntouched: false,
       runs: [{ accuracy: { averaged: 0.9 } }, {}],
     })
@@ -177,7 +186,7 @@ describe('the file to hand in', () => {
   it('names what is wrong with another file', async () => {
     const why = (text: string) =>
       readHandIn(new File([text], 'x.html')).catch(({ message }: Error) => message)
-    const page = handInPage(handInOfStudent('Ada'))
+    const page = renderHandInPage(handInOfStudent('Ada'))
     expect(await why('<p>An essay')).toMatch(/^expected the page/)
     expect(await why(page.slice(0, -200))).toMatch(/^expected the page/)
     expect(await why(page.replace('"steps":20,"seconds"', '"steps":"many","seconds"'))).toMatch(
@@ -190,10 +199,10 @@ describe('the file to hand in', () => {
   })
 })
 
-it('opens what a course system has collected: pages, also packed ones, and names everything else', {
+it('opens the pages in a course system’s archive, also in nested ones, and reports all other files', {
   tags: 'long',
 }, async () => {
-  const page = (student: string) => strToU8(handInPage(handInOfStudent(student)))
+  const page = (student: string) => strToU8(renderHandInPage(handInOfStudent(student)))
   const archive = zipSync({
     '9b/Ada_1_file/ada.html': page('Ada'),
     '9b/Bo_2_file/bo.zip': zipSync({
@@ -204,8 +213,11 @@ it('opens what a course system has collected: pages, also packed ones, and names
     '__MACOSX/9b/Ada_1_file/._ada.html': new Uint8Array(9),
     '9b/.DS_Store': new Uint8Array(9),
   })
-  await checkFiles([new File([new Uint8Array(archive)], '9b.zip'), new File(['PK'], 'broken.zip')])
-  const { files, problems } = useHandedIn.getState()
+  await addSubmissionFiles([
+    new File([new Uint8Array(archive)], '9b.zip'),
+    new File(['PK'], 'broken.zip'),
+  ])
+  const { files, problems } = useSubmissions.getState()
   expect(files.map(({ student }) => student)).toEqual(['Ada', 'Bo'])
   expect(problems).toEqual([
     { file: '9b/Cy_3_file/cy.pdf', message: expect.stringContaining('expected the page (.html)') },
@@ -218,20 +230,20 @@ it('a long run is shared without its steps, and has the same figures', () => {
   for (let step = 1; step <= 50; step++)
     for (const rank of [0, 1]) metrics.add(stepEvent(rank, step, { payloadBytes: 100 * step }))
   for (const rank of [0, 1]) metrics.add(evaluationEvent(rank, 50))
-  const short = withLastSteps(metrics)
+  const short = keepOnlyLastSteps(metrics)
   expect(short.sortedEvents()).toHaveLength(4)
   expect(computeRunFigures(short)).toEqual(computeRunFigures(metrics))
 })
 
 describe('the check', () => {
-  const handedIn = (student: string, more: Partial<HandIn> = {}): HandedIn => ({
+  const handedIn = (student: string, more: Partial<HandIn> = {}): Submission => ({
     file: `${student}.html`,
     isUntouched: true,
     ...handInOfStudent(student, more),
   })
   const [even, skewed] = rows
-  const ofKinds = (files: HandedIn[], own = new Map<string, RowResult>()) =>
-    verdictsOf({ rows, files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
+  const ofKinds = (files: Submission[], own = new Map<string, RowResult>()) =>
+    computeVerdicts({ rows, files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
   const cheat = handedIn('Eve', {
     runs: [resultOf(even.config, 0.95), resultOf(skewed.config, 0.5)],
   })
@@ -243,29 +255,29 @@ describe('the check', () => {
       ['same', 'same', 'missing'],
       ['missing', 'missing', 'missing'],
     ])
-    expect(verdictsOf({ rows, files }, new Map())[0][1]).toEqual({
+    expect(computeVerdicts({ rows, files }, new Map())[0][1]).toEqual({
       kind: 'differs',
       why: 'accuracy 95.0 % instead of 80.0 %',
     })
   })
 
-  it('believes the teacher’s own run, not the majority', () => {
+  it('prefers the teacher’s own run to the majority', () => {
     const own = new Map([[even.key, resultOf(even.config, 0.95)]])
     expect(ofKinds([handedIn('Ada'), cheat, handedIn('Bo')], own)[0]).toEqual([
       'differs',
       'same',
       'differs',
     ])
-    const [[ada]] = verdictsOf({ rows, files: [handedIn('Ada'), handedIn('Bo')] }, own)
+    const [[ada]] = computeVerdicts({ rows, files: [handedIn('Ada'), handedIn('Bo')] }, own)
     expect(ada, 'perhaps the teacher’s is outdated').toMatchObject({
       why: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file',
     })
   })
 
-  it('accuses nobody where nothing can be compared', () => {
+  it('gives the verdict “unknown” where nothing can be compared', () => {
     expect(ofKinds([handedIn('Ada')])[0], 'a single file').toEqual(['unknown'])
     expect(ofKinds([handedIn('Ada'), cheat])[0], 'one against one').toEqual(['unknown', 'unknown'])
-    const ran = (row: Row, accuracy: number, more: Partial<RowResult>) =>
+    const ran = (row: AssignmentRow, accuracy: number, more: Partial<RowResult>) =>
       handedIn('Cy', { runs: [resultOf(row.config, accuracy, more)] })
     const onGpu = ran(even, 0.81, { backends: ['wgsl', 'wgsl', 'wgsl'] })
     expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0]).toEqual([
@@ -289,10 +301,9 @@ describe('the check', () => {
       handedIn('Bo', { lesson: other }),
       handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] }),
     ]
-    expect(groupsOf(files).map(({ files }) => files.map(({ student }) => student))).toEqual([
-      ['Ada', 'Cy'],
-      ['Bo'],
-    ])
-    expect(files.map((file) => answeredIn(file).answered)).toEqual([1, 1, 0])
+    expect(groupSubmissions(files).map(({ files }) => files.map(({ student }) => student))).toEqual(
+      [['Ada', 'Cy'], ['Bo']],
+    )
+    expect(files.map((file) => countAnswers(file).answered)).toEqual([1, 1, 0])
   })
 })

@@ -1,17 +1,22 @@
+/*
+ * The store of the teacher's check: the submissions that have been opened, as single HTML files or
+ * from ZIP archives.
+ */
+
 import { create } from 'zustand'
 import { formatBytes } from '../../../app/api/base.ts'
 import { revealViews, useLab } from '../../../app/api/lab.ts'
 import { getErrorMessage, unpackZip } from '../../../engine/index.ts'
-import { isOfSystem } from '../../own-data/images/image-folder.ts'
-import type { HandedIn } from './file.ts'
+import { isSystemFile } from '../../own-data/images/image-folder.ts'
+import type { Submission } from './file.ts'
 import { handInTexts } from './texts.ts'
 
-const { check: words } = handInTexts
+const { check: texts } = handInTexts
 
 interface OpenedFiles {
-  /** the field for the name is to get the focus */
-  handsIn: boolean
-  files: readonly HandedIn[]
+  /** the student's name field should get the focus */
+  shouldFocusName: boolean
+  files: readonly Submission[]
   /** files that could not be read */
   problems: readonly Problem[]
 }
@@ -21,87 +26,87 @@ interface Problem {
   message: string
 }
 
-/** Most bytes of what is in an archive. */
+/** The limit on the unpacked size of an archive. */
 const MAX_ARCHIVE_BYTES = 500_000_000
-/** An archive of a teacher with that of a course system, in which a student has packed a page. */
-const MAX_DEPTH = 2
-
-const nothing: OpenedFiles = { handsIn: false, files: [], problems: [] }
-
 /**
- * What a teacher has opened to check. It leaves with the page, because it belongs to the students.
+ * Archives may be nested: the teacher's contains that of a course system, which contains a
+ * student's.
  */
-export const useHandedIn = create<OpenedFiles>()(() => nothing)
+const MAX_ARCHIVE_DEPTH = 2
 
-/** Whether this is the kind of file that students hand in. */
-export const isHandIn = ({ name }: Pick<File, 'name'>): boolean => /\.html?$/i.test(name)
+const initialState: OpenedFiles = { shouldFocusName: false, files: [], problems: [] }
 
-export function openCheck(): void {
+/** The submissions are not stored in the browser, because they belong to the students. */
+export const useSubmissions = create<OpenedFiles>()(() => initialState)
+
+export const isHandInFile = ({ name }: Pick<File, 'name'>): boolean => /\.html?$/i.test(name)
+
+export function openSubmissionCheck(): void {
   useLab.setState({ checking: true })
-  show()
+  showAssignmentView()
 }
 
 /** Shows the field for the name, which comes before the file is saved. */
 export function openHandIn(): void {
-  useHandedIn.setState({ handsIn: true })
-  show()
+  useSubmissions.setState({ shouldFocusName: true })
+  showAssignmentView()
 }
 
 /** Called once the field for the name has the focus. */
-export const reachedName = (): void => useHandedIn.setState({ handsIn: false })
+export const clearNameFocusRequest = (): void => useSubmissions.setState({ shouldFocusName: false })
 
-function show(): void {
+function showAssignmentView(): void {
   revealViews()
   useLab.setState({ view: 'assignment', screen: 'dashboard' })
 }
 
-export function closeCheck(): void {
-  useHandedIn.setState(nothing)
+export function closeSubmissionCheck(): void {
+  useSubmissions.setState(initialState)
   useLab.setState({ checking: false })
 }
 
-/**
- * Adds files to those that are checked. What a student has handed in twice counts as one, if it is
- * the same.
- */
-export async function checkFiles(files: readonly File[]): Promise<void> {
-  openCheck()
+/** Adds files to the check. A submission that is opened twice counts once. */
+export async function addSubmissionFiles(files: readonly File[]): Promise<void> {
+  openSubmissionCheck()
   const { readHandIn } = await import('./file.ts')
-  const handedIn: HandedIn[] = []
+  const submissions: Submission[] = []
   const problems: Problem[] = []
   for (const file of files)
-    for await (const one of pagesIn(file)) {
-      if (one instanceof File)
-        await readHandIn(one).then(
-          (page) => handedIn.push(page),
-          (error: unknown) => problems.push({ file: one.name, message: getErrorMessage(error) }),
+    for await (const entry of extractPages(file)) {
+      if (entry instanceof File)
+        await readHandIn(entry).then(
+          (submission) => submissions.push(submission),
+          (error: unknown) => problems.push({ file: entry.name, message: getErrorMessage(error) }),
         )
-      else problems.push(one)
+      else problems.push(entry)
     }
-  useHandedIn.setState((before) => ({
+  useSubmissions.setState((before) => ({
     files: [
-      ...new Map([...before.files, ...handedIn].map((one) => [identityOf(one), one])).values(),
+      ...new Map(
+        [...before.files, ...submissions].map((entry) => [getSubmissionKey(entry), entry]),
+      ).values(),
     ],
     problems,
   }))
 }
 
 /**
- * The pages that students have handed in, from an archive in which a course system collects them,
- * and from archives in it, because some students pack their page. Names everything else, which may
- * be somebody's homework too.
+ * Yields the HTML files in a course system's archive, and in archives inside it, because some
+ * students zip their page. Every other file is reported as a problem, because it may be somebody's
+ * homework too.
  */
-async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
+async function* extractPages(file: File, depth = 0): AsyncGenerator<File | Problem> {
   if (!isArchive(file)) return yield file
-  let bytes = 0
+  let unpackedBytes = 0
   try {
     for await (const { path, size, read } of unpackZip('', file)) {
-      if (isOfSystem(path)) continue
-      bytes += size
-      if (bytes > MAX_ARCHIVE_BYTES) throw new Error(words.tooLarge(formatBytes(MAX_ARCHIVE_BYTES)))
-      if (isHandIn({ name: path }) || (isArchive({ name: path }) && depth < MAX_DEPTH))
-        yield* pagesIn(new File([await read()], path), depth + 1)
-      else yield { file: path, message: words.expected }
+      if (isSystemFile(path)) continue
+      unpackedBytes += size
+      if (unpackedBytes > MAX_ARCHIVE_BYTES)
+        throw new Error(texts.tooLarge(formatBytes(MAX_ARCHIVE_BYTES)))
+      if (isHandInFile({ name: path }) || (isArchive({ name: path }) && depth < MAX_ARCHIVE_DEPTH))
+        yield* extractPages(new File([await read()], path), depth + 1)
+      else yield { file: path, message: texts.expected }
     }
   } catch (error) {
     yield { file: file.name, message: getErrorMessage(error).replace(/^: /, '') }
@@ -110,5 +115,5 @@ async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
 
 const isArchive = ({ name }: Pick<File, 'name'>) => /\.zip$/i.test(name)
 
-const identityOf = ({ file, student, writtenAt }: HandedIn) =>
+const getSubmissionKey = ({ file, student, writtenAt }: Submission) =>
   JSON.stringify([file, student, writtenAt])

@@ -1,8 +1,13 @@
+/*
+ * Renders the HTML page that a student hands in. Each *row* of the assignment is one run with fixed
+ * settings.
+ */
+
 import {
-  classNamesOf,
   formatBytes,
   formatCount,
   formatDuration,
+  listClassNames,
   pageTexts,
 } from '../../../app/api/base.ts'
 import { listQuestions } from '../../../app/api/lessons.ts'
@@ -19,76 +24,93 @@ import {
   section,
   textTable,
 } from '../../experiments/page/report/html.ts'
-import { answerIn } from './check.ts'
-import { dataElement, type HandIn, sealed } from './file.ts'
-import { dealsOf, linesOf, outcomeOf, type Results } from './results.ts'
-import { keyOf, type Row, rowsOf, sentIn, settingsAmong } from './rows.ts'
+import { findAnswer } from './check.ts'
+import { appendChecksum, type HandIn, renderHandInData } from './file.ts'
+import { formatRowScore, listRowPartitions, type RowResults, toFigureLines } from './results.ts'
+import {
+  type AssignmentRow,
+  getSentBytesHeading,
+  listAssignmentRows,
+  listVaryingSettings,
+  toRowKey,
+} from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-const { page: words, table: heads } = handInTexts
+const { page: texts, table: tableTexts } = handInTexts
 
-/**
- * Writes what a student hands in as a page.
- * @param start the command that starts the lab's command line
- */
-export function handInPage(handIn: HandIn, start?: string): string {
+/** @param labCommand the command that starts the lab's command line */
+export function renderHandInPage(handIn: HandIn, labCommand?: string): string {
   const { lesson, student, writtenAt } = handIn
-  const rows = rowsOf(lesson)
-  const results: Results = new Map(handIn.runs.map((result) => [keyOf(result.config), result]))
+  const rows = listAssignmentRows(lesson)
+  const results: RowResults = new Map(
+    handIn.runs.map((result) => [toRowKey(result.config), result]),
+  )
   const content = [
-    `<p class="student">${escapeText(student || words.noName)}</p>`,
-    `<p class="dim">${escapeText(words.subtitle(writtenAt.slice(0, 16).replace('T', ' ')))}</p>`,
-    section(words.runs, runTable(rows, results)),
+    `<p class="student">${escapeText(student || texts.noName)}</p>`,
+    `<p class="dim">${escapeText(texts.subtitle(writtenAt.slice(0, 16).replace('T', ' ')))}</p>`,
+    section(texts.runs, renderRunTable(rows, results)),
     section(
-      words.curves,
-      `<div class="charts">${[...figures(rows, results, 'steps'), ...figures(rows, results, 'megabytes')].join('')}</div>`,
+      texts.curves,
+      `<div class="charts">${[...renderFigures(rows, results, 'steps'), ...renderFigures(rows, results, 'megabytes')].join('')}</div>`,
     ),
-    section(words.shards, shards(rows, results)),
-    section(words.answers, answers(handIn)),
-    section(words.repeat, repetitions(rows, results, start)),
-    section(words.settings, `<div class="two">${keyTable(sharedSettings(rows))}</div>`),
+    section(texts.shards, renderShards(rows, results)),
+    section(texts.answers, renderAnswers(handIn)),
+    section(texts.repeat, renderRepeatCommands(rows, results, labCommand)),
+    section(texts.settings, `<div class="two">${keyTable(listSharedSettings(rows))}</div>`),
   ]
-  return sealed(htmlPage(lesson.title, content.join('\n'), `${dataElement(handIn)}\n`))
+  return appendChecksum(htmlPage(lesson.title, content.join('\n'), `${renderHandInData(handIn)}\n`))
 }
 
-function runTable(rows: readonly Row[], results: Results): string {
-  const settings = settingsAmong(rows)
+function renderRunTable(rows: readonly AssignmentRow[], results: RowResults): string {
+  const settings = listVaryingSettings(rows)
   return textTable(
-    [heads.name, heads.accuracy, sentIn(rows), heads.time, ...settings.map(({ label }) => label)],
+    [
+      tableTexts.name,
+      tableTexts.accuracy,
+      getSentBytesHeading(rows),
+      tableTexts.time,
+      ...settings.map(({ label }) => label),
+    ],
     rows.map(({ key, label }, i) => {
       const result = results.get(key)
       const outcome = result
-        ? [outcomeOf(result), formatBytes(result.sentBytes), formatDuration(result.seconds)]
-        : [words.notRun, '–', '–']
+        ? [formatRowScore(result), formatBytes(result.sentBytes), formatDuration(result.seconds)]
+        : [texts.notRun, '–', '–']
       return [label, ...outcome, ...settings.map(({ values }) => values[i] ?? '–')]
     }),
   )
 }
 
-/** As many figures as their lines need to be told apart. */
-function figures(rows: readonly Row[], results: Results, axis: FigureAxisName): string[] {
-  const lines = linesOf(rows, results)
+/**
+ * Renders the curves, split into several figures if there are more lines than can be told apart.
+ */
+function renderFigures(
+  rows: readonly AssignmentRow[],
+  results: RowResults,
+  axis: FigureAxisName,
+): string[] {
+  const lines = toFigureLines(rows, results)
   return Array.from({ length: Math.ceil(lines.length / MAX_LINES) }, (_, i) => {
-    const drawn = figureOf(lines.slice(i * MAX_LINES, (i + 1) * MAX_LINES), axis)
-    return figure(drawn.caption, svgOf(drawFigure(drawn.figure, figureWidths.page)), drawn.caption)
+    const plot = figureOf(lines.slice(i * MAX_LINES, (i + 1) * MAX_LINES), axis)
+    return figure(plot.caption, svgOf(drawFigure(plot.figure, figureWidths.page)), plot.caption)
   })
 }
 
-const answers = ({ lesson, answers }: HandIn) =>
+const renderAnswers = ({ lesson, answers }: HandIn) =>
   listQuestions(lesson)
     .map((question) => {
-      const answer = answerIn({ answers }, question)
-      return `<h3>${escapeText(question)}</h3>\n<p class="${answer ? 'answer' : 'dim'}">${escapeText(answer || words.noAnswer)}</p>`
+      const answer = findAnswer({ answers }, question)
+      return `<h3>${escapeText(question)}</h3>\n<p class="${answer ? 'answer' : 'dim'}">${escapeText(answer || texts.noAnswer)}</p>`
     })
     .join('\n')
 
-/** A table for each way in which the images are divided. */
-const shards = (rows: readonly Row[], results: Results) =>
-  dealsOf(rows, results)
+/** Renders a table of class counts for each distinct partition. */
+const renderShards = (rows: readonly AssignmentRow[], results: RowResults) =>
+  listRowPartitions(rows, results)
     .map(({ labels, config, shards }) => {
       const columns = shards.map((values, rank) => ({ name: pageTexts.worker(rank), values }))
       const table = heatTable(
-        classNamesOf(config, shards[0].length),
+        listClassNames(config, shards[0].length),
         columns,
         formatCount,
         Math.max(1, ...shards.flat()),
@@ -97,27 +119,32 @@ const shards = (rows: readonly Row[], results: Results) =>
     })
     .join('\n')
 
-function repetitions(rows: readonly Row[], results: Results, start?: string): string {
+function renderRepeatCommands(
+  rows: readonly AssignmentRow[],
+  results: RowResults,
+  labCommand?: string,
+): string {
   const items = rows.map(({ key, label, config }) => {
     const result = results.get(key)
-    const repetition = buildRepeatCommand(
+    const repeatCommand = buildRepeatCommand(
       { config, backends: result?.backends.map((name) => ({ name })) },
       { evaluations: true },
     )
     return `<h3>${escapeText(label)}</h3>
-<p><code>${escapeText(formatRepeatCommand(repetition, start))}</code></p>
-<p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? words.notRun)}${repetition.note ? `. ${escapeText(repetition.note)}` : ''}</p>`
+<p><code>${escapeText(formatRepeatCommand(repeatCommand, labCommand))}</code></p>
+<p class="dim">sha256: ${escapeText(result?.parametersSha256 ?? texts.notRun)}${repeatCommand.note ? `. ${escapeText(repeatCommand.note)}` : ''}</p>`
   })
-  return `<p>${escapeText(words.repeatHelp)}</p>\n${items.join('\n')}`
+  return `<p>${escapeText(texts.repeatHelp)}</p>\n${items.join('\n')}`
 }
 
 /**
- * The settings that are not in the table of runs, because all runs that have them have the same.
+ * Returns the settings that the table of runs leaves out, because they are equal in all runs that
+ * have them.
  */
-function sharedSettings(rows: readonly Row[]): [string, string][] {
-  const differing = new Set(settingsAmong(rows).map(({ label }) => label))
+function listSharedSettings(rows: readonly AssignmentRow[]): [string, string][] {
+  const differingLabels = new Set(listVaryingSettings(rows).map(({ label }) => label))
   return listComparedFields(rows.map(({ config }) => config)).flatMap(
     ({ label, values }): [string, string][] =>
-      differing.has(label) ? [] : [[label, values.find((value) => value !== null) ?? '–']],
+      differingLabels.has(label) ? [] : [[label, values.find((value) => value !== null) ?? '–']],
   )
 }

@@ -1,6 +1,11 @@
+/*
+ * The result of one *row* of an assignment, which is one run with fixed settings. It fills the
+ * table and the curves. Students hand it in, so it is also parsed from untrusted files.
+ */
+
 import { useEffect, useState } from 'react'
 import { z } from 'zod'
-import { loadMetrics, useKeptRuns } from '../../../app/api/lab.ts'
+import { loadMetrics, useStoredRuns } from '../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { formatRunScore, hasDiverged, listAveragedEvaluations } from '../../../app/api/records.ts'
 import { evaluationSchema, MAX_CURVE_POINTS, scoresSchema } from '../../../cluster/index.ts'
@@ -12,88 +17,83 @@ import {
   toStoredConfig,
 } from '../../../engine/index.ts'
 import type { Method } from '../../experiments/figures/methods.ts'
-import { type Row, runOf } from './rows.ts'
+import { type AssignmentRow, findRunForRow } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
-/*
- * What a row of an assignment has shown, in one small object. It fills the table and draws the
- * curves, and it is what students hand in, so it is also read from files that may come from
- * anybody.
- */
+const nonNegative = z.number().min(0)
+const countSchema = z.int().min(0)
+/** JSON writes an infinite loss, which a useless model may reach, as null. */
+const lossSchema = nonNegative.nullable().transform((value) => value ?? Number.POSITIVE_INFINITY)
 
-const number = z.number().min(0)
-const count = z.int().min(0)
-/** JSON has no infinite numbers, which a model may reach that has learned nothing. */
-const nats = number.nullable().transform((value) => value ?? Number.POSITIVE_INFINITY)
-
-export const resultSchema = z.object({
+export const rowResultSchema = z.object({
   run: z.string().max(64),
   endedAt: z.iso.datetime(),
   /** all settings, with their `version` */
   config: z.unknown(),
-  /** what computed it, by rank; empty if that is unknown */
+  /** the backend of each worker; empty if they are unknown */
   backends: z.array(z.enum(backendNames).exclude(['auto'])).max(1_000),
   /** hash of the averaged parameters: the same settings give the same one on every machine */
   parametersSha256: z
     .string()
     .regex(/^[0-9a-f]{64}$/)
     .nullable(),
-  /** its numbers are those from before */
+  /** the run has diverged; the other fields are from before that */
   diverged: z.boolean().optional(),
-  steps: count,
-  seconds: number,
+  steps: countSchema,
+  seconds: nonNegative,
   /** of each worker, on average; with clients, what all of them would send to a server */
-  sentBytes: number,
+  sentBytes: nonNegative,
   /** at the last evaluation, as fractions */
   accuracy: scoresSchema.nullable(),
-  /** the same in nats */
-  loss: z.object({ mean: nats, worst: nats, averaged: number.nullable() }).nullable().optional(),
+  /** the test loss at the last evaluation, in nats */
+  loss: z
+    .object({ mean: lossSchema, worst: lossSchema, averaged: nonNegative.nullable() })
+    .nullable()
+    .optional(),
   /** number of images by worker and class; null for runs with too many workers to show */
-  shards: z.array(z.array(count).max(1_000)).max(1_000).nullable(),
+  shards: z.array(z.array(countSchema).max(1_000)).max(1_000).nullable(),
   /** the averaged model at each evaluation; `sentBytes` is of all workers together */
   curve: z.array(evaluationSchema).max(MAX_CURVE_POINTS),
 })
 
-export interface RowResult extends Omit<z.output<typeof resultSchema>, 'config'> {
+export interface RowResult extends Omit<z.output<typeof rowResultSchema>, 'config'> {
   config: RunConfig
 }
 
 /** A result as a file has it. */
-type StoredResult = z.input<typeof resultSchema>
+type StoredResult = z.input<typeof rowResultSchema>
 
-export const toStore = (result: RowResult): StoredResult => ({
+export const toStoredResult = (result: RowResult): StoredResult => ({
   ...result,
   config: toStoredConfig(result.config),
 })
 
 /** @throws ConfigError for settings that no release has written */
-export const readResult = (result: z.output<typeof resultSchema>): RowResult => ({
+export const fromStoredResult = (result: z.output<typeof rowResultSchema>): RowResult => ({
   ...result,
   config: readPastConfig(result.config),
 })
 
-/** How good the averaged model is. */
-export const outcomeOf = ({ config, accuracy, loss, diverged }: RowResult): string =>
+/** Formats the score of the averaged model. */
+export const formatRowScore = ({ config, accuracy, loss, diverged }: RowResult): string =>
   diverged ? handInTexts.table.diverged : (formatRunScore(config, { accuracy, loss }) ?? '–')
 
-/**
- * What all workers of a run have computed with: a backend, several, or `auto` if that is unknown.
- */
-export const engineOf = ({ backends, config }: RowResult): string =>
+/** Returns the names of the run's backends, or `auto` if they are unknown. */
+export const describeBackends = ({ backends, config }: RowResult): string =>
   [...new Set(backends)].join(', ') || config.backend
 
-const read = new Map<string, Promise<RowResult>>()
+const resultCache = new Map<string, Promise<RowResult>>()
 
 /** Reads the result of a stored run. Rejects with a message for the user. */
-function resultOf(run: ArchivedRun): Promise<RowResult> {
+function loadResultCached(run: ArchivedRun): Promise<RowResult> {
   const key = `${run.id} ${run.packedBytes}`
-  const result = read.get(key) ?? summed(run)
-  read.set(key, result)
-  result.catch(() => read.delete(key))
+  const result = resultCache.get(key) ?? summarizeStoredRun(run)
+  resultCache.set(key, result)
+  result.catch(() => resultCache.delete(key))
   return result
 }
 
-async function summed(run: ArchivedRun): Promise<RowResult> {
+async function summarizeStoredRun(run: ArchivedRun): Promise<RowResult> {
   const metrics = await loadMetrics(run)
   const { steps, seconds, sentBytes, serverBytes = 0, accuracy, loss } = run.figures
   return {
@@ -115,48 +115,51 @@ async function summed(run: ArchivedRun): Promise<RowResult> {
 }
 
 /** The results of the rows that this browser has run, by their keys. */
-export type Results = ReadonlyMap<string, RowResult>
+export type RowResults = ReadonlyMap<string, RowResult>
 
-const none: Results = new Map()
+const NO_RESULTS: RowResults = new Map()
 
-/** Null until they have been read. */
-export function useResults(rows: readonly Row[]): Results | null {
-  const kept = useKeptRuns(({ runs }) => runs)
-  const [results, setResults] = useState<Results | null>(null)
+/** Returns the results of the rows that have a stored run, or null until they have been loaded. */
+export function useRowResults(rows: readonly AssignmentRow[]): RowResults | null {
+  const storedRuns = useStoredRuns(({ runs }) => runs)
+  const [results, setResults] = useState<RowResults | null>(null)
   useEffect(() => {
-    if (!kept) return
-    let isOver = false
-    void resultsOf(rows, kept).then((found) => {
-      if (!isOver) setResults(found)
+    if (!storedRuns) return
+    let isCanceled = false
+    void loadRowResults(rows, storedRuns).then((loadedResults) => {
+      if (!isCanceled) setResults(loadedResults)
     })
     return () => {
-      isOver = true
+      isCanceled = true
     }
-  }, [rows, kept])
-  return rows.length === 0 ? none : results
+  }, [rows, storedRuns])
+  return rows.length === 0 ? NO_RESULTS : results
 }
 
-async function resultsOf(rows: readonly Row[], kept: readonly ArchivedRun[]): Promise<Results> {
-  const all = await Promise.all(
+async function loadRowResults(
+  rows: readonly AssignmentRow[],
+  storedRuns: readonly ArchivedRun[],
+): Promise<RowResults> {
+  const entries = await Promise.all(
     rows.map(async (row): Promise<[string, RowResult][]> => {
-      const run = runOf(row, kept)
+      const run = findRunForRow(row, storedRuns)
       // Another tab may just have deleted the run. Then it has to be run again.
-      const result = run && (await resultOf(run).catch(() => null))
+      const result = run && (await loadResultCached(run).catch(() => null))
       return result ? [[row.key, result]] : []
     }),
   )
-  return new Map(all.flat())
+  return new Map(entries.flat())
 }
 
 /** The rows with results as lines of a figure. */
-export const linesOf = (rows: readonly Row[], results: Results): Method[] =>
+export const toFigureLines = (rows: readonly AssignmentRow[], results: RowResults): Method[] =>
   rows.flatMap(({ key, label, config }) => {
     const result = results.get(key)
     return result && result.curve.length > 0 ? [{ name: label, config, runs: [result] }] : []
   })
 
-/** A way in which images are divided, with the rows that have it. */
-export interface Deal {
+/** A partition of the data into shards, with the labels of the rows that use it. */
+export interface RowPartition {
   labels: string[]
   config: RunConfig
   /** number of images by worker and class */
@@ -164,16 +167,19 @@ export interface Deal {
 }
 
 /**
- * Who has what in the rows that have been run. A single worker has everything, which needs no
- * table.
+ * Returns the distinct partitions of the rows that have been run. Runs with a single worker are
+ * left out.
  */
-export function dealsOf(rows: readonly Row[], results: Results): Deal[] {
-  const deals = new Map<string, Deal>()
+export function listRowPartitions(
+  rows: readonly AssignmentRow[],
+  results: RowResults,
+): RowPartition[] {
+  const partitions = new Map<string, RowPartition>()
   for (const { key, label, config } of rows) {
     const { shards } = results.get(key) ?? { shards: null }
     if (!shards || shards.length < 2) continue
-    const deal = deals.get(JSON.stringify(shards)) ?? { labels: [], config, shards }
-    deals.set(JSON.stringify(shards), { ...deal, labels: [...deal.labels, label] })
+    const partition = partitions.get(JSON.stringify(shards)) ?? { labels: [], config, shards }
+    partitions.set(JSON.stringify(shards), { ...partition, labels: [...partition.labels, label] })
   }
-  return [...deals.values()]
+  return [...partitions.values()]
 }

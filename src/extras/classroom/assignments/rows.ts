@@ -1,14 +1,18 @@
-import { fieldLabel } from '../../../app/api/base.ts'
+/*
+ * An assignment is a lesson with questions. Its table has one *row* for each run that the lesson
+ * compares.
+ */
+
+import { getFieldLabel } from '../../../app/api/base.ts'
 import { chartTexts } from '../../../app/api/charts.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
-import { findStepRuns, type Variant } from '../../../app/api/lessons.ts'
+import { findStepRuns, type LessonTrial } from '../../../app/api/lessons.ts'
 import type { ArchivedRun } from '../../../app/api/records.ts'
 import { type ComparedField, hasDiverged, listDifferingFields } from '../../../app/api/records.ts'
 import { hasClients, type RunConfig } from '../../../engine/index.ts'
 import { handInTexts } from './texts.ts'
 
-/** A row of an assignment's table: one of the runs that its lesson compares. */
-export interface Row extends Variant {
+export interface AssignmentRow extends LessonTrial {
   /** its place in the table */
   index: number
   /** the settings as text, which are the same in every tab and in every file */
@@ -16,60 +20,65 @@ export interface Row extends Variant {
   config: RunConfig
 }
 
-export const keyOf = (config: RunConfig): string => JSON.stringify(config)
+export const toRowKey = (config: RunConfig): string => JSON.stringify(config)
 
-const known = new WeakMap<Lesson, readonly Row[]>()
+const rowCache = new WeakMap<Lesson, readonly AssignmentRow[]>()
 
-/** All runs of a lesson. Each stands there once, even if several steps begin with it. */
-export function rowsOf(lesson: Lesson): readonly Row[] {
-  const before = known.get(lesson)
-  if (before) return before
-  const rows = new Map<string, Row>()
+/** Returns the runs of a lesson. Each appears once, even if several steps begin with it. */
+export function listAssignmentRows(lesson: Lesson): readonly AssignmentRow[] {
+  const cachedRows = rowCache.get(lesson)
+  if (cachedRows) return cachedRows
+  const rows = new Map<string, AssignmentRow>()
   for (const step of lesson.steps.keys())
-    for (const { variant, config, isDraft } of findStepRuns({ lesson, step, code: null }))
-      if (config && !isDraft && !rows.has(keyOf(config)))
-        rows.set(keyOf(config), { ...variant, index: rows.size, key: keyOf(config), config })
-  const all = [...rows.values()]
-  known.set(lesson, all)
-  return all
+    for (const { trial, config, isDraft } of findStepRuns({ lesson, step, code: null }))
+      if (config && !isDraft && !rows.has(toRowKey(config)))
+        rows.set(toRowKey(config), { ...trial, index: rows.size, key: toRowKey(config), config })
+  const rowList = [...rows.values()]
+  rowCache.set(lesson, rowList)
+  return rowList
 }
 
-/** Settings that mean nothing for a single worker, which has everything and is always there. */
-const ofSeveral = new Set(['alpha', 'participation'].map((path) => fieldLabel(path)))
+/** The labels of settings that have no effect with a single worker. */
+const multiWorkerLabels = new Set(['alpha', 'participation'].map((path) => getFieldLabel(path)))
 
 /**
- * The settings in which the rows differ, those with the most different values first. One that only
- * some algorithms have says nothing if it is the same for all of these.
+ * Returns the settings in which the rows differ, those with the most distinct values first. A
+ * setting that only some algorithms have is left out if it is equal in all of them.
  */
-export const settingsAmong = (rows: readonly Pick<Row, 'config'>[]): ComparedField[] =>
+export const listVaryingSettings = (
+  rows: readonly Pick<AssignmentRow, 'config'>[],
+): ComparedField[] =>
   listDifferingFields(rows.map(({ config }) => config))
     .map(({ label, values }) => ({
       label,
       values: values.map((value, i) =>
-        rows[i].config.workers === 1 && ofSeveral.has(label) ? null : value,
+        rows[i].config.workers === 1 && multiWorkerLabels.has(label) ? null : value,
       ),
     }))
-    .filter((field) => differentIn(field) > 1)
-    .sort((a, b) => differentIn(b) - differentIn(a))
+    .filter((field) => countDistinctValues(field) > 1)
+    .sort((a, b) => countDistinctValues(b) - countDistinctValues(a))
 
-/** What the table counts as sent. */
-export const sentIn = (rows: readonly Pick<Row, 'config'>[]): string =>
+/** Returns the heading of the column of sent bytes. */
+export const getSentBytesHeading = (rows: readonly Pick<AssignmentRow, 'config'>[]): string =>
   rows.every(({ config }) => hasClients(config)) ? chartTexts.sentByClients : handInTexts.table.sent
 
-const differentIn = ({ values }: ComparedField) =>
+const countDistinctValues = ({ values }: ComparedField) =>
   new Set(values.filter((value) => value !== null)).size
 
-/** The newest run with exactly these settings that has a result of all its workers. */
-export const runOf = (
-  { key }: Pick<Row, 'key'>,
-  kept: readonly ArchivedRun[],
+/**
+ * Finds the newest complete run with exactly the row's settings: it has finished or diverged, from
+ * its first step and without losing a worker.
+ */
+export const findRunForRow = (
+  { key }: Pick<AssignmentRow, 'key'>,
+  storedRuns: readonly ArchivedRun[],
 ): ArchivedRun | undefined =>
-  kept.find((run) => {
+  storedRuns.find((run) => {
     const { end, config, from, seats } = run
     return (
       (end === 'finished' || hasDiverged(run)) &&
       !from &&
       seats.every(({ lost }) => !lost) &&
-      keyOf(config) === key
+      toRowKey(config) === key
     )
   })

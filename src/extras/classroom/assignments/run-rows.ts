@@ -1,36 +1,44 @@
+/*
+ * A queue that trains the missing *rows* of an assignment, which are runs with fixed settings, one
+ * after the other with simulated workers. If the room shares the rows, each tab takes different
+ * ones.
+ */
+
 import { create } from 'zustand'
 import { isActive, type ShownRoom, type ShownRun } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
-import { loadStoredRuns, useKeptRuns, useLab, waitForState } from '../../../app/api/lab.ts'
+import { loadStoredRuns, useLab, useStoredRuns, waitForState } from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { chooseTrial } from '../../../app/api/lessons.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import { type Row, rowsOf, runOf } from './rows.ts'
+import { type AssignmentRow, findRunForRow, listAssignmentRows } from './rows.ts'
 
-interface RowsUnderWay {
+interface RowQueueState {
   /**
    * id of the assignment whose missing rows this tab trains, one after the other; null while it
    * does not
    */
-  of: string | null
+  assignmentId: string | null
   /** index of the row that it trains now */
   row: number | null
 }
 
-const idle: RowsUnderWay = { of: null, row: null }
-export const useRowsUnderWay = create<RowsUnderWay>()(() => idle)
+const IDLE_QUEUE: RowQueueState = { assignmentId: null, row: null }
+export const useRowQueue = create<RowQueueState>()(() => IDLE_QUEUE)
 
 /**
  * Trains a row with simulated workers in this tab. Rejects if this tab cannot train now, which is
  * in the log.
  */
-export const runRow = ({ config }: Row, { start }: Pick<LabActions, 'start'>): Promise<void> =>
-  start(config, true)
+export const runRow = (
+  { config }: AssignmentRow,
+  { start }: Pick<LabActions, 'start'>,
+): Promise<void> => start(config, true)
 
 /** Ends `runMissingRows`, and the run that it has begun. */
 export function stopRows({ stop }: Pick<LabActions, 'stop'>): void {
-  const { row } = useRowsUnderWay.getState()
-  useRowsUnderWay.setState(idle)
+  const { row } = useRowQueue.getState()
+  useRowQueue.setState(IDLE_QUEUE)
   if (row !== null && isActive(useLab.getState().run)) stop()
 }
 
@@ -43,77 +51,89 @@ export async function runMissingRows(
   lesson: Lesson,
   actions: Pick<LabActions, 'start'>,
 ): Promise<void> {
-  if (useRowsUnderWay.getState().of !== null) return
-  useRowsUnderWay.setState({ of: lesson.id })
-  const tried = new Set<string>()
-  const isWanted = () =>
-    useRowsUnderWay.getState().of === lesson.id && useLab.getState().lesson?.lesson.id === lesson.id
+  if (useRowQueue.getState().assignmentId !== null) return
+  useRowQueue.setState({ assignmentId: lesson.id })
+  const attemptedKeys = new Set<string>()
+  const shouldContinue = () =>
+    useRowQueue.getState().assignmentId === lesson.id &&
+    useLab.getState().lesson?.lesson.id === lesson.id
   try {
-    await endOfRun()
+    await waitForRunEnd()
     for (;;) {
-      const kept = await loadStoredRuns()
-      const missing = rowsOf(lesson).filter((row) => !tried.has(row.key) && !runOf(row, kept))
-      if (missing.length === 0 || !isWanted()) return
-      const row = freeRow(missing, useLab.getState().room)
+      const storedRuns = await loadStoredRuns()
+      const missingRows = listAssignmentRows(lesson).filter(
+        (row) => !attemptedKeys.has(row.key) && !findRunForRow(row, storedRuns),
+      )
+      if (missingRows.length === 0 || !shouldContinue()) return
+      const row = chooseFreeRow(missingRows, useLab.getState().room)
       if (!row) {
-        await newsOfOthers()
+        await waitForQueueChange()
         continue
       }
-      tried.add(row.key)
-      useRowsUnderWay.setState({ row: row.index })
+      attemptedKeys.add(row.key)
+      useRowQueue.setState({ row: row.index })
       await runRow(row, actions)
-      if ((await endOfRun()) === 'stopped') return
-      useRowsUnderWay.setState({ row: null })
+      if ((await waitForRunEnd()) === 'stopped') return
+      useRowQueue.setState({ row: null })
     }
   } catch (error) {
     // The reason is in the log.
     logIgnored('run', 'running an assignment')(error)
   } finally {
-    useRowsUnderWay.setState(idle)
-    // The lesson's buttons are about the form, in which the last row would be left.
-    const place = useLab.getState().lesson
-    if (place?.lesson.id === lesson.id) chooseTrial(place, 0)
+    useRowQueue.setState(IDLE_QUEUE)
+    // The form would otherwise keep the last row's settings, which need not belong to the lesson's
+    // current step.
+    const position = useLab.getState().lesson
+    if (position?.lesson.id === lesson.id) chooseTrial(position, 0)
   }
 }
 
 /**
- * A row that no other tab trains. Tabs that begin at the same time take different ones. Should two
- * take the same after all, they get the same result.
+ * Chooses a row that no other tab trains. Tabs that begin at the same time take different ones. If
+ * two take the same after all, they get the same result.
  */
-export function freeRow(
-  missing: readonly Row[],
+export function chooseFreeRow(
+  missingRows: readonly AssignmentRow[],
   { tabs, sharedRows }: Pick<ShownRoom, 'tabs' | 'sharedRows'>,
-): Row | undefined {
-  if (!sharedRows) return missing[0]
-  const free = missing.filter(({ index }) => tabs.every(({ self, row }) => self || row !== index))
-  return free[tabs.findIndex(({ self }) => self) % free.length]
+): AssignmentRow | undefined {
+  if (!sharedRows) return missingRows[0]
+  const freeRows = missingRows.filter(({ index }) =>
+    tabs.every(({ self, row }) => self || row !== index),
+  )
+  return freeRows[tabs.findIndex(({ self }) => self) % freeRows.length]
 }
 
 /** Resolves with the phase in which the run on screen has ended, or will end. */
-async function endOfRun(): Promise<ShownRun['phase']> {
+async function waitForRunEnd(): Promise<ShownRun['phase']> {
   await waitForState(({ run }) => !isActive(run))
   return useLab.getState().run?.phase ?? 'stopped'
 }
 
 /**
- * Resolves when another tab has begun or finished a row, or has left, and when this one is not to
- * go on.
+ * Resolves when another tab has begun or finished a row or has left, or when this tab's queue or
+ * lesson has changed.
  */
-function newsOfOthers(): Promise<void> {
+function waitForQueueChange(): Promise<void> {
   return new Promise((resolve) => {
-    const stops = [
+    const unsubscribers = [
       useLab.subscribe(
-        ({ room, lesson }, before) => (room !== before.room || lesson !== before.lesson) && end(),
+        ({ room, lesson }, before) =>
+          (room !== before.room || lesson !== before.lesson) && finish(),
       ),
-      useKeptRuns.subscribe(({ runs }, before) => runs?.length !== before.runs?.length && end()),
-      useRowsUnderWay.subscribe(() => end()),
+      useStoredRuns.subscribe(
+        ({ runs }, before) => runs?.length !== before.runs?.length && finish(),
+      ),
+      useRowQueue.subscribe(() => finish()),
     ]
-    const end = () => {
-      for (const stop of stops) stop()
+    const finish = () => {
+      for (const unsubscribe of unsubscribers) unsubscribe()
       resolve()
     }
   })
 }
 
-// Somebody may read on while the runs of an assignment follow each other.
-useRowsUnderWay.subscribe(({ of }) => useLab.setState({ isQueueRunning: of !== null }))
+// Tells the page about the queue, so that its runs do not change the screen while the student
+// reads.
+useRowQueue.subscribe(({ assignmentId }) =>
+  useLab.setState({ isQueueRunning: assignmentId !== null }),
+)

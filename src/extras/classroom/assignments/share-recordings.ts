@@ -5,21 +5,22 @@ import type { Room } from '../../../p2p/index.ts'
 /** Largest recording in bytes. As base64, it fits into a message. */
 export const MAX_RECORDING_BYTES = 350_000
 
-const recording = z.base64().max(Math.ceil(MAX_RECORDING_BYTES / 3) * 4)
+const recordingSchema = z.base64().max(Math.ceil(MAX_RECORDING_BYTES / 3) * 4)
 
 /**
- * Brings the recording of a simulated run, which only one tab has seen, to all others. Returns the
- * function that sends one, of at most `MAX_RECORDING_BYTES`.
- * @param take returns false for a file that no tab would send
+ * Opens a channel through which a tab sends the recording (the packed metrics) of a simulated run
+ * to all other tabs. Returns the function that sends one, of at most `MAX_RECORDING_BYTES`.
+ * @param onRecording resolves with false if the file is invalid
  */
 export function shareRecordings(
   room: Room,
-  take: (file: Uint8Array<ArrayBuffer>) => Promise<boolean>,
+  onRecording: (file: Uint8Array<ArrayBuffer>) => Promise<boolean>,
 ): (file: Uint8Array) => void {
-  const read = (text: string) =>
-    take(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
-  // The host reads a recording first, so that nonsense reaches nobody else.
-  const { send, listen } = room.channel('tabswarm:recording', recording, read)
-  listen((text) => void (room.isHost || read(text)))
+  const decodeAndReceive = (text: string) =>
+    onRecording(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
+  // The host has already read the recording when it validated the message, so that invalid files
+  // reach nobody else.
+  const { send, listen } = room.channel('tabswarm:recording', recordingSchema, decodeAndReceive)
+  listen((text) => void (room.isHost || decodeAndReceive(text)))
   return (file) => send(encodeBase64(file))
 }

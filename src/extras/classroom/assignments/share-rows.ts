@@ -1,7 +1,13 @@
+/*
+ * The tabs of a room can share the *rows* of an assignment, which are its runs. Each tab trains
+ * rows that no other tab has, announces which one it is training, and receives the *recordings*
+ * (packed metrics) of the rest. The host starts and ends this for all tabs.
+ */
+
 import { isActive } from '../../../app/api/base.ts'
 import type { LabActions } from '../../../app/api/lab.ts'
 import {
-  hasOwnData,
+  isUserDataScreen,
   leaveStartPage,
   loadStoredRuns,
   storeRun,
@@ -17,32 +23,27 @@ import {
   toStoredRun,
 } from '../../../app/api/records.ts'
 import type { Tab } from '../../../cluster/index.ts'
-import { keyOf, rowsOf, runOf } from './rows.ts'
-import { runMissingRows, stopRows, useRowsUnderWay } from './run-rows.ts'
+import { findRunForRow, listAssignmentRows, toRowKey } from './rows.ts'
+import { runMissingRows, stopRows, useRowQueue } from './run-rows.ts'
 import { MAX_RECORDING_BYTES, shareRecordings } from './share-recordings.ts'
 
-/*
- * The tabs of a room can share the rows of an assignment: each trains one after the other that no
- * other tab has, and gets the recordings of the rest. The host begins and ends this for all. Which
- * row a tab trains, it says about itself.
- */
-
 /** The last recordings may arrive after the host has ended this. */
-const LATE_MS = 10_000
-/** Most bytes of a recording from another tab, once unpacked. */
-const MAX_UNPACKED = 20_000_000
+const LATE_RECORDING_MS = 10_000
+/** The limit on the unpacked size of a recording from another tab. */
+const MAX_UNPACKED_BYTES = 20_000_000
 
 type Actions = Pick<LabActions, 'start' | 'stop' | 'changePlan'>
 
 /** Takes part when the room shares the rows of an assignment. */
-export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): void {
+export function joinRowSharing({ room, coordinator }: Tab, actions: Actions): void {
   let endedAtMs = Number.NEGATIVE_INFINITY
   const send = shareRecordings(room, async (file) => {
-    const isWanted =
-      useLab.getState().room.sharedRows !== null || performance.now() - endedAtMs < LATE_MS
-    return !isWanted || takeRecording(file)
+    const acceptsRecordings =
+      useLab.getState().room.sharedRows !== null ||
+      performance.now() - endedAtMs < LATE_RECORDING_MS
+    return !acceptsRecordings || storeReceivedRun(file)
   })
-  useRowsUnderWay.subscribe(({ row }, before) => {
+  useRowQueue.subscribe(({ row }, before) => {
     if (row !== before.row)
       coordinator.updateAbout({ row: useLab.getState().room.sharedRows && row })
   })
@@ -52,74 +53,82 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
       room !== before.room &&
       JSON.stringify(sharedRows) !== JSON.stringify(before.room.sharedRows)
     ) {
-      if (sharedRows) void takePart(sharedRows, actions)
+      if (sharedRows) void trainSharedRows(sharedRows, actions)
       else {
         endedAtMs = performance.now()
         stopRows(actions)
       }
     }
-    const isRow = useRowsUnderWay.getState().row !== null
-    if (sharedRows && isRow && run?.phase === 'finished' && before.run?.phase !== 'finished')
-      void share(send)
+    const isTrainingRow = useRowQueue.getState().row !== null
+    if (
+      sharedRows &&
+      isTrainingRow &&
+      run?.phase === 'finished' &&
+      before.run?.phase !== 'finished'
+    )
+      void sendFinishedRun(send)
   })
   const { sharedRows } = useLab.getState().room
-  if (sharedRows) void takePart(sharedRows, actions)
+  if (sharedRows) void trainSharedRows(sharedRows, actions)
 }
 
-async function takePart(
-  shared: { id: string; code: string | null },
+async function trainSharedRows(
+  sharedLesson: { id: string; code: string | null },
   actions: Actions,
 ): Promise<void> {
-  const place = findShownPosition({ ...shared, step: 0, trial: 0 })
+  const position = findShownPosition({ ...sharedLesson, step: 0, trial: 0 })
   const { lesson, run, screen, room, replay } = useLab.getState()
-  const isElsewhere =
+  const isOccupied =
     isActive(run) ||
-    hasOwnData(screen) ||
+    isUserDataScreen(screen) ||
     (!lesson && replay?.isAutoOpened === false) ||
-    (lesson !== null && lesson.lesson.id !== place?.lesson.id)
+    (lesson !== null && lesson.lesson.id !== position?.lesson.id)
   // Whoever is busy with something else is left alone, and so is a tab that sits out.
-  if (!place || isElsewhere || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
-  if (!lesson) openLesson(place.lesson, place.code)
+  if (!position || isOccupied || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
+  if (!lesson) openLesson(position.lesson, position.code)
   leaveStartPage()
-  await runMissingRows(place.lesson, actions)
+  await runMissingRows(position.lesson, actions)
   const { tabs, sharedRows } = useLab.getState().room
   if (sharedRows && tabs.some(({ self, host }) => self && host))
     actions.changePlan({ sharedRows: null })
 }
 
 /** Sends the run that has just finished to the others. */
-async function share(send: (file: Uint8Array) => void): Promise<void> {
+async function sendFinishedRun(send: (file: Uint8Array) => void): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
   const header = toMetricHeader(toStoredRun(run, metrics, room, Date.now()))
-  const whole = await packMetrics(header, metrics)
-  if (whole.length <= MAX_RECORDING_BYTES) return send(whole)
-  const file = await packMetrics(header, withLastSteps(metrics))
+  const fullFile = await packMetrics(header, metrics)
+  if (fullFile.length <= MAX_RECORDING_BYTES) return send(fullFile)
+  const file = await packMetrics(header, keepOnlyLastSteps(metrics))
   if (file.length <= MAX_RECORDING_BYTES) send(file)
 }
 
 /**
- * The metrics with only the last step of each worker, which says how far it came and what it has
- * sent. Table and curves need no other.
+ * Returns the metrics without the step events before each worker's last one, which says how far it
+ * came and what it has sent. The table and the curves need no other.
  */
-export function withLastSteps(metrics: MetricsStore): MetricsStore {
-  const last = new Map(metrics.listWorkers().map(({ rank, steps }) => [rank, steps.last('step')]))
-  const short = new MetricsStore()
+export function keepOnlyLastSteps(metrics: MetricsStore): MetricsStore {
+  const lastStepByRank = new Map(
+    metrics.listWorkers().map(({ rank, steps }) => [rank, steps.last('step')]),
+  )
+  const trimmed = new MetricsStore()
   for (const event of metrics.sortedEvents())
-    if (event.type !== 'step' || event.step === last.get(event.rank)) short.add(event)
-  return short
+    if (event.type !== 'step' || event.step === lastStepByRank.get(event.rank)) trimmed.add(event)
+  return trimmed
 }
 
-/** Keeps a row that another tab has trained. Returns false for a file that no tab would send. */
-async function takeRecording(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
+/** Stores a row that another tab has trained. Resolves with false if the file is invalid. */
+async function storeReceivedRun(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
   try {
-    const { header, metrics } = await readMetrics(new Blob([file]), {}, MAX_UNPACKED)
+    const { header, metrics } = await readMetrics(new Blob([file]), {}, MAX_UNPACKED_BYTES)
     const { lesson } = useLab.getState()
-    const row = lesson && rowsOf(lesson.lesson).find(({ key }) => key === keyOf(header.config))
+    const row =
+      lesson && listAssignmentRows(lesson.lesson).find(({ key }) => key === toRowKey(header.config))
     // Another tab of this browser may have stored it already. Only runs that are missing are taken
     // from others.
-    const kept = await loadStoredRuns()
-    if (row && !runOf(row, kept) && kept.every(({ id }) => id !== header.run))
+    const storedRuns = await loadStoredRuns()
+    if (row && !findRunForRow(row, storedRuns) && storedRuns.every(({ id }) => id !== header.run))
       await storeRun(toImportedRun(header, metrics, Date.now()), metrics, null)
     return true
   } catch {

@@ -1,8 +1,12 @@
-import { formatCount, isolated } from '../../../app/api/base.ts'
+/*
+ * The texts of assignments: the student's table of runs, the file to hand in, and the teacher's
+ * check.
+ */
 
-const runs = (count: number) => `${formatCount(count)} ${count === 1 ? 'run' : 'runs'}`
+import { formatCount, isolateBidi } from '../../../app/api/base.ts'
 
-/** Assignments: what students do and hand in. */
+const formatRunCount = (count: number) => `${formatCount(count)} ${count === 1 ? 'run' : 'runs'}`
+
 export const handInTexts = {
   questions: 'Questions',
   answerHint: 'This browser keeps what you write. Hand it in from “Assignment”, beside the charts.',
@@ -20,19 +24,21 @@ export const handInTexts = {
     busy: 'A run is in progress',
     done: 'done',
     diverged: 'diverged',
-    ofAll: (done: number, all: number) =>
-      done === all ? `All ${runs(all)} are done.` : `${formatCount(done)} of ${runs(all)} done.`,
+    ofAll: (done: number, total: number) =>
+      done === total
+        ? `All ${formatRunCount(total)} are done.`
+        : `${formatCount(done)} of ${formatRunCount(total)} done.`,
     left: (seconds: number) =>
       seconds < 90
         ? `About ${10 * Math.ceil(seconds / 10)} seconds left.`
         : `About ${Math.ceil(seconds / 60)} minutes left.`,
-    runMissing: (count: number, all: number) =>
-      count === all ? `Run all ${formatCount(all)}` : `Run the missing ${formatCount(count)}`,
+    runMissing: (count: number, total: number) =>
+      count === total ? `Run all ${formatCount(total)}` : `Run the missing ${formatCount(count)}`,
     stop: 'Stop',
     share: (tabs: number) => `Share among ${formatCount(tabs)} tabs`,
     shareHint: 'Each tab of this room trains another row, and all tabs get all results',
-    hostShares: (host: string) => `${isolated(host)}, the host, can share them among all tabs.`,
-    inTab: (name: string) => `in ${isolated(name)}`,
+    hostShares: (host: string) => `${isolateBidi(host)}, the host, can share them among all tabs.`,
+    inTab: (name: string) => `in ${isolateBidi(name)}`,
   },
   /** above the names of the classes */
   shardsHead: 'worker',
@@ -43,7 +49,7 @@ export const handInTexts = {
     nothingMissing: 'Nothing is missing.',
     missing: 'You can save the file now, but this is missing:',
     noName: 'your name',
-    noRuns: (labels: readonly string[]) => `${runs(labels.length)}: ${labels.join(', ')}`,
+    noRuns: (labels: readonly string[]) => `${formatRunCount(labels.length)}: ${labels.join(', ')}`,
     noAnswers: (count: number) => (count === 1 ? 'an answer:' : `${formatCount(count)} answers:`),
     inStep: (step: number) => `step ${step}`,
     save: 'Save file to hand in',
@@ -80,9 +86,9 @@ export const handInTexts = {
     empty:
       'Open the files that students have handed in, or drop them here: one, or all at once. A .zip from your course system will do.',
     expected: 'expected the page (.html) that a student saves under “Hand in”',
-    tooLarge: (most: string) =>
-      `more than ${most} in one archive; unpack it, and open a part of its files`,
-    refused: (file: string, why: string) => `${file}: ${why}`,
+    tooLarge: (maxSize: string) =>
+      `more than ${maxSize} in one archive; unpack it, and open a part of its files`,
+    refused: (file: string, reason: string) => `${file}: ${reason}`,
     summary: (files: number, complete: number) =>
       `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(complete)} complete: with all runs and answers.`,
     student: 'Student',
@@ -104,18 +110,19 @@ export const handInTexts = {
     sameMeans:
       '“same”: model (sha256), accuracy and bytes are those of your own run, or of most files if you have not run it. Answers are not compared.',
     findings: 'To look at',
-    finding: (student: string, row: string, why: string) => `${student}, “${row}”: ${why}.`,
+    finding: (student: string, row: string, reason: string) => `${student}, “${row}”: ${reason}.`,
     allAnswers: 'All answers',
     noAnswer: 'no answer',
     alone: 'Nobody else has this run. Repeat it to compare',
     disagree: 'The files disagree. Repeat this run to see who is right',
     noChecksum: 'The file has no sha256 of this model',
     unknownEngine: 'It is not known what computed this run',
-    otherEngine: (one: string, other: string) =>
-      `Computed with ${one}, and the other with ${other}, which round differently`,
+    otherEngine: (submitted: string, reference: string) =>
+      `Computed with ${submitted}, and the other with ${reference}, which round differently`,
     accuracy: 'accuracy',
     sent: 'sent',
-    instead: (what: string, one: string, other: string) => `${what} ${one} instead of ${other}`,
+    instead: (quantity: string, submitted: string, reference: string) =>
+      `${quantity} ${submitted} instead of ${reference}`,
     otherModel: 'another model (sha256)',
     likeOthers: (count: number) =>
       `, as in ${formatCount(count)} other ${count === 1 ? 'file' : 'files'}`,

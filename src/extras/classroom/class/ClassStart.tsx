@@ -1,8 +1,13 @@
+/*
+ * The waiting room of a class. The teacher sees the code with which pupils join, and two activities
+ * to start. Pupils see that they are in, and who else is.
+ */
+
 import './class.css'
 import { Button, Group, SimpleGrid } from '@mantine/core'
 import { BookOpenIcon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
-import { isHost } from '../../../app/api/base.ts'
+import { isOwnTabHost } from '../../../app/api/base.ts'
 import { DeviceNote, LessonChoice, QrCode } from '../../../app/api/dashboard.ts'
 import {
   createInvitation,
@@ -14,30 +19,26 @@ import {
 } from '../../../app/api/lab.ts'
 import type { Lesson } from '../../../app/api/lessons.ts'
 import { openLesson, toShownLesson } from '../../../app/api/lessons.ts'
-import { CodeField } from './ClassDoor.tsx'
-import { hideCode, isNobodyThere, showClassView, useCodeHidden } from './leading.ts'
-import { classTexts as words } from './texts.ts'
-/**
- * Where a class gathers. The teacher sees the code and two ways to begin; pupils see that they are
- * in, and who else is.
- */
+import { CodeField } from './ClassDialog.tsx'
+import { isUnopenedClass, setCodeHidden, showClassView, useCodeHidden } from './classes.ts'
+import { classTexts as texts } from './texts.ts'
 export function ClassStart() {
   const room = useLab((state) => state.room)
-  if (isNobodyThere(room))
+  if (isUnopenedClass(room))
     return (
       <main className="class-start">
-        <h2>{words.nobodyIn(room.name)}</h2>
-        <CodeField label={words.codeOrLink} />
-        <Way text={words.stay} go={leaveStartPage} />
+        <h2>{texts.nobodyIn(room.name)}</h2>
+        <CodeField label={texts.codeOrLink} />
+        <SubtleButton text={texts.stay} onClick={leaveStartPage} />
       </main>
     )
-  const leads = isHost(room)
+  const isTeacher = isOwnTabHost(room)
   return (
     <main className="class-start">
-      {leads ? <ClassCode /> : <h2>{words.wait}</h2>}
-      {leads && <Beginnings />}
-      <section aria-label={words.tabs}>
-        <h3 role="status">{words.here(room.tabs.length - 1)}</h3>
+      {isTeacher ? <ClassCode /> : <h2>{texts.wait}</h2>}
+      {isTeacher && <ActivityButtons />}
+      <section aria-label={texts.tabs}>
+        <h3 role="status">{texts.here(room.tabs.length - 1)}</h3>
         <Group component="ul" justify="center" gap={6} mt={8}>
           {room.tabs.map(({ id, name, self }) => (
             <li key={id} className={self ? 'tag you' : 'tag'} dir="auto">
@@ -46,24 +47,24 @@ export function ClassStart() {
           ))}
         </Group>
       </section>
-      {leads ? (
-        <Way text={words.more} go={showClassView} />
+      {isTeacher ? (
+        <SubtleButton text={texts.more} onClick={showClassView} />
       ) : (
-        <Way text={words.lookAround} go={leaveStartPage} />
+        <SubtleButton text={texts.lookAround} onClick={leaveStartPage} />
       )}
     </main>
   )
 }
 
-const Way = ({ text, go }: { text: string; go(): void }) => (
-  <Button variant="subtle" size="sm" onClick={go}>
+const SubtleButton = ({ text, onClick }: { text: string; onClick(): void }) => (
+  <Button variant="subtle" size="sm" onClick={onClick}>
     {text}
   </Button>
 )
 
-function Beginnings() {
+function ActivityButtons() {
   const { changePlan } = useActions()
-  const show = (lesson: Lesson) => {
+  const presentLesson = (lesson: Lesson) => {
     openLesson(lesson)
     changePlan({ lesson: toShownLesson({ lesson, step: 0, code: null }, 0) })
   }
@@ -74,11 +75,11 @@ function Beginnings() {
         leftSection={<UsersRoundIcon size={20} />}
         onClick={() => showScreen('teach')}
       >
-        {words.teachPictures}
+        {texts.teachPictures}
       </Button>
-      <LessonChoice onOpen={show}>
+      <LessonChoice onOpen={presentLesson}>
         <Button size="xl" leftSection={<BookOpenIcon size={20} />}>
-          {words.showLesson}
+          {texts.showLesson}
         </Button>
       </LessonChoice>
     </SimpleGrid>
@@ -88,7 +89,7 @@ function Beginnings() {
 /** The code of the class, where to type it, and a QR code that spares typing. */
 function ClassCode({ children }: { children?: ReactNode }) {
   const { name, secret } = useLab((state) => state.room)
-  const address = useLab((state) => state.meeting.address)
+  const address = useLab((state) => state.signaling.address)
   const link = writeUrl(new URL(location.href), {
     draft: {},
     simulated: false,
@@ -98,14 +99,14 @@ function ClassCode({ children }: { children?: ReactNode }) {
   })
   const invitation = createInvitation(link, address)
   return (
-    <section className="class-code" aria-label={words.invite}>
+    <section className="class-code" aria-label={texts.invite}>
       {invitation && <QrCode text={invitation.url.href} />}
       <div>
         {/* A room with a secret cannot be entered by its name alone. */}
         <p>
           {invitation && !secret
-            ? words.howToJoin(invitation.url.origin + invitation.url.pathname)
-            : words.code}
+            ? texts.howToJoin(invitation.url.origin + invitation.url.pathname)
+            : texts.code}
         </p>
         <strong>{name}</strong>
         {children ?? <DeviceNote invitation={invitation} />}
@@ -126,10 +127,10 @@ export function CodeBar() {
       <ClassCode>
         <Group gap={6}>
           <Button variant="default" onClick={() => showScreen('class')}>
-            {words.larger}
+            {texts.larger}
           </Button>
-          <Button variant="default" onClick={() => hideCode(true)}>
-            {words.hideCode}
+          <Button variant="default" onClick={() => setCodeHidden(true)}>
+            {texts.hideCode}
           </Button>
         </Group>
       </ClassCode>

@@ -1,3 +1,8 @@
+/*
+ * The view “Class”, with one tile for each tab of the room. The host, who is the teacher, controls
+ * the class here; everybody else only watches.
+ */
+
 import {
   isLockedByOtherTab,
   isOwnTabHost,
@@ -11,71 +16,77 @@ import { useActions, useLab, useLiveMetrics } from '../../../app/api/lab.ts'
 import { isText } from '../../../engine/index.ts'
 import { isHomeRoom } from '../../../p2p/index.ts'
 import { ownTextTexts } from '../../own-data/page/text/texts.ts'
-import { Assign } from './Assign.tsx'
-import { ClassDoor } from './ClassDoor.tsx'
+import { ClassDialog } from './ClassDialog.tsx'
+import { RankEditor } from './RankEditor.tsx'
 import { TabTile } from './TabTile.tsx'
-import type { TileOrder } from './TileMenu.tsx'
+import type { TileAction } from './TileMenu.tsx'
 import { classTexts } from './texts.ts'
-import { type ClassTile, mostOf, tilesOf } from './tiles.ts'
+import { buildClassTiles, type ClassTile, formatLargestClasses } from './tiles.ts'
 import './class.css'
 import { Button, Checkbox, Group, Modal, Stack, Tooltip } from '@mantine/core'
 import { useState } from 'react'
 
 /** With this many tabs or more, tiles show less, so that all fit on the screen. */
-const MANY = 13
+const MIN_TABS_FOR_DENSE_TILES = 13
 
-/** All tabs on one screen. The host controls the class here; everybody else only watches. */
 export default function ClassView() {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
-  // Whether a worker is waiting depends on the time.
+  // Renders again as the clock ticks, because whether a worker counts as waiting depends on the
+  // time.
   useLab((state) => state.nowMs)
-  const { hasPermission: allowed } = useStart()
-  const [assigning, setAssigning] = useState(false)
-  const [pendingOrder, setPendingOrder] = useState<{ id: string; order: TileOrder } | null>(null)
-  if (room.phase === 'removed') return <Outside />
-  const host = isOwnTabHost(room)
-  const steered = isLockedByOtherTab(room) && !allowed
-  const tiles = tilesOf(room, run, metrics)
+  const { hasPermission } = useStart()
+  const [isAssigning, setIsAssigning] = useState(false)
+  const [pendingAction, setPendingAction] = useState<{ id: string; action: TileAction } | null>(
+    null,
+  )
+  if (room.phase === 'removed') return <RemovedNote />
+  const isHost = isOwnTabHost(room)
+  const isControlledByHost = isLockedByOtherTab(room) && !hasPermission
+  const tiles = buildClassTiles(room, run, metrics)
   const shards = run?.simulation ? [] : (run?.shards ?? [])
-  const mostPictures = Math.max(1, ...shards.flat())
+  const maxClassCount = Math.max(1, ...shards.flat())
   const classNames = run ? listClassNames(run.config, shards[0]?.length ?? 0) : []
-  const dense = tiles.length >= MANY
+  const isDense = tiles.length >= MIN_TABS_FOR_DENSE_TILES
   return (
-    <Stack className="class-view" gap={10} data-steered={steered || undefined}>
-      <ClassHead tiles={tiles} assigning={host && assigning} onAssign={setAssigning} />
-      {host && assigning ? (
-        <Assign />
+    <Stack className="class-view" gap={10} data-steered={isControlledByHost || undefined}>
+      <ClassHeader
+        tiles={tiles}
+        isAssigning={isHost && isAssigning}
+        onAssigningChange={setIsAssigning}
+      />
+      {isHost && isAssigning ? (
+        <RankEditor />
       ) : (
-        <ul className="tiles" data-dense={dense || undefined} aria-label={classTexts.tabs}>
+        <ul className="tiles" data-dense={isDense || undefined} aria-label={classTexts.tabs}>
           {tiles.map((tile) => (
             <TabTile
               key={tile.id}
               tile={tile}
               worker={
-                tile.trains && tile.rank !== null ? metrics.workers.get(tile.rank) : undefined
+                tile.progress && tile.rank !== null ? metrics.workers.get(tile.rank) : undefined
               }
-              mostPictures={mostPictures}
+              maxClassCount={maxClassCount}
               classNames={classNames}
-              dense={dense}
-              onOrder={
-                host && !tile.self && !tile.lost
-                  ? (order) => setPendingOrder({ id: tile.id, order })
+              isDense={isDense}
+              onAction={
+                isHost && !tile.self && !tile.lost
+                  ? (action) => setPendingAction({ id: tile.id, action })
                   : null
               }
             />
           ))}
         </ul>
       )}
-      {host && pendingOrder && (
-        <OrderDialog {...pendingOrder} onClose={() => setPendingOrder(null)} />
+      {isHost && pendingAction && (
+        <ConfirmActionDialog {...pendingAction} onClose={() => setPendingAction(null)} />
       )}
     </Stack>
   )
 }
 
-function Outside() {
+function RemovedNote() {
   const actions = useActions()
   return (
     <Stack align="center" gap={12} py={60} c="var(--dim)">
@@ -85,39 +96,42 @@ function Outside() {
   )
 }
 
-const NAMED = 3
+const MAX_NAMED_CLASSES = 3
 
 interface Props {
   tiles: ClassTile[]
-  assigning: boolean
-  onAssign(assigning: boolean): void
+  isAssigning: boolean
+  onAssigningChange(isAssigning: boolean): void
 }
 
 /**
  * Says who controls the class and which place this tab has in it. The host also gets the controls.
  */
-function ClassHead({ tiles, assigning, onAssign }: Props) {
+function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
   const tabs = useLab((state) => state.room.tabs)
   const locked = useLab((state) => state.room.locked)
   const latecomers = useLab((state) => state.room.latecomers)
   const actions = useActions()
   const run = useLab((state) => state.run)
   const host = tabs.find((tab) => tab.host)
-  const own = tiles.find(({ self }) => self)
+  const ownTile = tiles.find(({ self }) => self)
   return (
     <>
       <div>
-        {host && <p className="dim">{steeringText(host, locked)}</p>}
-        {own && (
+        {host && <p className="dim">{describeWhoControls(host, locked)}</p>}
+        {ownTile && (
           <p>
-            {[classTexts.you(own.name, placeText(own, tiles)), shardText(own, run)]
+            {[
+              classTexts.you(ownTile.name, describeOwnRole(ownTile, tiles)),
+              describeOwnShard(ownTile, run),
+            ]
               .filter(Boolean)
               .join(' ')}
           </p>
         )}
         {run?.simulation && <p className="dim">{classTexts.simulating}</p>}
       </div>
-      <DoorButton />
+      <OpenClassButton />
       {host?.self && (
         <div className="class-bar">
           <Controls />
@@ -134,11 +148,11 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
             </Tooltip>
             <LockButton hasLabel />
             <Button
-              variant={assigning ? 'filled' : 'default'}
-              aria-pressed={assigning}
-              onClick={() => onAssign(!assigning)}
+              variant={isAssigning ? 'filled' : 'default'}
+              aria-pressed={isAssigning}
+              onClick={() => onAssigningChange(!isAssigning)}
             >
-              {assigning ? classTexts.assignDone : classTexts.assign}
+              {isAssigning ? classTexts.assignDone : classTexts.assign}
             </Button>
           </Group>
         </div>
@@ -147,59 +161,69 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
   )
 }
 
-/** Leads from somebody's home to a class with a room of its own. */
-function DoorButton() {
+/** In a browser's default room, offers to open a class, which has a room of its own. */
+function OpenClassButton() {
   const isHome = useLab(({ room }) => isHomeRoom(room.name))
   const [isOpen, setOpen] = useState(false)
   if (!isHome) return null
   return (
     <>
       <Button variant="light" style={{ alignSelf: 'start' }} onClick={() => setOpen(true)}>
-        {classTexts.door}
+        {classTexts.leadClass}
       </Button>
-      <ClassDoor opened={isOpen} onClose={() => setOpen(false)} />
+      <ClassDialog opened={isOpen} onClose={() => setOpen(false)} />
     </>
   )
 }
 
-function steeringText({ self, name }: ShownTab, locked: boolean): string {
+function describeWhoControls({ self, name }: ShownTab, locked: boolean): string {
   if (self) return locked ? classTexts.hostLocked : classTexts.host
   return locked ? classTexts.locked(name) : classTexts.open(name)
 }
 
-function placeText({ rank, coming, busy, sitsOut }: ClassTile, tiles: ClassTile[]): string {
-  if (coming) return classTexts.youCome
-  const workers = tiles.filter((tile) => tile.rank !== null).length
-  if (rank !== null) return workers === 1 ? classTexts.onlyWorker : classTexts.worker(rank, workers)
+function describeOwnRole(
+  { rank, coming: isJoining, busy, sitsOut }: ClassTile,
+  tiles: ClassTile[],
+): string {
+  if (isJoining) return classTexts.youJoinSoon
+  const workerCount = tiles.filter((tile) => tile.rank !== null).length
+  if (rank !== null)
+    return workerCount === 1 ? classTexts.onlyWorker : classTexts.worker(rank, workerCount)
   if (busy) return classTexts.youAreBusy
   return sitsOut ? classTexts.youSitOut : classTexts.youWatch
 }
 
-function shardText({ shard, rank }: ClassTile, run: ShownRun | null): string {
+function describeOwnShard({ shard, rank }: ClassTile, run: ShownRun | null): string {
   if (!shard || !run || rank === null) return ''
-  const most = mostOf(shard, listClassNames(run.config, shard.length), NAMED)
+  const mainClasses = formatLargestClasses(
+    shard,
+    listClassNames(run.config, shard.length),
+    MAX_NAMED_CLASSES,
+  )
   const hasText = isText(run.config.dataset)
   if (run.config.dataset === 'own-texts')
     return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))
-  const mine = hasText
-    ? classTexts.yourAuthors(most)
-    : classTexts.yourShard(most, run.config.dataset)
-  return rank < run.config.workers ? mine : `${mine} ${classTexts.overlaps(run.config.dataset)}`
+  const description = hasText
+    ? classTexts.yourAuthors(mainClasses)
+    : classTexts.yourShard(mainClasses, run.config.dataset)
+  return rank < run.config.workers
+    ? description
+    : `${description} ${classTexts.overlaps(run.config.dataset)}`
 }
 
-interface OrderDialogProps {
+interface ConfirmActionDialogProps {
   id: string
-  order: TileOrder
+  action: TileAction
   onClose(): void
 }
 
 /** Asks for confirmation before the host does something that cannot be undone. */
-function OrderDialog({ id, order, onClose }: OrderDialogProps) {
+function ConfirmActionDialog({ id, action, onClose }: ConfirmActionDialogProps) {
   const actions = useActions()
   const tab = useLab((state) => state.room.tabs.find((candidate) => candidate.id === id))
-  const { title, text, yes, no } = classTexts.orders[order]
+  const { title, text, yes, no } = classTexts.confirmations[action]
   const confirm = () => {
-    if (order === 'remove') actions.removeTab(id)
+    if (action === 'remove') actions.removeTab(id)
     else actions.makeHost(id)
     onClose()
   }
@@ -217,7 +241,7 @@ function OrderDialog({ id, order, onClose }: OrderDialogProps) {
         <Button variant="default" onClick={onClose} data-autofocus>
           {no}
         </Button>
-        <Button color={order === 'remove' ? 'red' : undefined} onClick={confirm}>
+        <Button color={action === 'remove' ? 'red' : undefined} onClick={confirm}>
           {yes}
         </Button>
       </Group>

@@ -1,29 +1,34 @@
+/*
+ * The tile of one tab in the view “Class”: its name, rank, device, progress, loss curve and class
+ * distribution.
+ */
+
 import { Progress } from '@mantine/core'
-import { atStep, formatBits, formatNumber, formatPercent } from '../../../app/api/base.ts'
+import { formatBits, formatNumber, formatPercent, formatStep } from '../../../app/api/base.ts'
 import { chartTexts, toPathData } from '../../../app/api/charts.ts'
 import { TabLines, Tags } from '../../../app/api/dashboard.ts'
-import { swarmTexts, useLab, useRateText } from '../../../app/api/lab.ts'
+import { swarmTexts, useLab, useThroughputFormatter } from '../../../app/api/lab.ts'
 import type { WorkerMetrics } from '../../../app/api/records.ts'
-import { workerColor } from '../../../app/api/widgets.ts'
+import { getWorkerColor } from '../../../app/api/widgets.ts'
 import { writingTexts } from '../../own-data/page/text/texts.ts'
-import { TileMenu, type TileOrder } from './TileMenu.tsx'
+import { type TileAction, TileMenu } from './TileMenu.tsx'
 import { classTexts } from './texts.ts'
-import { type ClassTile, lossCurve, mostOf } from './tiles.ts'
+import { type ClassTile, downsampleLoss, formatLargestClasses } from './tiles.ts'
 
 interface Props {
   tile: ClassTile
   /** its metrics in the run on screen */
   worker: WorkerMetrics | undefined
   /** the largest number of images of one class that any worker has */
-  mostPictures: number
+  maxClassCount: number
   classNames: string[]
   /** set if there are many tabs: the tile has one line less, and no name of the adapter */
-  dense: boolean
+  isDense: boolean
   /** called when the host chooses an action for the tab; null if this tab may not */
-  onOrder: ((order: TileOrder) => void) | null
+  onAction: ((action: TileAction) => void) | null
 }
 
-export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder }: Props) {
+export function TabTile({ tile, worker, maxClassCount, classNames, isDense, onAction }: Props) {
   const {
     name,
     rank,
@@ -34,12 +39,12 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
     status,
     device,
     imagesPerSecond,
-    trains,
+    progress,
     result,
     shard,
   } = tile
-  const rateText = useRateText()
-  const color = rank === null ? 'var(--axis)' : workerColor(rank)
+  const formatThroughput = useThroughputFormatter()
+  const color = rank === null ? 'var(--axis)' : getWorkerColor(rank)
   const deviceText = device ? `${device.kind} · ${device.name}` : classTexts.noDevice
   return (
     <li
@@ -51,17 +56,19 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       <TabLines
         rank={rank}
         name={name}
-        tags={!dense && <Tags flags={{ self, host, headless }} />}
+        tags={!isDense && <Tags flags={{ self, host, headless }} />}
         rankLabel={
           <>
-            <TileRank rank={rank} next={tile.next} dense={dense} />
-            {onOrder && <TileMenu name={name} linked={tile.link === 'open'} onOrder={onOrder} />}
+            <TileRank rank={rank} nextRun={tile.nextRun} isDense={isDense} />
+            {onAction && (
+              <TileMenu name={name} isConnected={tile.link === 'open'} onAction={onAction} />
+            )}
           </>
         }
         status={status}
-        figures={imagesPerSecond === null || status.tone ? '' : rateText(imagesPerSecond)}
+        figures={imagesPerSecond === null || status.tone ? '' : formatThroughput(imagesPerSecond)}
       />
-      {!dense && !lost && (
+      {!isDense && !lost && (
         <div className="tile-line dim">
           <span className="cut" title={deviceText}>
             {deviceText}
@@ -71,28 +78,28 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       )}
       <div className="tile-line tile-figures">
         <span className="number dim" title={deviceText}>
-          {[dense && !lost && device?.kind, trains && stepText(trains, dense)]
+          {[isDense && !lost && device?.kind, progress && formatProgress(progress, isDense)]
             .filter(Boolean)
             .join(' · ')}
         </span>
-        <span className="number">{trains && resultText(result, dense)}</span>
+        <span className="number">{progress && formatResult(result, isDense)}</span>
       </div>
-      {trains && (
+      {progress && (
         <Progress
           size={3}
-          value={(100 * trains.step) / trains.steps}
+          value={(100 * progress.step) / progress.steps}
           color={lost ? 'gray' : undefined}
-          aria-label={`${name}: ${stepText(trains, false)}`}
+          aria-label={`${name}: ${formatProgress(progress, false)}`}
         />
       )}
-      {trains && (
+      {progress && (
         <div className="tile-pictures">
-          <Sparkline values={worker ? lossCurve(worker) : []} name={name} color={color} />
+          <Sparkline values={worker ? downsampleLoss(worker) : []} name={name} color={color} />
           {shard && (
             <ShardBar
               name={name}
               shard={shard}
-              most={mostPictures}
+              maxCount={maxClassCount}
               classNames={classNames}
               color={color}
             />
@@ -101,49 +108,58 @@ export function TabTile({ tile, worker, mostPictures, classNames, dense, onOrder
       )}
       {/* On dense tiles, these tags do not fit beside the name. */}
       <Tags
-        flags={{ ...(dense && { self, host, headless }), hidden: tile.hidden, busy: tile.busy }}
+        flags={{ ...(isDense && { self, host, headless }), hidden: tile.hidden, busy: tile.busy }}
       />
     </li>
   )
 }
 
-const stepText = ({ step, steps, clients }: NonNullable<ClassTile['trains']>, dense: boolean) =>
-  dense ? `${step}/${steps}` : classTexts.stepOf(atStep({ clients }, step), steps)
+const formatProgress = (
+  { step, steps, clients }: NonNullable<ClassTile['progress']>,
+  isDense: boolean,
+) => (isDense ? `${step}/${steps}` : classTexts.stepOf(formatStep({ clients }, step), steps))
 
-function resultText(result: ClassTile['result'], dense: boolean): string {
-  if (result === null) return dense ? '' : classTexts.notEvaluated
+function formatResult(result: ClassTile['result'], isDense: boolean): string {
+  if (result === null) return isDense ? '' : classTexts.notEvaluated
   if ('bits' in result)
-    return dense
+    return isDense
       ? chartTexts.languageModel.bits(formatBits(result.bits))
       : writingTexts.bits(formatBits(result.bits))
   if ('r2' in result) return `R² ${formatPercent(result.r2)}`
-  return dense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
+  return isDense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
 }
 
 /** The current rank, with an arrow to the one in the next run if it differs. */
-function TileRank({ rank, next, dense }: Pick<ClassTile, 'rank' | 'next'> & { dense: boolean }) {
-  const now = rank === null ? swarmTexts.watching : swarmTexts.rank(rank)
-  const then = next && (next === 'out' ? classTexts.nextOut : classTexts.nextRank(next.rank))
+function TileRank({
+  rank,
+  nextRun,
+  isDense,
+}: Pick<ClassTile, 'rank' | 'nextRun'> & { isDense: boolean }) {
+  const currentText = rank === null ? swarmTexts.watching : swarmTexts.rank(rank)
+  const nextText =
+    nextRun && (nextRun === 'out' ? classTexts.nextOut : classTexts.nextRank(nextRun.rank))
   return (
-    <span className="tile-rank" title={then ? `${now}, ${then}` : now}>
+    <span className="tile-rank" title={nextText ? `${currentText}, ${nextText}` : currentText}>
       <span aria-hidden="true">
-        {dense ? (rank ?? '–') : now}
-        {next && `${dense ? '→' : ' → '}${next === 'out' ? classTexts.out : next.rank}`}
+        {isDense ? (rank ?? '–') : currentText}
+        {nextRun && `${isDense ? '→' : ' → '}${nextRun === 'out' ? classTexts.out : nextRun.rank}`}
       </span>
-      <span className="visually-hidden">{then ? `${now}, ${then}` : now}</span>
+      <span className="visually-hidden">
+        {nextText ? `${currentText}, ${nextText}` : currentText}
+      </span>
     </span>
   )
 }
 
-const NAMED = 5
-const HEIGHT = 20
+const MAX_NAMED_CLASSES = 5
+const SHARD_BAR_HEIGHT = 20
 
 interface ShardBarProps {
   name: string
   /** number of images by class */
   shard: number[]
   /** the largest number of any class and worker, which gets the full height */
-  most: number
+  maxCount: number
   classNames: string[]
   color: string
 }
@@ -152,27 +168,31 @@ interface ShardBarProps {
  * A chart with one column per class, in the same place on every tile. Its height is the worker's
  * number of images.
  */
-function ShardBar({ name, shard, most, classNames, color }: ShardBarProps) {
+function ShardBar({ name, shard, maxCount, classNames, color }: ShardBarProps) {
   const dataset = useLab(({ run }) => run?.config.dataset)
-  const label = classTexts.shard(name, mostOf(shard, classNames, NAMED), dataset)
+  const label = classTexts.shard(
+    name,
+    formatLargestClasses(shard, classNames, MAX_NAMED_CLASSES),
+    dataset,
+  )
   const width = 100 / shard.length
   return (
     <svg
       className="shard-bar"
-      viewBox={`0 0 100 ${HEIGHT}`}
+      viewBox={`0 0 100 ${SHARD_BAR_HEIGHT}`}
       preserveAspectRatio="none"
       role="img"
       aria-label={label}
     >
       <title>{label}</title>
-      {shard.map((pictures, label) => {
-        const height = (HEIGHT * pictures) / most
+      {shard.map((imageCount, label) => {
+        const height = (SHARD_BAR_HEIGHT * imageCount) / maxCount
         return (
           <rect
             // biome-ignore lint/suspicious/noArrayIndexKey: the index is the class
             key={label}
             x={label * width}
-            y={HEIGHT - height}
+            y={SHARD_BAR_HEIGHT - height}
             width={0.8 * width}
             height={height}
             style={{ fill: color }}
@@ -186,10 +206,10 @@ function ShardBar({ name, shard, most, classNames, color }: ShardBarProps) {
 /** A line without axes. Each tile scales its own, from the lowest value to the highest. */
 function Sparkline({ values, name, color }: { values: number[]; name: string; color: string }) {
   if (values.length < 2) return <span className="sparkline" />
-  const high = Math.max(...values)
-  const span = Math.max(high - Math.min(...values), 1e-9)
+  const maxValue = Math.max(...values)
+  const span = Math.max(maxValue - Math.min(...values), 1e-9)
   const points = values.map(
-    (value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (high - value)) / span] as const,
+    (value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (maxValue - value)) / span] as const,
   )
   const label = classTexts.loss(
     name,

@@ -2,16 +2,16 @@ import { ActionIcon, Menu } from '@mantine/core'
 import { EllipsisIcon } from 'lucide-react'
 import { classTexts } from './texts.ts'
 
-export type TileOrder = 'makeHost' | 'remove'
+export type TileAction = 'makeHost' | 'remove'
 
 interface Props {
   name: string
-  linked: boolean
-  onOrder(order: TileOrder): void
+  isConnected: boolean
+  onAction(action: TileAction): void
 }
 
 /** The menu with which the host manages another tab. */
-export function TileMenu({ name, linked, onOrder }: Props) {
+export function TileMenu({ name, isConnected, onAction }: Props) {
   return (
     <Menu position="bottom-end">
       <Menu.Target>
@@ -20,10 +20,10 @@ export function TileMenu({ name, linked, onOrder }: Props) {
         </ActionIcon>
       </Menu.Target>
       <Menu.Dropdown>
-        <Menu.Item disabled={!linked} onClick={() => onOrder('makeHost')}>
+        <Menu.Item disabled={!isConnected} onClick={() => onAction('makeHost')}>
           {classTexts.makeHost}
         </Menu.Item>
-        <Menu.Item onClick={() => onOrder('remove')}>{classTexts.remove}</Menu.Item>
+        <Menu.Item onClick={() => onAction('remove')}>{classTexts.remove}</Menu.Item>
       </Menu.Dropdown>
     </Menu>
   )

@@ -1,8 +1,12 @@
+/*
+ * The texts for leading and joining a class, and for the view that shows all its tabs.
+ */
+
 import { capitalize, formatCount, isolateBidi } from '../../../app/api/base.ts'
 import { getDataNouns } from '../../../engine/index.ts'
 
 export const classTexts = {
-  door: 'Lead a class',
+  leadClass: 'Lead a class',
   teacher: 'I am the teacher',
   teacherHint:
     'Opens a room of its own with a short code. Only you can change anything there, unless you unlock it.',
@@ -18,12 +22,10 @@ export const classTexts = {
   hideCode: 'Hide code',
   showCode: 'Show code',
   wait: 'You are in. Your teacher will start.',
-  here: (pupils: number) =>
-    pupils === 0
-      ? 'Nobody has come in yet'
-      : pupils === 1
-        ? 'One pupil is here'
-        : `${pupils} pupils are here`,
+  here: (pupils: number) => {
+    if (pupils === 0) return 'Nobody has come in yet'
+    return pupils === 1 ? 'One pupil is here' : `${pupils} pupils are here`
+  },
   teachPictures: 'Teach pictures',
   showLesson: 'Show a lesson',
   more: 'More: ranks, latecomers, lock',
@@ -53,13 +55,13 @@ export const classTexts = {
   youSitOut: 'you are sitting out and watching',
   youWatch: 'you are watching this run and will join the next one',
   youAreBusy: 'you are running your own simulated workers and are not taking part',
-  youCome: 'you will join the others in a few seconds',
+  youJoinSoon: 'you will join the others in a few seconds',
   yourShard: (classes: string, dataset: unknown) =>
-    `Most of your ${thingsIn(dataset)} are ${classes}.`,
+    `Most of your ${getExampleNoun(dataset)} are ${classes}.`,
   yourAuthors: (authors: string) => `Most of your texts are by ${authors}.`,
   yourTexts: (passages: string) => `You learn from ${passages} of your own.`,
   overlaps: (dataset: unknown) =>
-    `All ${thingsIn(dataset)} had already been handed out, so you share yours with others.`,
+    `All ${getExampleNoun(dataset)} had already been handed out, so you share yours with others.`,
   latecomers: 'Latecomers can train',
   latecomersHint: 'Tabs that join during a run start training right away. Otherwise they watch.',
   nextRank: (rank: number) => `rank ${rank} in the next run`,
@@ -72,13 +74,13 @@ export const classTexts = {
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,
   shard: (name: string, classes: string, dataset: unknown) =>
-    `${capitalize(thingsIn(dataset))} of ${name}: ${classes}`,
+    `${capitalize(getExampleNoun(dataset))} of ${name}: ${classes}`,
   noDevice: 'device not known yet',
   manage: (name: string) => `Manage ${name}`,
   makeHost: 'Make host…',
   remove: 'Remove…',
-  /** what the host is asked before that */
-  orders: {
+  /** the dialogs that confirm these two actions */
+  confirmations: {
     makeHost: {
       title: (name: string) => `Make ${name} host?`,
       text: 'That tab will then lock the room, assign ranks and remove tabs instead of yours. Only its user can make you host again. The current run continues.',
@@ -96,7 +98,7 @@ export const classTexts = {
   assignDone: 'Done',
   assignHelp:
     'The order of ranks, and therefore of shards, in the next run. Move a tab with its buttons, or focus them and use the arrow keys. A tab that sits out only watches.',
-  asTheyCame: 'In order of arrival',
+  orderOfArrival: 'In order of arrival',
   up: (name: string) => `Move ${name} up`,
   down: (name: string) => `Move ${name} down`,
   takesPart: 'trains',
@@ -105,4 +107,4 @@ export const classTexts = {
   movedOut: (name: string) => `${name} sits out the next run.`,
 } as const
 
-const thingsIn = (dataset: unknown) => getDataNouns(dataset).forPupils
+const getExampleNoun = (dataset: unknown) => getDataNouns(dataset).forPupils

@@ -1,10 +1,23 @@
 import { describe, expect, it } from 'vitest'
-import { memberOf, roomWith, runWith, without } from '../../../app/base/state.fixture.ts'
+import {
+  createShownRoom,
+  createShownRun,
+  createShownTab,
+  markWorkersLost,
+} from '../../../app/base/state.fixture.ts'
 import type { ShownRun, ShownTab } from '../../../app/base/state.ts'
 import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
 import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { assignmentOf, deviceOf, lossCurve, mostOf, moved, takingPart, tilesOf } from './tiles.ts'
+import {
+  buildClassTiles,
+  describeTileDevice,
+  downsampleLoss,
+  formatLargestClasses,
+  moveInAssignment,
+  readAssignment,
+  setParticipation,
+} from './tiles.ts'
 
 const backend = {
   name: 'simd' as const,
@@ -14,11 +27,11 @@ const backend = {
   selfTest: null,
 }
 const member = (id: string, place: number, changes: Partial<ShownTab> = {}) =>
-  memberOf(id, place, { backend, ...changes })
-const roomOf = (...members: ShownTab[]) => roomWith(members)
+  createShownTab(id, place, { backend, ...changes })
+const roomOf = (...members: ShownTab[]) => createShownRoom(members)
 const runOf = (ids: string[], phase: ShownRun['phase'], lost: string[] = []) =>
-  without(
-    runWith(ids, phase, {
+  markWorkersLost(
+    createShownRun(ids, phase, {
       config: parseRunConfig({ steps: 40, batchSize: 8 }),
       shards: ids.map((_, rank) => [rank, 10]),
     }),
@@ -29,25 +42,27 @@ const step = (rank: number, step: number, loss: number) =>
 const evaluation = (rank: number, accuracy: number) => evaluationEvent(rank, 2, { accuracy })
 
 describe('tiles', () => {
-  it('stand in the order of the next run before one, those who sit out last', () => {
-    const tiles = tilesOf(
+  it('are in the order of the next run while there is no run, with those that sit out last', () => {
+    const tiles = buildClassTiles(
       roomOf(member('a', 1), member('b', 2, { sitsOut: true }), member('c', 0)),
       null,
       new MetricsStore(),
     )
-    expect(tiles.map(({ id, rank, status, next }) => [id, rank, status.text, next])).toEqual([
+    expect(
+      tiles.map(({ id, rank, status, nextRun: next }) => [id, rank, status.text, next]),
+    ).toEqual([
       ['c', 0, 'in the room', null],
       ['a', 1, 'in the room', null],
       ['b', null, 'sits out', null],
     ])
   })
 
-  it('show what each worker of the run has come to', () => {
+  it('show the progress and result of each worker', () => {
     const metrics = new MetricsStore()
     metrics.add(step(1, 1, 2.3))
     metrics.add(step(1, 2, 2.1))
     metrics.add(evaluation(1, 0.25))
-    const [a, b] = tilesOf(
+    const [a, b] = buildClassTiles(
       roomOf(member('a', 0), member('b', 1)),
       runOf(['a', 'b'], 'running'),
       metrics,
@@ -77,7 +92,11 @@ describe('tiles', () => {
       member('c', 1, { link: 'connecting' }),
       member('d', 2, { busy: true }),
     )
-    const tiles = tilesOf(room, runOf(['a', 'b', 'c'], 'running', ['b']), new MetricsStore())
+    const tiles = buildClassTiles(
+      room,
+      runOf(['a', 'b', 'c'], 'running', ['b']),
+      new MetricsStore(),
+    )
     expect(
       tiles.map(({ id, lost, hidden, busy, status }) => [id, lost, hidden, busy, status.text]),
     ).toEqual([
@@ -88,15 +107,15 @@ describe('tiles', () => {
     ])
   })
 
-  it('say what the next run has for a tab only where that differs', () => {
+  it('show a tab’s rank in the next run only if it differs', () => {
     const room = roomOf(
       member('a', 0),
       member('b', 3),
       member('c', 2, { sitsOut: true }),
       member('d', 1),
     )
-    const tiles = tilesOf(room, runOf(['a', 'b', 'c'], 'finished'), new MetricsStore())
-    expect(tiles.map(({ id, next }) => [id, next])).toEqual([
+    const tiles = buildClassTiles(room, runOf(['a', 'b', 'c'], 'finished'), new MetricsStore())
+    expect(tiles.map(({ id, nextRun: next }) => [id, next])).toEqual([
       ['a', null],
       ['b', { rank: 2 }],
       ['c', 'out'],
@@ -104,11 +123,11 @@ describe('tiles', () => {
     ])
   })
 
-  it('say of text how many bits a character takes', () => {
+  it('show bits per character for a language model', () => {
     const metrics = new MetricsStore()
     metrics.add(evaluationEvent(0, 2, { loss: 2 * Math.LN2 }))
     const run = { ...runOf(['a'], 'running'), config: parseRunConfig({ dataset: 'speeches' }) }
-    expect(tilesOf(roomOf(member('a', 0)), run, metrics)[0].result).toEqual({ bits: 2 })
+    expect(buildClassTiles(roomOf(member('a', 0)), run, metrics)[0].result).toEqual({ bits: 2 })
   })
 
   it('leave out a simulated run', () => {
@@ -116,44 +135,51 @@ describe('tiles', () => {
       ...runOf(['worker-0', 'worker-1'], 'running'),
       simulation: { backend: null, preparing: null },
     }
-    const tiles = tilesOf(roomOf(member('a', 0), member('b', 1)), run, new MetricsStore())
-    expect(tiles.map(({ id, trains }) => [id, trains])).toEqual([
+    const tiles = buildClassTiles(roomOf(member('a', 0), member('b', 1)), run, new MetricsStore())
+    expect(tiles.map(({ id, progress: trains }) => [id, trains])).toEqual([
       ['a', null],
       ['b', null],
     ])
   })
 
   it('name the adapter only where it computes', () => {
-    expect(deviceOf({ ...backend, adapter: 'a card' })).toEqual({ kind: 'CPU', name: 'simd' })
-    expect(deviceOf({ ...backend, name: 'wgsl', adapter: 'a card' })).toEqual({
+    expect(describeTileDevice({ ...backend, adapter: 'a card' })).toEqual({
+      kind: 'CPU',
+      name: 'simd',
+    })
+    expect(describeTileDevice({ ...backend, name: 'wgsl', adapter: 'a card' })).toEqual({
       kind: 'GPU',
       name: 'wgsl, a card',
     })
   })
 
   it('name the classes of a shard, the largest first', () => {
-    expect(mostOf([3, 0, 9, 5], ['ant', 'bee', 'cow', 'dog'], 2)).toBe('cow (9), dog (5)')
-    expect(mostOf([3, 0, 9, 5], ['ant', 'bee', 'cow', 'dog'], 9)).toBe('cow (9), dog (5), ant (3)')
+    expect(formatLargestClasses([3, 0, 9, 5], ['ant', 'bee', 'cow', 'dog'], 2)).toBe(
+      'cow (9), dog (5)',
+    )
+    expect(formatLargestClasses([3, 0, 9, 5], ['ant', 'bee', 'cow', 'dog'], 9)).toBe(
+      'cow (9), dog (5), ant (3)',
+    )
   })
 })
 
 describe('assigning', () => {
-  const start = assignmentOf([member('b', 1, { sitsOut: true }), member('a', 0), member('c', 2)])
+  const start = readAssignment([member('b', 1, { sitsOut: true }), member('a', 0), member('c', 2)])
 
   it('begins with what the tabs show', () =>
     expect(start).toEqual({ order: ['a', 'b', 'c'], sitOut: ['b'] }))
 
   it('moves a tab past its neighbor, and not beyond the ends', () => {
-    expect(moved(start, 'c', -1).order).toEqual(['a', 'c', 'b'])
-    expect(moved(start, 'a', 1).order).toEqual(['b', 'a', 'c'])
-    expect(moved(start, 'a', -1)).toEqual(start)
-    expect(moved(start, 'c', 1)).toEqual(start)
+    expect(moveInAssignment(start, 'c', -1).order).toEqual(['a', 'c', 'b'])
+    expect(moveInAssignment(start, 'a', 1).order).toEqual(['b', 'a', 'c'])
+    expect(moveInAssignment(start, 'a', -1)).toEqual(start)
+    expect(moveInAssignment(start, 'c', 1)).toEqual(start)
   })
 
   it('lets a tab sit out once, and back in', () => {
-    expect(takingPart(start, 'c', false).sitOut).toEqual(['b', 'c'])
-    expect(takingPart(start, 'b', false).sitOut).toEqual(['b'])
-    expect(takingPart(start, 'b', true).sitOut).toEqual([])
+    expect(setParticipation(start, 'c', false).sitOut).toEqual(['b', 'c'])
+    expect(setParticipation(start, 'b', false).sitOut).toEqual(['b'])
+    expect(setParticipation(start, 'b', true).sitOut).toEqual([])
   })
 })
 
@@ -161,14 +187,14 @@ describe('the curve of a loss', () => {
   const curveOf = (losses: number[]) => {
     const metrics = new MetricsStore()
     losses.forEach((loss, i) => metrics.add(step(0, i + 1, loss)))
-    return lossCurve(metrics.listWorkers()[0])
+    return downsampleLoss(metrics.listWorkers()[0])
   }
 
   it('has a point for each of a few steps, without those that are not finite', () => {
     expect(curveOf([3, Number.NaN, 1])).toEqual([3, 1])
   })
 
-  it('has means over stretches of many', () => {
+  it('averages over windows if there are many steps', () => {
     const curve = curveOf(Array.from({ length: 64 }, (_, i) => i))
     expect(curve).toHaveLength(32)
     expect(curve.slice(0, 2)).toEqual([0.5, 2.5])

@@ -1,3 +1,8 @@
+/*
+ * Computes what the view “Class” shows in the *tile* of each tab, and edits the *assignment*: the
+ * host's order of the tabs for the next run, and which of them sit out.
+ */
+
 import {
   isActive,
   pageTexts,
@@ -53,7 +58,7 @@ export interface ClassTile {
   /** null until the tab has reported it */
   device: Device | null
   /** its progress as a worker of the run on screen; null if it is none */
-  trains: { step: number; steps: number; clients: number } | null
+  progress: { step: number; steps: number; clients: number } | null
   imagesPerSecond: number | null
   /**
    * how good its local model was at its last evaluation: its accuracy, R² or bits per character;
@@ -63,23 +68,23 @@ export interface ClassTile {
   /** number of images of each class that it holds */
   shard: number[] | null
   /** its place in the next run, if that differs from the current one */
-  next: { rank: number } | 'out' | null
+  nextRun: { rank: number } | 'out' | null
 }
 
 /**
- * The tiles of the room's tabs: workers by rank, then the tabs that watch. A simulated run is left
- * out, because it concerns only one tab.
+ * Returns the tiles of the room's tabs: workers by rank, then the tabs that watch. A simulated run
+ * is ignored, because it concerns only one tab.
  */
-export function tilesOf(
+export function buildClassTiles(
   room: ShownRoom,
-  shown: ShownRun | null,
+  shownRun: ShownRun | null,
   metrics: MetricsStore,
 ): ClassTile[] {
-  const run = shown?.simulation ? null : shown
-  const all = listParticipants(room, run)
-  const workers = all.filter(({ rank }) => rank !== null)
+  const run = shownRun?.simulation ? null : shownRun
+  const participants = listParticipants(room, run)
+  const workers = participants.filter(({ rank }) => rank !== null)
   const nextRanks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
-  return all.map((participant): ClassTile => {
+  return participants.map((participant): ClassTile => {
     const { id, name, rank, lost, coming, tab } = participant
     const worker = run && rank !== null ? metrics.workers.get(rank) : undefined
     return {
@@ -96,10 +101,10 @@ export function tilesOf(
       sitsOut: tab?.sitsOut ?? false,
       link: !tab || tab.self ? null : tab.link,
       status:
-        linkStatus(participant) ??
-        describeParticipant(participant, run, waitingText(participant, run, metrics, workers)),
-      device: tab?.backend ? deviceOf(tab.backend) : null,
-      trains:
+        getConnectingStatus(participant) ??
+        describeParticipant(participant, run, describeWaiting(participant, run, metrics, workers)),
+      device: tab?.backend ? describeTileDevice(tab.backend) : null,
+      progress:
         run && rank !== null
           ? { step: worker?.step ?? 0, steps: run.config.steps, clients: run.config.clients }
           : null,
@@ -107,14 +112,17 @@ export function tilesOf(
         worker && run?.phase === 'running' && !lost
           ? worker.measureImagesPerSecond(countImagesPerStep(run.config, worker.rank))
           : null,
-      result: run && worker && worker.evaluations.length > 0 ? resultOf(run, worker) : null,
+      result: run && worker && worker.evaluations.length > 0 ? getLatestResult(run, worker) : null,
       shard: rank === null ? null : (run?.shards?.[rank] ?? null),
-      next: run && tab ? nextPlace(rank, nextRanks.get(id) ?? null, tab.sitsOut) : null,
+      nextRun: run && tab ? findNextRunChange(rank, nextRanks.get(id) ?? null, tab.sitsOut) : null,
     }
   })
 }
 
-const resultOf = ({ config }: ShownRun, { evaluations }: WorkerMetrics): ClassTile['result'] =>
+const getLatestResult = (
+  { config }: ShownRun,
+  { evaluations }: WorkerMetrics,
+): ClassTile['result'] =>
   ({
     classification: { accuracy: evaluations.last('accuracy') },
     regression: {
@@ -123,18 +131,22 @@ const resultOf = ({ config }: ShownRun, { evaluations }: WorkerMetrics): ClassTi
     'language-modeling': { bits: bitsPerCharacter(evaluations.last('loss')) },
   })[getTask(config)]
 
-function nextPlace(rank: number | null, next: number | null, sitsOut: boolean): ClassTile['next'] {
+function findNextRunChange(
+  rank: number | null,
+  nextRank: number | null,
+  sitsOut: boolean,
+): ClassTile['nextRun'] {
   if (sitsOut) return rank === null ? null : 'out'
-  return next === null || next === rank ? null : { rank: next }
+  return nextRank === null || nextRank === rank ? null : { rank: nextRank }
 }
 
-function linkStatus({ tab }: Participant): ParticipantStatus | null {
+function getConnectingStatus({ tab }: Participant): ParticipantStatus | null {
   return tab?.link === 'connecting' && !tab.self
     ? { text: classTexts.linking, tone: 'waiting' }
     : null
 }
 
-function waitingText(
+function describeWaiting(
   { rank, lost }: Participant,
   run: ShownRun | null,
   metrics: MetricsStore,
@@ -145,58 +157,66 @@ function waitingText(
   return other && pageTexts.waitingFor(other.name)
 }
 
-export function deviceOf({ name, adapter }: BackendChoice): Device {
+export function describeTileDevice({ name, adapter }: BackendChoice): Device {
   return {
     kind: isOnGpu(name) ? 'GPU' : 'CPU',
     name: isOnGpu(name) && adapter ? `${name}, ${adapter}` : name,
   }
 }
 
-/** The classes of which a worker holds the most images: "circle (120), star (80)". */
-export function mostOf(shard: number[], classNames: string[], count: number): string {
+/** Lists the classes of which a worker holds the most images: "circle (120), star (80)". */
+export function formatLargestClasses(shard: number[], classNames: string[], count: number): string {
   return shard
-    .map((pictures, label) => ({ pictures, name: classNames[label] }))
-    .filter(({ pictures }) => pictures > 0)
-    .sort((a, b) => b.pictures - a.pictures)
+    .map((imageCount, label) => ({ imageCount, name: classNames[label] }))
+    .filter(({ imageCount }) => imageCount > 0)
+    .sort((a, b) => b.imageCount - a.imageCount)
     .slice(0, count)
-    .map(({ pictures, name }) => `${name} (${pictures})`)
+    .map(({ imageCount, name }) => `${name} (${imageCount})`)
     .join(', ')
 }
 
 type TabPlace = Pick<ShownTab, 'id' | 'place' | 'sitsOut'>
 
-/** The host's current assignment, read from the places of the tabs. */
-export function assignmentOf(members: readonly TabPlace[]): Assignment {
-  const inOrder = [...members].sort((a, b) => a.place - b.place)
+/** Returns the host's current assignment, read from the places of the tabs. */
+export function readAssignment(members: readonly TabPlace[]): Assignment {
+  const orderedTabs = [...members].sort((a, b) => a.place - b.place)
   return {
-    order: inOrder.map(({ id }) => id),
-    sitOut: inOrder.filter(({ sitsOut }) => sitsOut).map(({ id }) => id),
+    order: orderedTabs.map(({ id }) => id),
+    sitOut: orderedTabs.filter(({ sitsOut }) => sitsOut).map(({ id }) => id),
   }
 }
 
 /** Swaps a tab with the one before it (-1) or after it (+1). Nothing changes beyond either end. */
-export function moved(assignment: Assignment, id: string, by: -1 | 1): Assignment {
+export function moveInAssignment(
+  assignment: Assignment,
+  id: string,
+  direction: -1 | 1,
+): Assignment {
   const order = [...assignment.order]
   const from = order.indexOf(id)
-  const to = from + by
+  const to = from + direction
   if (from < 0 || to < 0 || to >= order.length) return assignment
   ;[order[from], order[to]] = [order[to], order[from]]
   return { ...assignment, order }
 }
 
-export function takingPart(assignment: Assignment, id: string, takesPart: boolean): Assignment {
-  const others = assignment.sitOut.filter((other) => other !== id)
-  return { ...assignment, sitOut: takesPart ? others : [...others, id] }
+export function setParticipation(
+  assignment: Assignment,
+  id: string,
+  takesPart: boolean,
+): Assignment {
+  const otherSitOuts = assignment.sitOut.filter((other) => other !== id)
+  return { ...assignment, sitOut: takesPart ? otherSitOuts : [...otherSitOuts, id] }
 }
 
-const POINTS = 32
+const MAX_CURVE_POINTS = 32
 
 /**
- * A worker's loss over its steps so far, as at most 32 means over equal numbers of steps. Values
- * that are not finite are left out.
+ * Returns a worker's loss so far as at most 32 means over equal numbers of steps. Values that are
+ * not finite are left out.
  */
-export function lossCurve({ steps }: Pick<WorkerMetrics, 'steps'>): number[] {
-  const points = Math.min(POINTS, steps.length)
+export function downsampleLoss({ steps }: Pick<WorkerMetrics, 'steps'>): number[] {
+  const points = Math.min(MAX_CURVE_POINTS, steps.length)
   const curve: number[] = []
   for (let point = 0; point < points; point++) {
     let sum = 0

@@ -1,3 +1,8 @@
+/*
+ * The *composer*, a form in which a teacher writes a lesson without code. Each step takes its
+ * settings from the run form, and the resulting link contains the whole lesson.
+ */
+
 import {
   ActionIcon,
   Button,
@@ -11,9 +16,9 @@ import {
 } from '@mantine/core'
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
 import { useEffect, useId, useRef } from 'react'
-import { fieldLabel } from '../../../app/api/base.ts'
+import { getFieldLabel } from '../../../app/api/base.ts'
 import {
-  checkRun,
+  checkRunDraft,
   countTabWorkers,
   omitHomeRoom,
   runTexts,
@@ -23,12 +28,12 @@ import {
   writeUrl,
 } from '../../../app/api/lab.ts'
 import {
-  allLessons,
   type ControlName,
   controlNames,
   encodeLesson,
   type Lesson,
   LessonError,
+  listLessons,
   openLesson,
   parseLesson,
 } from '../../../app/api/lessons.ts'
@@ -36,7 +41,7 @@ import { describeDifferences } from '../../../app/api/records.ts'
 import { CopyButton } from '../../../app/api/widgets.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { findMinimalDraft } from '../../../library/index.ts'
-import { composedIssue } from './composed-field.ts'
+import { describeComposerIssue } from './composed-field.ts'
 import {
   type ComposedRun,
   type ComposedStep,
@@ -45,70 +50,66 @@ import {
   changeStep,
   clearComposition,
   closeComposer,
-  composeFrom,
-  lessonOf,
+  createComposedStep,
   moveStep,
-  newStep,
   removeStep,
+  startCompositionFrom,
+  toLessonInput,
   useComposition,
 } from './composition.ts'
 import { saveLesson } from './lesson-file.ts'
 import { composerTexts } from './texts.ts'
 
-const t = composerTexts
+const texts = composerTexts
 
-/**
- * A form to write a lesson without code: each step takes the settings of the run form, and a link
- * contains the whole lesson.
- */
 export function LessonComposer() {
-  const composing = useLab((state) => state.composing)
+  const isComposing = useLab((state) => state.composing)
   const composition = useComposition()
-  const taken = useTakenConfig()
+  const formConfig = useFormConfig()
   const heading = useRef<HTMLHeadingElement>(null)
   // The composer opens at the top of a column that may be scrolled down. The focus brings it into
   // view.
   useEffect(() => {
-    if (composing) heading.current?.focus()
-  }, [composing])
-  if (!composing) return null
+    if (isComposing) heading.current?.focus()
+  }, [isComposing])
+  if (!isComposing) return null
   const { title, summary, conclusion, controls, steps } = composition
   const addStep = () =>
-    taken &&
+    formConfig &&
     changeComposition({
       ...(steps.length === 0 && { simulated: useLab.getState().simulated }),
       steps: [
         ...steps,
-        newStep({
+        createComposedStep({
           title: '',
           text: '',
           watch: '',
           questions: '',
           view: useLab.getState().view,
-          runs: [{ label: '', config: taken }],
+          runs: [{ label: '', config: formConfig }],
         }),
       ],
     })
   return (
-    <section className="card lesson" aria-label={t.title}>
+    <section className="card lesson" aria-label={texts.title}>
       <header>
         <h2 ref={heading} tabIndex={-1}>
-          {t.title}
+          {texts.title}
         </h2>
         <button type="button" className="plain" onClick={() => closeComposer()}>
-          {t.close}
+          {texts.close}
         </button>
       </header>
-      <p className="dim">{t.help}</p>
-      <Beginning />
+      <p className="dim">{texts.help}</p>
+      <TemplateSelect />
       <TextInput
-        label={t.lessonTitle}
+        label={texts.lessonTitle}
         value={title}
         maxLength={80}
         onChange={(event) => changeComposition({ title: event.target.value })}
       />
       <TextInput
-        label={t.summary}
+        label={texts.summary}
         value={summary}
         maxLength={240}
         onChange={(event) => changeComposition({ summary: event.target.value })}
@@ -116,11 +117,11 @@ export function LessonComposer() {
       {steps.map((step, index) => (
         <StepEditor key={step.key} step={step} index={index} />
       ))}
-      <Button variant="light" disabled={!taken} onClick={addStep}>
-        {t.addStep}
+      <Button variant="light" disabled={!formConfig} onClick={addStep}>
+        {texts.addStep}
       </Button>
       <Textarea
-        label={t.conclusion}
+        label={texts.conclusion}
         autosize
         minRows={2}
         value={conclusion}
@@ -128,127 +129,131 @@ export function LessonComposer() {
         onChange={(event) => changeComposition({ conclusion: event.target.value })}
       />
       <MultiSelect
-        label={t.controls}
-        placeholder={controls.length === 0 ? t.allControls : undefined}
-        data={controlNames.map((value) => ({ value, label: controlLabel(value) }))}
+        label={texts.controls}
+        placeholder={controls.length === 0 ? texts.allControls : undefined}
+        data={controlNames.map((value) => ({ value, label: getControlLabel(value) }))}
         value={controls}
         clearable
         searchable
-        onChange={(chosen) => changeComposition({ controls: chosen as ControlName[] })}
+        onChange={(chosenControls) =>
+          changeComposition({ controls: chosenControls as ControlName[] })
+        }
       />
-      {steps.length > 0 && <Share composition={composition} />}
+      {steps.length > 0 && <ShareSection composition={composition} />}
     </section>
   )
 }
 
-/** Takes an existing lesson as the beginning: the one that is open, or one of the library. */
-function Beginning() {
-  const open = useLab(({ lesson }) => lesson)
-  const lessons = [...(open?.code ? [open.lesson] : []), ...allLessons()]
-  const take = (lesson: Lesson | undefined) => lesson && composeFrom(lesson)
+/** Lets the teacher start from an existing lesson: the one that is open, or a built-in one. */
+function TemplateSelect() {
+  const openPosition = useLab(({ lesson }) => lesson)
+  const lessons = [...(openPosition?.code ? [openPosition.lesson] : []), ...listLessons()]
+  const startFrom = (lesson: Lesson | undefined) => lesson && startCompositionFrom(lesson)
   return (
     <NativeSelect
-      label={t.beginWith}
+      label={texts.beginWith}
       value=""
       data={[
-        { value: '', label: t.choose },
+        { value: '', label: texts.choose },
         ...lessons.map(({ title }, i) => ({ value: String(i), label: title })),
       ]}
       onChange={({ currentTarget }) =>
-        currentTarget.value !== '' && take(lessons[Number(currentTarget.value)])
+        currentTarget.value !== '' && startFrom(lessons[Number(currentTarget.value)])
       }
     />
   )
 }
 
-const controlLabel = (name: ControlName) =>
-  name === 'where' ? runTexts.where.label : fieldLabel(name === 'algorithm' ? 'algorithm.id' : name)
+const getControlLabel = (name: ControlName) =>
+  name === 'where'
+    ? runTexts.where.label
+    : getFieldLabel(name === 'algorithm' ? 'algorithm.id' : name)
 
-/** The configuration in the run form; null while it is invalid. */
-function useTakenConfig() {
+/** Returns the configuration in the run form, or null while it is invalid. */
+function useFormConfig() {
   const draft = useLab((state) => state.draft)
-  const tabs = useLab(countTabWorkers)
-  return checkRun(draft, tabs).config
+  const tabCount = useLab(countTabWorkers)
+  return checkRunDraft(draft, tabCount).config
 }
 
 function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
   const id = useId()
-  const taken = useTakenConfig()
-  const put = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
-  const putRun = (i: number, changes: Partial<ComposedRun>) =>
-    put({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
+  const formConfig = useFormConfig()
+  const updateStep = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
+  const updateRun = (i: number, changes: Partial<ComposedRun>) =>
+    updateStep({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
   const { title, text, watch, questions, runs } = step
   return (
     <Stack component="section" gap={6} aria-labelledby={id}>
       <Divider />
       <Group component="header" justify="space-between">
-        <h3 id={id}>{t.step(index + 1)}</h3>
+        <h3 id={id}>{texts.step(index + 1)}</h3>
         <StepButtons step={step} index={index} />
       </Group>
       <TextInput
-        label={t.stepTitle}
+        label={texts.stepTitle}
         value={title}
         maxLength={80}
-        onChange={(event) => put({ title: event.target.value })}
+        onChange={(event) => updateStep({ title: event.target.value })}
       />
       <Textarea
-        label={t.text}
-        description={t.textHelp}
+        label={texts.text}
+        description={texts.textHelp}
         autosize
         minRows={2}
         value={text}
-        onChange={(event) => put({ text: event.target.value })}
+        onChange={(event) => updateStep({ text: event.target.value })}
       />
       <TextInput
-        label={t.watch}
+        label={texts.watch}
         value={watch}
         maxLength={300}
-        onChange={(event) => put({ watch: event.target.value })}
+        onChange={(event) => updateStep({ watch: event.target.value })}
       />
       <Textarea
-        label={t.questions}
-        description={t.questionsHelp}
+        label={texts.questions}
+        description={texts.questionsHelp}
         autosize
         minRows={2}
         value={questions}
-        onChange={(event) => put({ questions: event.target.value })}
+        onChange={(event) => updateStep({ questions: event.target.value })}
       />
       {runs.map(({ label, config }, i) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: buttons have no other identity, and their fields no state of their own
         <div key={i}>
           <TextInput
-            label={runs.length > 1 ? t.button(i + 1) : t.onlyButton}
+            label={runs.length > 1 ? texts.button(i + 1) : texts.onlyButton}
             description={describeDifferences(config, i === 0 ? parseRunConfig({}) : runs[0].config)}
             value={label}
             maxLength={60}
-            onChange={(event) => putRun(i, { label: event.target.value })}
+            onChange={(event) => updateRun(i, { label: event.target.value })}
           />
           <Group gap={10} className="small">
             <button
               type="button"
               className="plain"
-              aria-label={t.ofButton(t.toForm, i + 1)}
+              aria-label={texts.ofButton(texts.toForm, i + 1)}
               onClick={() => setDraft(findMinimalDraft(config))}
             >
-              {t.toForm}
+              {texts.toForm}
             </button>
             <button
               type="button"
               className="plain"
-              aria-label={t.ofButton(t.fromForm, i + 1)}
-              disabled={!taken}
-              onClick={() => taken && putRun(i, { config: taken })}
+              aria-label={texts.ofButton(texts.fromForm, i + 1)}
+              disabled={!formConfig}
+              onClick={() => formConfig && updateRun(i, { config: formConfig })}
             >
-              {t.fromForm}
+              {texts.fromForm}
             </button>
             {runs.length > 1 && (
               <button
                 type="button"
                 className="plain"
-                aria-label={t.ofButton(t.removeButton, i + 1)}
-                onClick={() => put({ runs: runs.filter((_, j) => j !== i) })}
+                aria-label={texts.ofButton(texts.removeButton, i + 1)}
+                onClick={() => updateStep({ runs: runs.filter((_, j) => j !== i) })}
               >
-                {t.removeButton}
+                {texts.removeButton}
               </button>
             )}
           </Group>
@@ -257,10 +262,12 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
       <Button
         size="compact-xs"
         variant="default"
-        disabled={!taken || runs.length >= 6}
-        onClick={() => taken && put({ runs: [...runs, { label: '', config: taken }] })}
+        disabled={!formConfig || runs.length >= 6}
+        onClick={() =>
+          formConfig && updateStep({ runs: [...runs, { label: '', config: formConfig }] })
+        }
       >
-        {t.addButton}
+        {texts.addButton}
       </Button>
     </Stack>
   )
@@ -268,13 +275,13 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
 
 /** Buttons that move a step or remove it. */
 function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
-  const last = useComposition(({ steps }) => steps.length - 1)
+  const lastIndex = useComposition(({ steps }) => steps.length - 1)
   return (
     <Group gap={2}>
       <ActionIcon
         variant="subtle"
         size="sm"
-        aria-label={t.earlier(index + 1)}
+        aria-label={texts.earlier(index + 1)}
         disabled={index === 0}
         onClick={() => moveStep(index, -1)}
       >
@@ -283,66 +290,66 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
       <ActionIcon
         variant="subtle"
         size="sm"
-        aria-label={t.later(index + 1)}
-        disabled={index === last}
+        aria-label={texts.later(index + 1)}
+        disabled={index === lastIndex}
         onClick={() => moveStep(index, 1)}
       >
         <ArrowDownIcon size={12} />
       </ActionIcon>
       <button type="button" className="plain" onClick={() => removeStep(step)}>
-        {t.remove}
+        {texts.remove}
       </button>
     </Group>
   )
 }
 
 /** The link to the lesson, or a list of what is still missing. */
-function Share({ composition }: { composition: Composition }) {
+function ShareSection({ composition }: { composition: Composition }) {
   const room = useLab((state) => state.room)
-  const { lesson, problems } = check(composition)
+  const { lesson, problems } = validateComposition(composition)
   if (!lesson)
     return (
       <div className="problem" role="status">
-        {t.missing}
+        {texts.missing}
         <ul>
-          {[...new Set(problems.map(composedIssue))].map((problem) => (
+          {[...new Set(problems.map(describeComposerIssue))].map((problem) => (
             <li key={problem}>{problem}</li>
           ))}
         </ul>
       </div>
     )
-  const code = encodeLesson(lessonOf(composition))
-  const place = { lesson, step: 0, code }
-  const link = () =>
+  const code = encodeLesson(toLessonInput(composition))
+  const position = { lesson, step: 0, code }
+  const buildLink = () =>
     writeUrl(new URL(location.href), {
       draft: {},
       simulated: lesson.simulated,
-      lesson: place,
+      lesson: position,
       ...omitHomeRoom(room),
     }).href
   return (
     <Group gap={6}>
-      <CopyButton value={link()}>
+      <CopyButton value={buildLink()}>
         {({ copied, copy }) => (
           <Button leftSection={<LinkIcon />} onClick={copy}>
-            {copied ? swarmTexts.add.copied : t.copy}
+            {copied ? swarmTexts.add.copied : texts.copy}
           </Button>
         )}
       </CopyButton>
       <Button
         variant="default"
-        title={t.saveHint}
-        onClick={() => saveLesson(lessonOf(composition))}
+        title={texts.saveHint}
+        onClick={() => saveLesson(toLessonInput(composition))}
       >
-        {t.save}
+        {texts.save}
       </Button>
       <Button variant="default" onClick={() => tryLesson(lesson, code)}>
-        {t.try}
+        {texts.try}
       </Button>
       <Button variant="subtle" color="gray" onClick={clearComposition}>
-        {t.clear}
+        {texts.clear}
       </Button>
-      <p className="dim">{t.length(link().length)}</p>
+      <p className="dim">{texts.length(buildLink().length)}</p>
     </Group>
   )
 }
@@ -352,9 +359,9 @@ function tryLesson(lesson: Lesson, code: string): void {
   openLesson(lesson, code)
 }
 
-function check(composition: Composition) {
+function validateComposition(composition: Composition) {
   try {
-    return { lesson: parseLesson(lessonOf(composition)), problems: [] }
+    return { lesson: parseLesson(toLessonInput(composition)), problems: [] }
   } catch (error) {
     if (!(error instanceof LessonError)) throw error
     return { lesson: null, problems: error.issues }

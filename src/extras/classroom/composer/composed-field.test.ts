@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
-import { composedField, composedIssue } from './composed-field.ts'
+import { describeComposerIssue, getComposerFieldLabel } from './composed-field.ts'
 
 it('says what is missing in the words of the composer', () => {
   const trials = [{ label: 'One' }, { label: '', config: { algorithm: { id: 'd-sum', beta: 2 } } }]
@@ -10,7 +10,7 @@ it('says what is missing in the words of the composer', () => {
       return []
     } catch (error) {
       if (!(error instanceof LessonError)) throw error
-      return error.issues.map(composedIssue)
+      return error.issues.map(describeComposerIssue)
     }
   }
   expect(issuesOf({ steps: [] })).toEqual([
@@ -25,8 +25,8 @@ it('says what is missing in the words of the composer', () => {
   ])
 })
 
-it('leaves what it does not know as it is', () => {
-  expect(['id', 'steps.0.links.0.page', 'steps.1'].map(composedField)).toEqual([
+it('returns an unknown field path unchanged', () => {
+  expect(['id', 'steps.0.links.0.page', 'steps.1'].map(getComposerFieldLabel)).toEqual([
     'id',
     'steps.0.links.0.page',
     'steps.1',

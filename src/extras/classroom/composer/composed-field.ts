@@ -1,57 +1,68 @@
-import { fieldLabel } from '../../../app/api/base.ts'
+/*
+ * Translates the validation issues of a lesson, whose fields are paths such as `steps.0.text`, into
+ * the labels of the form in which a teacher composes it.
+ */
+
+import { getFieldLabel } from '../../../app/api/base.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { formatFieldAdvice } from '../../../library/index.ts'
 import { composerTexts } from './texts.ts'
 
-const t = composerTexts
+const texts = composerTexts
 
 const lessonLabels: Record<string, string> = {
-  title: t.lessonTitle,
-  summary: t.summary,
-  controls: t.controls,
-  steps: t.steps,
-  conclusion: t.conclusion,
+  title: texts.lessonTitle,
+  summary: texts.summary,
+  controls: texts.controls,
+  steps: texts.steps,
+  conclusion: texts.conclusion,
 }
 const stepLabels: Record<string, string> = {
-  title: t.stepTitle,
-  text: t.text,
-  watch: t.watch,
-  questions: t.questions,
+  title: texts.stepTitle,
+  text: texts.text,
+  watch: texts.watch,
+  questions: texts.questions,
 }
 
 /**
  * What a lesson or step lacks if the field is empty. Without a summary, the title takes its place.
  */
-const needed: Record<string, string> = { title: t.aTitle, summary: t.aTitle, text: t.aText }
-const IS_EMPTY = /^got (""|\[\]|nothing);/
+const requiredFieldNames: Record<string, string> = {
+  title: texts.aTitle,
+  summary: texts.aTitle,
+  text: texts.aText,
+}
+const EMPTY_VALUE_PATTERN = /^got (""|\[\]|nothing);/
 
 /** Says what to do about a mistake in the lesson that is being written: "Step 1 needs a text." */
-export function composedIssue({ field, message }: ConfigIssue): string {
-  const [part, index, inner, trial, last] = field.split('.')
-  if (IS_EMPTY.test(message)) {
-    if (index === undefined && needed[part]) return t.needs(t.wholeLesson, needed[part])
-    if (part === 'steps' && inner === 'trials' && last === 'label')
-      return t.needs(t.buttonOf(Number(index) + 1, Number(trial) + 1), t.aText)
-    if (part === 'steps' && needed[inner]) return t.needs(t.step(Number(index) + 1), needed[inner])
+export function describeComposerIssue({ field, message }: ConfigIssue): string {
+  const [key, index, stepKey, trial, trialKey] = field.split('.')
+  if (EMPTY_VALUE_PATTERN.test(message)) {
+    if (index === undefined && requiredFieldNames[key])
+      return texts.needs(texts.wholeLesson, requiredFieldNames[key])
+    if (key === 'steps' && stepKey === 'trials' && trialKey === 'label')
+      return texts.needs(texts.buttonOf(Number(index) + 1, Number(trial) + 1), texts.aText)
+    if (key === 'steps' && requiredFieldNames[stepKey])
+      return texts.needs(texts.step(Number(index) + 1), requiredFieldNames[stepKey])
   }
-  return `${composedField(field)}: ${formatFieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
+  return `${getComposerFieldLabel(field)}: ${formatFieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
 }
 
 /**
- * The composer's name for a field of a lesson: `steps.0.trials.1.label` is "Step 1: Text of button
- * 2".
+ * Returns the form's label for a field of a lesson: `steps.0.trials.1.label` is "Step 1: Text on
+ * button 2".
  */
-export function composedField(field: string): string {
-  const [part, index, ...within] = field.split('.')
-  if (index === undefined || part !== 'steps') return lessonLabels[part] ?? field
-  const label = stepField(within)
-  return label === null ? field : `${t.step(Number(index) + 1)}: ${label}`
+export function getComposerFieldLabel(field: string): string {
+  const [key, index, ...subpath] = field.split('.')
+  if (index === undefined || key !== 'steps') return lessonLabels[key] ?? field
+  const label = getStepFieldLabel(subpath)
+  return label === null ? field : `${texts.step(Number(index) + 1)}: ${label}`
 }
 
-function stepField([part, ...within]: string[]): string | null {
-  if (part === 'config') return within.length > 0 ? fieldLabel(within.join('.')) : null
-  if (part !== 'trials') return stepLabels[part] ?? null
-  const [trial, ...rest] = within
-  if (rest[0] === 'label') return t.button(Number(trial) + 1)
-  return stepField(rest)
+function getStepFieldLabel([key, ...subpath]: string[]): string | null {
+  if (key === 'config') return subpath.length > 0 ? getFieldLabel(subpath.join('.')) : null
+  if (key !== 'trials') return stepLabels[key] ?? null
+  const [trial, ...rest] = subpath
+  if (rest[0] === 'label') return texts.button(Number(trial) + 1)
+  return getStepFieldLabel(rest)
 }

@@ -5,7 +5,7 @@ import { browserStorage } from '../../../app/base/storage.ts'
 import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
 import { listTrialConfigs } from '../../../app/lab/lessons/schema.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
-import { type Composition, lessonOf, moveStep, useComposition } from './composition.ts'
+import { type Composition, moveStep, toLessonInput, useComposition } from './composition.ts'
 
 const step = {
   key: '1',
@@ -38,8 +38,8 @@ const composition: Composition = {
   ],
 }
 
-it('becomes a lesson that a link can hold, and every configuration comes out as it was taken, but with questions, on the processor', () => {
-  const lesson = decodeLesson(encodeLesson(lessonOf(composition)))
+it('becomes a lesson that fits a link and preserves every configuration, except that assignments run on the CPU', () => {
+  const lesson = decodeLesson(encodeLesson(toLessonInput(composition)))
   expect(lesson).toMatchObject({
     id: 'gro-e-ma-2-teil',
     summary: composition.title,
@@ -62,18 +62,18 @@ it('becomes a lesson that a link can hold, and every configuration comes out as 
 
 it('says the oldest version in which it means the same, so that earlier releases open it', () => {
   const [first] = composition.steps
-  expect(lessonOf({ ...composition, steps: [first] }).version).toBe(3)
+  expect(toLessonInput({ ...composition, steps: [first] }).version).toBe(3)
   const defended = { label: '', config: parseRunConfig({ defence: 'median' }) }
-  expect(lessonOf({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version).toBe(
-    4,
-  )
   expect(
-    lessonOf({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version,
+    toLessonInput({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version,
+  ).toBe(4)
+  expect(
+    toLessonInput({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version,
     'for the sake of their message',
   ).toBe(4)
 })
 
-it('lets steps change places, as far as there are any', () => {
+it('swaps neighboring steps, but not beyond the ends', () => {
   useComposition.setState(composition)
   moveStep(1, 1)
   moveStep(0, -1)
@@ -83,16 +83,16 @@ it('lets steps change places, as far as there are any', () => {
 })
 
 it('asks for what is missing', () => {
-  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, title: '' })))).toThrow(
+  expect(() => decodeLesson(encodeLesson(toLessonInput({ ...composition, title: '' })))).toThrow(
     /^title: got ""/,
   )
   const unnamed = {
     ...composition.steps[1],
     runs: composition.steps[1].runs.map((run) => ({ ...run, label: '' })),
   }
-  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, steps: [unnamed] })))).toThrow(
-    /steps\.0\.trials\.0\.label/,
-  )
+  expect(() =>
+    decodeLesson(encodeLesson(toLessonInput({ ...composition, steps: [unnamed] }))),
+  ).toThrow(/steps\.0\.trials\.0\.label/)
 })
 
 it('is kept by the browser, and read in whatever version it was kept', async () => {

@@ -1,3 +1,10 @@
+/*
+ * A *composition* is a lesson that a teacher is writing, in the form in which the composer edits
+ * it: plain texts, and a complete configuration for each run. This file stores it, and converts it
+ * to and from a lesson, in which a step and its *trials* (its buttons) hold only the settings that
+ * differ.
+ */
+
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import { createJSONStorage, persist } from 'zustand/middleware'
@@ -28,7 +35,7 @@ import { composerTexts } from './texts.ts'
 export interface ComposedRun {
   label: string
   config: RunConfig
-  /** as in a lesson's trial */
+  /** the settings are a starting point for editing, not a run that the lesson compares */
   isDraft?: boolean
 }
 
@@ -44,13 +51,15 @@ export interface ComposedStep {
   questions: string
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
-  /** what the composer does not show of the lesson from which this one was made */
+  /**
+   * the fields of the original lesson's step that the composer cannot edit, but preserves. The
+   * browser stores this key
+   */
   others?: Partial<
     Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'panels' | 'tabs' | 'links'>
   >
 }
 
-/** A lesson that a teacher is writing. */
 export interface Composition {
   title: string
   summary: string
@@ -64,7 +73,7 @@ export interface Composition {
   steps: ComposedStep[]
 }
 
-const empty: Composition = {
+const EMPTY_COMPOSITION: Composition = {
   title: '',
   summary: '',
   audience: undefined,
@@ -75,51 +84,51 @@ const empty: Composition = {
 }
 
 /**
- * The lesson being written. The browser stores it, so that a reload loses nothing. It is read at
- * once, so what reads it must be a `function`.
+ * The lesson being written. The browser stores it, so that a reload loses nothing. It is loaded
+ * while this module is evaluated, so the helpers for that must be hoisted `function` declarations.
  */
 export const useComposition = create<Composition>()(
-  persist(() => empty, {
+  persist(() => EMPTY_COMPOSITION, {
     name: 'tabswarm-lesson',
     storage: createJSONStorage(() => browserStorage),
-    partialize: (composition) => withConfigs(composition, toStoredConfig),
-    merge: (kept, composition) => ({
+    partialize: (composition) => mapConfigs(composition, toStoredConfig),
+    merge: (storedComposition, composition) => ({
       ...composition,
-      ...withConfigs(withQuestions(kept as Composition), readPastConfig),
+      ...mapConfigs(addMissingQuestions(storedComposition as Composition), readPastConfig),
     }),
   }),
 )
 
-function withConfigs(
+function mapConfigs(
   composition: Composition,
-  change: (config: RunConfig) => RunConfig,
+  transform: (config: RunConfig) => RunConfig,
 ): Composition {
-  const changed = (run: ComposedRun) => ({ ...run, config: change(run.config) })
+  const transformRun = (run: ComposedRun) => ({ ...run, config: transform(run.config) })
   return {
     ...composition,
-    steps: composition.steps.map((step) => ({ ...step, runs: step.runs.map(changed) })),
+    steps: composition.steps.map((step) => ({ ...step, runs: step.runs.map(transformRun) })),
   }
 }
 
 /** Steps that earlier releases have stored have no questions. */
-function withQuestions(kept: Composition): Composition {
+function addMissingQuestions(storedComposition: Composition): Composition {
   return {
-    ...kept,
-    steps: kept.steps.map((step) => ({ ...step, questions: step.questions ?? '' })),
+    ...storedComposition,
+    steps: storedComposition.steps.map((step) => ({ ...step, questions: step.questions ?? '' })),
   }
 }
 
-export const newStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({
+export const createComposedStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({
   ...step,
   key: bytesToHex(randomBytes(8)),
 })
 
 /** Takes a lesson as the beginning of a new one. Can be undone. */
-export const composeFrom = (lesson: Lesson): void =>
-  changeWithUndo(useComposition, compositionOf(lesson), composerTexts.began(lesson.title))
+export const startCompositionFrom = (lesson: Lesson): void =>
+  changeWithUndo(useComposition, toComposition(lesson), composerTexts.began(lesson.title))
 
-/** The reverse of `lessonOf`. */
-export const compositionOf = (lesson: Lesson): Composition => ({
+/** The reverse of `toLessonInput`. */
+export const toComposition = (lesson: Lesson): Composition => ({
   title: lesson.title,
   summary: lesson.summary,
   audience: lesson.audience,
@@ -154,7 +163,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
       ...(tabs && { tabs }),
       ...(links.length > 0 && { links }),
     }
-    return newStep({
+    return createComposedStep({
       title,
       text: text.join('\n\n'),
       watch,
@@ -167,7 +176,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
 })
 
 export const clearComposition = (): void =>
-  changeWithUndo(useComposition, empty, composerTexts.cleared)
+  changeWithUndo(useComposition, EMPTY_COMPOSITION, composerTexts.cleared)
 
 export const changeComposition = (changes: Partial<Composition>): void =>
   void useComposition.setState(changes)
@@ -182,26 +191,26 @@ export const removeStep = (step: ComposedStep): void =>
   removeWithUndo(useComposition, 'steps', step, composerTexts.removed)
 
 /** Swaps a step with the one before it (-1) or after it (1), if there is one. */
-export function moveStep(index: number, by: -1 | 1): void {
+export function moveStep(index: number, direction: -1 | 1): void {
   useComposition.setState(({ steps }) => {
-    const other = index + by
-    return other in steps
-      ? { steps: steps.with(index, steps[other]).with(other, steps[index]) }
+    const otherIndex = index + direction
+    return otherIndex in steps
+      ? { steps: steps.with(index, steps[otherIndex]).with(otherIndex, steps[index]) }
       : {}
   })
 }
 
-/** Releases that know this version of the settings know questions too. */
-const FIRST_WITH_QUESTIONS = 4
+/** The oldest version of the settings whose releases can read a lesson with questions. */
+const MIN_VERSION_FOR_QUESTIONS = 4
 /** The same for a lesson's audience and the charts of its steps. */
-const FIRST_WITH_AUDIENCE = 5
+const MIN_VERSION_FOR_AUDIENCE = 5
 /** The same for the view “Compare”, and for diagrams. */
-const FIRST_WITH_COMPARE = 7
+const MIN_VERSION_FOR_COMPARE = 7
 /** The same for the panels of a step. */
-const FIRST_WITH_PANELS = 10
+const MIN_VERSION_FOR_PANELS = 10
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
-export function lessonOf({
+export function toLessonInput({
   title,
   summary,
   audience,
@@ -211,93 +220,93 @@ export function lessonOf({
   steps,
 }: Composition): LessonInput {
   const isAssignment = steps.some(({ questions }) => questions.trim() !== '')
-  // Earlier releases open lessons that need nothing newer. About others they say that they have to
-  // be updated.
+  // The lesson gets the oldest version that can express it, so that earlier releases open it if
+  // they can. Otherwise they ask to be updated.
   const version = Math.max(
-    isAssignment ? FIRST_WITH_QUESTIONS : 0,
-    steps.some(({ others }) => others?.panels) ? FIRST_WITH_PANELS : 0,
+    isAssignment ? MIN_VERSION_FOR_QUESTIONS : 0,
+    steps.some(({ others }) => others?.panels) ? MIN_VERSION_FOR_PANELS : 0,
     steps.some(({ view, others }) => view === 'compare' || others?.diagram)
-      ? FIRST_WITH_COMPARE
+      ? MIN_VERSION_FOR_COMPARE
       : 0,
-    audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
+    audience || steps.some(({ others }) => others?.charts) ? MIN_VERSION_FOR_AUDIENCE : 0,
     ...steps.flatMap(({ runs }) => runs.map(({ config }) => findConfigVersion(config))),
   )
   return {
     version,
-    id: idOf(title),
+    id: toLessonId(title),
     title,
     summary: summary.trim() === '' ? title : summary,
     ...(audience && { audience }),
     simulated,
     ...(controls.length > 0 && { controls }),
     // GPUs round differently, so nobody could tell whether students have the right results.
-    steps: (isAssignment ? steps.map(onCpu) : steps).map((step) => stepOf(step, version)),
+    steps: (isAssignment ? steps.map(pinToCpu) : steps).map((step) => toLessonStep(step, version)),
     ...(conclusion.trim() !== '' && { conclusion }),
   }
 }
 
-const onCpu = (step: ComposedStep): ComposedStep => ({
+const pinToCpu = (step: ComposedStep): ComposedStep => ({
   ...step,
   runs: step.runs.map((run) =>
     run.config.backend === 'auto' ? { ...run, config: { ...run.config, backend: 'simd' } } : run,
   ),
 })
 
-function stepOf(
+function toLessonStep(
   { title, text, watch, view, questions, runs, others }: ComposedStep,
   version: number,
 ): LessonInput['steps'][number] {
-  const [first] = runs
-  const common = partOf(first.config, {}, version)
-  const asked = partsOf(questions, /\n/)
+  const [firstRun] = runs
+  const stepSettings = findOverrides(firstRun.config, {}, version)
+  const questionList = splitAndTrim(questions, /\n/)
   return {
     ...others,
     title,
-    text: partsOf(text, /\n\s*\n/),
-    ...(asked.length > 0 && { questions: asked }),
+    text: splitAndTrim(text, /\n\s*\n/),
+    ...(questionList.length > 0 && { questions: questionList }),
     ...(watch.trim() !== '' && { watch }),
     view,
-    config: common,
+    config: stepSettings,
     // A single configuration needs no button, because the step begins with it.
-    ...((runs.length > 1 || first.label !== '') && {
+    ...((runs.length > 1 || firstRun.label !== '') && {
       trials: runs.map(({ label, config, isDraft }) => ({
         label,
-        config: partOf(config, common, version),
+        config: findOverrides(config, stepSettings, version),
         ...(isDraft && { isDraft }),
       })),
     }),
   }
 }
 
-const partsOf = (text: string, between: RegExp) =>
+const splitAndTrim = (text: string, separator: RegExp) =>
   text
-    .split(between)
+    .split(separator)
     .map((part) => part.trim())
     .filter((part) => part !== '')
 
 /**
- * The whole fields that must be put over `beneath` to get `config`. A field can bring a recipe,
- * which makes more of them necessary.
+ * Returns the top-level fields that must override `baseSettings` to give `config`. It iterates,
+ * because a field can change the defaults of others, which must then be overridden too.
  */
-function partOf(
+function findOverrides(
   config: RunConfig,
-  beneath: SettingValues,
+  baseSettings: SettingValues,
   version: number,
-  part: SettingValues = {},
+  overrides: SettingValues = {},
 ): SettingValues {
-  const { values } = tryResolveConfig(parseChoices({ ...beneath, ...part }), { version })
+  const { values } = tryResolveConfig(parseChoices({ ...baseSettings, ...overrides }), { version })
   const names = findDifferingPaths(parseChoices(config), values).map((path) => path.split('.')[0])
-  if (names.every((name) => name in part)) return part
-  return partOf(
+  if (names.every((name) => name in overrides)) return overrides
+  return findOverrides(
     config,
-    beneath,
+    baseSettings,
     version,
-    filterValues(config, (name) => name in part || names.includes(name)),
+    filterValues(config, (name) => name in overrides || names.includes(name)),
   )
 }
 
 /** Turns a title into lower-case words for the address. */
-function idOf(title: string): string {
+function toLessonId(title: string): string {
   const words = title
     .normalize('NFKD')
     .toLowerCase()

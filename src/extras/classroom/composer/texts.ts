@@ -1,5 +1,6 @@
 import { formatCount } from '../../../app/api/base.ts'
 
+/** The texts of the form in which a teacher writes a lesson. */
 export const composerTexts = {
   title: 'Share as lesson',
   help: 'Choose the settings below and the view in the middle that a step should start with, then add the step here. The link contains the whole lesson; nothing is sent to a server.',
@@ -11,7 +12,7 @@ export const composerTexts = {
   step: (step: number) => `Step ${step}`,
   wholeLesson: 'The lesson',
   buttonOf: (step: number, button: number) => `Button ${button} of step ${step}`,
-  needs: (what: string, missing: string) => `${what} needs ${missing}.`,
+  needs: (subject: string, missing: string) => `${subject} needs ${missing}.`,
   aTitle: 'a title',
   aText: 'a text',
   remove: 'Remove step',
@@ -31,7 +32,7 @@ export const composerTexts = {
   toForm: 'Show in form',
   fromForm: 'Take from form',
   removeButton: 'Remove',
-  ofButton: (what: string, button: number) => `${what}: button ${button}`,
+  ofButton: (subject: string, button: number) => `${subject}: button ${button}`,
   onlyButton: 'Button text (optional)',
   button: (button: number) => `Text on button ${button}`,
   addButton: 'Add the form as another button',

@@ -1,26 +1,30 @@
+/*
+ * A page that demonstrates gradient inversion: it shows an image, what an attacker reconstructs
+ * from its gradient, and how secure aggregation or noise prevents that.
+ */
+
 import './reconstruction.css'
 import { Button, Group } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { Page } from '../../../app/api/side-page.ts'
 import { Choice, Picture } from '../../../app/api/widgets.ts'
 import { countImageBytes, getErrorMessage, shapes10 } from '../../../engine/index.ts'
-import { attack, type Protection, pictureAt, type ShownGuess } from './attack.ts'
+import { loadTestImage, type Protection, runInversionAttack, type ShownGuess } from './attack.ts'
 import { INVERSION_STEPS } from './inversion.ts'
 import { texts } from './texts.ts'
 
 const { imageShape } = shapes10.manifest
-const nothing = new Uint8Array(countImageBytes(imageShape)).fill(128)
+const GRAY_IMAGE = new Uint8Array(countImageBytes(imageShape)).fill(128)
 
-/** Shows a picture, what an attack reconstructs of it, and protections against that. */
 export function ReconstructionApp() {
   const [index, setIndex] = useState(1)
   const [protection, setProtection] = useState<Protection>('none')
-  const [kept, setKept] = useState(nothing)
-  const { guess, running, problem, start, stop } = useAttack()
+  const [originalImage, setOriginalImage] = useState(GRAY_IMAGE)
+  const { guess, running: isRunning, problem, start, stop } = useAttack()
   useEffect(() => {
-    void pictureAt(index).then((bytes) => setKept(new Uint8Array(bytes)))
+    void loadTestImage(index).then((bytes) => setOriginalImage(new Uint8Array(bytes)))
   }, [index])
-  const change = (apply: () => void) => () => {
+  const afterStopping = (apply: () => void) => () => {
     stop()
     apply()
   }
@@ -32,31 +36,31 @@ export function ReconstructionApp() {
           label={texts.protection}
           options={texts.protections}
           value={protection}
-          onChange={(value) => change(() => setProtection(value))()}
+          onChange={(value) => afterStopping(() => setProtection(value))()}
         />
         <p>{texts.explained[protection]}</p>
         <div className="reconstruction-pictures">
           <figure>
-            <Picture bytes={kept} shape={imageShape} label={texts.kept} />
-            <figcaption>{texts.kept}</figcaption>
+            <Picture bytes={originalImage} shape={imageShape} label={texts.original} />
+            <figcaption>{texts.original}</figcaption>
           </figure>
           <figure>
             <Picture
-              bytes={guess?.bytes ?? nothing}
+              bytes={guess?.bytes ?? GRAY_IMAGE}
               shape={imageShape}
-              label={guess ? texts.found : texts.notFound}
+              label={guess ? texts.reconstructed : texts.notFound}
             />
-            <figcaption>{texts.found}</figcaption>
+            <figcaption>{texts.reconstructed}</figcaption>
           </figure>
         </div>
         <Group gap={10}>
-          <Button size="sm" onClick={() => (running ? stop() : start(index, protection))}>
-            {running ? texts.stop : texts.start}
+          <Button size="sm" onClick={() => (isRunning ? stop() : start(index, protection))}>
+            {isRunning ? texts.stop : texts.start}
           </Button>
           <Button
             size="sm"
             variant="default"
-            onClick={change(() => setIndex((index) => index + 1))}
+            onClick={afterStopping(() => setIndex((index) => index + 1))}
           >
             {texts.another}
           </Button>
@@ -73,32 +77,32 @@ export function ReconstructionApp() {
 /** Runs at most one attack at a time. Stopping it also clears its result. */
 function useAttack() {
   const [guess, setGuess] = useState<ShownGuess | null>(null)
-  const [running, setRunning] = useState(false)
+  const [isRunning, setIsRunning] = useState(false)
   const [problem, setProblem] = useState<string | null>(null)
-  const current = useRef(0)
+  const latestAttackId = useRef(0)
   const stop = () => {
-    current.current++
-    setRunning(false)
+    latestAttackId.current++
+    setIsRunning(false)
     setGuess(null)
     setProblem(null)
   }
   const start = async (index: number, protection: Protection) => {
     stop()
-    const own = current.current
-    setRunning(true)
+    const attackId = latestAttackId.current
+    setIsRunning(true)
     try {
-      for await (const next of attack(index, protection)) {
-        if (current.current !== own) return
-        setGuess(next)
+      for await (const nextGuess of runInversionAttack(index, protection)) {
+        if (latestAttackId.current !== attackId) return
+        setGuess(nextGuess)
       }
     } catch (error) {
-      if (current.current === own) setProblem(getErrorMessage(error))
+      if (latestAttackId.current === attackId) setProblem(getErrorMessage(error))
     }
-    if (current.current === own) setRunning(false)
+    if (latestAttackId.current === attackId) setIsRunning(false)
   }
   return {
     guess,
-    running,
+    running: isRunning,
     problem,
     start: (index: number, protection: Protection) => void start(index, protection),
     stop,

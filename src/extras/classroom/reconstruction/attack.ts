@@ -1,3 +1,9 @@
+/*
+ * Sets up a gradient inversion attack: computes the gradient of one image, applies a protection,
+ * and attacks what others could observe. The protection 'masks' is secure aggregation, and 'noise'
+ * is DP-SGD.
+ */
+
 import {
   type Batch,
   buildModel,
@@ -14,89 +20,93 @@ import {
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { createMemoryNetwork, Exchange } from '../../../p2p/index.ts'
-import { type Guess, invertGradient } from './inversion.ts'
+import { type InversionGuess, invertGradient } from './inversion.ts'
 
 export type Protection = 'none' | 'masks' | 'noise'
 
-/**
- * Number of workers whose gradients are added up behind masks. Each learns from a different
- * picture.
- */
-export const WORKERS = 8
-/** The defaults of the form. */
-const NOISE = { clip: 10, noise: 1 }
+/** The number of workers whose gradients secure aggregation adds up. Each has a different image. */
+export const SECURE_AGGREGATION_WORKERS = 8
+/** The clipping norm and the noise multiplier, as the lab's form has them by default. */
+const DP_SGD_SETTINGS = { clip: 10, noise: 1 }
 
 /** The attacker's current guess, as the bytes of an image. */
-export interface ShownGuess extends Pick<Guess, 'step' | 'similarity'> {
+export interface ShownGuess extends Pick<InversionGuess, 'step' | 'similarity'> {
   bytes: Uint8Array
 }
 
-/** An image of the test set. */
-export const pictureAt = async (index: number): Promise<Uint8Array> =>
+export const loadTestImage = async (index: number): Promise<Uint8Array> =>
   (await shapes10.testImages(index + 1)).subarray(
     index * countImageBytes(shapes10.manifest.imageShape),
   )
 
 /**
- * A worker learns from one picture, with the small CNN in its initial state, and sends its gradient
- * under a protection. The attacker takes what can be seen of that gradient and reconstructs the
- * picture.
+ * Yields the attacker's successive guesses. The victim has computed the gradient of one image, with
+ * the small CNN at its initial weights.
  */
-export async function* attack(picture: number, protection: Protection): AsyncGenerator<ShownGuess> {
+export async function* runInversionAttack(
+  imageIndex: number,
+  protection: Protection,
+): AsyncGenerator<ShownGuess> {
   const model = buildModel('cnn', shapes10.manifest)
   const backend = await openBackend(await chooseBackend('simd'))
   const runner = backend.runner(model)
-  const at = runner.space.zeros()
-  at.write(initialParameters(model, 42))
+  const weights = runner.space.zeros()
+  weights.write(initialParameters(model, 42))
   try {
-    const seen = await seenGradient(runner, at, picture, protection)
+    const observedGradient = await computeObservedGradient(runner, weights, imageIndex, protection)
     for await (const { step, similarity, image: guess } of invertGradient(
       runner,
       model,
-      at,
-      seen,
+      weights,
+      observedGradient,
     )) {
-      yield { step, similarity, bytes: toBytes(guess) }
+      yield { step, similarity, bytes: toDisplayBytes(guess) }
       await yieldToMessages()
     }
   } finally {
-    at.dispose()
+    weights.dispose()
     runner.dispose()
   }
 }
 
 /**
- * What others can see: the gradient itself, the mean of all workers' gradients, or a gradient with
- * noise.
+ * Returns what others can observe: the gradient itself, the mean of all workers' gradients, or a
+ * clipped gradient with noise.
  */
-async function seenGradient(
+async function computeObservedGradient(
   runner: ModelRunner,
-  at: Vector,
-  picture: number,
+  weights: Vector,
+  imageIndex: number,
   protection: Protection,
 ): Promise<Float32Array> {
-  const into = runner.space.zeros()
-  const gradientOf = async (index: number) => {
-    await runner.gradient(at, await batchOf(index), into)
-    return into.read()
+  const gradient = runner.space.zeros()
+  const computeGradient = async (index: number) => {
+    await runner.gradient(weights, await loadSingleImageBatch(index), gradient)
+    return gradient.read()
   }
   try {
     switch (protection) {
       case 'none':
-        return await gradientOf(picture)
+        return await computeGradient(imageIndex)
       case 'noise': {
-        const { clip, noise } = NOISE
-        await computeNoisyGradient(runner, at, await batchOf(picture), into, {
-          clip,
-          deviation: clip * noise,
-          random: secretStream(),
-        })
-        return await into.read()
+        const { clip, noise } = DP_SGD_SETTINGS
+        await computeNoisyGradient(
+          runner,
+          weights,
+          await loadSingleImageBatch(imageIndex),
+          gradient,
+          {
+            clip,
+            deviation: clip * noise,
+            random: secretStream(),
+          },
+        )
+        return await gradient.read()
       }
       case 'masks': {
         const gradients: Float32Array[] = []
-        for (let worker = 0; worker < WORKERS; worker++)
-          gradients.push(await gradientOf(picture + worker))
+        for (let worker = 0; worker < SECURE_AGGREGATION_WORKERS; worker++)
+          gradients.push(await computeGradient(imageIndex + worker))
         return await secureAverage(gradients)
       }
       default:
@@ -104,7 +114,7 @@ async function seenGradient(
         throw new Error('unreachable')
     }
   } finally {
-    into.dispose()
+    gradient.dispose()
   }
 }
 
@@ -116,12 +126,12 @@ async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
   const members = gradients.map((_, rank) => `worker-${rank}`)
   const network = createMemoryNetwork(members)
   const exchanges = members.map(
-    (self) =>
+    (memberId) =>
       new Exchange({
         run: 'reconstruction',
-        self,
+        self: memberId,
         roster: { number: 1, members },
-        transport: network.transport(self),
+        transport: network.transport(memberId),
         secureAggregation: true,
         mixing: () => [],
         rosterChanged: (roster) => new Error(`view ${roster}`),
@@ -135,8 +145,8 @@ async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
   return gradients[0]
 }
 
-async function batchOf(index: number): Promise<Batch> {
-  const bytes = await pictureAt(index)
+async function loadSingleImageBatch(index: number): Promise<Batch> {
+  const bytes = await loadTestImage(index)
   const labels = await shapes10.testLabels()
   return {
     images: { bytes, crops: new Int8Array(3), table: buildNormalizationTable(shapes10.manifest) },
@@ -145,7 +155,7 @@ async function batchOf(index: number): Promise<Batch> {
 }
 
 /** The attack cannot recover brightness and contrast, so the image gets typical ones. */
-function toBytes(guess: Float32Array): Uint8Array {
+function toDisplayBytes(guess: Float32Array): Uint8Array {
   const mean = guess.reduce((sum, value) => sum + value, 0) / guess.length
   const deviation = Math.sqrt(
     guess.reduce((sum, value) => sum + (value - mean) * (value - mean), 0) / guess.length,

@@ -15,7 +15,7 @@ import {
 } from '../../../engine/index.ts'
 import { invertGradient } from './inversion.ts'
 
-test('an image comes back from its gradient, and does not from a noisy one', async () => {
+test('reconstructs an image from its gradient, but not from a noisy one', async () => {
   const backend = await openBackend(await chooseBackend('simd'))
   const model = buildModel('cnn-tiny', shapes10.manifest)
   const runner = backend.runner(model)

@@ -1,5 +1,5 @@
-import { showPage } from '../../../app/api/side-page.ts'
+import { mountPage } from '../../../app/api/side-page.ts'
 import { ReconstructionApp } from './ReconstructionApp.tsx'
 import { texts } from './texts.ts'
 
-showPage(texts.title, <ReconstructionApp />)
+mountPage(texts.title, <ReconstructionApp />)

@@ -1,12 +1,12 @@
-import { type Protection, WORKERS } from './attack.ts'
+import { type Protection, SECURE_AGGREGATION_WORKERS } from './attack.ts'
 
 export const texts = {
   title: 'Reconstruction',
   subtitle: 'what a gradient reveals about its picture',
   introduction:
     'In federated learning, pictures stay on their device and only gradients leave it. But gradients are computed from pictures. Here, a worker learns from one picture and sends its gradient. An attacker who has the model and sees the gradient tries to find the picture.',
-  kept: 'Stays on the device',
-  found: 'Reconstructed from what was sent',
+  original: 'Stays on the device',
+  reconstructed: 'Reconstructed from what was sent',
   another: 'Another picture',
   start: 'Reconstruct the picture',
   stop: 'Stop',
@@ -17,7 +17,7 @@ export const texts = {
   >,
   explained: {
     none: 'The gradient is sent as it is. The attack starts with random noise and changes it until it gives the same gradient.',
-    masks: `${WORKERS} workers each learn from one picture, and hide their gradients behind masks that cancel out in the sum. Others only see that sum, in which ${WORKERS} pictures are mixed.`,
+    masks: `${SECURE_AGGREGATION_WORKERS} workers each learn from one picture, and hide their gradients behind masks that cancel out in the sum. Others only see that sum, in which ${SECURE_AGGREGATION_WORKERS} pictures are mixed.`,
     noise:
       'The gradient is clipped, and random noise is added before it leaves the device. Over many pictures the noise averages out, but a single picture disappears in it.',
   } satisfies Record<Protection, string>,

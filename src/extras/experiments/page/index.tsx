@@ -34,7 +34,7 @@ export const experimentsPage: PageExtra = {
     aboveViews: { Content: ShownRecord },
     runButtons: {
       Content: ({ run }) => (
-        <RunAction label={pastRunTexts.keptRuns.vary(run.name)} onClick={() => varyRun(run)}>
+        <RunAction label={pastRunTexts.storedRuns.vary(run.name)} onClick={() => varyRun(run)}>
           <GitCompareArrowsIcon size={15} />
         </RunAction>
       ),
@@ -66,7 +66,7 @@ export const experimentsPage: PageExtra = {
   fileTypes: [
     {
       priority: 40,
-      takes: ([{ name }]) => /\.ya?ml$/i.test(name),
+      accepts: ([{ name }]) => /\.ya?ml$/i.test(name),
       open: ([file]) => openSweepFile(file),
     },
   ],

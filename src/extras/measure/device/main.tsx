@@ -1,5 +1,5 @@
-import { showPage } from '../../../app/api/side-page.ts'
+import { mountPage } from '../../../app/api/side-page.ts'
 import { DeviceApp } from './DeviceApp.tsx'
 import { texts } from './texts.ts'
 
-showPage(texts.title, <DeviceApp />)
+mountPage(texts.title, <DeviceApp />)

@@ -6,7 +6,7 @@ import {
   scalePlanePoint,
   toPathData,
 } from '../../../app/api/charts.ts'
-import { Card, workerColor } from '../../../app/api/widgets.ts'
+import { Card, getWorkerColor } from '../../../app/api/widgets.ts'
 import { measureDisagreement } from '../../../cluster/index.ts'
 import { optimum, type QuadraticProblem } from '../quadratic/problem.ts'
 import type { Played } from './play.ts'
@@ -51,7 +51,7 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
         aria-label={`The paths of ${title}`}
       >
         {[...paths.entries()].map(([rank, path]) => (
-          <g key={rank} className="bowls-path" stroke={workerColor(rank)}>
+          <g key={rank} className="bowls-path" stroke={getWorkerColor(rank)}>
             <path d={toPathData(path.map(placeOf))} opacity={0.3} />
             <path d={toPathData(path.slice(0, 2 * step).map(placeOf))} />
           </g>
@@ -118,7 +118,7 @@ function Bowl({
     onMove([at[0] + by[0], at[1] + by[1]])
   }
   return (
-    <g className="bowl" color={workerColor(rank)} transform={`translate(${placeOf(at)})`}>
+    <g className="bowl" color={getWorkerColor(rank)} transform={`translate(${placeOf(at)})`}>
       {[0.7, 1.3, 1.9].map((size) => (
         <ellipse
           key={size}

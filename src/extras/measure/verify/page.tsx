@@ -1,4 +1,4 @@
-import { Page, showPage } from '../../../app/api/side-page.ts'
+import { mountPage, Page } from '../../../app/api/side-page.ts'
 import { type Backend, chooseBackend, openBackend } from '../../../engine/index.ts'
 import type { VerifyPort } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
@@ -34,7 +34,7 @@ const verify: VerifyPort = {
 
 Object.assign(globalThis, { verify })
 
-showPage(
+mountPage(
   'Verify',
   <Page title="Verify" subtitle="Reference cases on this browser’s backends">
     <p>

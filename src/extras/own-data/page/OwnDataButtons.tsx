@@ -2,7 +2,7 @@ import { Button, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon, PencilIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { isActive, isLockedByOtherTab } from '../../../app/api/base.ts'
-import { prepareWriting, showScreen, useLab } from '../../../app/api/lab.ts'
+import { prepareLanguageModelRun, showScreen, useLab } from '../../../app/api/lab.ts'
 import { entryTexts } from './entry-texts.ts'
 
 /**
@@ -34,8 +34,10 @@ export function OwnDataButtons() {
       {(!steered || teaches) &&
         way(<UsersRoundIcon />, entryTexts.images, () => showScreen('teach'))}
       {(!steered || hasTables) && way(<Table2Icon />, entryTexts.table, () => showScreen('table'))}
-      {!steered && way(<PencilIcon />, entryTexts.speeches, () => prepareWriting('speeches'))}
-      {!steered && way(<FileUpIcon />, entryTexts.texts, () => prepareWriting('own-texts'))}
+      {!steered &&
+        way(<PencilIcon />, entryTexts.speeches, () => prepareLanguageModelRun('speeches'))}
+      {!steered &&
+        way(<FileUpIcon />, entryTexts.texts, () => prepareLanguageModelRun('own-texts'))}
     </Stack>
   )
 }

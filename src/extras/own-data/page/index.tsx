@@ -23,8 +23,12 @@ import {
   type RunConfig,
   type TrainedModel,
 } from '../../../engine/index.ts'
-import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../embeddings/duration.ts'
-import { modelRelayOf } from '../room/model-relay.ts'
+import {
+  countImagesToEmbed,
+  describeEmbeddingTime,
+  MAX_EMBEDDING_THREADS,
+} from '../embeddings/duration.ts'
+import { getModelRelay } from '../room/model-relay.ts'
 import { entryTexts } from './entry-texts.ts'
 import { OwnDataButtons } from './OwnDataButtons.tsx'
 import { savePageLater, TakeAlong } from './TakeAlong.tsx'
@@ -175,7 +179,7 @@ export const ownDataPage: PageExtra = {
     void waitForState(isWanted).then(connect)
     if (isEmbedded) return
     // A latecomer may be sent the model of a run that it has not seen.
-    modelRelayOf(session.tab).listen(() => void connect())
+    getModelRelay(session.tab).listen(() => void connect())
     void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
     // The views have the place for people's own texts.
     useLab.subscribe(
@@ -187,5 +191,9 @@ export const ownDataPage: PageExtra = {
 
 function EmbeddingTime({ config }: { config: RunConfig }) {
   const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
-  return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
+  return (
+    <p className="wide small dim">
+      {asSentence(describeEmbeddingTime(countImagesToEmbed(config), cores))}
+    </p>
+  )
 }

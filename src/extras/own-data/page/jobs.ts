@@ -8,11 +8,11 @@ import { type Embed, openBackbone } from '../embeddings/embed.ts'
 import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
 import { type ReadOptions, readTable } from '../tables/read/index.ts'
 import type { Table } from '../tables/table.ts'
-import { continueText, type WritingOptions } from '../text/continue-text.ts'
-import { exposureOf } from '../text/exposure.ts'
+import { continueText, type SamplingOptions } from '../text/continue-text.ts'
+import { measureExposure } from '../text/exposure.ts'
 
 /** What a model is to write. */
-export interface WritingOrder extends WritingOptions {
+export interface WritingOrder extends SamplingOptions {
   trained: TrainedModel
   beginning: string
   /** the most characters to write */
@@ -71,6 +71,6 @@ export const jobs = {
   ) {
     for await (const word of groupIntoWords(continueText(trained, beginning, options), most))
       if (!(await onWord(word))) return null
-    return secret ? exposureOf(trained, secret) : null
+    return secret ? measureExposure(trained, secret) : null
   },
 }

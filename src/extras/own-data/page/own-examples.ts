@@ -11,9 +11,9 @@ import {
   sum,
   type UserData,
 } from '../../../engine/index.ts'
-import { shapeOf } from '../images/own-images.ts'
-import { deal } from '../pipeline/deal.ts'
-import { measuredStatistics, sampleOf } from '../pipeline/statistics.ts'
+import { getStoredImageShape } from '../images/own-images.ts'
+import { partitionExamples } from '../pipeline/partition-examples.ts'
+import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
 import { picturesOfFriends } from './images/friends.ts'
 import { inShape, isUsualSize, ownerOf, ownPicturesFor, picturesOf } from './images/own-images.ts'
 import { teachTexts } from './images/texts.ts'
@@ -67,7 +67,7 @@ export function dealtShards(config: RunConfig): Examples[] | undefined {
   const owned = kindOf(config).ownedShards(config)
   if (owned) return owned
   const owners = config.dataset === 'own' ? ownersOfPictures(config) : undefined
-  const { shards, notes } = deal(
+  const { shards, notes } = partitionExamples(
     { parts: [ownExamplesFor(config)], areShards: false, owners },
     config.partition === 'owners' && !owners ? { ...config, partition: 'iid' } : config,
   )
@@ -89,13 +89,13 @@ async function formatOfPictures(
   const pictures = picturesOf(classNames).map(({ bytes }) => bytes)
   const others = isUsualSize(pictureSize)
     ? 0
-    : pictures.filter((bytes) => shapeOf(bytes)[0] !== pictureSize).length
+    : pictures.filter((bytes) => getStoredImageShape(bytes)[0] !== pictureSize).length
   if (others > 0) addToLog('warning', teachTexts.scaledTwice(others, pictureSize))
   if (imageStatistics !== 'auto') return {}
   if (!simulated) addToLog('info', teachTexts.notMeasured)
-  const measured = simulated ? sampleOf(pictures) : []
+  const measured = simulated ? sampleForStatistics(pictures) : []
   return {
-    imageStatistics: await measuredStatistics(
+    imageStatistics: await measureImageStatistics(
       (shape) => measured.map((bytes) => inShape(bytes, shape)),
       pictureSize,
     ),

@@ -1,13 +1,13 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { type DBSchema, openDB } from 'idb'
 import {
-  completed,
-  keepsData,
+  awaitTransaction,
+  canStoreData,
+  describeStorageError,
+  listExclusiveLocks,
   pageTexts,
-  storageProblem,
   tabStorage,
   takeLock,
-  takenLocks,
 } from '../../../app/api/base.ts'
 import { addToLog } from '../../../app/api/lab.ts'
 import { estimateBytes } from '../../../cluster/index.ts'
@@ -62,7 +62,7 @@ export class TabStore<Value extends object> {
     const tabs = await this.open()
     try {
       const own = await tabId()
-      const taken = await takenLocks()
+      const taken = await listExclusiveLocks()
       for (const key of await tabs.getAllKeys('tabs')) {
         // Open tabs may have slept for days, or stored something while the clock of their device
         // was wrong.
@@ -86,10 +86,10 @@ export class TabStore<Value extends object> {
       this.hasRefused = false
     } catch (error) {
       // Where the browser blocks site data, the page has said so at its start.
-      if (!this.hasRefused && keepsData())
+      if (!this.hasRefused && canStoreData())
         addToLog(
           'warning',
-          pageTexts.notStored(this.what, await storageProblem(error, estimateBytes(value))),
+          pageTexts.notStored(this.what, await describeStorageError(error, estimateBytes(value))),
         )
       this.hasRefused = true
     }
@@ -101,7 +101,7 @@ export class TabStore<Value extends object> {
       const id = await tabId()
       const transaction = tabs.transaction('tabs', 'readwrite')
       const { store } = transaction
-      await completed(transaction, [
+      await awaitTransaction(transaction, [
         value ? store.put({ ...value, keptAtMs: Date.now() }, id) : store.delete(id),
       ])
     } finally {

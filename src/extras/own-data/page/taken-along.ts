@@ -1,5 +1,5 @@
 import { isActive, isLockedByOtherTab } from '../../../app/api/base.ts'
-import { findProtectedActivity, hasOwnData, type LabState } from '../../../app/api/lab.ts'
+import { findProtectedActivity, isUserDataScreen, type LabState } from '../../../app/api/lab.ts'
 /**
  * Whether this tab may follow others who begin to collect images, texts or tables: if nothing would
  * be lost from its screen, or its teacher leads.
@@ -11,6 +11,6 @@ export function mayBeTakenAlong(state: LabState): boolean {
     (!replay || replay.isExample) &&
     !lesson &&
     !extras.some((extra) => extra.isOccupied?.(state)) &&
-    !hasOwnData(screen)
+    !isUserDataScreen(screen)
   return !findProtectedActivity(state) && (isFree || isLockedByOtherTab(room))
 }

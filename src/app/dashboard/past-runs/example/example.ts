@@ -1,5 +1,5 @@
-import { watchReplay } from '../../../lab/past-runs/replay.ts'
-import { hasOwnData, useLab } from '../../../lab/store.ts'
+import { openAndPlayReplay } from '../../../lab/past-runs/replay.ts'
+import { isUserDataScreen, useLab } from '../../../lab/store.ts'
 import { readMetrics } from '../../../record/past-runs/metrics-file.ts'
 import { toImportedRun } from '../../../record/past-runs/stored-run.ts'
 import exampleUrl from './metrics.jsonl.gz?url'
@@ -14,6 +14,6 @@ export async function showExample(): Promise<void> {
   const { header, metrics } = await readMetrics(await response.blob())
   // In the meantime, the user may have started something, or others may have come.
   const { run, view, screen, lesson, room } = useLab.getState()
-  if (run || lesson || view !== 'charts' || hasOwnData(screen) || room.tabs.length > 1) return
-  watchReplay(toImportedRun(header, metrics, 0), metrics, null, 'example')
+  if (run || lesson || view !== 'charts' || isUserDataScreen(screen) || room.tabs.length > 1) return
+  openAndPlayReplay(toImportedRun(header, metrics, 0), metrics, null, 'example')
 }

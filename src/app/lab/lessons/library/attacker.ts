@@ -1,6 +1,11 @@
+/*
+ * A lesson on Byzantine workers and robust aggregation. ../schema.ts describes the fields of a
+ * lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const attacker: LessonInput = {
+export const attackerLesson: LessonInput = {
   id: 'an-attacker-in-the-class',
   title: 'An attacker in the class',
   summary:

@@ -1,9 +1,14 @@
+/*
+ * A lesson on local steps and client drift, with an edition for CIFAR-10. ../schema.ts describes
+ * the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
+import { createCifarEdition } from './on-cifar.ts'
 
-const dSum = (localSteps: number) => ({ algorithm: { id: 'd-sum', beta: 0, localSteps } })
+const configureDSum = (localSteps: number) => ({ algorithm: { id: 'd-sum', beta: 0, localSteps } })
 
-export const clientDrift: LessonInput = {
+export const clientDriftLesson: LessonInput = {
   id: 'local-steps-and-client-drift',
   title: 'Local steps and client drift',
   summary:
@@ -11,7 +16,7 @@ export const clientDrift: LessonInput = {
   audience: 'students',
   config: {
     model: 'cnn-tiny',
-    ...dSum(1),
+    ...configureDSum(1),
     topology: 'complete',
     workers: 4,
     trainImages: 4000,
@@ -47,8 +52,8 @@ export const clientDrift: LessonInput = {
         'accuracy against steps. Then accuracy against MB: per byte, the result looks different.',
       seen: 'After 144 steps, 53 to 65 % with K = 8 and 44 to 61 % with K = 24, instead of 90 %. But these runs only sent 1.7 and 0.6 MB instead of 13. After 2.2 MB, the run that averages at every step was still below 30 %.',
       trials: [
-        { label: 'K = 8 local steps', config: dSum(8) },
-        { label: 'K = 24 local steps', config: dSum(24) },
+        { label: 'K = 8 local steps', config: configureDSum(8) },
+        { label: 'K = 24 local steps', config: configureDSum(24) },
       ],
     },
     {
@@ -61,7 +66,9 @@ export const clientDrift: LessonInput = {
         'the zigzag: while workers are alone, the thin lines fall and the consensus distance grows. Every 24 steps they come together again.',
       seen: 'During the last round the workers fall from between 42 and 53 % to about 30 %, and then averaging lifts them to between 44 and 61 %. The mean of their models, which no worker has in between, stays much better than they are. The consensus distance grows within each round. The gaps in its line are where it is zero, which a logarithmic axis cannot show.',
       axis: 'steps',
-      trials: [{ label: 'Evaluate within the rounds', config: { ...dSum(24), evaluateEvery: 8 } }],
+      trials: [
+        { label: 'Evaluate within the rounds', config: { ...configureDSum(24), evaluateEvery: 8 } },
+      ],
     },
     {
       title: 'Is it the steps, or the data?',
@@ -72,7 +79,10 @@ export const clientDrift: LessonInput = {
       watch: 'the averaged model, compared with the lettered line of the previous run.',
       seen: '75 to 86 % instead of 44 to 61 %, for the same 0.6 MB. Averaging after every step is still better, at 90 %, because even with similar data, random mini-batches make workers drift a little.',
       trials: [
-        { label: 'Divide the pictures evenly, K = 24', config: { ...dSum(24), alpha: 100 } },
+        {
+          label: 'Divide the pictures evenly, K = 24',
+          config: { ...configureDSum(24), alpha: 100 },
+        },
       ],
     },
     {
@@ -87,8 +97,11 @@ export const clientDrift: LessonInput = {
       seen: 'With very different shards, the number is about 0.4 on average: much of what a worker does alone is not what the others do. With nearly even shards, it is about 0.7.',
       axis: 'steps',
       trials: [
-        { label: 'Very different shards', config: { ...dSum(24), evaluateEvery: 12 } },
-        { label: 'Nearly even shards', config: { ...dSum(24), evaluateEvery: 12, alpha: 100 } },
+        { label: 'Very different shards', config: { ...configureDSum(24), evaluateEvery: 12 } },
+        {
+          label: 'Nearly even shards',
+          config: { ...configureDSum(24), evaluateEvery: 12, alpha: 100 },
+        },
       ],
     },
   ],
@@ -96,7 +109,7 @@ export const clientDrift: LessonInput = {
     'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 44 to 61 % instead of about 90 %. With nearly even shards, the same 24 steps ended at about 80 %. So the more the workers’ data differs, the more often they have to exchange.',
 }
 
-export const clientDriftOnCifar = onCifar(clientDrift, {
+export const clientDriftOnCifar = createCifarEdition(clientDriftLesson, {
   config: { steps: 288, evaluateEvery: 48 },
   steps: [
     {

@@ -1,12 +1,12 @@
 /*
- * The lesson that links of earlier releases open. It has the default seed, and GMC's learning rate
- * for all algorithms. No menu lists it.
+ * The version of the lesson on compression that links from earlier releases open. It uses the
+ * default seed, and GMC's learning rate for all algorithms. No menu lists it.
  */
 
 import type { LessonInput } from '../schema.ts'
-import { compression, compressor } from './compression.ts'
+import { compressionLesson, compressor } from './compression.ts'
 
-const changes: Partial<LessonInput['steps'][number]>[] = [
+const stepOverrides: Partial<LessonInput['steps'][number]>[] = [
   {
     seen: 'About 95 % after 300 steps, with 28 MB sent by each worker: 31 kB to each of three others at every step.',
   },
@@ -51,10 +51,10 @@ const changes: Partial<LessonInput['steps'][number]>[] = [
 ]
 
 export const legacyCompressionLesson: LessonInput = {
-  ...compression,
+  ...compressionLesson,
   id: 'compression-and-error-feedback',
-  config: { ...compression.config, learningRate: 0.06, seed: 42 },
-  steps: compression.steps.map((step, i) => ({ ...step, ...changes[i] })),
+  config: { ...compressionLesson.config, learningRate: 0.06, seed: 42 },
+  steps: compressionLesson.steps.map((step, i) => ({ ...step, ...stepOverrides[i] })),
   conclusion:
     'One number in 100 is enough, if the rest is kept for later: GMC was as good as sending everything, for 0.4 MB instead of 28. What matters is whose momentum is compressed. With very different shards and large steps, the workers’ own momenta (DGC) learned little or nothing. With similar shards or smaller steps, they learned too.',
 }

@@ -1,3 +1,8 @@
+/*
+ * A lesson on top-k sparsification and error feedback, comparing GMC with DGC. ../schema.ts
+ * describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
 /** Sends 1 % of the entries. */
@@ -5,8 +10,10 @@ export const compressor = { id: 'top-k', ratio: 0.01 }
 
 const dgc = { algorithm: { id: 'dgc', masking: false }, compressor }
 
-/** docs/results/sweeps/lesson-compression.yaml has tuned the learning rates, and chosen the seed. */
-export const compression: LessonInput = {
+/**
+ * The learning rates and the seed come from the sweep docs/results/sweeps/lesson-compression.yaml.
+ */
+export const compressionLesson: LessonInput = {
   id: 'compression-and-error-feedback-2',
   title: 'Compression and error feedback',
   summary:

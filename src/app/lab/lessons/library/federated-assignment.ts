@@ -1,6 +1,11 @@
+/*
+ * An assignment on FedAvg: a lesson with questions, whose results students hand in. ../schema.ts
+ * describes its fields.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-const fedAvg = (localSteps: number) => ({ algorithm: { id: 'fedavg', localSteps } })
+const configureFedAvg = (localSteps: number) => ({ algorithm: { id: 'fedavg', localSteps } })
 
 export const federatedAssignment: LessonInput = {
   id: 'assignment-what-federated-learning-costs',
@@ -10,7 +15,7 @@ export const federatedAssignment: LessonInput = {
   audience: 'students',
   config: {
     model: 'cnn-tiny',
-    ...fedAvg(5),
+    ...configureFedAvg(5),
     aggregation: 'server',
     workers: 8,
     trainImages: 3000,
@@ -23,7 +28,7 @@ export const federatedAssignment: LessonInput = {
     augment: false,
     alpha: 0.1,
     backend: 'simd',
-    // Its results are typical of the seeds 1, 7 and 42.
+    // Of the seeds 1, 7 and 42, this one gives typical results.
     seed: 1,
   },
   controls: ['algorithm', 'alpha', 'participation', 'workers', 'batchSize', 'seed'],
@@ -68,8 +73,8 @@ export const federatedAssignment: LessonInput = {
       watch: 'the curves over steps, then over megabytes.',
       view: 'assignment',
       trials: [
-        { label: '1 local step', config: fedAvg(1) },
-        { label: '25 local steps', config: fedAvg(25) },
+        { label: '1 local step', config: configureFedAvg(1) },
+        { label: '25 local steps', config: configureFedAvg(25) },
       ],
       questions: [
         'Which number of local steps is best after 150 steps: 1, 5 or 25? Which is best for each megabyte sent?',

@@ -1,8 +1,14 @@
+/*
+ * A lesson on training a linear probe on a pretrained backbone instead of a model from scratch.
+ * ../schema.ts describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-const photos = { startFrom: 'photos', model: 'logistic' }
+/** `startFrom: 'photos'` selects the pretrained DINOv2 backbone. */
+const linearProbeSettings = { startFrom: 'photos', model: 'logistic' }
 
-export const goodStart: LessonInput = {
+export const pretrainingLesson: LessonInput = {
   id: 'a-good-start',
   title: 'A good start',
   summary:
@@ -51,7 +57,7 @@ export const goodStart: LessonInput = {
       watch: 'the first evaluation, after ten steps. How many megabytes has it taken?',
       seen: 'After ten steps and 0.3 MB per worker, the averaged model is above 70 %. With the same 400 photos, it and every worker end at about 85 %, for 4.6 MB.',
       axis: 'megabytes',
-      config: photos,
+      config: linearProbeSettings,
     },
     {
       title: 'How little talk is enough?',
@@ -62,7 +68,7 @@ export const goodStart: LessonInput = {
       watch: 'the workers’ local models (thin lines), and their average (thick blue line).',
       seen: 'Ten rounds give an averaged model of about 80 % for 0.3 MB. Workers that never talk stay at about 30 %, because each knows only its own classes. Yet the average of their models reaches 65 %.',
       axis: 'steps',
-      config: photos,
+      config: linearProbeSettings,
       trials: [
         { label: 'Ten rounds', config: { algorithm: { id: 'd-sum', localSteps: 15 } } },
         { label: 'Never talk', config: { algorithm: { id: 'local' } } },

@@ -1,6 +1,11 @@
+/*
+ * A lesson on gossip averaging, topologies and the spectral gap. ../schema.ts describes the fields
+ * of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const gossip: LessonInput = {
+export const gossipLesson: LessonInput = {
   id: 'what-gossip-averaging-does',
   title: 'What gossip averaging does',
   summary:

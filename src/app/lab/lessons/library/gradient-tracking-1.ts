@@ -1,23 +1,23 @@
 /*
- * The lesson that links of earlier releases open. Its GT-DSUM changes the momentum at each step,
- * and sends it too. No menu lists it.
+ * The version of the lesson on gradient tracking that links from earlier releases open. Its GT-DSUM
+ * updates the momentum at each step, and sends it too. No menu lists it.
  */
 
 import type { LessonInput } from '../schema.ts'
-import { gradientTracking, trackingOnCifar } from './gradient-tracking.ts'
-import { onCifar } from './on-cifar.ts'
+import { gradientTrackingLesson, trackingCifarOverrides } from './gradient-tracking.ts'
+import { createCifarEdition } from './on-cifar.ts'
 
-const eachStep = { algorithm: { id: 'gt-dsum', localSteps: 6, momentumChanges: 'each-step' } }
+const legacyGtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6, momentumChanges: 'each-step' } }
 
-const changes: Partial<LessonInput['steps'][number]>[] = [
+const stepOverrides: Partial<LessonInput['steps'][number]>[] = [
   {},
   {
     seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 83 to 95 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends a little lower, at about 0.1.',
-    trials: [{ label: 'Add the tracker: GT-DSUM', config: eachStep }],
+    trials: [{ label: 'Add the tracker: GT-DSUM', config: legacyGtDsum }],
   },
   {
     seen: 'With the lesson’s seed, the directions come within about 70°. Those of D-SUM stay at about 100°.',
-    trials: [{ label: 'GT-DSUM again', config: eachStep }],
+    trials: [{ label: 'GT-DSUM again', config: legacyGtDsum }],
   },
   {
     text: [
@@ -42,20 +42,20 @@ const changes: Partial<LessonInput['steps'][number]>[] = [
   },
 ]
 
-const onShapes: LessonInput = {
-  ...gradientTracking,
+const shapesEdition: LessonInput = {
+  ...gradientTrackingLesson,
   id: 'gradient-tracking',
-  steps: gradientTracking.steps.map((step, i) => ({ ...step, ...changes[i] })),
+  steps: gradientTrackingLesson.steps.map((step, i) => ({ ...step, ...stepOverrides[i] })),
   conclusion:
     'Full gradient tracking brings the workers close to the averaged model, for three times the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 7 points over D-SUM with the same bytes, and the workers by 3 to 16.',
 }
 
 export const legacyTrackingLessons = [
-  onShapes,
-  onCifar(onShapes, {
-    config: trackingOnCifar.config,
+  shapesEdition,
+  createCifarEdition(shapesEdition, {
+    config: trackingCifarOverrides.config,
     steps: [
-      trackingOnCifar.steps[0],
+      trackingCifarOverrides.steps[0],
       {
         seen: 'The models stay closer together: the consensus distance ends at 0.07 to 0.08. But the averaged model is no better, at 31 to 36 %. The last step of this lesson does better.',
       },

@@ -1,10 +1,15 @@
-import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
+/*
+ * A lesson on gradient tracking, comparing GT-DSUM with D-SUM, with an edition for CIFAR-10.
+ * ../schema.ts describes the fields of a lesson.
+ */
 
-const dSum = (localSteps = 6) => ({ algorithm: { id: 'd-sum', localSteps } })
+import type { LessonInput } from '../schema.ts'
+import { createCifarEdition } from './on-cifar.ts'
+
+const configureDSum = (localSteps = 6) => ({ algorithm: { id: 'd-sum', localSteps } })
 const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6 } }
 
-export const gradientTracking: LessonInput = {
+export const gradientTrackingLesson: LessonInput = {
   id: 'gradient-tracking-2',
   title: 'Gradient tracking',
   summary:
@@ -12,7 +17,7 @@ export const gradientTracking: LessonInput = {
   audience: 'researchers',
   config: {
     model: 'cnn-tiny',
-    ...dSum(),
+    ...configureDSum(),
     topology: 'ring',
     workers: 4,
     trainImages: 4000,
@@ -76,7 +81,7 @@ export const gradientTracking: LessonInput = {
       watch: 'the chart of accuracy against MB. Which method is the better deal here?',
       seen: 'For the same 4 MB per worker, the averaged model reaches 88 to 95 % with D-SUM and K = 3, and 81 to 93 % with GT-DSUM. Neither algorithm always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
       axis: 'megabytes',
-      trials: [{ label: 'D-SUM, twice as often', config: dSum(3) }],
+      trials: [{ label: 'D-SUM, twice as often', config: configureDSum(3) }],
     },
     {
       title: 'Tracking in a small dose',
@@ -99,7 +104,7 @@ export const gradientTracking: LessonInput = {
     'Full gradient tracking brings the workers close to the averaged model, for twice the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 5 points over D-SUM with the same bytes, and the workers by 5 to 10. The “Compare” view has all four runs in one table.',
 }
 
-export const trackingOnCifar = {
+export const trackingCifarOverrides = {
   config: { workers: 8, batchSize: 8, steps: 312, evaluateEvery: 78 },
   steps: [
     {
@@ -122,4 +127,7 @@ export const trackingOnCifar = {
     'Full gradient tracking keeps the models together, but in a short run it is not worth twice the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends 2 to 9 points ahead of GT-DSUM. The “Compare” view has all four runs in one table.',
 }
 
-export const gradientTrackingOnCifar = onCifar(gradientTracking, trackingOnCifar)
+export const gradientTrackingOnCifar = createCifarEdition(
+  gradientTrackingLesson,
+  trackingCifarOverrides,
+)

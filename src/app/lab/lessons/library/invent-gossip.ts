@@ -1,17 +1,24 @@
+/*
+ * A lesson in which the student types an update rule, and extends it from SGD to gossip with
+ * momentum tracking. ../schema.ts describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-const rule = (...lines: string[]) => ({ algorithm: { id: 'own-rule', rule: lines.join('\n') } })
-const alone = rule('x = x - eta g')
-const gossip = rule('x = mix(x - eta g)')
-const momentum = { ...rule('m = 0.9 m + g', 'x = mix(x - eta m)'), learningRate: 0.01 }
-const skewed = { alpha: 0.1 }
-const corrected = {
-  ...momentum,
-  ...rule('m = 0.9 m + g', 'x = mix(x) - eta (m - c)', 'c = mix(c - m) + m'),
-  ...skewed,
+const configureRule = (...lines: string[]) => ({
+  algorithm: { id: 'own-rule', rule: lines.join('\n') },
+})
+const localSgdRule = configureRule('x = x - eta g')
+const gossipRule = configureRule('x = mix(x - eta g)')
+const momentumRule = { ...configureRule('m = 0.9 m + g', 'x = mix(x - eta m)'), learningRate: 0.01 }
+const labelSkew = { alpha: 0.1 }
+const momentumTrackingRule = {
+  ...momentumRule,
+  ...configureRule('m = 0.9 m + g', 'x = mix(x) - eta (m - c)', 'c = mix(c - m) + m'),
+  ...labelSkew,
 }
 
-export const inventGossip: LessonInput = {
+export const inventGossipLesson: LessonInput = {
   id: 'invent-gossip',
   title: 'Invent gossip',
   summary:
@@ -19,7 +26,7 @@ export const inventGossip: LessonInput = {
   audience: 'students',
   config: {
     model: 'cnn-tiny',
-    ...alone,
+    ...localSgdRule,
     workers: 6,
     trainImages: 3000,
     testImages: 500,
@@ -57,8 +64,8 @@ export const inventGossip: LessonInput = {
       seen: 'The workers reach 87 %. Their models stay near each other: the consensus distance is below 0.1 instead of almost 2.',
       view: 'method',
       trials: [
-        { label: 'Begin with the line so far', config: alone, isDraft: true },
-        { label: 'Write it for me', config: gossip },
+        { label: 'Begin with the line so far', config: localSgdRule, isDraft: true },
+        { label: 'Write it for me', config: gossipRule },
       ],
     },
     {
@@ -74,10 +81,10 @@ export const inventGossip: LessonInput = {
       trials: [
         {
           label: 'Begin with the lines so far',
-          config: { ...gossip, learningRate: 0.01 },
+          config: { ...gossipRule, learningRate: 0.01 },
           isDraft: true,
         },
-        { label: 'Write it for me', config: momentum },
+        { label: 'Write it for me', config: momentumRule },
       ],
     },
     {
@@ -90,7 +97,7 @@ export const inventGossip: LessonInput = {
       watch: 'how far the workers fall behind the averaged model.',
       seen: 'The workers drop from 96 to 70 %, the averaged model to 86 %. Each step pulls a worker toward its own pictures, and mixing only half undoes that.',
       view: 'method',
-      config: { ...momentum, ...skewed },
+      config: { ...momentumRule, ...labelSkew },
     },
     {
       title: 'Invent the cure',
@@ -104,8 +111,12 @@ export const inventGossip: LessonInput = {
       seen: 'The workers reach 90 to 93 % with the same skewed pictures, for twice the bytes. This is momentum tracking, published in 2022.',
       view: 'method',
       trials: [
-        { label: 'Begin with the lines so far', config: { ...momentum, ...skewed }, isDraft: true },
-        { label: 'Write it for me', config: corrected },
+        {
+          label: 'Begin with the lines so far',
+          config: { ...momentumRule, ...labelSkew },
+          isDraft: true,
+        },
+        { label: 'Write it for me', config: momentumTrackingRule },
       ],
     },
   ],

@@ -3,47 +3,53 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
-import { compositionOf, lessonOf } from '../../../../extras/classroom/composer/composition.ts'
+import { toComposition, toLessonInput } from '../../../../extras/classroom/composer/composition.ts'
 import { listEmbeddableCharts } from '../../../record/charts/index.ts'
 import {
   cardNames,
+  estimateLessonMinutes,
   isAssignment,
   type Lesson,
   listTrialConfigs,
-  minutesOf,
   parseLesson,
 } from '../schema.ts'
-import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
+import {
+  findLesson,
+  getIntroLesson,
+  listCifarEditions,
+  listLessons,
+  selectEdition,
+} from './index.ts'
 
 it('has nineteen lessons, each with an address of its own', () => {
-  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(19)
+  expect(new Set(listLessons().map(({ id }) => id)).size).toBe(19)
 })
 
-it('five of them run on CIFAR-10 where it is at hand, and say what was seen there', () => {
-  expect(allLessons().map((lesson) => editionOf(lesson, false))).toEqual(allLessons())
-  const moved = allLessons().filter((lesson) => editionOf(lesson, true) !== lesson)
+it('has CIFAR-10 editions of five lessons, each with its own expected results', () => {
+  expect(listLessons().map((lesson) => selectEdition(lesson, false))).toEqual(listLessons())
+  const moved = listLessons().filter((lesson) => selectEdition(lesson, true) !== lesson)
   expect(moved).toHaveLength(5)
   for (const lesson of moved) {
-    const edition = editionOf(lesson, true)
+    const edition = selectEdition(lesson, true)
     expect(findLesson(edition.id)).toBe(edition)
     expect(JSON.stringify(edition.steps)).not.toMatch(/shapes|triangle/)
     for (const [i, { seen }] of edition.steps.entries()) expect(seen).not.toBe(lesson.steps[i].seen)
   }
 })
 
-describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
-  it('runs on what is part of the lab, in a time that a class has', () => {
+describe.each([...listLessons(), ...listCifarEditions()])('$id', (lesson) => {
+  it('uses only data that comes with the lab, and is short enough for a class', () => {
     for (const step of lesson.steps)
       for (const config of listTrialConfigs(lesson, step).map(parseRunConfig)) {
         // Only real photos show what the backbone knows. The lab's server prepares both by itself.
         expect(
-          lesson.id === 'a-good-start' || cifarEditions().includes(lesson)
+          lesson.id === 'a-good-start' || listCifarEditions().includes(lesson)
             ? ['cifar10']
             : ['shapes10', 'speeches'],
         ).toContain(config.dataset)
         // The story has only three runs, so each may take up to a minute.
         expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(
-          lesson === editionOf(storyLesson(), true) ? 64_000 : 20_000,
+          lesson === selectEdition(getIntroLesson(), true) ? 64_000 : 20_000,
         )
       }
   })
@@ -60,9 +66,9 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     }
   })
 
-  it('can be the beginning of another lesson, which lacks nothing', { tags: 'long' }, () => {
+  it('can be copied into the composer without losing anything', { tags: 'long' }, () => {
     const { version, id, config, controls = [], steps, ...texts } = lesson
-    const other = parseLesson(lessonOf(compositionOf(lesson)))
+    const other = parseLesson(toLessonInput(toComposition(lesson)))
     expect(other).toMatchObject({ ...texts, ...(controls.length > 0 && { controls }) })
     for (const [i, step] of steps.entries()) {
       const { config: _, trials, ...rest } = step
@@ -76,7 +82,7 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     }
   })
 
-  it('leaves on screen what its steps are about', () => {
+  it('shows the panels that its steps refer to', () => {
     const changed = new Set(
       lesson.steps
         .flatMap(({ config, trials }) => [config, ...trials.map((trial) => trial.config)])
@@ -86,8 +92,8 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
   })
 })
 
-it.each(allLessons())(
-  '$id says for whom it is, and names only panels that there are',
+it.each(listLessons())(
+  '$id names its audience, and only panels that exist',
   ({ audience, steps }) => {
     expect(audience).toBeDefined()
     const names = (Object.keys(scores) as Task[]).flatMap((task) =>
@@ -125,8 +131,8 @@ it.each([
 
 it('the manual gives each lesson the minutes that the menu does', () => {
   const manual = readFileSync('docs/guides/teaching.md', 'utf8')
-  for (const lesson of allLessons())
+  for (const lesson of listLessons())
     expect(manual).toContain(
-      `\`${lesson.id}\` | ${lesson.audience} | ${lesson.steps.length} | ${minutesOf(lesson)} |`,
+      `\`${lesson.id}\` | ${lesson.audience} | ${lesson.steps.length} | ${estimateLessonMinutes(lesson)} |`,
     )
 })

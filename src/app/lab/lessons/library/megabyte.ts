@@ -1,7 +1,12 @@
+/*
+ * A lesson that compares algorithms by accuracy per byte sent. ../schema.ts describes the fields of
+ * a lesson.
+ */
+
 import { slowNetworkSettings } from '../../../../engine/index.ts'
 import type { LessonInput } from '../schema.ts'
 
-export const megabyte: LessonInput = {
+export const communicationCostLesson: LessonInput = {
   id: 'what-a-megabyte-buys',
   title: 'What a megabyte buys',
   summary:

@@ -1,6 +1,11 @@
+/*
+ * A lesson on stragglers, lost messages and lost workers, in real browser tabs. ../schema.ts
+ * describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const misbehavingTabs: LessonInput = {
+export const faultInjectionLesson: LessonInput = {
   id: 'when-tabs-misbehave',
   title: 'When tabs misbehave',
   summary:

@@ -1,16 +1,23 @@
+/*
+ * A lesson on heavy ball and Nesterov momentum, with an edition for CIFAR-10. ../schema.ts
+ * describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
+import { createCifarEdition } from './on-cifar.ts'
 
-const dSum = (beta: number, s: number) => ({ algorithm: { id: 'd-sum', beta, s, localSteps: 1 } })
+const configureDSum = (beta: number, s: number) => ({
+  algorithm: { id: 'd-sum', beta, s, localSteps: 1 },
+})
 
-export const momentum: LessonInput = {
+export const momentumLesson: LessonInput = {
   id: 'momentum-heavy-ball-nesterov-and-between',
   title: 'Momentum: heavy ball, Nesterov and between',
   summary: 'A single number, s, takes you from heavy ball through Nesterov to no momentum at all.',
   audience: 'researchers',
   config: {
     model: 'cnn-tiny',
-    ...dSum(0, 0),
+    ...configureDSum(0, 0),
     topology: 'complete',
     workers: 2,
     trainImages: 4000,
@@ -44,7 +51,7 @@ export const momentum: LessonInput = {
       watch:
         'the accuracy, compared with the lettered line of plain SGD. Under “Where they pull”, a bold arrow no longer lies on its dashed one: it remembers earlier gradients.',
       seen: '76 to 89 % instead of 39 to 55 %, for the same number of steps and bytes.',
-      trials: [{ label: 'Add momentum: β = 0.9', config: dSum(0.9, 0) }],
+      trials: [{ label: 'Add momentum: β = 0.9', config: configureDSum(0.9, 0) }],
       links: [
         { label: 'Momentum on skewed shards (new tab)', page: 'quadratic.html?show=momentum' },
       ],
@@ -57,7 +64,7 @@ export const momentum: LessonInput = {
       panels: ['averaged', 'loss'],
       watch: 'both curves. Is one steadier than the other?',
       seen: 'Nesterov ends at 89 to 96 %, heavy ball at 76 to 89 %. It was ahead with all five seeds that we tried.',
-      trials: [{ label: 'Nesterov: s = 1', config: dSum(0.9, 1) }],
+      trials: [{ label: 'Nesterov: s = 1', config: configureDSum(0.9, 1) }],
     },
     {
       title: 'Everything in between',
@@ -69,8 +76,8 @@ export const momentum: LessonInput = {
         'how much of the gain came from memory, and how much from larger steps. Compare s = 10 with the first run.',
       seen: 's = 10 ends at 40 to 75 %, always behind heavy ball, and sometimes no better than small steps. So larger steps alone do not help. Memory smooths out the noise of mini-batches, and that makes larger steps possible. s = 5 is in between and depends on chance: it ended at 92 % with one seed and at 67 % with another.',
       trials: [
-        { label: 'Halfway: s = 5', config: dSum(0.9, 5) },
-        { label: 'No memory, large steps: s = 10', config: dSum(0.9, 10) },
+        { label: 'Halfway: s = 5', config: configureDSum(0.9, 5) },
+        { label: 'No memory, large steps: s = 10', config: configureDSum(0.9, 10) },
       ],
     },
   ],
@@ -78,7 +85,7 @@ export const momentum: LessonInput = {
     'Memory is worth more than large steps. With the same number of steps and bytes, plain SGD ended at 39 to 55 %, heavy ball at 76 to 89 %, and Nesterov at 89 to 96 %. Steps ten times as large, but without memory, were always behind heavy ball.',
 }
 
-export const momentumOnCifar = onCifar(momentum, {
+export const momentumOnCifar = createCifarEdition(momentumLesson, {
   config: { steps: 300, evaluateEvery: 30, learningRate: 0.01 },
   steps: [
     {

@@ -1,7 +1,12 @@
-import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
+/*
+ * A lesson on non-IID data, with an edition for CIFAR-10. ../schema.ts describes the fields of a
+ * lesson.
+ */
 
-export const nonIid: LessonInput = {
+import type { LessonInput } from '../schema.ts'
+import { createCifarEdition } from './on-cifar.ts'
+
+export const nonIidLesson: LessonInput = {
   id: 'what-non-iid-data-does',
   title: 'What non-IID data does',
   summary:
@@ -76,7 +81,7 @@ export const nonIid: LessonInput = {
     'The same pictures teach less when they are divided unevenly: the averaged model fell from about 90 % to between 55 and 78 %. Workers that average after every step instead of every fourth make up for much of that, with about 80 %. With everyone linked, about 95 % are possible even with α = 0.1. So uneven data costs accuracy, or bytes.',
 }
 
-export const nonIidOnCifar = onCifar(nonIid, {
+export const nonIidOnCifar = createCifarEdition(nonIidLesson, {
   config: { steps: 208, evaluateEvery: 52 },
   steps: [
     {

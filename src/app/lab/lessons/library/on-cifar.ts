@@ -4,22 +4,23 @@ import type { LessonInput } from '../schema.ts'
  * What differs when a lesson runs on CIFAR-10 instead of the built-in shapes. Steps are in the
  * lesson's order.
  */
-interface Edition extends Required<Pick<LessonInput, 'config' | 'conclusion'>> {
+interface CifarOverrides extends Required<Pick<LessonInput, 'config' | 'conclusion'>> {
+  /** `seen` is the text that reports the expected result, so every step must replace it. */
   steps: ({ seen: string } & Partial<LessonInput['steps'][number]>)[]
 }
 
-export const cifarIdOf = (id: string): string => `${id}-cifar10`
+export const toCifarLessonId = (id: string): string => `${id}-cifar10`
 
 /**
  * Returns a lesson's edition for CIFAR-10. It has an id of its own, so that a link or a class means
  * the same runs on every device.
  */
-export const onCifar = (
+export const createCifarEdition = (
   lesson: LessonInput,
-  { config, steps, conclusion }: Edition,
+  { config, steps, conclusion }: CifarOverrides,
 ): LessonInput => ({
   ...lesson,
-  id: cifarIdOf(lesson.id),
+  id: toCifarLessonId(lesson.id),
   config: {
     ...lesson.config,
     dataset: 'cifar10',

@@ -1,6 +1,11 @@
+/*
+ * A lesson on partial participation in FedAvg, and on server momentum. ../schema.ts describes the
+ * fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const participation: LessonInput = {
+export const participationLesson: LessonInput = {
   id: 'only-some-phones-are-awake',
   title: 'Only some phones are awake',
   summary:

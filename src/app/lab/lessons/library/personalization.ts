@@ -1,3 +1,8 @@
+/*
+ * A lesson on personalization: FedPer, FedBN and fine-tuning. ../schema.ts describes the fields of
+ * a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
 const trials = [
@@ -7,9 +12,9 @@ const trials = [
   { label: 'Shared, then fine-tuned', config: { fineTuneSteps: 30 } },
   { label: 'Everyone alone', config: { algorithm: { id: 'local' } } },
 ]
-const common = { trials, panels: ['personalized', 'accuracy'], axis: 'steps' as const }
+const sharedStepFields = { trials, panels: ['personalized', 'accuracy'], axis: 'steps' as const }
 
-export const personalization: LessonInput = {
+export const personalizationLesson: LessonInput = {
   id: 'shared-personal-or-alone',
   title: 'Shared, personal or alone?',
   summary:
@@ -42,7 +47,7 @@ export const personalization: LessonInput = {
   ],
   steps: [
     {
-      ...common,
+      ...sharedStepFields,
       title: 'Everyone is alike',
       text: [
         'A worker mostly cares about pictures like its own. How many of those its model names right is its personalized accuracy.',
@@ -53,7 +58,7 @@ export const personalization: LessonInput = {
       config: { alpha: 100 },
     },
     {
-      ...common,
+      ...sharedStepFields,
       title: 'Different, with few pictures',
       text: [
         'Now each worker has its own mix of classes (label skew), and sees its pictures at its own angle (feature skew).',
@@ -64,7 +69,7 @@ export const personalization: LessonInput = {
       config: { alpha: 0.5, shift: 'rotation' },
     },
     {
-      ...common,
+      ...sharedStepFields,
       title: 'Very different, with enough pictures',
       text: [
         'Each worker has only three classes, still at its own angle, and five times as many pictures. Does it need the others?',

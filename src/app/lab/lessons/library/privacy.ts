@@ -1,6 +1,11 @@
+/*
+ * A lesson on gradient inversion, secure aggregation and differential privacy. ../schema.ts
+ * describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const privacy: LessonInput = {
+export const privacyLesson: LessonInput = {
   id: 'what-a-gradient-gives-away',
   title: 'What a gradient gives away',
   summary:

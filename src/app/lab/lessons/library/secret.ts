@@ -1,6 +1,11 @@
+/*
+ * A lesson on how a language model memorizes a canary (the setting `secret`), and how DP-SGD
+ * prevents it. ../schema.ts describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const secret: LessonInput = {
+export const canaryLesson: LessonInput = {
   id: 'a-secret-comes-out',
   title: 'A secret comes out',
   summary:

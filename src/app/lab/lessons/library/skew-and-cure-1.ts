@@ -1,13 +1,13 @@
 /*
- * The lesson that links of earlier releases open. It has the default seed, and one learning rate
- * for all runs. No menu lists it.
+ * The version of the lesson on label skew that links from earlier releases open. It uses the
+ * default seed, and one learning rate for all runs. No menu lists it.
  */
 
 import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
-import { skewAndCure } from './skew-and-cure.ts'
+import { createCifarEdition } from './on-cifar.ts'
+import { labelSkewLesson } from './skew-and-cure.ts'
 
-const changes: Partial<LessonInput['steps'][number]>[] = [
+const stepOverrides: Partial<LessonInput['steps'][number]>[] = [
   { seen: '94 to 97 % in five tries with different seeds. All workers know about the same.' },
   {
     seen: '85 to 92 %, which is 4 to 9 points less than before. The workers’ local models are further behind, at 77 to 91 %.',
@@ -18,18 +18,18 @@ const changes: Partial<LessonInput['steps'][number]>[] = [
   },
 ]
 
-const { ownModelTests: _, ...config } = skewAndCure.config ?? {}
+const { ownModelTests: _, ...config } = labelSkewLesson.config ?? {}
 
-const onShapes: LessonInput = {
-  ...skewAndCure,
+const shapesEdition: LessonInput = {
+  ...labelSkewLesson,
   id: 'label-skew-and-its-cure',
   config: { ...config, workers: 8, batchSize: 16, learningRate: 0.02, seed: 42 },
-  steps: skewAndCure.steps.map((step, i) => ({ ...step, ...changes[i] })),
+  steps: labelSkewLesson.steps.map((step, i) => ({ ...step, ...stepOverrides[i] })),
   conclusion:
     'Uneven pictures cost gossip 4 to 9 points. Workers that remember how their neighbors moved them win that back, without sharing a picture or sending more.',
 }
 
-const withCifar = onCifar(onShapes, {
+const cifarEdition = createCifarEdition(shapesEdition, {
   config: {
     trainImages: 20_000,
     testImages: 1000,
@@ -52,4 +52,4 @@ const withCifar = onCifar(onShapes, {
     'Uneven photos cost gossip 8 to 14 points. Workers that remember how their neighbors moved them win most of that back, without sharing a photo or sending more.',
 })
 
-export const legacySkewLessons = [onShapes, withCifar]
+export const legacySkewLessons = [shapesEdition, cifarEdition]

@@ -1,11 +1,16 @@
+/*
+ * The introductory lesson: gossip on IID data, under label skew, and with quasi-global momentum. It
+ * has an edition for CIFAR-10. ../schema.ts describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
-import { onCifar } from './on-cifar.ts'
+import { createCifarEdition } from './on-cifar.ts'
 
 /**
- * The sweeps lesson-label-skew-16.yaml and lesson-label-skew-cifar10.yaml in docs/results/sweeps have
- * tuned the learning rates, and chosen the seeds.
+ * The learning rates and seeds come from the sweeps lesson-label-skew-16.yaml and
+ * lesson-label-skew-cifar10.yaml in docs/results/sweeps.
  */
-export const skewAndCure: LessonInput = {
+export const labelSkewLesson: LessonInput = {
   id: 'label-skew-and-its-cure-2',
   title: 'Label skew and its cure',
   summary:
@@ -72,7 +77,7 @@ export const skewAndCure: LessonInput = {
     'Uneven pictures cost gossip a few points. Workers that remember how their neighbors moved them win that back, without sharing a picture or sending more.',
 }
 
-export const skewAndCureOnCifar = onCifar(skewAndCure, {
+export const labelSkewOnCifar = createCifarEdition(labelSkewLesson, {
   config: {
     workers: 8,
     batchSize: 16,

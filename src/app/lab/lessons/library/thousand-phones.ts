@@ -1,9 +1,14 @@
+/*
+ * A lesson on cross-device federated learning with client sampling. ../schema.ts describes the
+ * fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-const skewed = { alpha: 0.05 }
+const labelSkew = { alpha: 0.05 }
 const fedAvg = { id: 'fedavg' }
 
-export const thousandPhones: LessonInput = {
+export const crossDeviceLesson: LessonInput = {
   id: 'a-thousand-phones-ten-awake',
   title: 'A thousand phones, ten awake',
   summary:
@@ -58,7 +63,7 @@ export const thousandPhones: LessonInput = {
       watch: 'the gap between the lines of the clients.',
       seen: '49 to 56 % instead of about 80 %. A tenth of the phones have at most one or two of their ten pictures named right.',
       axis: 'steps',
-      config: skewed,
+      config: labelSkew,
     },
     {
       title: 'What helps?',
@@ -69,7 +74,7 @@ export const thousandPhones: LessonInput = {
       watch: 'which of the three is best for what it costs.',
       seen: 'Ten epochs instead of two: 81 to 85 %. Fifty phones in each round, for five times the bytes: 70 to 80 %. Momentum on the server: 84 to 89 %, without asking anything more of anybody.',
       axis: 'steps',
-      config: skewed,
+      config: labelSkew,
       trials: [
         { label: 'Ten epochs on each phone', config: { localEpochs: 10 } },
         { label: 'Fifty phones in each round', config: { clientsPerRound: 50 } },
@@ -85,7 +90,7 @@ export const thousandPhones: LessonInput = {
       watch: 'the test accuracy, compared with ten phones drawn by chance.',
       seen: '27 to 36 % instead of 49 to 56 %. Those who are served worst often have the same shape, the one that the last round forgot. So the model runs after one shape and forgets the next.',
       axis: 'steps',
-      config: skewed,
+      config: labelSkew,
       trials: [{ label: 'The ten with the highest loss, of 50', config: { candidates: 50 } }],
     },
   ],

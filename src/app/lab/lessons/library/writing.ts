@@ -1,6 +1,11 @@
+/*
+ * A lesson on training a language model with little communication, with DiLoCo and SparseLoCo.
+ * ../schema.ts describes the fields of a lesson.
+ */
+
 import type { LessonInput } from '../schema.ts'
 
-export const writing: LessonInput = {
+export const languageModelLesson: LessonInput = {
   id: 'six-shelves-one-writer',
   title: 'Six shelves, one writer',
   summary:

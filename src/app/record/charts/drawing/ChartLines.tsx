@@ -3,7 +3,7 @@
  * that it is compared with. A "raw" line shows the measured values behind a smoothed one.
  */
 
-import { Marks } from '../../../base/widgets/Marker.tsx'
+import { WorkerMarkers } from '../../../base/widgets/Marker.tsx'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import { type ChartFrame, type ChartPoint, toPathData } from './frame.ts'
 import {
@@ -100,7 +100,7 @@ function drawMarkers(rank: number, color: string, points: (ChartPoint | null)[])
     (point, i): point is ChartPoint => point !== null && hasMarker(i),
   )
   return (
-    <Marks
+    <WorkerMarkers
       key={`marks of ${rank}`}
       rank={rank}
       color={color}

@@ -3,7 +3,7 @@
  */
 
 import type { ReactNode } from 'react'
-import { formatPlace } from '../../../base/format.ts'
+import { formatAxisValue } from '../../../base/format.ts'
 import { Axes } from './Axes.tsx'
 import { ChartLines, EarlierLines } from './ChartLines.tsx'
 import { FreezeMarks } from './FreezeMarks.tsx'
@@ -51,7 +51,7 @@ export const Plot = ({
     width={width}
     height={height}
     x={frame.x}
-    formatX={formatPlace}
+    formatX={formatAxisValue}
     y={frame.y}
     formatY={formatTick}
     xUnit={xUnit}

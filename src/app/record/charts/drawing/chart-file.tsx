@@ -1,6 +1,6 @@
 import { flushSync } from 'react-dom'
 import { createRoot } from 'react-dom/client'
-import { Marks } from '../../../base/widgets/Marker.tsx'
+import { WorkerMarkers } from '../../../base/widgets/Marker.tsx'
 import { computePlotArea } from './Axes.tsx'
 import { computeFrame } from './frame.ts'
 import { Plot } from './Plot.tsx'
@@ -159,7 +159,7 @@ function layOutLegend({ rows, lines, earlierLines }: ExportedChart) {
         {rank === null ? (
           <line x2={20} stroke={color} strokeWidth={width} strokeDasharray={dash} />
         ) : (
-          <Marks rank={rank} points={[[10, 0]]} scale={0.72} />
+          <WorkerMarkers rank={rank} points={[[10, 0]]} scale={0.72} />
         )}
         <text x={LEGEND_TEXT_X} y={4}>
           {shortName}

@@ -1,7 +1,7 @@
 import { Group } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { useShallow } from 'zustand/react/shallow'
-import { useKeptRuns, useLab } from '../../../../app/api/lab.ts'
+import { useLab, useStoredRuns } from '../../../../app/api/lab.ts'
 import { Choice } from '../../../../app/api/widgets.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
 import { NewComparison } from './NewComparison.tsx'
@@ -36,9 +36,9 @@ export default function CompareView() {
 
 function RunsByHand() {
   const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
-  const kept = useKeptRuns(({ runs }) => runs)
+  const kept = useStoredRuns(({ runs }) => runs)
   const drawn = useLab(
-    useShallow(({ run, earlier, runIdBeforeLesson, lesson }) =>
+    useShallow(({ run, earlierRuns: earlier, runIdBeforeLesson, lesson }) =>
       [run, ...earlier].map((one) => one?.id).filter((id) => !lesson || id !== runIdBeforeLesson),
     ),
   )

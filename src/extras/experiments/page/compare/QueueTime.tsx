@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { isActive } from '../../../../app/api/base.ts'
-import { roughly, useEstimate, useLab } from '../../../../app/api/lab.ts'
+import { formatRoughDuration, useDurationEstimate, useLab } from '../../../../app/api/lab.ts'
 import { getSpeedKey, type RunConfig } from '../../../../engine/index.ts'
 import { useComparison } from './store.ts'
 
@@ -22,7 +22,11 @@ interface Props {
  * own.
  */
 export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
-  const { pace, secondsOf, hasOtherDevices } = useEstimate(runs[0], simulated)
+  const {
+    pace,
+    estimateSeconds: secondsOf,
+    hasOtherDevices,
+  } = useDurationEstimate(runs[0], simulated)
   const { spent, perStep } = useRunUnderWay()
   const others = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
   const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
@@ -37,7 +41,9 @@ export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
     return <QueueTime runs={others} simulated={simulated} secondsBefore={seconds} />
   return (
     <span className="dim">
-      {Number.isNaN(seconds) ? 'Estimating the time…' : `${roughly(seconds - spent)} to go`}
+      {Number.isNaN(seconds)
+        ? 'Estimating the time…'
+        : `${formatRoughDuration(seconds - spent)} to go`}
     </span>
   )
 }

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { afterAll, expect, it, vi } from 'vitest'
-import { codeOf } from '../../../../app/base/link-code.ts'
+import { encodeLinkCode } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
 import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
@@ -78,8 +78,8 @@ it('the largest comparison is too long for a link, but opens from its page', {
 
 it.each([
   [/got "/, code.slice(0, 100)],
-  [/unpacks to more/, codeOf(' '.repeat(3e6))],
-  [/2 for version/, codeOf({ version: 2, runs: [] })],
+  [/unpacks to more/, encodeLinkCode(' '.repeat(3e6))],
+  [/2 for version/, encodeLinkCode({ version: 2, runs: [] })],
   [/other settings/, comparisonOf(1, 'learningRate').code],
 ])('a link is refused with %s', (message, other) => {
   expect(() => reportedIn(other, plan)).toThrow(message)

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { codeOf, valueIn } from '../../../../app/api/base.ts'
+import { decodeLinkCode, encodeLinkCode } from '../../../../app/api/base.ts'
 import { quoteValue } from '../../../../engine/index.ts'
 import type { SweepPlan } from '../../sweep/plan.ts'
 import { runRecordSchema } from '../../sweep/sweep-summary.ts'
@@ -62,7 +62,7 @@ export function linkWith(
   const links = POINTS.map((points) =>
     linkTo({
       text,
-      reported: codeOf({ version: 1, runs: records.map((run) => thinned(run, points)) }),
+      reported: encodeLinkCode({ version: 1, runs: records.map((run) => thinned(run, points)) }),
     }),
   )
   return links.find(({ length }) => length <= CHAT_LINK) ?? links[links.length - 1]
@@ -73,7 +73,7 @@ const refusal = (got: string) =>
 
 /** @throws Error if the code is cut, too large, or has runs that the plan does not */
 export function reportedIn(code: string, plan: SweepPlan): Records {
-  const { data, error } = reportSchema.safeParse(valueIn(code, MOST, refusal), {
+  const { data, error } = reportSchema.safeParse(decodeLinkCode(code, MOST, refusal), {
     reportInput: true,
   })
   if (error)

@@ -1,9 +1,9 @@
-import { formatBytes, formatCount, isolated } from '../../../../app/api/base.ts'
+import { formatBytes, formatCount, isolateBidi } from '../../../../app/api/base.ts'
 import type { Outcome } from '../../leaderboard/outcome.ts'
 
 export const recordTexts = {
   title: 'Record',
-  by: (name: string) => `by ${isolated(name)}`,
+  by: (name: string) => `by ${isolateBidi(name)}`,
   claim: ({ accuracy, steps, bytes, images }: Outcome) =>
     `${(100 * accuracy).toFixed(2)} % after ${formatCount(steps)} steps, ${formatBytes(bytes)} and ${formatCount(images)} images`,
   entry: 'It qualifies for the tables “fewest bytes” and “fewest images”.',

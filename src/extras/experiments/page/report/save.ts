@@ -1,4 +1,4 @@
-import { download } from '../../../../app/api/base.ts'
+import { downloadFile } from '../../../../app/api/base.ts'
 import { loadChartDrawing } from '../../../../app/api/charts.ts'
 import { buildChartsAsShown, toStableFileName } from '../../../../app/api/dashboard.ts'
 import type { Exportable } from '../../../../app/api/lab.ts'
@@ -11,9 +11,9 @@ export function saveNotebook({ run, metrics }: Exportable, name: string): void {
     metrics.listWorkers().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
   const notebook = notebookOfRun(
     { ...run, method: getAlgorithmTitle(run.config.algorithm), parametersSha256 },
-    { title: run.name, start: useLab.getState().meeting.command },
+    { title: run.name, start: useLab.getState().signaling.command },
   )
-  download(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
+  downloadFile(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
 }
 
 export async function saveReport(exported: Exportable): Promise<void> {
@@ -23,7 +23,7 @@ export async function saveReport(exported: Exportable): Promise<void> {
     title: picture.title,
     svg: renderChartsToSvg([picture]).svg,
   }))
-  download(
+  downloadFile(
     `${toStableFileName(run)}.html`,
     new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }),
   )

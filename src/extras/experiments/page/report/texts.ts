@@ -1,4 +1,4 @@
-import { capitalized } from '../../../../app/api/base.ts'
+import { capitalize } from '../../../../app/api/base.ts'
 import { chartTexts } from '../../../../app/api/charts.ts'
 import type { Nouns } from '../../../../engine/index.ts'
 /** The report of a run. */
@@ -22,7 +22,7 @@ export const reportTexts = {
     steps: 'Steps per worker',
     rounds: 'Rounds',
     seconds: 'Wall time',
-    rate: ({ examples }: Nouns) => `${capitalized(examples)}/s of all workers`,
+    rate: ({ examples }: Nouns) => `${capitalize(examples)}/s of all workers`,
     workers: 'Workers',
     backend: 'Backend',
     parameters: 'Model parameters',

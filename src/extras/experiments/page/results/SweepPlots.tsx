@@ -1,6 +1,6 @@
 import { Group } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { axisNames, pageTexts } from '../../../../app/api/base.ts'
+import { adaptAxisNames, pageTexts } from '../../../../app/api/base.ts'
 import { accuracyChart, chartTexts, LineChartCard, resetAxes } from '../../../../app/api/charts.ts'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { axisLabelOf, countedByAll } from '../../figures/methods.ts'
@@ -59,7 +59,7 @@ export function SweepPlots({
       <Group gap={8} justify="space-between">
         <Choice
           label={pageTexts.regions.xAxis}
-          options={axisNames(axes, counted)}
+          options={adaptAxisNames(axes, counted)}
           value={chosen}
           onChange={setChosen}
         />

@@ -1,7 +1,7 @@
 import type { ChartLine, FreezeMark } from '../../../../app/api/charts.ts'
 import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
 import { describeCommonSettings } from '../../../../app/api/records.ts'
-import { workerColor } from '../../../../app/api/widgets.ts'
+import { getWorkerColor } from '../../../../app/api/widgets.ts'
 import { findFreezeStep, type RunConfig } from '../../../../engine/index.ts'
 import {
   type FigureAxisName,
@@ -68,7 +68,7 @@ export function chartOf(
     }
   const lines = curves
     .filter(({ points }) => points.length > 0)
-    .map(({ rank, method, color = workerColor(rank) }) => ({
+    .map(({ rank, method, color = getWorkerColor(rank) }) => ({
       key: String(rank),
       name: method.name,
       rank,
@@ -82,7 +82,7 @@ export function chartOf(
 
 /** Every axis grows evenly with the steps, so the last point gives the scale. */
 function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark | null {
-  const { rank, method, points, color = workerColor(rank) } = curve
+  const { rank, method, points, color = getWorkerColor(rank) } = curve
   const step = method.config && findFreezeStep(method.config)
   const last = points.at(-1)
   if (!step || !last || points.length < 2) return null

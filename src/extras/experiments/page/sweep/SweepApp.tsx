@@ -1,6 +1,6 @@
-import { download, fileNameOf, formatDateTime } from '../../../../app/api/base.ts'
+import { buildRunFileName, downloadFile, formatDateTime } from '../../../../app/api/base.ts'
 import { Page } from '../../../../app/api/side-page.ts'
-import { Card, Part } from '../../../../app/api/widgets.ts'
+import { Card, SectionBoundary } from '../../../../app/api/widgets.ts'
 import { notebookOfSweep } from '../../figures/notebook.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { useLabCommand } from '../results/CopyCommand.tsx'
@@ -52,10 +52,10 @@ export function SweepApp() {
         </p>
       )}
       {opened && (
-        <Part name={opened.summary.name} shows={[opened]}>
+        <SectionBoundary name={opened.summary.name} resetKeys={[opened]}>
           <StatusCard summary={opened.summary} writtenMs={opened.writtenMs} />
           <SweepResults name={opened.summary.name} curves={curves} hasTools />
-        </Part>
+        </SectionBoundary>
       )}
     </Page>
   )
@@ -71,7 +71,8 @@ function NotebookButton({ summary }: { summary: SweepSummary }) {
       disabled={notebook === null}
       title={notebook === null ? resultTexts.command.unknown : undefined}
       onClick={() =>
-        notebook && download(`${fileNameOf(summary.name, Date.now())}.ipynb`, new Blob([notebook]))
+        notebook &&
+        downloadFile(`${buildRunFileName(summary.name, Date.now())}.ipynb`, new Blob([notebook]))
       }
     >
       {texts.notebook}

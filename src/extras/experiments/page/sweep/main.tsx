@@ -1,5 +1,5 @@
-import { showPage } from '../../../../app/api/side-page.ts'
+import { mountPage } from '../../../../app/api/side-page.ts'
 import { SweepApp } from './SweepApp.tsx'
 import { texts } from './texts.ts'
 
-showPage(texts.title, <SweepApp />)
+mountPage(texts.title, <SweepApp />)

@@ -1,8 +1,8 @@
 import { Group } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useId, useState } from 'react'
-import { formatPlace } from '../../../../app/api/base.ts'
-import { Card, Choice, Marks, workerColor } from '../../../../app/api/widgets.ts'
+import { formatAxisValue } from '../../../../app/api/base.ts'
+import { Card, Choice, getWorkerColor, WorkerMarkers } from '../../../../app/api/widgets.ts'
 import { chooseAxisTicks } from '../../../../library/index.ts'
 import { quadraticMethodIds, quadraticMethods } from '../experiment.ts'
 import { optimum, type QuadraticProblem } from '../problem.ts'
@@ -164,11 +164,18 @@ function Way({
       <polyline
         className="way"
         points={places.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')}
-        stroke={workerColor(rank)}
+        stroke={getWorkerColor(rank)}
       />
       {MARKS[view].map((share) => {
         const [x, y] = places[Math.round(share * last)]
-        return <Marks key={share} rank={rank} points={[[x, y]]} scale={share === 1 ? 1.5 : 0.9} />
+        return (
+          <WorkerMarkers
+            key={share}
+            rank={rank}
+            points={[[x, y]]}
+            scale={share === 1 ? 1.5 : 0.9}
+          />
+        )
       })}
     </g>
   )
@@ -221,12 +228,12 @@ function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
     <g>
       {inside(frame.x, 6).map((tick) => (
         <text key={tick} x={place(tick, 0)[0]} y={height + 14} textAnchor="middle">
-          {formatPlace(tick)}
+          {formatAxisValue(tick)}
         </text>
       ))}
       {inside(frame.y, 5).map((tick) => (
         <text key={tick} x={-6} y={place(0, tick)[1] + 4} textAnchor="end">
-          {formatPlace(tick)}
+          {formatAxisValue(tick)}
         </text>
       ))}
     </g>
@@ -238,7 +245,7 @@ function describe(curves: ShownCurve[]): string {
     const end = curve.path.at(-1)
     return end
       ? [
-          `${quadraticMethods[curve.method].title} ends at ${end.map((value) => formatPlace(value)).join(', ')}`,
+          `${quadraticMethods[curve.method].title} ends at ${end.map((value) => formatAxisValue(value)).join(', ')}`,
         ]
       : []
   })

@@ -7,7 +7,13 @@ import type { ChartLine, ChartRow } from '../../../../app/api/charts.ts'
 import { LineChartCard } from '../../../../app/api/charts.ts'
 import { Page } from '../../../../app/api/side-page.ts'
 import { HeadedTable } from '../../../../app/api/tables.ts'
-import { AddressProblems, Card, Marker, Part, workerColor } from '../../../../app/api/widgets.ts'
+import {
+  AddressProblems,
+  Card,
+  getWorkerColor,
+  Marker,
+  SectionBoundary,
+} from '../../../../app/api/widgets.ts'
 import type { ConfigIssue } from '../../../../engine/index.ts'
 import {
   checkExperiment,
@@ -48,7 +54,7 @@ export function QuadraticApp() {
           <p>{texts.seen}</p>
           <p className="dim">{texts.chosen}</p>
         </div>
-        <Part name={texts.results} shows={[shown]}>
+        <SectionBoundary name={texts.results} resetKeys={[shown]}>
           <div className="plots" data-busy={busy || undefined}>
             {preset === 'plane' && k.length > 0 && (
               <PlaneCard problem={problem} k={k} shown={shown} />
@@ -58,7 +64,7 @@ export function QuadraticApp() {
             ))}
           </div>
           <FiguresCard shown={shown} busy={busy} />
-        </Part>
+        </SectionBoundary>
       </Stack>
     </Page>
   )
@@ -151,7 +157,7 @@ function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } 
       key: curve.method,
       name: quadraticMethods[curve.method].title,
       rank,
-      color: workerColor(rank),
+      color: getWorkerColor(rank),
       width: 1.5,
     }
   })

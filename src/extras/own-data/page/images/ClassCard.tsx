@@ -5,9 +5,9 @@ import { useDropzone } from 'react-dropzone'
 import { useShallow } from 'zustand/react/shallow'
 import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
-import { Picture, typedKey } from '../../../../app/api/widgets.ts'
+import { getTypedKey, Picture } from '../../../../app/api/widgets.ts'
 import { logIgnored } from '../../../../engine/index.ts'
-import { shapeOf } from '../../images/own-images.ts'
+import { getStoredImageShape } from '../../images/own-images.ts'
 import type { TaughtClass } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { Camera } from './Camera.tsx'
@@ -159,7 +159,7 @@ function ClassName({ taught: { key, name }, locked }: { taught: TaughtClass; loc
         onChange={(event) => setTyped(event.currentTarget.value)}
         onBlur={rename}
         onKeyDown={(event) => {
-          const key = typedKey(event)
+          const key = getTypedKey(event)
           if (key === 'Enter') event.currentTarget.blur()
           if (key === 'Escape') setTyped(null)
         }}
@@ -257,7 +257,7 @@ const Thumbnail = memo(function Thumbnail({
       >
         <Picture
           bytes={picture.bytes}
-          shape={shapeOf(picture.bytes)}
+          shape={getStoredImageShape(picture.bytes)}
           label={words.removePicture(name, number)}
         />
         <XIcon size={14} />

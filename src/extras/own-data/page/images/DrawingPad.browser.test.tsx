@@ -2,8 +2,8 @@
 
 import { createRoot, type Root } from 'react-dom/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { type Line, pictureOf } from '../../../../app/base/pen.ts'
-import { Look } from '../../../../app/base/widgets/Look.tsx'
+import { rasterizeStrokes, type Stroke } from '../../../../app/base/pen.ts'
+import { ThemeProvider } from '../../../../app/base/widgets/ThemeProvider.tsx'
 import { DrawingPad } from './DrawingPad.tsx'
 
 const SIZE = 32
@@ -21,7 +21,7 @@ beforeEach(async () => {
   vi.spyOn(Element.prototype, 'setPointerCapture').mockImplementation(() => {})
   root = createRoot(document.body.appendChild(document.createElement('div')))
   root.render(
-    <Look>
+    <ThemeProvider>
       <DrawingPad
         label="Paper"
         size={SIZE}
@@ -31,7 +31,7 @@ beforeEach(async () => {
         }}
         onDone={(picture) => added.push(picture)}
       />
-    </Look>,
+    </ThemeProvider>,
   )
   await expect.poll(paper).toBeTruthy()
   paper().style.cssText = `display: block; width: ${PAPER}px; height: ${PAPER}px`
@@ -63,8 +63,8 @@ function point(
   )
 }
 
-const picture = (...lines: Line[]) =>
-  pictureOf(
+const picture = (...lines: Stroke[]) =>
+  rasterizeStrokes(
     lines.map((line) => line.map(([x, y]) => [x / PAPER, y / PAPER] as const)),
     SIZE,
   )

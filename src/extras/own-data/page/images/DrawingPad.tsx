@@ -1,6 +1,12 @@
 import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { type KeyboardEvent, type PointerEvent, useRef, useState } from 'react'
-import { type Line, PEN, pageTexts, pictureOf, pointsOf } from '../../../../app/api/base.ts'
+import {
+  PEN_WIDTH,
+  pageTexts,
+  rasterizeStrokes,
+  readPointerPath,
+  type Stroke,
+} from '../../../../app/api/base.ts'
 import { drawers } from './drawings.ts'
 import { largestPicture } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
@@ -26,7 +32,7 @@ interface Props {
 /** White paper for a mouse, a finger or a pen. */
 export function DrawingPad({ label, size = largestPicture, things, onChange, onDone }: Props) {
   const { lines, canUndo, begin, extend, finish, undo, replace, restart } = useDrawing((lines) =>
-    onChange?.(lines.length > 0 ? pictureOf(lines, size) : null),
+    onChange?.(lines.length > 0 ? rasterizeStrokes(lines, size) : null),
   )
   /** The pointer that draws. Meanwhile, other fingers and the palm of the hand do not. */
   const drawing = useRef<number | null>(null)
@@ -41,7 +47,7 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
     event.currentTarget.setPointerCapture(event.pointerId)
     // So that Ctrl+Z is meant for this paper.
     event.currentTarget.parentElement?.focus({ preventScroll: true })
-    begin(pointsOf(event.currentTarget, event.nativeEvent))
+    begin(readPointerPath(event.currentTarget, event.nativeEvent))
   }
   const up = (event: PointerEvent, end: () => void) => {
     if (event.pointerId !== drawing.current) return
@@ -73,11 +79,11 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
         ref={keepTouches}
         viewBox="0 0 1 1"
         aria-hidden="true"
-        strokeWidth={PEN}
+        strokeWidth={PEN_WIDTH}
         onPointerDown={down}
         onPointerMove={(event) =>
           event.pointerId === drawing.current &&
-          extend(pointsOf(event.currentTarget, event.nativeEvent))
+          extend(readPointerPath(event.currentTarget, event.nativeEvent))
         }
         onPointerUp={(event) => up(event, finish)}
         // The browser has taken the touch for something else, such as a palm.
@@ -111,7 +117,7 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
           <Button
             disabled={lines.length === 0}
             onClick={() => {
-              onDone(pictureOf(lines, size))
+              onDone(rasterizeStrokes(lines, size))
               restart()
             }}
           >
@@ -134,7 +140,7 @@ function keepTouches(paper: SVGSVGElement) {
   return () => paper.removeEventListener('touchstart', keep)
 }
 
-type Drawing = readonly Line[]
+type Drawing = readonly Stroke[]
 
 /**
  * The lines on the paper, each of which can be undone, and so can wiping it.
@@ -154,8 +160,8 @@ function useDrawing(onChange: (lines: Drawing) => void) {
   return {
     lines: linesOf(versions),
     canUndo: versions.length > 1,
-    begin: (line: Line) => show([...latest.current, [...linesOf(latest.current), line]]),
-    extend(points: Line) {
+    begin: (line: Stroke) => show([...latest.current, [...linesOf(latest.current), line]]),
+    extend(points: Stroke) {
       const lines = linesOf(latest.current)
       show([
         ...latest.current.slice(0, -1),

@@ -2,7 +2,7 @@ import './teach.css'
 import { Stack } from '@mantine/core'
 import { useState } from 'react'
 import { AddWorker, WorkerName } from '../../../../app/api/dashboard.ts'
-import { canReachOthers, useLab } from '../../../../app/api/lab.ts'
+import { hasWebRtc, useLab } from '../../../../app/api/lab.ts'
 import { HeatTable } from '../../../../app/api/tables.ts'
 import { Card, ClassName } from '../../../../app/api/widgets.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
@@ -29,7 +29,7 @@ export default function Teach() {
           <Stack className="teach-middle" gap={12}>
             <TrainCard onStart={() => setCamera(null)} />
             <People />
-            {canReachOthers && (
+            {hasWebRtc && (
               <section className="card">
                 <AddWorker invitesToRoom />
               </section>
@@ -67,10 +67,12 @@ function People() {
     <Card title={words.people} help={words.peopleHelp} className="teach-people" gap={8}>
       <HeatTable
         label={words.people}
-        rowsAre=""
+        rowsHeading=""
         rows={rows.map(({ name }) => name)}
-        rowHead={(row) => <WorkerName rank={null} name={rows[row].name} isSelf={rows[row].self} />}
-        numbered
+        renderRowHeader={(row) => (
+          <WorkerName rank={null} name={rows[row].name} isSelf={rows[row].self} />
+        )}
+        showsNumbers
         columns={classes.map(({ key, name }, label) => ({
           key,
           header: <ClassName name={name} />,

@@ -13,7 +13,7 @@ import {
   type TrainedModel,
   usesBackbone,
 } from '../../../../engine/index.ts'
-import { shapeOf } from '../../images/own-images.ts'
+import { getStoredImageShape } from '../../images/own-images.ts'
 import { savePage } from '../save-page.ts'
 import { PhotoNote } from './BackboneNote.tsx'
 import { Camera } from './Camera.tsx'
@@ -118,7 +118,7 @@ export function TryIt({ camera, onCamera }: Props) {
             picture && (
               <Picture
                 bytes={picture}
-                shape={hasPhotos ? shapeOf(picture) : shape}
+                shape={hasPhotos ? getStoredImageShape(picture) : shape}
                 label={words.shown}
               />
             )

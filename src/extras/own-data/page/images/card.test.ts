@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest'
-import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.ts'
+import {
+  createShownRoom,
+  createShownRun,
+  createShownTab,
+} from '../../../../app/base/state.fixture.ts'
 import { cardOf } from './card.ts'
 import { teachTexts } from './texts.ts'
 
@@ -14,8 +18,8 @@ const pictures = [
   { key: 'sun', count: 0 },
   { key: 'moon', count: 3 },
 ]
-const mia = memberOf('a', 0, { name: 'Mia', pictures })
-const room = { ...roomWith([mia, memberOf('b', 1), memberOf('c', 2)]), classes }
+const mia = createShownTab('a', 0, { name: 'Mia', pictures })
+const room = { ...createShownRoom([mia, createShownTab('b', 1), createShownTab('c', 2)]), classes }
 
 const sentence = (state: Parameters<typeof cardOf>[0]) => {
   const { name, taught, others } = cardOf(state, model, shown)
@@ -23,7 +27,7 @@ const sentence = (state: Parameters<typeof cardOf>[0]) => {
 }
 
 it('the card to take home says what the model answers, and who taught what to how many', () => {
-  const run = runWith(['a', 'b', 'c'], 'finished')
+  const run = createShownRun(['a', 'b', 'c'], 'finished')
   expect(cardOf({ room, run }, model, shown)).toMatchObject({
     answer: 'House',
     taught: ['Fish'],
@@ -34,11 +38,14 @@ it('the card to take home says what the model answers, and who taught what to ho
   const simulation = { backend: null, preparing: null }
   const friends = { ...room, tabs: [mia] }
   expect(
-    sentence({ room: friends, run: runWith(['worker-0', 'worker-1'], 'finished', { simulation }) }),
+    sentence({
+      room: friends,
+      run: createShownRun(['worker-0', 'worker-1'], 'finished', { simulation }),
+    }),
   ).toBe('Mia taught Fish to 1 other.')
   expect(sentence({ room: friends, run: null })).toBe('Mia taught Fish.')
   const watching = { ...room, tabs: [{ ...mia, pictures: [] }] }
-  expect(sentence({ room: watching, run: runWith(['b', 'c'], 'finished') })).toBe(
+  expect(sentence({ room: watching, run: createShownRun(['b', 'c'], 'finished') })).toBe(
     'Mia learned this from 2 others.',
   )
 })

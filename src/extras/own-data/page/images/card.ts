@@ -1,8 +1,8 @@
-import { download, headerTexts } from '../../../../app/api/base.ts'
+import { downloadFile, headerTexts } from '../../../../app/api/base.ts'
 import { toBitmapUrl } from '../../../../app/api/dashboard.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
 import type { ImageShape, TrainedModel } from '../../../../engine/index.ts'
-import { shapeOf } from '../../images/own-images.ts'
+import { getStoredImageShape } from '../../images/own-images.ts'
 import { teachTexts } from './texts.ts'
 
 const { card: words } = teachTexts
@@ -47,7 +47,7 @@ export function cardOf(
       .map(({ name }) => name),
     others: run?.workers.filter(({ id }) => id !== own).length ?? 0,
     picture,
-    shape: rowsFrom ? shapeOf(picture) : imageShape,
+    shape: rowsFrom ? getStoredImageShape(picture) : imageShape,
     answer: classNames[probabilities.indexOf(Math.max(...probabilities))],
   }
 }
@@ -96,5 +96,5 @@ export async function saveCard({
   const end = write(words.taught(name, taught, others), below + 16, 30, '#1d2129', 600)
   write(words.kept, end + 8, 22, '#5c6573')
   write(headerTexts.brand, HEIGHT - EDGE, 20, '#5c6573', 600)
-  download(`${words.file}.png`, await canvas.convertToBlob())
+  downloadFile(`${words.file}.png`, await canvas.convertToBlob())
 }

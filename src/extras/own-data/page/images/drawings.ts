@@ -1,4 +1,4 @@
-import { type Line, pictureOf } from '../../../../app/api/base.ts'
+import { rasterizeStrokes, type Stroke } from '../../../../app/api/base.ts'
 import { randomStream } from '../../../../engine/index.ts'
 import { largestPicture } from './own-images.ts'
 
@@ -7,13 +7,19 @@ import { largestPicture } from './own-images.ts'
  * one person alone can see what others contribute.
  */
 
-type Draw = (random: () => number) => Line[]
+type Draw = (random: () => number) => Stroke[]
 
 const between = (random: () => number, least: number, most: number) =>
   least + (most - least) * random()
 
 /** A closed curve around a center, as unsteady as a hand. */
-function roundish(random: () => number, x: number, y: number, width: number, height: number): Line {
+function roundish(
+  random: () => number,
+  x: number,
+  y: number,
+  width: number,
+  height: number,
+): Stroke {
   const [wobble, turn] = [between(random, 0, 0.12), between(random, 0, 6)]
   return Array.from({ length: 25 }, (_, i) => {
     const angle = (i / 24) * 2 * Math.PI + turn
@@ -23,7 +29,7 @@ function roundish(random: () => number, x: number, y: number, width: number, hei
 }
 
 /** The corners of a shape, each a little off. */
-const shaky = (random: () => number, ...corners: [x: number, y: number][]): Line =>
+const shaky = (random: () => number, ...corners: [x: number, y: number][]): Stroke =>
   corners.map(([x, y]) => [x + between(random, -0.025, 0.025), y + between(random, -0.025, 0.025)])
 
 const fish: Draw = (random) => {
@@ -55,7 +61,7 @@ const sun: Draw = (random) => {
   ]
   return [
     roundish(random, x, y, radius, radius),
-    ...Array.from({ length: rays }, (_, i): Line => {
+    ...Array.from({ length: rays }, (_, i): Stroke => {
       const angle = ((i + turn) / rays) * 2 * Math.PI + between(random, -0.1, 0.1)
       const at = (far: number): [number, number] => [
         x + far * Math.cos(angle),
@@ -107,7 +113,7 @@ export const drawers: Readonly<Record<string, Draw>> = { Fish: fish, Sun: sun, H
 export function drawingsOf(name: string, count: number): Uint8Array[] {
   const random = randomStream(1, 'drawings', name)
   return Array.from({ length: count }, () =>
-    pictureOf(
+    rasterizeStrokes(
       drawers[name](() => random.uniform()),
       largestPicture,
     ),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { type Line, pictureOf } from '../../../../app/base/pen.ts'
-import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
+import { rasterizeStrokes, type Stroke } from '../../../../app/base/pen.ts'
+import { createShownRoom, createShownTab } from '../../../../app/base/state.fixture.ts'
 import { simulate, toTrainedModel } from '../../../../cluster/index.ts'
 import {
   chooseBackend,
@@ -8,7 +8,7 @@ import {
   parseRunConfig,
   type TrainedModel,
 } from '../../../../engine/index.ts'
-import { atSize } from '../../images/own-images.ts'
+import { resizeStoredImage } from '../../images/own-images.ts'
 import { ownDataSource } from '../../loader/index.ts'
 import { drawingsOf } from './drawings.ts'
 import { friendsIn, picturesOfFriends } from './friends.ts'
@@ -16,8 +16,8 @@ import { answersOf } from './taught-models.ts'
 import { adviceOn, teachingRun } from './teaching-run.ts'
 
 const classes = ['Fish', 'Sun', 'House'].map((name) => ({ key: name.toLowerCase(), name }))
-const own = memberOf('a', 0, { pictures: [{ key: 'fish', count: 5 }] })
-const room = { ...roomWith([own]), classes }
+const own = createShownTab('a', 0, { pictures: [{ key: 'fish', count: 5 }] })
+const room = { ...createShownRoom([own]), classes }
 
 it('whoever is alone has a friend for each class that this tab has no pictures of', () => {
   expect(friendsIn(room).map(({ draws }) => draws)).toEqual(['Sun', 'House'])
@@ -31,13 +31,13 @@ it('whoever is alone has a friend for each class that this tab has no pictures o
   )
   const drewSun = { ...own, pictures: [...own.pictures, { key: 'sun', count: 1 }] }
   expect(friendsIn({ ...room, tabs: [drewSun] }).map(({ draws }) => draws)).toEqual(['House'])
-  expect(friendsIn({ ...room, tabs: [own, memberOf('b', 1)] })).toEqual([])
+  expect(friendsIn({ ...room, tabs: [own, createShownTab('b', 1)] })).toEqual([])
   // Every object has this property.
   expect(friendsIn({ ...room, classes: [{ key: 'constructor', name: 'constructor' }] })).toEqual([])
 })
 
 /** A house as somebody draws it who has never seen those of the friend. */
-const house: Line[] = [
+const house: Stroke[] = [
   [
     [0.25, 0.5],
     [0.25, 0.85],
@@ -56,7 +56,9 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
   tags: 'long',
 }, async () => {
   const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
-  const drawn = drawingsOf('Fish', 5).map((picture) => atSize(picture, config.pictureSize))
+  const drawn = drawingsOf('Fish', 5).map((picture) =>
+    resizeStoredImage(picture, config.pictureSize),
+  )
   const images = new Uint8Array(drawn.length * drawn[0].length)
   drawn.forEach((picture, i) => images.set(picture, i * picture.length))
   const models: TrainedModel[] = []
@@ -72,7 +74,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
   })
   const { together } = await answersOf(
     { together: models[models.length - 1], own: null, alone: null },
-    pictureOf(house, config.pictureSize),
+    rasterizeStrokes(house, config.pictureSize),
   )
   expect(together?.indexOf(Math.max(...together))).toBe(2)
 })

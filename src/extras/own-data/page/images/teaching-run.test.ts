@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
+import { createShownRoom, createShownTab } from '../../../../app/base/state.fixture.ts'
 import { toTrainedModel } from '../../../../cluster/index.ts'
 import { buildBaseModel, parseRunConfig } from '../../../../engine/index.ts'
 import {
@@ -13,31 +13,31 @@ import {
 const pictures = [{ key: 'Cat', count: 20 }]
 
 it('a room looks closely if it wants to and no device that learns is too slow for that', () => {
-  const fast = memberOf('a', 0, { pictures, largePicturesSeconds: 2.4 })
-  const slow = memberOf('b', 1, { pictures, largePicturesSeconds: 200 })
-  expect(pictureSizeIn(roomWith([fast, slow]), false)).toMatchObject({ size: 32 })
-  expect(pictureSizeIn(roomWith([fast]), true)).toEqual({
+  const fast = createShownTab('a', 0, { pictures, largePicturesSeconds: 2.4 })
+  const slow = createShownTab('b', 1, { pictures, largePicturesSeconds: 200 })
+  expect(pictureSizeIn(createShownRoom([fast, slow]), false)).toMatchObject({ size: 32 })
+  expect(pictureSizeIn(createShownRoom([fast]), true)).toEqual({
     size: 64,
     text: expect.stringContaining('about 3 seconds'),
   })
-  expect(pictureSizeIn(roomWith([fast, slow]), true)).toEqual({
+  expect(pictureSizeIn(createShownRoom([fast, slow]), true)).toEqual({
     size: 32,
     text: expect.stringMatching(/^Tab b would need about 3 minutes/),
   })
   // A tab that only watches may be as slow as it likes.
-  expect(pictureSizeIn(roomWith([fast, { ...slow, pictures: [] }]), true)).toMatchObject({
+  expect(pictureSizeIn(createShownRoom([fast, { ...slow, pictures: [] }]), true)).toMatchObject({
     size: 64,
   })
 })
 
 it('the backbone is needed in tabs that learn, and tabs of older releases could not even watch', () => {
-  const room = roomWith([
-    memberOf('a', 0, { pictures, photos: 'ready', self: false }),
-    memberOf('b', 1, { pictures, photos: 'busy' }),
-    memberOf('c', 2, { pictures, photos: 'missing' }),
-    memberOf('d', 3, { photos: 'missing' }),
-    memberOf('e', 4, { pictures, photos: 'busy', sitsOut: true }),
-    memberOf('f', 5, { photos: undefined }),
+  const room = createShownRoom([
+    createShownTab('a', 0, { pictures, photos: 'ready', self: false }),
+    createShownTab('b', 1, { pictures, photos: 'busy' }),
+    createShownTab('c', 2, { pictures, photos: 'missing' }),
+    createShownTab('d', 3, { photos: 'missing' }),
+    createShownTab('e', 4, { pictures, photos: 'busy', sitsOut: true }),
+    createShownTab('f', 5, { photos: undefined }),
   ])
   expect(photoAdviceOn(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
 })
@@ -55,7 +55,11 @@ it('offers fine-tuning for many pictures on which a linear probe errs, in a run 
 it('the next run follows the way of learning, and a model from a file keeps its layers and its size', () => {
   const classes = ['Cat', 'Dog'].map((name) => ({ key: name, name }))
   const room = {
-    ...roomWith([memberOf('a', 0, { pictures }), memberOf('b', 1, { pictures }), memberOf('c', 2)]),
+    ...createShownRoom([
+      createShownTab('a', 0, { pictures }),
+      createShownTab('b', 1, { pictures }),
+      createShownTab('c', 2),
+    ]),
     classes,
   }
   const common = { dataset: 'own', classNames: ['Cat', 'Dog'], workers: 2 }

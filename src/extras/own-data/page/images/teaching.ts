@@ -20,7 +20,7 @@ import {
   type TrainedModel,
 } from '../../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
-import { modelRelayOf } from '../../room/model-relay.ts'
+import { getModelRelay } from '../../room/model-relay.ts'
 import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
 import { mayBeTakenAlong } from '../taken-along.ts'
@@ -53,7 +53,7 @@ export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<
     if (active) solo.forget()
     else if (run?.phase === 'finished' && before.run?.id === run.id && hasTaught(run)) {
       const together = useTaught.getState().models?.together
-      if (together) modelRelayOf(tab).share(together)
+      if (together) getModelRelay(tab).share(together)
       // A shard of `lab run` is not among the page's pictures, and its worker is still to be saved.
       if (run.workers.length > 1 && !tab.haveShards)
         solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])

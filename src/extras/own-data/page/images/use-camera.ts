@@ -108,7 +108,7 @@ function cameraProblem(error: unknown): Problem {
   if (!isSecureContext)
     return withoutHttps(
       navigator,
-      createInvitation(new URL(location.href), useLab.getState().meeting.address),
+      createInvitation(new URL(location.href), useLab.getState().signaling.address),
     )
   const { cameraRefused, noCamera, cameraBusy } = teachTexts
   return {

@@ -1,7 +1,7 @@
 import { Button, FileButton, Group, NativeSelect, Progress, Stack, TextInput } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
-import { download, isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
+import { downloadFile, isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
@@ -128,7 +128,7 @@ function Credit({ example: { credit, license }, file }: { example: ExampleTable;
           {license.name}
         </a>
       )}{' '}
-      <button type="button" className="plain" onClick={() => download(file.name, file)}>
+      <button type="button" className="plain" onClick={() => downloadFile(file.name, file)}>
         {words.save}
       </button>
     </li>

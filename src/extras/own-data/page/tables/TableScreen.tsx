@@ -1,7 +1,7 @@
 import { Stack } from '@mantine/core'
 import { useEffect } from 'react'
 import { AddWorker } from '../../../../app/api/dashboard.ts'
-import { canReachOthers } from '../../../../app/api/lab.ts'
+import { hasWebRtc } from '../../../../app/api/lab.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Columns } from './Columns.tsx'
 import { Findings } from './Findings.tsx'
@@ -34,7 +34,7 @@ export default function TableScreen() {
         <>
           <Stack gap={12}>
             <TrainTables />
-            {canReachOthers && (
+            {hasWebRtc && (
               <section className="card">
                 <AddWorker invitesToRoom />
               </section>

@@ -1,10 +1,14 @@
 import { beforeEach, expect, it, vi } from 'vitest'
-import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.ts'
+import {
+  createShownRoom,
+  createShownRun,
+  createShownTab,
+} from '../../../../app/base/state.fixture.ts'
 import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { type Tab, toTrainedModel } from '../../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
-import { modelRelayOf } from '../../room/model-relay.ts'
+import { getModelRelay } from '../../room/model-relay.ts'
 import { removeTexts, setTyped } from './own-texts.ts'
 import { keepOwnTexts } from './share-own-texts.ts'
 import { takeWriter } from './writing-store.ts'
@@ -14,10 +18,10 @@ const tab = {
   coordinator: { updateAbout: told },
   room: { receive() {}, subscribe() {} },
 } as unknown as Tab
-const share = vi.spyOn(modelRelayOf(tab), 'share').mockImplementation(() => {})
-const alone = roomWith([memberOf('a', 0)])
+const share = vi.spyOn(getModelRelay(tab), 'share').mockImplementation(() => {})
+const alone = createShownRoom([createShownTab('a', 0)])
 const withOther = (passages: number | null) =>
-  roomWith([memberOf('a', 0), memberOf('b', 1, { passages })])
+  createShownRoom([createShownTab('a', 0), createShownTab('b', 1, { passages })])
 
 const begin = useLab.getInitialState()
 beforeEach(() => {
@@ -44,7 +48,7 @@ it('a tab brings texts when another one begins, unless it is busy, and the user 
   keepOwnTexts(tab)
   useLab.setState({
     draft: { dataset: 'mnist' },
-    run: runWith(['a', 'b'], 'running'),
+    run: createShownRun(['a', 'b'], 'running'),
     room: withOther(null),
   })
   useLab.setState({ room: withOther(3) })
@@ -53,7 +57,7 @@ it('a tab brings texts when another one begins, unless it is busy, and the user 
   useLab.setState({ run: null, room: withOther(null) })
   useLab.setState({ room: withOther(0) })
   expect(useLab.getState()).toMatchObject({ draft: { dataset: 'own-texts' }, view: 'predictions' })
-  useLab.getState().notice?.way?.go()
+  useLab.getState().notice?.action?.onClick()
   useLab.setState({ room: withOther(5) })
   expect(useLab.getState()).toMatchObject({ draft: { dataset: 'mnist' }, view: 'charts' })
 })
@@ -66,7 +70,10 @@ it('in a locked room, only the host makes the others bring texts', async () => {
   expect(useLab.getState().draft).toEqual({})
   const led = (passages: number | null) =>
     locked(
-      roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]),
+      createShownRoom([
+        createShownTab('a', 0, { self: false, passages }),
+        createShownTab('b', 1, { self: true }),
+      ]),
     )
   useLab.setState({ room: led(null), screen: 'teach' })
   useLab.setState({ room: led(3) })
@@ -89,15 +96,15 @@ it('after a run of the room, workers share their model, and tabs without texts w
   const weights = new Float32Array(
     buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size,
   ).fill(0.5)
-  useLab.setState({ run: runWith(['a', 'b'], 'running', { config }) })
+  useLab.setState({ run: createShownRun(['a', 'b'], 'running', { config }) })
   addInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
-  useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
+  useLab.setState({ run: createShownRun(['a', 'b'], 'finished', { config }) })
   expect(share).toHaveBeenCalledWith({
     ...toTrainedModel(config, weights),
     provenance: expect.objectContaining({ dataset: 'own-texts' }),
   })
 
-  useLab.setState({ run: runWith(['b', 'c'], 'finished', { id: 'r2', config }) })
+  useLab.setState({ run: createShownRun(['b', 'c'], 'finished', { id: 'r2', config }) })
   takeWriter(toTrainedModel(config, weights))
   expect(useInsight.getState()).toMatchObject({
     run: 'r2',

@@ -1,4 +1,4 @@
-import { atMostEvery, isActive, type ShownRoom } from '../../../../app/api/base.ts'
+import { isActive, type ShownRoom, throttle } from '../../../../app/api/base.ts'
 import {
   buildShownModel,
   changeWithUndo,
@@ -10,7 +10,7 @@ import {
 } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
-import { modelRelayOf } from '../../room/model-relay.ts'
+import { getModelRelay } from '../../room/model-relay.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
 import { mayBeTakenAlong } from '../taken-along.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
@@ -35,18 +35,18 @@ export function keepOwnTexts(tab: Tab): void {
       return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    if (last) modelRelayOf(tab).share(buildShownModel(run, last.averaged))
+    if (last) getModelRelay(tab).share(buildShownModel(run, last.averaged))
   })
 
   const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.yours)
   let told: number | null = null
-  const tell = atMostEvery(REPORT_EVERY_MS, () => {
+  const tell = throttle(REPORT_EVERY_MS, () => {
     // Texts from earlier stay here, and wait until this tab collects again.
     const passages = collects(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
     if (passages !== told) coordinator.updateAbout({ passages })
     told = passages
   })
-  const store = atMostEvery(REPORT_EVERY_MS, () => {
+  const store = throttle(REPORT_EVERY_MS, () => {
     const { typed, files } = useOwnTexts.getState()
     void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
   })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { runWith } from '../../../../app/base/state.fixture.ts'
+import { createShownRun } from '../../../../app/base/state.fixture.ts'
 import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
@@ -35,7 +35,7 @@ beforeEach(() => {
   vi.useFakeTimers()
   vi.stubGlobal('document', page)
   useLab.setState({
-    run: runWith(['a', 'b'], 'running', { config: parseRunConfig({ dataset: 'speeches' }) }),
+    run: createShownRun(['a', 'b'], 'running', { config: parseRunConfig({ dataset: 'speeches' }) }),
   })
 })
 afterEach(() => {

@@ -1,4 +1,4 @@
-import { formatCount, isolated } from '../../../../app/api/base.ts'
+import { formatCount, isolateBidi } from '../../../../app/api/base.ts'
 import type { Exposure } from '../../../../engine/index.ts'
 
 /** What models of text write. */
@@ -30,7 +30,7 @@ export const writingTexts = {
   /** goes on from the name of a file */
   onlyTexts: (model: string) =>
     `has the model ${model}, which recognizes pictures; open it in “Teach it together”`,
-  ownOf: (name: string) => `${isolated(name)}’s own`,
+  ownOf: (name: string) => `${isolateBidi(name)}’s own`,
   temperature: 'Temperature',
   temperatureHelp:
     'With 0, the likeliest character always follows, and texts soon repeat themselves. Higher values leave more to chance.',
@@ -69,14 +69,14 @@ export const ownTextTexts = {
     'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
   yours: 'your texts',
   joined: (name: string) =>
-    `${isolated(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
+    `${isolateBidi(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
 
   typed: 'Paste or type a text',
   files: 'Add files',
   filesLabel: 'Text files of your own',
   dropHint: 'You can also drop files and folders here.',
   removeFile: (name: string) => `Remove ${name}`,
-  removedFile: (name: string) => `${isolated(name)} was removed.`,
+  removedFile: (name: string) => `${isolateBidi(name)} was removed.`,
   remove: 'Remove my texts',
   removed: 'Your texts were removed.',
   have: (count: number) => `You have ${passages(count)}.`,

@@ -1,47 +1,59 @@
+/*
+ * The dialogs and buttons with which a teacher opens a class, and pupils join it by its code. A
+ * class is a locked room of tabs, and its code is the room's name.
+ */
+
 import { Box, Button, Group, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { KeyRoundIcon, PresentationIcon } from 'lucide-react'
 import { type FormEvent, useState } from 'react'
 import { pageTexts } from '../../../app/api/base.ts'
-import { canReachOthers, enterRoom, swarmTexts, useActions, useLab } from '../../../app/api/lab.ts'
-import { Dialog, Door } from '../../../app/api/widgets.ts'
-import { hideCode, isPupilIn, joinClass, leadsClass, openClass, useCodeHidden } from './leading.ts'
-import { classTexts as words } from './texts.ts'
+import { enterRoom, hasWebRtc, swarmTexts, useActions, useLab } from '../../../app/api/lab.ts'
+import { Dialog, StartPageButton } from '../../../app/api/widgets.ts'
+import {
+  isPupilIn,
+  isTeacherIn,
+  joinClass,
+  openClass,
+  setCodeHidden,
+  useCodeHidden,
+} from './classes.ts'
+import { classTexts as texts } from './texts.ts'
 
-/** Asks who leads the class: this tab, or somebody whose code is known. */
-export function ClassDoor({ opened, onClose }: { opened: boolean; onClose(): void }) {
+/** Offers to open a class as its teacher, or to join one with a code. */
+export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
   return (
     <Dialog
       opened={opened}
       onClose={onClose}
-      title={words.door}
+      title={texts.leadClass}
       centered
       closeButtonProps={{ 'aria-label': pageTexts.close }}
     >
-      {canReachOthers ? (
+      {hasWebRtc ? (
         <>
           <Button size="lg" fullWidth onClick={openClass} data-autofocus>
-            {words.teacher}
+            {texts.teacher}
           </Button>
           <Box component="p" className="dim" mt={6} mb={18}>
-            {words.teacherHint}
+            {texts.teacherHint}
           </Box>
-          <CodeField label={words.codeField} />
+          <CodeField label={texts.codeField} />
         </>
       ) : (
-        <p>{words.unreachable}</p>
+        <p>{texts.unreachable}</p>
       )}
     </Dialog>
   )
 }
 
-/** The way to a class on the first screen. */
-export function LeadDoor() {
+/** The button on the start page that opens that dialog. */
+export function LeadClassButton() {
   const [opened, { open, close }] = useDisclosure(false)
   return (
     <>
-      <Door icon={<PresentationIcon />} text={words.door} go={open} />
-      <ClassDoor opened={opened} onClose={close} />
+      <StartPageButton icon={<PresentationIcon />} text={texts.leadClass} onClick={open} />
+      <ClassDialog opened={opened} onClose={close} />
     </>
   )
 }
@@ -49,7 +61,7 @@ export function LeadDoor() {
 /** A button for pupils, and for everybody whom somebody has told the name of a room. */
 export function CodeButton() {
   const [opened, { open, close }] = useDisclosure(false)
-  const company = useLab((state) => state.company)
+  const suggestedRoom = useLab((state) => state.suggestedRoom)
   return (
     <>
       <Button
@@ -58,19 +70,15 @@ export function CodeButton() {
         leftSection={<KeyRoundIcon />}
         onClick={open}
       >
-        {words.haveCode}
+        {texts.haveCode}
       </Button>
-      <Dialog opened={opened} onClose={close} title={words.haveCode} centered>
-        {canReachOthers ? (
-          <CodeField label={words.codeOrLink} hasFocus />
-        ) : (
-          <p>{words.unreachable}</p>
-        )}
-        {company && (
+      <Dialog opened={opened} onClose={close} title={texts.haveCode} centered>
+        {hasWebRtc ? <CodeField label={texts.codeOrLink} hasFocus /> : <p>{texts.unreachable}</p>}
+        {suggestedRoom && (
           <Group justify="space-between" mt={6}>
-            {swarmTexts.company.offer(company)}
-            <Button variant="light" onClick={() => enterRoom(company.room)}>
-              {swarmTexts.company.join}
+            {swarmTexts.suggestedRoom.offer(suggestedRoom)}
+            <Button variant="light" onClick={() => enterRoom(suggestedRoom.room)}>
+              {swarmTexts.suggestedRoom.join}
             </Button>
           </Group>
         )}
@@ -83,12 +91,12 @@ export function CodeField({ label, hasFocus = false }: { label: string; hasFocus
   const { isRoomOccupied } = useActions()
   const [code, setCode] = useState('')
   const [problem, setProblem] = useState('')
-  const [looking, setLooking] = useState(false)
+  const [isJoining, setIsJoining] = useState(false)
   const join = async (event: FormEvent) => {
     event.preventDefault()
-    setLooking(true)
+    setIsJoining(true)
     setProblem(await joinClass(code, isRoomOccupied))
-    setLooking(false)
+    setIsJoining(false)
   }
   return (
     <form onSubmit={(event) => void join(event)}>
@@ -105,8 +113,8 @@ export function CodeField({ label, hasFocus = false }: { label: string; hasFocus
           value={code}
           onChange={({ currentTarget }) => setCode(currentTarget.value)}
         />
-        <Button type="submit" size="md" disabled={code.trim() === ''} loading={looking}>
-          {words.join}
+        <Button type="submit" size="md" disabled={code.trim() === ''} loading={isJoining}>
+          {texts.join}
         </Button>
       </Group>
       <Box role="alert" mt={10}>
@@ -116,21 +124,24 @@ export function CodeField({ label, hasFocus = false }: { label: string; hasFocus
   )
 }
 
-/** In the header: a way into a class, and for the teacher the way back to a code that is hidden. */
-export function HeaderCode() {
-  const leads = useLab(({ room }) => leadsClass(room))
+/**
+ * In the header: a button to join a class, or for the teacher, one that shows the hidden code
+ * again.
+ */
+export function HeaderCodeButton() {
+  const isTeacher = useLab(({ room }) => isTeacherIn(room))
   const isHidden = useCodeHidden()
   const isPupil = useLab(({ room }) => isPupilIn(room))
-  if (!leads) return !isPupil && <CodeButton />
+  if (!isTeacher) return !isPupil && <CodeButton />
   return (
     isHidden && (
       <Button
         className="code-button"
         variant="default"
         leftSection={<KeyRoundIcon />}
-        onClick={() => hideCode(false)}
+        onClick={() => setCodeHidden(false)}
       >
-        {words.showCode}
+        {texts.showCode}
       </Button>
     )
   )

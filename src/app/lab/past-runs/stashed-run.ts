@@ -9,16 +9,16 @@ import { putRun } from '../../record/past-runs/put-run.ts'
 import { type StoredRun, toMetricHeader } from '../../record/past-runs/stored-run.ts'
 
 /*
- * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes
- * meanwhile leaves it to the next one, in `localStorage`: IndexedDB often drops what a closing page
- * has just written.
+ * On a busy machine, writing a finished run to the archive in IndexedDB takes a while, and
+ * IndexedDB often drops what a closing page has just written. So a page that closes meanwhile
+ * stashes the run in `localStorage`, and the next page archives it.
  */
 
 const STASH_KEY = 'tabswarm-left-run'
-/** More would not fit. */
+/** More metric events would not fit into `localStorage`. */
 const MAX_EVENTS = 50_000
 
-/** Leaves a run that has ended to the next page, without its last predictions. */
+/** Stashes a run that has ended, without its sample predictions. */
 export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
   const file = gzipSync(strToU8(formatMetricLines(toMetricHeader(run), metrics.events())), {
@@ -33,18 +33,18 @@ export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   )
 }
 
-/** Puts the run that the last page has left into the archive, unless it got there after all. */
+/** Moves the stashed run into the archive, unless it has arrived there after all. */
 export async function archiveStashedRun(archive: RunArchive): Promise<void> {
-  const left = browserStorage.getItem(STASH_KEY)
-  if (left === null) return
-  const { run, file } = JSON.parse(left)
-  const [readable] = readArchivedRun(run)
-  // A newer release has left it, and can read it.
-  if (!readable) return
-  const before = (await archive.list()).find(({ id }) => id === readable.id)
-  if (!before || before.endedAtMs < readable.endedAtMs) {
+  const stashedJson = browserStorage.getItem(STASH_KEY)
+  if (stashedJson === null) return
+  const { run, file } = JSON.parse(stashedJson)
+  const [stashedRun] = readArchivedRun(run)
+  // A newer release has stashed the run. It stays for that release, which can read it.
+  if (!stashedRun) return
+  const archivedRun = (await archive.list()).find(({ id }) => id === stashedRun.id)
+  if (!archivedRun || archivedRun.endedAtMs < stashedRun.endedAtMs) {
     const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, true))]))
-    await putRun(archive, readable, metrics, null)
+    await putRun(archive, stashedRun, metrics, null)
   }
   browserStorage.removeItem(STASH_KEY)
 }

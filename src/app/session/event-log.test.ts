@@ -1,14 +1,14 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { memberOf, roomWith, runWith } from '../base/state.fixture.ts'
+import { createShownRoom, createShownRun, createShownTab } from '../base/state.fixture.ts'
 import { useLab } from '../lab/store.ts'
-import { narrate, tellStrayErrors } from './narrator.ts'
+import { logPageEvents, logUncaughtErrors } from './event-log.ts'
 
 afterEach(() => vi.unstubAllGlobals())
 
 it('says how long the browser had stopped a hidden tab that trained', () => {
   const page = { hidden: true }
   vi.stubGlobal('document', page)
-  const stop = narrate()
+  const stop = logPageEvents()
   let nowMs = 0
   /** What the page says when its worker is heard again after this time. */
   const after = (seconds: number) => {
@@ -17,16 +17,19 @@ it('says how long the browser had stopped a hidden tab that trained', () => {
     useLab.setState({ nowMs })
     return useLab.getState().notice?.text
   }
-  useLab.setState({ room: roomWith([memberOf('a', 0)]), run: runWith(['a'], 'running') })
+  useLab.setState({
+    room: createShownRoom([createShownTab('a', 0)]),
+    run: createShownRun(['a'], 'running'),
+  })
   expect(after(600), 'the run has just begun').toBeUndefined()
   expect(after(1)).toBeUndefined()
   expect(after(720)).toMatch(/stopped it for 12.*The run goes on where it was/)
-  useLab.setState({ run: runWith(['a', 'b'], 'running') })
+  useLab.setState({ run: createShownRun(['a', 'b'], 'running') })
   expect(after(720)).toMatch(/The others went on without it/)
   page.hidden = false
   after(1)
   expect(after(720), 'the computer slept').toBeUndefined()
-  useLab.setState({ run: runWith(['a'], 'finished') })
+  useLab.setState({ run: createShownRun(['a'], 'finished') })
   expect(after(720)).toBeUndefined()
   stop()
 })
@@ -36,11 +39,11 @@ afterEach(() => {
   useLab.setState(useLab.getInitialState(), true)
 })
 
-it('tells once what failed outside of drawing, and nothing of what extensions do', () => {
+it('logs an uncaught error once, and ignores errors of browser extensions', () => {
   const window = new EventTarget()
   vi.stubGlobal('window', window)
   useLab.setState({ log: [] })
-  tellStrayErrors()
+  logUncaughtErrors()
   const fail = (error: unknown) =>
     window.dispatchEvent(Object.assign(new Event('error'), { error }))
   const foreign = new Error('not ours')
@@ -61,7 +64,7 @@ it('tells once what failed outside of drawing, and nothing of what extensions do
   ])
 })
 
-it('a listener of the store that fails stops neither the others nor who has changed the state, and its error is told later', () => {
+it('keeps running the other listeners and the caller if a store listener throws, and reports its error later', () => {
   const later: (() => void)[] = []
   vi.stubGlobal('queueMicrotask', (task: () => void) => later.push(task))
   const otherListener = vi.fn()

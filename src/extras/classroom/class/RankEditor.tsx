@@ -1,3 +1,8 @@
+/*
+ * Lets the host of a room order its tabs, which decides their ranks in the next run, and choose
+ * which tabs sit out.
+ */
+
 import { ActionIcon, Button, Checkbox } from '@mantine/core'
 import { ArrowDownIcon, ArrowUpIcon } from 'lucide-react'
 import { type KeyboardEvent, useState } from 'react'
@@ -7,38 +12,37 @@ import { useActions, useLab } from '../../../app/api/lab.ts'
 import { listFreeTabs } from '../../../app/api/records.ts'
 import { defaultAssignment } from '../../../cluster/index.ts'
 import { classTexts } from './texts.ts'
-import { assignmentOf, moved, takingPart } from './tiles.ts'
+import { moveInAssignment, readAssignment, setParticipation } from './tiles.ts'
 
-/** Lets the host arrange the ranks of the next run. */
-export function Assign() {
+export function RankEditor() {
   const actions = useActions()
   const room = useLab((state) => state.room)
-  const [lastMoved, setLastMoved] = useState<string | null>(null)
+  const [lastMovedId, setLastMovedId] = useState<string | null>(null)
   const tabs = [...room.tabs].sort((a, b) => a.place - b.place)
   const ranks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
-  const assignment = assignmentOf(tabs)
-  const move = ({ id }: ShownTab, by: -1 | 1) => {
-    actions.changePlan({ assignment: moved(assignment, id, by) })
-    setLastMoved(id)
+  const assignment = readAssignment(tabs)
+  const move = ({ id }: ShownTab, direction: -1 | 1) => {
+    actions.changePlan({ assignment: moveInAssignment(assignment, id, direction) })
+    setLastMovedId(id)
   }
-  const takePart = ({ id }: ShownTab, takesPart: boolean) => {
-    actions.changePlan({ assignment: takingPart(assignment, id, takesPart) })
-    setLastMoved(id)
+  const setTakesPart = ({ id }: ShownTab, takesPart: boolean) => {
+    actions.changePlan({ assignment: setParticipation(assignment, id, takesPart) })
+    setLastMovedId(id)
   }
-  const lastTab = tabs.find(({ id }) => id === lastMoved)
+  const lastTab = tabs.find(({ id }) => id === lastMovedId)
   return (
     <section aria-label={classTexts.assign}>
       <p className="dim">{classTexts.assignHelp}</p>
       <ol className="assign">
-        {tabs.map((tab, place) => (
-          <AssignRow
+        {tabs.map((tab, index) => (
+          <RankRow
             key={tab.id}
             tab={tab}
             rank={ranks.get(tab.id) ?? null}
-            first={place === 0}
-            last={place === tabs.length - 1}
-            onMove={(by) => move(tab, by)}
-            onTakePart={(takesPart) => takePart(tab, takesPart)}
+            isFirst={index === 0}
+            isLast={index === tabs.length - 1}
+            onMove={(direction) => move(tab, direction)}
+            onTakePart={(takesPart) => setTakesPart(tab, takesPart)}
           />
         ))}
       </ol>
@@ -46,54 +50,53 @@ export function Assign() {
         variant="default"
         onClick={() => actions.changePlan({ assignment: defaultAssignment })}
       >
-        {classTexts.asTheyCame}
+        {classTexts.orderOfArrival}
       </Button>
       <p className="visually-hidden" role="status">
-        {lastTab && placeText(lastTab, ranks.get(lastTab.id) ?? null)}
+        {lastTab && describeNewRank(lastTab, ranks.get(lastTab.id) ?? null)}
       </p>
     </section>
   )
 }
 
-const placeText = ({ name }: ShownTab, rank: number | null) =>
+const describeNewRank = ({ name }: ShownTab, rank: number | null) =>
   rank === null ? classTexts.movedOut(name) : classTexts.moved(name, rank)
 
 interface RowProps {
   tab: ShownTab
   /** null if it will not train */
   rank: number | null
-  first: boolean
-  last: boolean
-  onMove(by: -1 | 1): void
+  isFirst: boolean
+  isLast: boolean
+  onMove(direction: -1 | 1): void
   onTakePart(takesPart: boolean): void
 }
 
-function AssignRow({
+function RankRow({
   tab: { name, self, host, headless, sitsOut, busy },
   rank,
-  first,
-  last,
+  isFirst,
+  isLast,
   onMove,
   onTakePart,
 }: RowProps) {
-  const byArrows = (event: KeyboardEvent) => {
-    const by = event.key === 'ArrowUp' ? -1 : event.key === 'ArrowDown' ? 1 : null
-    if (by === null) return
+  const moveWithArrowKeys = (event: KeyboardEvent) => {
+    if (event.key !== 'ArrowUp' && event.key !== 'ArrowDown') return
     event.preventDefault()
-    onMove(by)
+    onMove(event.key === 'ArrowUp' ? -1 : 1)
   }
   // At the ends, the button is not really disabled, because a disabled button would lose the focus.
-  const mover = (label: string, by: -1 | 1, atEnd: boolean) => (
+  const renderMoveButton = (label: string, direction: -1 | 1, isAtEnd: boolean) => (
     <ActionIcon
       size="sm"
       variant="default"
       aria-label={label}
-      aria-disabled={atEnd || undefined}
-      data-disabled={atEnd || undefined}
-      onClick={() => onMove(by)}
-      onKeyDown={byArrows}
+      aria-disabled={isAtEnd || undefined}
+      data-disabled={isAtEnd || undefined}
+      onClick={() => onMove(direction)}
+      onKeyDown={moveWithArrowKeys}
     >
-      {by === -1 ? <ArrowUpIcon size={12} /> : <ArrowDownIcon size={12} />}
+      {direction === -1 ? <ArrowUpIcon size={12} /> : <ArrowDownIcon size={12} />}
     </ActionIcon>
   )
   return (
@@ -109,8 +112,8 @@ function AssignRow({
         checked={!sitsOut}
         onChange={(event) => onTakePart(event.currentTarget.checked)}
       />
-      {mover(classTexts.up(name), -1, first)}
-      {mover(classTexts.down(name), 1, last)}
+      {renderMoveButton(classTexts.up(name), -1, isFirst)}
+      {renderMoveButton(classTexts.down(name), 1, isLast)}
     </li>
   )
 }

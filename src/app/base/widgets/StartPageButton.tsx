@@ -1,0 +1,19 @@
+import type { ReactNode } from 'react'
+
+/** A button that leads from the start page to another part of the lab. */
+export function StartPageButton({
+  icon,
+  text,
+  onClick: go,
+}: {
+  icon: ReactNode
+  text: string
+  onClick(): void
+}) {
+  return (
+    <button type="button" onClick={go}>
+      {icon}
+      {text}
+    </button>
+  )
+}

@@ -1,0 +1,110 @@
+/*
+ * Decides when the run on screen is written to the browser's archive of runs. A run's *insight* is
+ * the sample predictions and generated texts that are stored with its metrics.
+ */
+
+import { logIgnored } from '../../../engine/index.ts'
+import { isEmbedded } from '../../base/embedded.ts'
+import { isActive, type ShownRun } from '../../base/state.ts'
+import { requestPersistentStorage } from '../../base/storage.ts'
+import { findCoveredStep, listLastSteps } from '../../record/past-runs/put-run.ts'
+import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
+import { findInsight, useInsight } from '../predictions/insight-store.ts'
+import { type LabState, useLab, waitForState } from '../store.ts'
+import { deleteCheckpoints, hasResult } from './retention.ts'
+import { stashRun } from './stashed-run.ts'
+import { storeFinalModels } from './stored-models.ts'
+import { refreshStoredRuns, storeRun, wasStorageRefused } from './stored-runs.ts'
+
+/**
+ * The metrics of other workers arrive late, through the host, and those of a crashed worker never
+ * arrive.
+ */
+const LATE_METRICS_TIMEOUT_MS = 3_000
+
+let lastWrite: Promise<void> = Promise.resolve()
+
+/** Resolves when the runs that have ended so far are stored. */
+export const waitUntilRunsStored = (): Promise<void> => lastWrite
+
+/**
+ * Stores the metrics of the room's run. Called when all its workers have stored their checkpoint of
+ * this step.
+ */
+export async function storeRunUnderWay(id: string, step: number): Promise<void> {
+  const hasAllMetrics = ({ run, metrics }: LabState) =>
+    run?.id !== id || findCoveredStep(listLastSteps(metrics), run.config) >= step
+  const timeout = new AbortController()
+  setTimeout(() => timeout.abort(), LATE_METRICS_TIMEOUT_MS)
+  await waitForState(hasAllMetrics, timeout.signal)
+  const { run, metrics, room } = useLab.getState()
+  if (run?.id !== id || !isActive(run)) return
+  const record = { ...toStoredRun(run, metrics, room, Date.now()), wasUnderWay: true }
+  lastWrite = lastWrite
+    .then(() => storeRun(record, metrics, findInsight(id)))
+    .catch(logIgnored('storage', 'storing a run under way'))
+}
+
+/** Deletes the checkpoints of a run that has ended, once its metrics and its model are stored. */
+async function deleteCheckpointsOnceStored(run: ShownRun, record: StoredRun): Promise<void> {
+  await Promise.all([lastWrite, run.phase === 'finished' && storeFinalModels(run)])
+  if (hasResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
+    await deleteCheckpoints(run.id)
+}
+
+/**
+ * Stores every run of this page when it ends, and again if metrics of other tabs or generated texts
+ * arrive later. A simulated run is also stored at each of its checkpoints, because it ends with the
+ * page. Returns a function that stops this.
+ */
+export function storeRunsAutomatically(): () => void {
+  void refreshStoredRuns()
+  /** the last run that has ended, until it is stored */
+  let unstoredRun: { record: StoredRun; metrics: LabState['metrics'] } | null = null
+  let storedVersion = ''
+  const storeIfChanged = () => {
+    const { run, metrics, room, replay } = useLab.getState()
+    if (replay || !run || metrics.isEmpty) return
+    const isUnderWay: boolean = isActive(run)
+    if (isUnderWay && run.simulation?.storedStep === undefined) return
+    const insight = findInsight(run.id)
+    const version = JSON.stringify([
+      run.id,
+      isUnderWay
+        ? run.simulation?.storedStep
+        : [metrics.receivedEventCount, insight?.texts?.length],
+    ])
+    if (version === storedVersion) return
+    storedVersion = version
+    const record = toStoredRun(run, metrics, room, Date.now())
+    if (!isUnderWay) unstoredRun = { record, metrics }
+    lastWrite = lastWrite
+      .then(() => storeRun(record, metrics, insight))
+      .catch(logIgnored('storage', 'storing a run'))
+      .then(() => {
+        if (unstoredRun?.record === record) unstoredRun = null
+      })
+    if (!isUnderWay)
+      deleteCheckpointsOnceStored(run, record).catch(
+        logIgnored('storage', 'replacing checkpoints by the stored run'),
+      )
+    // The browser may prompt the user, which would disturb during a run. The next run does not wait
+    // for the answer.
+    if (!isUnderWay)
+      lastWrite
+        .then(requestPersistentStorage)
+        .catch(logIgnored('storage', 'asking for persistent storage'))
+  }
+  const stashUnstoredRun = () => {
+    if (unstoredRun) stashRun(unstoredRun.record, unstoredRun.metrics)
+  }
+  window.addEventListener('pagehide', stashUnstoredRun)
+  const cleanups = [
+    useLab.subscribe(storeIfChanged),
+    useInsight.subscribe(storeIfChanged),
+    () => window.removeEventListener('pagehide', stashUnstoredRun),
+  ]
+  return () => {
+    for (const cleanup of cleanups) cleanup()
+  }
+}

@@ -1,0 +1,147 @@
+/*
+ * Opens and joins classes. A *class* is a room of tabs whose name is a short code, and whose host
+ * is the teacher. The teacher locks the room, so that only their tab controls runs.
+ */
+
+import { create } from 'zustand'
+import {
+  isLockedByOtherTab,
+  isOwnTabHost,
+  type ShownRoom,
+  tabStorage,
+} from '../../../app/api/base.ts'
+import type { LabActions } from '../../../app/api/lab.ts'
+import {
+  enterLink,
+  enterRoom,
+  generateRoomCode,
+  isUserDataScreen,
+  LOCKED_CLASS_KEY,
+  leaveStartPage,
+  showScreen,
+  useLab,
+} from '../../../app/api/lab.ts'
+import type { ConfigIssue } from '../../../engine/index.ts'
+import { isHomeRoom, isRoomCode, readRoomFromFragment, repairLink } from '../../../p2p/index.ts'
+import { classTexts } from './texts.ts'
+
+/**
+ * Opens a new room for a class, so that no forgotten tab can be its host, and only this tab can
+ * change anything.
+ */
+export function openClass(): void {
+  const code = generateRoomCode('class')
+  tabStorage.setItem(LOCKED_CLASS_KEY, code)
+  setCodeHidden(false)
+  enterRoom(code)
+}
+
+/**
+ * Enters a class by its code or by a link, which may be part of a pasted message. An empty room is
+ * refused, because its name has probably been mistyped.
+ * @returns an error message; empty if the page is entering the room
+ */
+export async function joinClass(
+  input: string,
+  isRoomOccupied: LabActions['isRoomOccupied'],
+): Promise<string> {
+  const [linkText] = /https?:\/\/\S+/.exec(input) ?? []
+  const link = linkText && URL.canParse(linkText) ? repairLink(new URL(linkText)) : null
+  const problems: ConfigIssue[] = []
+  const { room, secret } = readRoomFromFragment(
+    new URLSearchParams(link ? link.hash.slice(1) : { room: normalizeCode(input) }),
+    problems,
+  )
+  if (problems.length > 0 || (link && !/[#&](room|secret)=/.test(link.hash)))
+    return classTexts.noCode
+  // Only its own server knows who is in a room.
+  const isSameServer = !link || link.origin === location.origin
+  if (isSameServer && (await isRoomOccupied(room, secret)) === false)
+    return classTexts.nobodyIn(room)
+  if (link) enterLink(link)
+  else enterRoom(room)
+  return ''
+}
+
+/**
+ * Corrects case, spaces, hyphens and a zero typed for an o, if that gives a room code. Otherwise
+ * returns the input, as the name of a room.
+ */
+function normalizeCode(input: string): string {
+  const code = input.toLowerCase().replace(/[\s-]/g, '').replaceAll('0', 'o')
+  return isRoomCode(code, 'class') || isRoomCode(code, 'home') ? code : input.trim()
+}
+
+/**
+ * Once the room is open, locks it if this tab has just opened it as a class, and shows the class's
+ * waiting room unless something else has begun.
+ */
+export function initializeClass({
+  setLocked,
+  rename,
+}: Pick<LabActions, 'setLocked' | 'rename'>): void {
+  const unsubscribe = useLab.subscribe(({ room }) => {
+    if (room.phase !== 'open') return
+    unsubscribe()
+    const ownTab = room.tabs.find((tab) => tab.self)
+    const isOpeningClass =
+      room.name === tabStorage.getItem(LOCKED_CLASS_KEY) && ownTab?.host && room.tabs.length === 1
+    if (isOpeningClass) setLocked(true)
+    if (isOpeningClass && DEFAULT_TAB_NAME_PATTERN.test(ownTab.name)) rename(classTexts.teacherName)
+    const { run, lesson, screen, draft } = useLab.getState()
+    const hasBegun =
+      run ||
+      lesson ||
+      isUserDataScreen(screen) ||
+      room.lesson ||
+      room.classes.length > 0 ||
+      Object.keys(draft).length > 0
+    if (
+      !hasBegun &&
+      (isOpeningClass || isTeacherIn(room) || isPupilIn(room) || isUnopenedClass(room))
+    )
+      showScreen('class')
+  })
+  useLab.subscribe(({ room, screen }, before) => {
+    // Without a teacher in control, there is nobody to wait for.
+    if (
+      screen === 'class' &&
+      !room.locked &&
+      room.tabs.length > 1 &&
+      room !== before.room &&
+      !isOwnTabHost(room)
+    )
+      leaveStartPage()
+  })
+}
+
+/** Whether this tab is the teacher's. A class stays one while it is unlocked. */
+export const isTeacherIn = (room: ShownRoom): boolean =>
+  isOwnTabHost(room) &&
+  !isHomeRoom(room.name) &&
+  (room.locked || (isRoomCode(room.name, 'class') && room.tabs.length > 1))
+
+export const isPupilIn = (room: ShownRoom): boolean =>
+  !isHomeRoom(room.name) && isLockedByOtherTab(room)
+
+/** Whether a link has led to the code of a class that nobody has opened. */
+export const isUnopenedClass = ({ name, tabs, locked }: ShownRoom): boolean =>
+  isRoomCode(name, 'class') &&
+  tabs.length === 1 &&
+  !locked &&
+  name !== tabStorage.getItem(LOCKED_CLASS_KEY)
+
+export const showClassView = (): void => useLab.setState({ screen: 'dashboard', view: 'class' })
+
+const CODE_HIDDEN_KEY = 'tabswarm-code-hidden'
+
+/** Whether the teacher has hidden the code. That lasts over a reload. */
+export const useCodeHidden = create<boolean>()(() => tabStorage.getItem(CODE_HIDDEN_KEY) === 'true')
+
+export function setCodeHidden(isHidden: boolean): void {
+  tabStorage.setItem(CODE_HIDDEN_KEY, String(isHidden))
+  useCodeHidden.setState(isHidden)
+}
+
+/** The name of a tab whose user has given it none. */
+const DEFAULT_TAB_NAME_PATTERN = /^Tab \d+$/
