@@ -18,16 +18,13 @@ export function rasterizeStrokes(strokes: readonly Stroke[], size: number): Uint
   const drawSegment = ([ax, ay]: readonly number[], [bx, by]: readonly number[]) => {
     const [fromX, toX] = [Math.min(ax, bx), Math.max(ax, bx)].map((x) => x * size)
     const [fromY, toY] = [Math.min(ay, by), Math.max(ay, by)].map((y) => y * size)
-    for (
-      let y = Math.max(0, Math.floor(fromY - radius - 1));
-      y < Math.min(size, toY + radius + 1);
-      y++
-    )
-      for (
-        let x = Math.max(0, Math.floor(fromX - radius - 1));
-        x < Math.min(size, toX + radius + 1);
-        x++
-      ) {
+    // Only the pixels in the segment's bounding box, widened by the pen, can be covered.
+    const left = Math.max(0, Math.floor(fromX - radius - 1))
+    const right = Math.min(size, toX + radius + 1)
+    const top = Math.max(0, Math.floor(fromY - radius - 1))
+    const bottom = Math.min(size, toY + radius + 1)
+    for (let y = top; y < bottom; y++)
+      for (let x = left; x < right; x++) {
         const distance = distanceToSegment(
           ax * size,
           ay * size,

@@ -3,10 +3,10 @@
  */
 
 import { createTheme, InputWrapper, Menu, Progress, Textarea, TextInput } from '@mantine/core'
-import { pageTexts as page } from './texts/page.ts'
+import { pageTexts } from './texts/page.ts'
 
 const extraSmallSize = { defaultProps: { size: 'xs' } }
-const labeledCloseButton = { defaultProps: { closeButtonProps: { 'aria-label': page.close } } }
+const labeledCloseButton = { defaultProps: { closeButtonProps: { 'aria-label': pageTexts.close } } }
 
 /**
  * Mantine's theme, with one accent color for all controls. The workers' colors are in styles.css

@@ -40,7 +40,7 @@ it('asks for https first: without it no browser has WebGPU', () => {
 })
 
 it('does not send an iPhone or iPad to the https address of the lab, where it would not find the others', () => {
-  const iphone = { ...without, secure: false, userAgent: browsers.chromeOnIphone }
+  const iphone = { ...without, isSecureContext: false, userAgent: browsers.chromeOnIphone }
   expect(getWebGpuAdvice(iphone)).toMatchObject({
     needsHttps: false,
     steps: [expect.stringContaining('certificate')],

@@ -1,3 +1,8 @@
+/*
+ * The chart of the start page's toy race: the accuracy of workers that train alone and of workers
+ * that gossip, as two growing lines.
+ */
+
 import { formatPercent } from '../base/format.ts'
 import type { Race, RaceEvaluation } from '../lab/run/race.ts'
 import { toPathData } from '../record/charts/drawing/frame.ts'
@@ -14,7 +19,6 @@ interface Props extends Race {
   steps: number
 }
 
-/** The accuracy of workers that train alone and of workers that gossip, as two growing lines. */
 export function RaceCurves({ alone, together, steps }: Props) {
   const toPoint = ({ step, accuracy }: RaceEvaluation) =>
     [(step / steps) * (WIDTH - LABEL_WIDTH), HEIGHT - 4 - accuracy * (HEIGHT - 12)] as const

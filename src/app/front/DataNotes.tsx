@@ -1,3 +1,8 @@
+/*
+ * Shows on the start page how far the downloads of CIFAR-10 and the pretrained backbone are, or why
+ * they are missing and what the user can do. The `job` is the run that the start page offers.
+ */
+
 import { Button, Group, Progress } from '@mantine/core'
 import { backbone, cifarFormats } from '../../engine/index.ts'
 import type { DatasetStatus } from '../../library/index.ts'
@@ -9,10 +14,6 @@ import type { MainJobState } from './use-main-job.ts'
 
 const { archive } = cifarFormats.cifar10
 
-/**
- * Shows on the start page how far the downloads of CIFAR-10 and the pretrained backbone are, or why
- * they are missing and what the user can do.
- */
 export function DataNotes({ job }: { job: MainJobState }) {
   const cifarStatus = useLab(({ datasets }) => datasets.cifar10)
   const { backboneStatus, canHaveCifar } = job

@@ -41,8 +41,8 @@ describe('the speech bubble', () => {
     const asked = await loadRaceTestImages()
     const before = chooseSpeechBubble(together, together[0], { counts }, asked)
     const after = chooseSpeechBubble(together, together.at(-1), { counts }, asked)
-    expect(before).toMatchObject({ knows: false })
-    expect(after).toEqual({ ...before, knows: true })
+    expect(before).toMatchObject({ isRecognized: false })
+    expect(after).toEqual({ ...before, isRecognized: true })
     expect(counts[after?.worker ?? 0][after?.testImage.label ?? 0]).toBe(0)
   })
 
@@ -56,14 +56,14 @@ describe('the speech bubble', () => {
     ).toBeNull()
     const lacksTwo = new Array(10).fill(1).with(2, 0)
     expect(chooseSpeechBubble(moments, moments[1], { counts: [lacksTwo] }, labels)).toMatchObject({
-      picture: { label: 2 },
-      knows: true,
+      testImage: { label: 2 },
+      isRecognized: true,
     })
     const lucky = { ...moments[1], step: 0 }
     expect(
       chooseSpeechBubble([lucky, ...moments], lucky, { counts: [lacksTwo] }, labels),
       'it forgets that again',
-    ).toMatchObject({ knows: false })
+    ).toMatchObject({ isRecognized: false })
   })
 })
 

@@ -121,6 +121,7 @@ export function listRaceEvaluations(
       step,
       accuracy: tables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) / tables.length,
       ...(predictions && {
+        /** For each worker, the classes that its local model predicts for the shown test images. */
         takes: tables.map((_, worker) => predictions.get(worker)?.own.strip.classes.join('') ?? ''),
       }),
     }
@@ -130,10 +131,10 @@ export function listRaceEvaluations(
 /** The whole recording takes less than five seconds, after which nothing moves by itself. */
 const MS_PER_EVALUATION = 280
 
-const races: readonly ({ alpha: number } & Race)[] = recorded
+const recordedRaces: readonly ({ alpha: number } & Race)[] = recorded
 
 export const findRecordedRace = (alpha: number): Race =>
-  races.find((race) => race.alpha === alpha) ?? races[0]
+  recordedRaces.find((race) => race.alpha === alpha) ?? recordedRaces[0]
 
 const reducedMotionQuery = window.matchMedia('(prefers-reduced-motion: reduce)')
 

@@ -8,7 +8,7 @@ import { backbone, logIgnored } from '../../engine/index.ts'
 import { type RunLength, resolveDraftConfig } from '../../library/index.ts'
 import { useActions } from '../lab/actions-context.ts'
 import { isCifarAvailable } from '../lab/lessons/edition.ts'
-import { showChartsFor } from '../lab/page-actions.ts'
+import { showDashboardWithDraft } from '../lab/page-actions.ts'
 import { setDraftWorkers } from '../lab/run/check-run.ts'
 import { requestDataset } from '../lab/run/data-sets.ts'
 import { listAvailableTabs } from '../lab/run/sibling-tabs.ts'
@@ -62,7 +62,7 @@ export function useMainJob() {
     if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
     if (isDownloading || isConnecting) return
     setRequest({ kind: 'none' })
-    showChartsFor(drafts[choice.length], canHaveCifar ? [] : [texts.noCifar])
+    showDashboardWithDraft(drafts[choice.length], canHaveCifar ? [] : [texts.noCifar])
     // A refusal is already on the screen.
     actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [

@@ -45,7 +45,7 @@ export const dismissNotice = (): void => set({ notice: null })
 export const dismissUrlProblems = (): void => set({ urlProblems: [] })
 
 export const setDraft = (draft: Draft): void => set({ draft, settingsNotes: [] })
-export const showChartsFor = (draft: Draft, settingsNotes: string[]): void =>
+export const showDashboardWithDraft = (draft: Draft, settingsNotes: string[]): void =>
   set({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
 export const setField = (path: string, value: string | boolean): void =>
   setDraft(setDraftField(useLab.getState().draft, path, value))

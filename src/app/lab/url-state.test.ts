@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { algorithms, resolveConfig, topologyNames } from '../../engine/index.ts'
 import { datasetNames } from '../../engine/settings/fields/data.ts'
 import { checkDraft } from '../../library/index.ts'
-import { parseUrl, separateBadFields, writeUrl } from './url-state.ts'
+import { parseUrl, separateInvalidFields, writeUrl } from './url-state.ts'
 
 const base = new URL('http://localhost:8080/')
 
@@ -243,11 +243,11 @@ describe('parseUrl', () => {
 
 it('separates invalid fields, so that the address never has a value that the form would refuse', () => {
   const valid = { steps: '90', topology: 'star' }
-  expect(separateBadFields({ ...valid, batchSize: 'many', alpha: '-1' })).toEqual({
-    good: valid,
-    bad: { batchSize: 'many', alpha: '-1' },
+  expect(separateInvalidFields({ ...valid, batchSize: 'many', alpha: '-1' })).toEqual({
+    validFields: valid,
+    invalidFields: { batchSize: 'many', alpha: '-1' },
   })
-  expect(separateBadFields(valid)).toEqual({ good: valid, bad: {} })
+  expect(separateInvalidFields(valid)).toEqual({ validFields: valid, invalidFields: {} })
 })
 
 describe('writeUrl', () => {

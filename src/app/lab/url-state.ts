@@ -211,7 +211,7 @@ function applyVersionDefaults(
           ? Number(versionText)
           : versionText,
     })
-    const validFields = removeBadFields(linkDraft, problems, version)
+    const validFields = removeInvalidFields(linkDraft, problems, version)
     const linkedRun = tryResolveConfig(parseDraftChoices(validFields), { ...FORM_OPTIONS, version })
     // A field that the link's version ignored must not take effect today.
     const usedFields = filterValues(
@@ -236,7 +236,7 @@ function applyVersionDefaults(
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION_PARAMETER, message })))
-    return { draft: removeBadFields(linkDraft, problems), notes: [] }
+    return { draft: removeInvalidFields(linkDraft, problems), notes: [] }
   }
 }
 
@@ -279,7 +279,7 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
   return null
 }
 
-function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
+function removeInvalidFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
   const issues = tryResolveConfig(parseDraftChoices(draft), {
     frontEnd: 'form',
     version,
@@ -287,7 +287,7 @@ function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number
   problems.push(...issues)
   return issues.length === 0
     ? draft
-    : removeBadFields(
+    : removeInvalidFields(
         removeDraftFields(draft, ...issues.map(({ field }) => field)),
         problems,
         version,
@@ -298,11 +298,13 @@ function removeBadFields(draft: Draft, problems: ConfigIssue[], version?: number
  * Divides the fields of a draft into those that an address can carry, and those with invalid
  * values.
  */
-export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
-  const good = removeBadFields(draft, [])
+export function separateInvalidFields(draft: Draft): { validFields: Draft; invalidFields: Draft } {
+  const validFields = removeInvalidFields(draft, [])
   return {
-    good,
-    bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))),
+    validFields,
+    invalidFields: Object.fromEntries(
+      Object.entries(draft).filter(([path]) => !(path in validFields)),
+    ),
   }
 }
 

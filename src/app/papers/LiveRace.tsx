@@ -30,7 +30,7 @@ interface StartedRace {
 
 export function LiveRace({ label, races }: { label: string; races: RacesByDataset }) {
   const availableDataset = useLab(isCifarAvailable) ? 'cifar10' : 'shapes10'
-  const { begun: startedRace, start, stop } = useRace(races)
+  const { startedRace, start, stop } = useRace(races)
   const isTraining = startedRace?.phase.kind === 'training'
   const dataset = startedRace?.dataset ?? availableDataset
   return (
@@ -84,7 +84,7 @@ function useRace(races: RacesByDataset) {
     )
   }
 
-  return { begun: startedRace, start, stop: () => endRace({ kind: 'stopped' }) }
+  return { startedRace, start, stop: () => endRace({ kind: 'stopped' }) }
 }
 
 const lossChart = {

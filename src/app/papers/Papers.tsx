@@ -6,14 +6,14 @@ import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
 import { useMainJob } from '../front/use-main-job.ts'
 import { useLab } from '../lab/store.ts'
 import { DifferenceFigure } from './DifferenceFigure.tsx'
-import file from './findings.json'
+import findings from './findings.json'
 import type { Findings } from './findings.ts'
 import { LiveRace } from './LiveRace.tsx'
 import { PaperSection } from './PaperSection.tsx'
 import { SpeedupFigure } from './SpeedupFigure.tsx'
 import { paperTexts as texts } from './texts.ts'
 
-const { 'pr-sgd': prSgd, ump, gmc } = file as unknown as Findings
+const { 'pr-sgd': prSgd, ump, gmc } = findings as unknown as Findings
 
 export default function Papers() {
   return (

@@ -11,7 +11,7 @@ import type { ScreenName } from '../lab/page-state.ts'
 import { resolveRoom } from '../lab/room/home.ts'
 import { isInitialDraft, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, useLab } from '../lab/store.ts'
-import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
+import { parseUrl, separateInvalidFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 import { isPaperUrl, setUrlPaper, showLinkedPaper } from './paper-address.ts'
 
 /**
@@ -25,7 +25,10 @@ const MERGE_CHANGES_MS = 3_000
 
 type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson' | 'screen'>
 
-/** What is stored with a history entry, because the URL leaves it out. */
+/**
+ * What is stored with a history entry, because the URL leaves it out. Entries outlive the page, so
+ * these keys must not change.
+ */
 interface HistoryEntryState {
   /** fields with invalid values */
   typed: Draft
@@ -42,9 +45,8 @@ export const readInvalidFields = (): Draft =>
   (history.state as HistoryEntryState | null)?.typed ?? {}
 
 /**
- * Keeps the page's address equal to the form. The browser's Back button takes back the last change
- * of the settings, or leads to the previous screen or step of a lesson. Returns a function that
- * stops it.
+ * Writes changes of the store to the URL. The browser's Back button undoes the last change of the
+ * settings, or leads to the previous screen or lesson step. Returns a function that stops this.
  */
 export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -71,7 +73,7 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
     clearTimeout(timer)
     pendingWrite = () => {
       const settings = { draft, simulated, lesson, screen }
-      const { good: validFields, bad: invalidFields } = separateBadFields(draft)
+      const { validFields, invalidFields } = separateInvalidFields(draft)
       // Settings that the user has not chosen stay out of the URL, so that opening a copy of it
       // just adds a worker to the room.
       const hasInitialSettings = isInitialDraft(draft) && simulated
@@ -103,7 +105,8 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
       lastUrl = url.href
       writtenSettings = settings
     }
-    // Back must lead to the previous screen from the moment that another one is there.
+    // A change of the screen is written at once, so that Back works from the moment that the new
+    // screen is there.
     timer = setTimeout(flushPendingWrite, screen === before.screen ? WRITE_DEBOUNCE_MS : 0)
   })
   const restoreFromHistory = () => {

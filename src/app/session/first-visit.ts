@@ -96,8 +96,13 @@ export async function showInitialScreen(address: URL): Promise<void> {
   simulateWhileAlone()
   isLaterVisit = hasTrained || storedRuns.length > 0
   if (isLaterVisit) return
-  // A browser that stores nothing would show the first screen at each visit.
+  // A browser that stores nothing would show the start page at each visit.
   if (canStoreData() && !isPaperUrl(address)) showScreen('front')
+  showExampleOnDashboard()
+}
+
+/** Plays an example recording when the user first reaches the dashboard, if this tab is alone. */
+function showExampleOnDashboard(): void {
   const unsubscribe = useLab.subscribe(({ screen, room }) => {
     if (screen === 'front' || screen === 'papers') return
     unsubscribe()
@@ -146,14 +151,8 @@ function reopenRecording(storedRun: ArchivedRun, onlyIfAlone: boolean): void {
       ({ metrics, insight }) => {
         const state = useLab.getState()
         const { run, room, screen, lesson, view } = state
-        if (
-          run ||
-          isUserDataScreen(screen) ||
-          lesson ||
-          hasExtraBegun(state) ||
-          (onlyIfAlone && room.tabs.length > 1)
-        )
-          return
+        const hasSomethingBegun = run || isUserDataScreen(screen) || lesson || hasExtraBegun(state)
+        if (hasSomethingBegun || (onlyIfAlone && room.tabs.length > 1)) return
         openReplay(storedRun, metrics, insight, 'own run')
         // The view stays, so that a user who is editing an update rule, or came with a link to one,
         // still sees it.

@@ -63,14 +63,8 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   const address = repairLink(new URL(location.href))
   // The repaired link replaces the damaged one, so that copies of the URL work.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
-  const {
-    place: roomIdentity,
-    inAddress: roomInUrl,
-    isAnnounced,
-    ofServer: serverSecret,
-    options,
-    iceServers,
-  } = await resolveRoomOptions(address)
+  const { roomIdentity, roomInUrl, isAnnounced, serverSecret, options, iceServers } =
+    await resolveRoomOptions(address)
   abortTransactionsOnPageHide()
   logPageEvents()
   if (!canStoreData()) addToLog('warning', pageTexts.storageBlocked)
@@ -195,15 +189,9 @@ async function resolveRoomOptions(address: URL) {
       : offlineSignaling,
     storage: tabStorage,
   }
+  // Whether the server may suggest this room to its other visitors.
   const isAnnounced = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)
-  return {
-    place: roomIdentity,
-    inAddress: roomInUrl,
-    isAnnounced,
-    ofServer: serverSecret,
-    options,
-    iceServers,
-  }
+  return { roomIdentity, roomInUrl, isAnnounced, serverSecret, options, iceServers }
 }
 
 /**

@@ -45,7 +45,7 @@ export function Header() {
       Lab
     </button>
   )
-  // The first screen has a heading of its own.
+  // The start page has a heading of its own.
   const Title = screen === 'front' ? 'p' : 'h1'
   return (
     <header className="top">

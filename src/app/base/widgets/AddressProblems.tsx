@@ -1,5 +1,5 @@
 import type { ConfigIssue } from '../../../engine/index.ts'
-import { pageTexts as page } from '../texts/page.ts'
+import { pageTexts } from '../texts/page.ts'
 
 /** Lists the parts of the page's URL that were ignored, each with the reason. */
 export function AddressProblems({
@@ -12,7 +12,7 @@ export function AddressProblems({
   if (problems.length === 0) return null
   return (
     <div className="problem" role="alert">
-      <strong>{page.badAddress}</strong>
+      <strong>{pageTexts.badAddress}</strong>
       <ul>
         {problems.map(({ field, message }) => (
           <li key={field + message}>
@@ -22,7 +22,7 @@ export function AddressProblems({
       </ul>
       {onDismiss && (
         <button type="button" className="plain" onClick={onDismiss}>
-          {page.dismiss}
+          {pageTexts.dismiss}
         </button>
       )}
     </div>

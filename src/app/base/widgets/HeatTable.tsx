@@ -78,7 +78,7 @@ export function HeatTable({
                   title={title(row)}
                   data-apart={hasGapBefore}
                 >
-                  <Cell text={text(row)} picture={picture?.(row)} numbered={showsNumbers} />
+                  <Cell text={text(row)} picture={picture?.(row)} showsNumbers={showsNumbers} />
                 </td>
               ))}
             </tr>
@@ -92,11 +92,11 @@ export function HeatTable({
 function Cell({
   text,
   picture,
-  numbered: showsNumbers,
+  showsNumbers,
 }: {
   text: string
   picture: ReactNode
-  numbered: boolean
+  showsNumbers: boolean
 }) {
   if (picture)
     return (

@@ -6,10 +6,10 @@
 import './part.css'
 import type { ReactNode } from 'react'
 import { ErrorBoundary, type FallbackProps } from 'react-error-boundary'
-import { pageTexts as page } from '../texts/page.ts'
+import { pageTexts } from '../texts/page.ts'
 import { CopyButton } from './CopyButton.tsx'
 
-const errorTexts = page.failedPart
+const errorTexts = pageTexts.failedPart
 
 export interface RecoveryAction {
   label: string
@@ -33,14 +33,14 @@ interface Props {
 /** Shows an error message if its children fail to render, while the rest of the page stays. */
 export function SectionBoundary({
   name,
-  resetKeys: shows,
+  resetKeys,
   recovery,
   wrapError = (errorMessage) => errorMessage,
   children,
 }: Props) {
   return (
     <ErrorBoundary
-      resetKeys={shows}
+      resetKeys={resetKeys}
       fallbackRender={(failure) =>
         wrapError(<SectionError {...failure} name={name} recovery={recovery} />)
       }

@@ -4,14 +4,14 @@ import type { ReactNode } from 'react'
 export function StartPageButton({
   icon,
   text,
-  onClick: go,
+  onClick,
 }: {
   icon: ReactNode
   text: string
   onClick(): void
 }) {
   return (
-    <button type="button" onClick={go}>
+    <button type="button" onClick={onClick}>
       {icon}
       {text}
     </button>

@@ -50,8 +50,8 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const task = useLab((state) => getTask(getChartedSettings(state)))
   const comparedRuns = useComparedRuns(task)
   const isCrossDevice = useLab(({ run }) => run !== null && hasClients(run.config))
-  const hasPersonalizedRun = useLab(({ run, earlierRuns: earlier }) =>
-    [run, ...earlier].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
+  const hasPersonalizedRun = useLab(({ run, earlierRuns }) =>
+    [run, ...earlierRuns].some((shownRun) => shownRun && isPersonalized(shownRun.config)),
   )
   const lessonStep = useLab(({ lesson }) => lesson && getLessonStep(lesson))
   const charts = useMemo(() => {
@@ -118,8 +118,8 @@ export function Charts({ only }: { only?: readonly string[] }) {
  * Returns the settings that determine which charts are shown: those of the run on screen, else
  * those of the last earlier run, else the form's.
  */
-export const getChartedSettings = ({ run, earlierRuns: earlier, draft }: LabState) =>
-  run?.config ?? earlier[0]?.config ?? draft
+export const getChartedSettings = ({ run, earlierRuns, draft }: LabState) =>
+  run?.config ?? earlierRuns[0]?.config ?? draft
 
 function SmoothingControl() {
   const smoothing = useLab((state) => state.smoothing)

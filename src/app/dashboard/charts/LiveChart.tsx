@@ -144,11 +144,8 @@ function listCurrentLines(
 }
 
 /** Returns whether the run on screen, or else the last earlier run, counts steps or rounds. */
-export const getShownProgressUnit = ({
-  run,
-  earlierRuns: earlier,
-}: Pick<LabState, 'run' | 'earlierRuns'>) =>
-  getProgressUnit((run ?? earlier[0])?.config ?? { clients: 0 })
+export const getShownProgressUnit = ({ run, earlierRuns }: Pick<LabState, 'run' | 'earlierRuns'>) =>
+  getProgressUnit((run ?? earlierRuns[0])?.config ?? { clients: 0 })
 
 /** Says why a chart is empty. Before the first run, it says what the chart will show. */
 function explainEmptyChart(chart: Chart, state: LabState): string {

@@ -13,7 +13,7 @@ const otherHostnames: Partial<Record<string, string>> = {
  * other name, and a redirect would hide them for good.
  */
 export function OtherAddress() {
-  const isServedByLab = useLab(({ signaling: meeting }) => meeting.serverHost === null)
+  const isServedByLab = useLab(({ signaling }) => signaling.serverHost === null)
   const otherHostname = otherHostnames[location.hostname]
   if (!otherHostname || !isServedByLab) return null
   const otherUrl = new URL(location.pathname, location.href)

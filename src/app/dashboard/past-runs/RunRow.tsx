@@ -47,7 +47,7 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
   if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
   const lineStyle = useLab(
-    ({ earlierRuns: earlier }) => earlier.find(({ id }) => id === run.id)?.lineStyle,
+    ({ earlierRuns }) => earlierRuns.find(({ id }) => id === run.id)?.lineStyle,
   )
   return (
     <tr>

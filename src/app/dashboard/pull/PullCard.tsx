@@ -9,7 +9,7 @@ import { isEmbedded } from '../../base/embedded.ts'
 import { isActive, isLockedByOtherTab, type ShownRun } from '../../base/state.ts'
 import { formatStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { showChartsFor } from '../../lab/page-actions.ts'
+import { showDashboardWithDraft } from '../../lab/page-actions.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { gradientAnglesChart } from '../../record/charts/angles.ts'
@@ -26,7 +26,7 @@ const INTRO =
 const HELP = `${INTRO} Both are means over ten steps, from count sketches. The drawing is a projection in which the common direction points up. The angles are measured before it: 0° is the same way, 90° is unrelated, and more is opposed.`
 
 const countSketches = ({ sketchCount }: MetricsStore) => sketchCount
-const chooseCifar10Run = () => showChartsFor({ recipe: 'cifar10-resnet20' }, [])
+const chooseCifar10Run = () => showDashboardWithDraft({ recipe: 'cifar10-resnet20' }, [])
 
 export function PullCard() {
   const run = useLab((state) => state.run)

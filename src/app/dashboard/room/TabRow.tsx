@@ -210,8 +210,8 @@ const EditableName = memo(function EditableName({ name }: { name: string }) {
 
 /** A tag for tabs that are reached through a relay or not at all. A click explains more. */
 function ReachTag({ peer }: { peer: string }) {
-  const kind = useLab(({ connectivity: reach }) => {
-    const connection = reach.peers.find((candidate) => candidate.peer === peer)
+  const kind = useLab(({ connectivity }) => {
+    const connection = connectivity.peers.find((candidate) => candidate.peer === peer)
     if (connection?.route && isRelayed(connection.route)) return 'relayed'
     return connection?.reason ? 'unreached' : null
   })

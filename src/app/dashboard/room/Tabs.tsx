@@ -32,13 +32,13 @@ import { memo, useEffect, useId, useRef, useState } from 'react'
 
 /** Says why this tab cannot enter the room. Renders nothing if there is no problem. */
 export function RoomProblem() {
-  const message = useLab(({ room, connectivity: reach }) => {
-    const finding = diagnoseConnection(reach.device)
+  const message = useLab(({ room, connectivity }) => {
+    const finding = diagnoseConnection(connectivity.device)
     const { diagnosis, remedy } = reachTexts.findings[finding]
     const isCauseKnown =
       finding === 'local-network-denied' ||
       finding === 'keeps-apart' ||
-      isExcludedByBeingOffline(reach.device)
+      isExcludedByBeingOffline(connectivity.device)
     return isCauseKnown ? `${diagnosis} ${remedy}` : room.message
   })
   if (!message) return null

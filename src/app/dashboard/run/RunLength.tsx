@@ -59,15 +59,18 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
 }
 
 function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
-  const {
-    pace,
-    estimateSeconds: secondsOf,
-    isPacedByWebRtc,
-    hasOtherDevices,
-  } = useDurationEstimate(config, isSimulated, config.model === 'cnn-tiny')
+  const { pace, estimateSeconds, isPacedByWebRtc, hasOtherDevices } = useDurationEstimate(
+    config,
+    isSimulated,
+    config.model === 'cnn-tiny',
+  )
   const measuredPace = typeof pace === 'object' ? pace : null
   const durationText = measuredPace
-    ? texts.takes(secondsOf(config, measuredPace), measuredPace.speed.isOnGpu, hasOtherDevices)
+    ? texts.takes(
+        estimateSeconds(config, measuredPace),
+        measuredPace.speed.isOnGpu,
+        hasOtherDevices,
+      )
     : pace === 'measuring' && texts.measuring
   const trafficWarning =
     measuredPace && describeTrafficCost(config, measuredPace.exchangeSecondsPerStep)

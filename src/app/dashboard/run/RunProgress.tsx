@@ -103,10 +103,10 @@ function countFinalEvaluationSeconds({
   run,
   metrics,
   nowMs,
-  lastActivityAtMs: lastNewsMs,
+  lastActivityAtMs,
 }: LabState): number | null {
   if (run?.phase !== 'running' || metrics.maxStep < run.config.steps) return null
-  return Math.max(0, Math.floor((nowMs - lastNewsMs) / 1_000))
+  return Math.max(0, Math.floor((nowMs - lastActivityAtMs) / 1_000))
 }
 
 type ClientReports = ReturnType<typeof useInsight.getState>['clients']

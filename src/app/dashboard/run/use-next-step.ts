@@ -16,8 +16,8 @@ const useSuggestionStore = create(() => ({ isShown: false }))
 export function useNextStep(): NextStep {
   const hasInterruptedRun = useInterruptedRun(({ interrupted }) => interrupted !== null)
   const isSuggestionShown = useSuggestionStore(({ isShown }) => isShown)
-  return useLab(({ run, lesson, runIdAtLastEdit: changedDuring }) => {
-    const hasFormChanged = changedDuring === run?.id
+  return useLab(({ run, lesson, runIdAtLastEdit }) => {
+    const hasFormChanged = runIdAtLastEdit === run?.id
     if (run?.phase === 'paused') return 'resume'
     if (isActive(run)) return 'wait'
     if (lesson) return 'lesson'

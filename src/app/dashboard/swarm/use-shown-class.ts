@@ -20,7 +20,7 @@ export function useShownClass(
   isRunOnScreen: boolean,
 ): number {
   const { userClass, lastRunClass } = useClassNames()
-  const isCompared = useLab(({ earlierRuns: earlier }) => earlier.length > 0)
+  const isCompared = useLab(({ earlierRuns }) => earlierRuns.length > 0)
   const keepsLastClass = isCompared && classes.includes(lastRunClass)
   const defaultClass = keepsLastClass ? lastRunClass : classes[findMostUnevenClass(shards)]
   useEffect(() => {

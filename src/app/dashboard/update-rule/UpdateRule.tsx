@@ -65,7 +65,7 @@ export default function UpdateRule() {
   const draft = useLab((state) => state.draft)
   const tabWorkerCount = useLab(countTabWorkers)
   const hasFormChanged = useLab(
-    ({ run, runIdAtLastEdit: changedDuring }) => run !== null && changedDuring === run.id,
+    ({ run, runIdAtLastEdit }) => run !== null && runIdAtLastEdit === run.id,
   )
   const nextConfig = useMemo(
     () => checkRunDraft(draft, tabWorkerCount).config,

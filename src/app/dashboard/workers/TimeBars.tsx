@@ -206,7 +206,7 @@ function measurePace(run: ShownRun, metrics: MetricsStore): RunPace {
     ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
   )
   const isOneBrowser = otherWorkers.every(({ id }) =>
-    links.some(({ peer, isInSameBrowserRun: near }) => peer === id && near),
+    links.some(({ peer, isInSameBrowserRun }) => peer === id && isInSameBrowserRun),
   )
   const workers = metrics.listWorkers().flatMap((worker) => {
     const times = run.workers[worker.rank]?.lost

@@ -31,10 +31,10 @@ export interface TrialRun {
 
 export function findStepRuns(position: LessonPosition): TrialRun[] {
   const { title, trials } = getLessonStep(position)
-  return listTrialDrafts(position).map((draft, trial) => ({
-    trial: { step: position.step, trial, label: trials[trial]?.label ?? title },
+  return listTrialDrafts(position).map((draft, index) => ({
+    trial: { step: position.step, trial: index, label: trials[index]?.label ?? title },
     config: checkRunDraft(draft, null).config,
-    isDraft: trials[trial]?.isDraft ?? false,
+    isDraft: trials[index]?.isDraft ?? false,
   }))
 }
 
@@ -72,10 +72,10 @@ export function computeLessonProgress(
   ])
   if (isActive(run)) begunKeys.add(toComparisonKey(run.config))
   const listTrialStates = (step: number) =>
-    findStepRuns({ ...position, step }).map(({ trial: variant, config, isDraft }) => {
+    findStepRuns({ ...position, step }).map(({ trial, config, isDraft }) => {
       const key = config && toComparisonKey(config)
       return {
-        variant,
+        trial,
         isTried: key !== null && finishedKeys.has(key),
         isBegun: isDraft || (key !== null && begunKeys.has(key)),
       }
@@ -86,7 +86,7 @@ export function computeLessonProgress(
   ).flat()
   return {
     tried: currentTrials.map(({ isTried }) => isTried),
-    next: currentTrials.find(({ isBegun }) => !isBegun)?.variant ?? null,
-    missing: earlierTrials.find(({ isBegun }) => !isBegun)?.variant ?? null,
+    next: currentTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
+    missing: earlierTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
   }
 }

@@ -68,6 +68,7 @@ export function storeRunsAutomatically(): () => void {
     const isUnderWay: boolean = isActive(run)
     if (isUnderWay && run.simulation?.storedStep === undefined) return
     const insight = findInsight(run.id)
+    // The run is stored again only if this has changed.
     const version = JSON.stringify([
       run.id,
       isUnderWay
@@ -84,16 +85,15 @@ export function storeRunsAutomatically(): () => void {
       .then(() => {
         if (unstoredRun?.record === record) unstoredRun = null
       })
-    if (!isUnderWay)
-      deleteCheckpointsOnceStored(run, record).catch(
-        logIgnored('storage', 'replacing checkpoints by the stored run'),
-      )
+    if (isUnderWay) return
+    deleteCheckpointsOnceStored(run, record).catch(
+      logIgnored('storage', 'replacing checkpoints by the stored run'),
+    )
     // The browser may prompt the user, which would disturb during a run. The next run does not wait
     // for the answer.
-    if (!isUnderWay)
-      lastWrite
-        .then(requestPersistentStorage)
-        .catch(logIgnored('storage', 'asking for persistent storage'))
+    lastWrite
+      .then(requestPersistentStorage)
+      .catch(logIgnored('storage', 'asking for persistent storage'))
   }
   const stashUnstoredRun = () => {
     if (unstoredRun) stashRun(unstoredRun.record, unstoredRun.metrics)

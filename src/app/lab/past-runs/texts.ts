@@ -1,8 +1,9 @@
-import { formatCount } from '../../base/format.ts'
-
-/**
+/*
  * The texts about past runs: the list of stored runs, checkpoints, interrupted runs and replays.
  */
+
+import { formatCount } from '../../base/format.ts'
+
 export const pastRunTexts = {
   storedRuns: {
     hasModel: 'model kept',

@@ -64,8 +64,8 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
       addresses,
     }
-    useLab.setState(({ connectivity: reach }) => ({
-      connectivity: reuseIfEqual(reach, { device, peers }),
+    useLab.setState(({ connectivity }) => ({
+      connectivity: reuseIfEqual(connectivity, { device, peers }),
     }))
   }
 

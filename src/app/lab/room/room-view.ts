@@ -44,6 +44,7 @@ export function buildRoomView(
       // An interim host, which stands in for the teacher, has no more rights than the other tabs.
       host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
+      /** `keepsTo` names an activity of the tab's user that other runs must not interrupt. */
       isOccupied: keepsTo !== null && !tab.self,
       preparing: run?.phase === 'preparing' || joiningIds.has(tab.id) ? preparing : null,
       place: orderedIds.indexOf(tab.id),

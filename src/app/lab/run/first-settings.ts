@@ -39,11 +39,11 @@ export function simulateWhileAlone(): void {
   stopWaitingForTabs()
   stopWaitingForTabs = useLab.subscribe(({ simulated, draft, lesson, room, run }) => {
     if (!simulated || lesson || draft.workers !== initialDraft.workers) return stopWaitingForTabs()
-    const hasOtherTab = room.tabs.some(
+    const hasTabToTrainWith = room.tabs.some(
       ({ self, browser }) =>
         !self && (browser === 'this' || (isInitialDraft(draft) && !isLiveRun(run))),
     )
-    if (!hasOtherTab || isActive(run)) return
+    if (!hasTabToTrainWith || isActive(run)) return
     stopWaitingForTabs()
     const { workers: _, ...draftWithoutWorkers } = draft
     useLab.setState({ simulated: false, draft: draftWithoutWorkers })
@@ -63,8 +63,8 @@ export function restoreDefaults(): void {
 /** Prepares a run that learns from text, with simulated workers if this tab is alone. */
 export function prepareLanguageModelRun(dataset: 'speeches' | 'own-texts'): void {
   leaveReplay()
-  // Four workers learn words within two minutes on two cores. With more than two, one person would
-  // have to bring a lot of text.
+  // On the built-in speeches, four workers learn words within two minutes on two cores. With the
+  // user's own texts, more than two workers would need a lot of text.
   const draft = { dataset, workers: dataset === 'speeches' ? '4' : '2' }
   useLab.setState(({ simulated, room }) => ({
     draft,

@@ -147,11 +147,11 @@ const STALE_STEPS = 4
  * expected.
  */
 export function useStaleSeconds(): number | null {
-  return useLab(({ run, metrics, nowMs, lastActivityAtMs: lastNewsMs }) => {
-    if (run?.phase !== 'running' || lastNewsMs === 0) return null
+  return useLab(({ run, metrics, nowMs, lastActivityAtMs }) => {
+    if (run?.phase !== 'running' || lastActivityAtMs === 0) return null
     // Nobody knows yet how long a round of its clients takes.
     if (hasClients(run.config) && metrics.isEmpty) return null
-    const silentMs = nowMs - lastNewsMs
+    const silentMs = nowMs - lastActivityAtMs
     return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics)
       ? Math.floor(silentMs / 1_000)
       : null

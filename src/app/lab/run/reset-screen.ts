@@ -31,12 +31,12 @@ export function resetScreen(coordinator: RunCoordinator, simulation: SimulatedRu
  * Returns a function that brings back the current settings, and the current results as a recording.
  */
 function rememberScreen(): () => void {
-  const { draft, simulated, urlProblems, earlierRuns: earlier, view, xAxis } = useLab.getState()
+  const { draft, simulated, urlProblems, earlierRuns, view, xAxis } = useLab.getState()
   const results = captureResults()
   return () => {
     if (results && !isActive(useLab.getState().run))
       openReplay(results.run, results.metrics, results.insight)
-    useLab.setState({ draft, simulated, urlProblems, earlierRuns: earlier, view, xAxis })
+    useLab.setState({ draft, simulated, urlProblems, earlierRuns, view, xAxis })
   }
 }
 

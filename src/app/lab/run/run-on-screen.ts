@@ -55,13 +55,12 @@ export function syncRunToStore(
       leaveReplay()
     }
     const previousRun = useLab.getState().run
-    const run = reuseIfEqual(
-      previousRun,
-      runState && {
-        ...runState,
-        notes: runState.id === previousRun?.id ? previousRun.notes : copyRunToForm(runState),
-      },
-    )
+    let updatedRun: ShownRun | null = null
+    if (runState) {
+      const notes = runState.id === previousRun?.id ? previousRun.notes : copyRunToForm(runState)
+      updatedRun = { ...runState, notes }
+    }
+    const run = reuseIfEqual(previousRun, updatedRun)
     if (run === previousRun) return
     if (run?.id !== previousRun?.id) {
       if (run && previousRun) compareWithNext(previousRun, useLab.getState().metrics)
@@ -95,12 +94,13 @@ export function syncRunToStore(
     const state = useLab.getState()
     const isOwnTab = (id: string) => state.room.tabs.some((tab) => tab.self && tab.id === id)
     if (!run || run.workers.some(({ id }) => isOwnTab(id))) declinedRunId = null
-    else if (isNewRun)
-      declinedRunId = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
-        ? run.id
-        : null
+    else if (isNewRun) {
+      const isDeclined = declinesRun({ keepsTo: findProtectedActivity(state) }, run.config.dataset)
+      declinedRunId = isDeclined ? run.id : null
+    }
     if (declinedRunId !== null) return
-    // In a locked room, the host's run takes this tab along, whatever it was doing.
+    // The room's run replaces this tab's last simulation. If this tab is one of its workers, which
+    // the host of a locked room can decide, it even replaces a simulation that is still running.
     if (isNewRun || (isTraining && participates)) simulation.forget(participates || undefined)
     if (isShowingRoomRun()) showRun(findRoomRun(coordinator))
   })
@@ -133,7 +133,7 @@ function showScreenOfRun({ config, simulation }: ShownRun): void {
 
 /** Returns the screen of an extra that shows such a run; undefined means the dashboard. */
 const findExtraScreen = (config: RunConfig) =>
-  listExtraScreens().find(({ showsRun: follows }) => follows?.(config))
+  listExtraScreens().find(({ showsRun }) => showsRun?.(config))
 
 /**
  * Returns the room's run, or null if it ended before this tab joined, because this tab has no
@@ -234,6 +234,7 @@ function addHistory(events: MetricEvent[]): void {
   })
 }
 
+/** Logs that a worker has rejected the message of another, for example because it held NaN. */
 function logRefusal({ rank, sender, reason }: RefusedEvent): void {
   const { run } = useLab.getState()
   const getWorkerName = (worker: number) => run?.workers[worker]?.name ?? `worker ${worker}`

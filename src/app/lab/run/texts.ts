@@ -1,7 +1,10 @@
+/*
+ * The texts of the form in which the user configures the next run.
+ */
+
 import type { Nouns, SettingOrigin } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
-/** The texts of the form in which the user configures the next run. */
 export const runTexts = {
   where: {
     label: 'Where the workers run',

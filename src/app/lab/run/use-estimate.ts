@@ -68,16 +68,13 @@ export function useDurationEstimate(
       const correctionFactors = similarRuns.map((pastRun) => {
         const predictedSeconds = predictSeconds(pastRun.config, pace)
         // Much of a short run's error comes from its start, so it says less about a longer run.
-        return (
-          (pastRun.figures.seconds / predictedSeconds) **
-          Math.sqrt(Math.min(1, predictedSeconds / seconds))
-        )
+        const weight = Math.sqrt(Math.min(1, predictedSeconds / seconds))
+        return (pastRun.figures.seconds / predictedSeconds) ** weight
       })
       // The median, because a run may have been paused.
-      return (
-        seconds *
-        (correctionFactors.sort((a, b) => a - b)[(correctionFactors.length - 1) >> 1] ?? 1)
-      )
+      correctionFactors.sort((a, b) => a - b)
+      const medianIndex = Math.floor((correctionFactors.length - 1) / 2)
+      return seconds * (correctionFactors[medianIndex] ?? 1)
     },
   }
 }
@@ -127,6 +124,7 @@ function usePace(
     ({ run, replay }) => !replay && (run?.parameters ?? 0) > LARGE_MODEL_SIZE,
   )
   const mustWait = isBusy || holdsLargeModel || (waitsForInteraction && !hasInteracted)
+  // Setting this renders the component again when a measurement has arrived in the cache.
   const [, setMeasuredKey] = useState('')
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all of the configuration that matters
   useEffect(() => {
@@ -139,13 +137,14 @@ function usePace(
           (jobs) => jobs.measurePace(config, localWorkers, cores),
           abortController.signal,
         ).catch(() => 'unknown' as const)
-      // Tabs that measured at the same time would each find the device slow. An aborted thread may
-      // never answer.
+      // An aborted thread may never answer, so the abort itself ends the wait.
       const aborted = new Promise<Pace>((resolve) =>
         abortController.signal.addEventListener('abort', () => resolve('unknown')),
       )
       const measureUnlessAborted = () =>
         abortController.signal.aborted ? aborted : Promise.race([measureInThread(), aborted])
+      // Tabs take turns, because if they measured at the same time, each would find the device
+      // slow.
       const locks = await getLockManager()
       const pace = await (locks
         ? locks.request('tabswarm pace', measureUnlessAborted)

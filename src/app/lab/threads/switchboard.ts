@@ -1,8 +1,8 @@
 import type { PeerId, SwitchboardHello, SwitchboardLink } from '../../../p2p/index.ts'
 
 /*
- * A shared worker for all tabs of a browser. It gives each pair of training workers in the same run
- * the two ends of a message channel, because ports cannot get from tab to tab in any other way. The
+ * A SharedWorker for all tabs of a browser. It gives each pair of training threads in the same run
+ * the two ends of a MessageChannel, because ports cannot get from tab to tab in any other way. The
  * messages between them do not pass through here.
  */
 

@@ -1,6 +1,6 @@
 /*
- * The page with `?embed`: one lesson, one chart or the first screen, for a frame in another page.
- * Nothing trains until the reader asks for it.
+ * The page with `?embed`, for an iframe in another page. It shows one lesson, one chart or the
+ * start page. Nothing trains until the reader asks for it.
  */
 
 import { Button, Group, Stack } from '@mantine/core'

@@ -1,15 +1,15 @@
+/*
+ * Stores a student's name and answers in the browser. Each text has its own key, so that two tabs
+ * do not overwrite each other's. An answer's key consists of the lesson's id and the question's
+ * text, so it survives a teacher's changes to other steps.
+ */
+
 import { useEffect } from 'react'
 import { create } from 'zustand'
 import { browserStorage } from '../../../app/api/base.ts'
 import { offerUndo } from '../../../app/api/lab.ts'
 import { type Lesson, listQuestions } from '../../../app/api/lessons.ts'
 import { handInTexts } from './texts.ts'
-
-/*
- * Stores a student's name and answers in the browser. Each text has its own key, so that two tabs
- * do not overwrite each other's. An answer's key consists of the lesson's id and the question's
- * text, so it survives a teacher's changes to other steps.
- */
 
 /** About three pages. */
 export const MAX_ANSWER_LENGTH = 10_000

@@ -44,12 +44,8 @@ export function groupSubmissions(files: readonly Submission[]): SubmissionGroup[
   for (const file of files) {
     const rows = listAssignmentRows(file.lesson)
     const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(file.lesson)])
-    const { files: earlierFiles = [], ...group } = groups.get(key) ?? {
-      key,
-      lesson: file.lesson,
-      rows,
-    }
-    groups.set(key, { ...group, files: [...earlierFiles, file] })
+    const group = groups.get(key) ?? { key, lesson: file.lesson, rows, files: [] }
+    groups.set(key, { ...group, files: [...group.files, file] })
   }
   const collator = new Intl.Collator(undefined, { numeric: true })
   return [...groups.values()].map((group) => ({
@@ -76,11 +72,9 @@ export const computeVerdicts = (
     return results.map((result) => {
       if (!result) return { kind: 'missing' }
       const verdict = compareWithReference(result, reference)
-      const identicalCount =
-        results.filter(
-          (otherResult) =>
-            otherResult && fingerprintResult(otherResult) === fingerprintResult(result),
-        ).length - 1
+      const fingerprint = fingerprintResult(result)
+      const isIdentical = (other?: RowResult) => other && fingerprintResult(other) === fingerprint
+      const identicalCount = results.filter(isIdentical).length - 1
       return verdict.kind === 'differs' && identicalCount > 0
         ? { ...verdict, why: verdict.why + texts.likeOthers(identicalCount) }
         : verdict
@@ -96,11 +90,11 @@ interface Reference {
  * Returns the result that all submissions should have, or a sentence that says why there is none.
  */
 function chooseReference(
-  teacherResults: RowResult | undefined,
+  teacherResult: RowResult | undefined,
   results: readonly (RowResult | undefined)[],
 ): Reference | string {
-  if (teacherResults && !findReproducibilityCaveat(teacherResults))
-    return { result: teacherResults, from: 'own' }
+  if (teacherResult && !findReproducibilityCaveat(teacherResult))
+    return { result: teacherResult, from: 'own' }
   const votes = new Map<string, RowResult[]>()
   for (const result of results) {
     if (!result || findReproducibilityCaveat(result)) continue

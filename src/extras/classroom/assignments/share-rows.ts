@@ -83,7 +83,7 @@ async function trainSharedRows(
     isUserDataScreen(screen) ||
     (!lesson && replay?.isAutoOpened === false) ||
     (lesson !== null && lesson.lesson.id !== position?.lesson.id)
-  // Whoever is busy with something else is left alone, and so is a tab that sits out.
+  // A tab whose user is doing something else takes no part, nor does one that sits out.
   if (!position || isOccupied || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
   if (!lesson) openLesson(position.lesson, position.code)
   leaveStartPage()

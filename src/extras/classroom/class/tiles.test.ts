@@ -69,7 +69,7 @@ describe('tiles', () => {
     )
     expect(b).toMatchObject({
       rank: 1,
-      trains: { step: 2, steps: 40 },
+      progress: { step: 2, steps: 40 },
       imagesPerSecond: 32,
       result: { accuracy: 0.25 },
       shard: [1, 10],
@@ -77,7 +77,7 @@ describe('tiles', () => {
       device: { kind: 'CPU', name: 'simd' },
     })
     expect(a).toMatchObject({
-      trains: { step: 0, steps: 40 },
+      progress: { step: 0, steps: 40 },
       imagesPerSecond: null,
       result: null,
       link: null,

@@ -20,7 +20,7 @@ export function ReconstructionApp() {
   const [index, setIndex] = useState(1)
   const [protection, setProtection] = useState<Protection>('none')
   const [originalImage, setOriginalImage] = useState(GRAY_IMAGE)
-  const { guess, running: isRunning, problem, start, stop } = useAttack()
+  const { guess, isRunning, problem, start, stop } = useAttack()
   useEffect(() => {
     void loadTestImage(index).then((bytes) => setOriginalImage(new Uint8Array(bytes)))
   }, [index])
@@ -102,7 +102,7 @@ function useAttack() {
   }
   return {
     guess,
-    running: isRunning,
+    isRunning,
     problem,
     start: (index: number, protection: Protection) => void start(index, protection),
     stop,

@@ -78,11 +78,14 @@ export async function* invertGradient(
         (value, k) => ((similarity * value) / guessNorm - observed[k] / observedNorm) / guessNorm,
       )
       const e = (FINITE_DIFFERENCE_STEP * norm(weights)) / norm(r)
-      const imageGradientAt = (distance: number) => {
+      const computeShiftedImageGradient = (distance: number) => {
         shiftedTheta.write(weights.map((weight, k) => weight + distance * r[k]))
         return imageGradient(shiftedTheta, batch, gradient)
       }
-      const [ahead, behind] = [await imageGradientAt(e), await imageGradientAt(-e)]
+      const [ahead, behind] = [
+        await computeShiftedImageGradient(e),
+        await computeShiftedImageGradient(-e),
+      ]
       const pixelGradient = ahead.map((value, i) => (value - behind[i]) / (2 * e))
       addTotalVariationGradient(pixelGradient, x, model.imageShape)
       adam.step(x, pixelGradient, getLearningRate(step))
