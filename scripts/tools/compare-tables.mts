@@ -5,8 +5,8 @@ import path from 'node:path'
 import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
 import { chooseBackend, openBackend } from '../../src/engine/index.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
-import { prepare } from '../../src/extras/own-data/pipeline/prepare.ts'
-import { tableSource } from '../../src/extras/own-data/pipeline/table-source.ts'
+import { prepareUserDataRun } from '../../src/extras/own-data/pipeline/prepare.ts'
+import { createTableSource } from '../../src/extras/own-data/pipeline/table-source.ts'
 import { predictTableRows, type TableModel } from '../../src/extras/own-data/tables/findings.ts'
 import { buildCellOptionsForLayout } from '../../src/extras/own-data/tables/read/cell-options.ts'
 import { type ReadOptions, readTable } from '../../src/extras/own-data/tables/read/index.ts'
@@ -23,7 +23,7 @@ const read = async (file: string, options?: ReadOptions) =>
 const runs = []
 for (const split of splits) {
   const owners = splitTableRoundRobin(await read(`${split.id}-train.csv`), ['A', 'B', 'C', 'D'])
-  const { config, shards } = await prepare(tableSource(owners, split), {})
+  const { config, shards } = await prepareUserDataRun(createTableSource(owners, split), {})
   let averaged: Float32Array = new Float32Array()
   await simulate({
     run: split.id,

@@ -21,9 +21,9 @@ import {
 import { modelsWithEveryLayer } from '../../engine/models/every-layer.fixture.ts'
 import { writeOnnx } from '../../extras/models/export/onnx.ts'
 import { OnnxGraph } from '../../extras/models/export/onnx-graph.ts'
-import { writeLayers } from '../../extras/models/export/onnx-layers.ts'
+import { writeOnnxLayers } from '../../extras/models/export/onnx-layers.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
-import { writePage } from '../../extras/own-data/inference/write-page.ts'
+import { writeClassifierPage } from '../../extras/own-data/inference/write-page.ts'
 import { continueText } from '../../extras/own-data/text/continue-text.ts'
 import { loadCifar10Model } from './cifar10-model.ts'
 import { createWorkersFromModel, toTrainedModel } from './models-of-runs.ts'
@@ -189,13 +189,13 @@ it('a language model generates the same text after a round trip, and its page ke
 
   const place = (content: string) =>
     `<script type="application/json" id="model">${content}</script>`
-  const [, json] = writePage(place(''), trained).match(new RegExp(place('(.*)'))) ?? []
+  const [, json] = writeClassifierPage(place(''), trained).match(new RegExp(place('(.*)'))) ?? []
   const { learnedFrom, weights } = JSON.parse(json)
   expect(learnedFrom).toEqual({ title: 'Presidents’ speeches', credit: speeches.credit })
   expect(new Float32Array(Uint8Array.from(Buffer.from(weights, 'base64')).buffer)).toEqual(
     trained.weights,
   )
-  expect(writePage(place(''), modelOf('cnn-tiny'))).toContain('"learnedFrom":null')
+  expect(writeClassifierPage(place(''), modelOf('cnn-tiny'))).toContain('"learnedFrom":null')
 })
 
 it('only models of images can classify them and be written as ONNX', async () => {
@@ -226,14 +226,14 @@ it.each(modelsWithEveryLayer)('$name gives the same logits in onnxruntime', asyn
 
   const g = new OnnxGraph(model.name)
   const values = new Map(listTensors(model, weights).map(({ name, values }) => [name, values]))
-  const name = writeLayers(
+  const name = writeOnnxLayers(
     g,
     model,
     values,
-    g.node('Transpose', ['images'], { perm: [0, 3, 1, 2] }),
+    g.addNode('Transpose', ['images'], { perm: [0, 3, 1, 2] }),
   )
   const session = await InferenceSession.create(
-    g.file({ name: 'images', shape: model.imageShape }, { name, shape: [model.classes] }, {}),
+    g.encodeFile({ name: 'images', shape: model.imageShape }, { name, shape: [model.classes] }, {}),
   )
   const { [name]: logits } = await session.run({
     images: new Tensor('float32', images, [2, ...model.imageShape]),

@@ -16,7 +16,7 @@ import {
   shapes10,
   speeches,
 } from '../../engine/index.ts'
-import { exposureOf } from '../../extras/own-data/text/exposure.ts'
+import { measureExposure } from '../../extras/own-data/text/exposure.ts'
 import { toTrainedModel } from '../model-files/models-of-runs.ts'
 import { simulateWithEvents } from '../results/events.fixture.ts'
 import { simulate } from './simulation.ts'
@@ -115,7 +115,7 @@ it('leaks one worker’s canary into every worker’s model', async () => {
   const models = insights.find((insight) => insight.type === 'models')
   if (!models) throw new Error('the run has shown no models')
   const trained = toTrainedModel(summary.config, models.averaged)
-  const rankOf = (code: string) => exposureOf(trained, { beginning: 'My code is ', code }).rank
+  const rankOf = (code: string) => measureExposure(trained, { beginning: 'My code is ', code }).rank
   expect(rankOf('4711')).toBe(1)
   expect(rankOf('7411'), 'the same digits in another order').toBeGreaterThan(100)
 })

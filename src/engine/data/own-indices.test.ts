@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
-import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
+import { prepareUserDataRun, type UserDataSource } from '../../extras/own-data/pipeline/prepare.ts'
 import { backendOf } from '../backends/contract/target.fixture.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { listNoteTexts, resolveConfig } from '../settings/resolve.ts'
@@ -239,7 +239,7 @@ describe('of own images', () => {
     areShards: false,
     indices,
   })
-  const source: Source = {
+  const source: UserDataSource = {
     modality: 'images',
     classNames: ['a', 'b'],
     count: 20,
@@ -249,17 +249,20 @@ describe('of own images', () => {
   }
 
   it('the exported partition gives the same shards and test images', async () => {
-    const drawn = await prepare(source, { workers: 2, partition: 'iid' })
-    expect(drawn.indices()[1]).toEqual(upTo(10).map((i) => drawn.shards[1].images[i * 3_072]))
-    const again = await prepare(source, own(drawn.indices()))
-    expect([again.shards, again.testPositions()]).toEqual([drawn.shards, drawn.testPositions()])
+    const drawn = await prepareUserDataRun(source, { workers: 2, partition: 'iid' })
+    expect(drawn.getIndices()[1]).toEqual(upTo(10).map((i) => drawn.shards[1].images[i * 3_072]))
+    const again = await prepareUserDataRun(source, own(drawn.getIndices()))
+    expect([again.shards, again.getTestPositions()]).toEqual([
+      drawn.shards,
+      drawn.getTestPositions(),
+    ])
   })
 
   it('a model keeps its test images with the same indices, and warns if the indices differ', async () => {
-    const { provenance } = await prepare(source, own([upTo(8, 4), upTo(8, 12)]))
+    const { provenance } = await prepareUserDataRun(source, own([upTo(8, 4), upTo(8, 12)]))
     const notesWith = async (chosen: object) =>
       (
-        await prepare(source, chosen, { found: { parent: JSON.stringify(provenance) } })
+        await prepareUserDataRun(source, chosen, { found: { parent: JSON.stringify(provenance) } })
       ).notes.join()
     expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain(
       'its test images stay the same',
@@ -268,7 +271,7 @@ describe('of own images', () => {
   })
 
   it('each worker is tested on its own test split', async () => {
-    const { shards } = await prepare(
+    const { shards } = await prepareUserDataRun(
       source,
       own([
         { train: upTo(6, 4), test: [0, 20] },
@@ -282,10 +285,10 @@ describe('of own images', () => {
   })
 
   it('missing images and tiny shards are refused', async () => {
-    await expect(prepare(source, own([upTo(6)]))).rejects.toThrow(
+    await expect(prepareUserDataRun(source, own([upTo(6)]))).rejects.toThrow(
       'shard 0 has the index 3; allowed: those of the 20 training images',
     )
-    await expect(prepare(source, own([upTo(6, 4), [20]]))).rejects.toThrow(
+    await expect(prepareUserDataRun(source, own([upTo(6, 4), [20]]))).rejects.toThrow(
       'shard 1 has 1 indices; allowed: at least 5',
     )
   })

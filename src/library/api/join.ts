@@ -27,13 +27,13 @@ import {
   type TrainedModel,
   usesLegacyPipeline,
 } from '../../engine/index.ts'
-import { auditOf, bring } from '../../extras/own-data/library/bring.ts'
-import { type OwnData, ownData } from '../../extras/own-data/library/data.ts'
-import { controls } from '../../extras/own-data/library/rows.ts'
-import { configure } from '../../extras/own-data/pipeline/prepare.ts'
+import { announceOwnData, auditOwnData } from '../../extras/own-data/library/bring.ts'
+import { type OwnData, parseOwnData } from '../../extras/own-data/library/data.ts'
+import { libraryOptionNames } from '../../extras/own-data/library/rows.ts'
+import { configureUserDataRun } from '../../extras/own-data/pipeline/prepare.ts'
 import { chooseColumns } from '../../extras/own-data/room/index.ts'
-import { modelRelayOf } from '../../extras/own-data/room/model-relay.ts'
-import { tableSumsOf } from '../../extras/own-data/room/table-sums.ts'
+import { getModelRelay } from '../../extras/own-data/room/model-relay.ts'
+import { getTableSums } from '../../extras/own-data/room/table-sums.ts'
 import { columnChoiceSchema } from '../../extras/own-data/tables/match-tables.ts'
 import { roomExtras } from '../../extras/room.ts'
 import { LAB_SETTINGS_FILE, MAX_TABS, repairLink, type Schema } from '../../p2p/index.ts'
@@ -67,7 +67,7 @@ export async function joinRoom(
   const data =
     options.data === undefined
       ? null
-      : ownData(
+      : parseOwnData(
           options.data,
           'data',
           usesLegacyPipeline({}, readDefaultsVersion({ defaults: options.defaults })),
@@ -165,7 +165,7 @@ class ProgramInRoom implements tabswarm.Room {
       extras: roomExtras,
     })
     this.tab = this.headless.tab
-    modelRelayOf(this.tab).listen((model) => this.storeModel(model))
+    getModelRelay(this.tab).listen((model) => this.storeModel(model))
     this.tab.coordinator.onMetrics((events) => {
       for (const event of events)
         if (event.type === 'step') this.lastStepByRank.set(event.rank, event)
@@ -189,7 +189,7 @@ class ProgramInRoom implements tabswarm.Room {
     await this.waitUntil(() => room.getState().phase === 'joined', signal).finally(() =>
       clearTimeout(timer),
     )
-    if (this.data) await bring(this.tab, this.data)
+    if (this.data) await announceOwnData(this.tab, this.data)
   }
 
   get tabs() {
@@ -271,7 +271,7 @@ class ProgramInRoom implements tabswarm.Room {
         count: sum(counts),
         ownerCount: Math.max(1, counts.length),
       }
-      return configure(facts, choices, options)
+      return configureUserDataRun(facts, choices, options)
     }
     await chooseColumns(coordinator, data.choice)
     const columnsJson = JSON.stringify(columnChoiceSchema.parse(data.choice))
@@ -281,7 +281,7 @@ class ProgramInRoom implements tabswarm.Room {
         Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
       signal,
     )
-    return tableSumsOf(this.tab).configure(choices, options)
+    return getTableSums(this.tab).configure(choices, options)
   }
 
   /** Follows the first run whose id is not `previousRunId`, and returns its model. */
@@ -320,7 +320,7 @@ class ProgramInRoom implements tabswarm.Room {
         return null
       }, signal)
       const { data } = this
-      const auditNotes = auditOf(this.tab, data, trained.layout, controls)
+      const auditNotes = auditOwnData(this.tab, data, trained.layout, libraryOptionNames)
       return {
         ...createPublicModel({ ...trained, given: data?.given }, this.environment),
         ...describeRunOutcome(config, lastEvaluation, [
@@ -388,7 +388,7 @@ class ProgramInRoom implements tabswarm.Room {
         budget,
       )
       this.storeModel(model)
-      modelRelayOf(this.tab).share(
+      getModelRelay(this.tab).share(
         toModelWithProvenance(run.config, headless.models.averaged, budget),
       )
     }

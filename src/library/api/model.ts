@@ -24,9 +24,9 @@ import {
 } from '../../engine/index.ts'
 import { type Embed, openBackbone } from '../../extras/own-data/embeddings/embed.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
-import { checkedPicture } from '../../extras/own-data/library/data.ts'
-import { isList, tableOfRows } from '../../extras/own-data/library/rows.ts'
-import { cropNotes, imageFor } from '../../extras/own-data/pipeline/scale.ts'
+import { checkImageInput } from '../../extras/own-data/library/data.ts'
+import { buildTableFromRows, isArrayInput } from '../../extras/own-data/library/rows.ts'
+import { describeCropping, toModelImage } from '../../extras/own-data/pipeline/scale.ts'
 import { auditMissingColumns, auditNewRows } from '../../extras/own-data/tables/audit.ts'
 import {
   isTableModel,
@@ -92,8 +92,8 @@ export const createPublicModel = (trainedModel: TrainedModel, environment: Envir
   async predict(input) {
     if (isTableModel(trainedModel)) return predictRow(trainedModel, input)
     const shape = getInputShape(trainedModel)
-    const pixels = checkedPicture(input, 'input')
-    const image = imageFor(pixels, shape)
+    const pixels = checkImageInput(input, 'input')
+    const image = toModelImage(pixels, shape)
     const probabilities = await classify(
       trainedModel,
       getModelModality(trainedModel).needsBackbone
@@ -101,7 +101,7 @@ export const createPublicModel = (trainedModel: TrainedModel, environment: Envir
         : image,
       environment.loadBackbone,
     )
-    return attachNotes(toClassPrediction(trainedModel, probabilities), cropNotes([pixels]))
+    return attachNotes(toClassPrediction(trainedModel, probabilities), describeCropping([pixels]))
   },
   async write(beginning = '', { length = 200, ...options } = {}) {
     if (typeof beginning !== 'string') throw createArgumentError('beginning', beginning, 'a string')
@@ -130,13 +130,17 @@ const shownWarningsByModel = new WeakMap<TableModel, Set<string>>()
 async function predictRow(trainedModel: TableModel, input: unknown): ReturnType<Model['predict']> {
   // `given` records the form in which the program passed its training data.
   const rowLength = trainedModel.given?.rowLength
-  if (rowLength && isList(input) && input.length !== rowLength)
+  if (rowLength && isArrayInput(input) && input.length !== rowLength)
     throw createArgumentError(
       'input.length',
       input.length,
       `${rowLength}, as in training; NaN or null is a missing cell`,
     )
-  const row = tableOfRows([input], () => 'input', buildCellOptionsForLayout(trainedModel.layout))
+  const row = buildTableFromRows(
+    [input],
+    () => 'input',
+    buildCellOptionsForLayout(trainedModel.layout),
+  )
   const { columns } = trainedModel.layout
   const findModelColumn = createNameLookup(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.

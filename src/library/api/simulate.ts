@@ -16,17 +16,20 @@ import {
   usesLegacyPipeline,
 } from '../../engine/index.ts'
 import {
-  classesAmong,
-  examplesFor,
-  knownAmong,
+  buildOwnExamples,
+  findLabelsInRun,
+  listDistinctLabels,
   type OwnData,
-  ownData,
+  parseOwnData,
 } from '../../extras/own-data/library/data.ts'
-import { controls } from '../../extras/own-data/library/rows.ts'
-import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
-import { imageFor } from '../../extras/own-data/pipeline/scale.ts'
-import { type Sampler, sampleOf } from '../../extras/own-data/pipeline/statistics.ts'
-import { tableSource } from '../../extras/own-data/pipeline/table-source.ts'
+import { libraryOptionNames } from '../../extras/own-data/library/rows.ts'
+import { prepareUserDataRun, type UserDataSource } from '../../extras/own-data/pipeline/prepare.ts'
+import { toModelImage } from '../../extras/own-data/pipeline/scale.ts'
+import {
+  type ImageSampler,
+  sampleForStatistics,
+} from '../../extras/own-data/pipeline/statistics.ts'
+import { createTableSource } from '../../extras/own-data/pipeline/table-source.ts'
 import { matchTables } from '../../extras/own-data/tables/match-tables.ts'
 import { getTableOutline } from '../../extras/own-data/tables/outline.ts'
 import { createArgumentError } from '../argument-error.ts'
@@ -156,7 +159,7 @@ async function planSimulation(
   const namePart = (i: number) => (areShards ? `data[${i}]` : 'data')
   const parts = [data]
     .flat()
-    .map((part, i) => ownData(part, namePart(i), usesLegacyPipeline(choices, options.version)))
+    .map((part, i) => parseOwnData(part, namePart(i), usesLegacyPipeline(choices, options.version)))
   if (new Set(parts.map(({ modality }) => modality)).size !== 1)
     throw createArgumentError(
       'data',
@@ -170,7 +173,7 @@ async function planSimulation(
       `${parts.length}, one for each part of the data`,
     )
   const source = createDataSource(parts, areShards)
-  const preparedRun = await prepare(
+  const preparedRun = await prepareUserDataRun(
     source,
     areShards ? { ...choices, workers: parts.length } : choices,
     options,
@@ -183,26 +186,26 @@ async function planSimulation(
  * Wraps the program's data as a source for the data pipeline.
  * @param areShards whether each part is the shard of one worker
  */
-function createDataSource(parts: readonly OwnData[], areShards: boolean): Source {
+function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDataSource {
   const [firstPart] = parts
   const load = (config: RunConfig) => ({
-    parts: parts.flatMap((part) => examplesFor(part, config) ?? []),
+    parts: parts.flatMap((part) => buildOwnExamples(part, config) ?? []),
     areShards,
     ...('labels' in firstPart &&
-      !areShards && { indices: Uint32Array.from(knownAmong(firstPart.labels, config)) }),
+      !areShards && { indices: Uint32Array.from(findLabelsInRun(firstPart.labels, config)) }),
   })
   if (firstPart.modality !== 'tabular') {
     const labels = parts.flatMap((part) => ('labels' in part ? part.labels : []))
     const count =
       labels.length +
       sum(parts.map((part) => ('passages' in part ? part.passages.length / PASSAGE_BYTES : 0)))
-    const sample: Sampler = (shape) =>
-      sampleOf(parts.flatMap((part) => ('pictures' in part ? part.pictures : []))).map((pixels) =>
-        imageFor(pixels, shape),
+    const sample: ImageSampler = (shape) =>
+      sampleForStatistics(parts.flatMap((part) => ('images' in part ? part.images : []))).map(
+        (pixels) => toModelImage(pixels, shape),
       )
     return {
       modality: firstPart.modality,
-      classNames: classesAmong(labels),
+      classNames: listDistinctLabels(labels),
       count,
       ownerCount: areShards ? parts.length : 0,
       notes: [],
@@ -226,5 +229,11 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): Source
     (wanted ? outside[0] : problem) ??
     (incompatibleTable && `“${incompatibleTable.name}” ${incompatibleTable.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
-  return { ...tableSource(tables, firstPart.choice, { areOwned: areShards, controls }), load }
+  return {
+    ...createTableSource(tables, firstPart.choice, {
+      areOwned: areShards,
+      controls: libraryOptionNames,
+    }),
+    load,
+  }
 }

@@ -9,10 +9,10 @@ import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { writeSafetensors } from '../../../cluster/index.ts'
 import { ConfigError, filterValues, logIgnored, usesBackbone } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
-import { peftFiles } from '../../models/export/peft.ts'
-import { torchFiles } from '../../models/export/torch.ts'
-import { writePage } from '../../own-data/inference/write-page.ts'
-import { partitionJson } from './partition-file.ts'
+import { createPeftFiles } from '../../models/export/peft.ts'
+import { createTorchFiles } from '../../models/export/torch.ts'
+import { writeClassifierPage } from '../../own-data/inference/write-page.ts'
+import { exportPartitionJson } from './partition-file.ts'
 import { writeTensorBoard } from './tensorboard.ts'
 
 interface ExportFlags {
@@ -60,18 +60,22 @@ export function exportCommand(): Command {
     .option('--owners <file>', 'the same for its table of owners')
     .action(async (file: string, { partition, dataset, owners, ...formats }: ExportFlags) => {
       const { onnx, html, half, peft, torch, tensorboard } = formats
-      const [other] = Object.keys(
+      const [conflictingFlag] = Object.keys(
         partition ? formats : filterValues({ dataset, owners }, (_, value) => value),
       )
-      if (other)
+      if (conflictingFlag)
         throw new ConfigError([
           {
-            field: `--${other}`,
+            field: `--${conflictingFlag}`,
             message: `allowed only ${partition ? 'without' : 'with'} --partition`,
           },
         ])
       if (partition)
-        return write('--partition', partition, await partitionJson(file, { dataset, owners }))
+        return writeOutput(
+          '--partition',
+          partition,
+          await exportPartitionJson(file, { dataset, owners }),
+        )
       if (tensorboard && (onnx || html || half || peft || torch))
         throw new ConfigError([
           {
@@ -89,40 +93,44 @@ export function exportCommand(): Command {
           },
         ])
       const trained = await readTrainedModelFile(file)
-      if (onnx) await write('--onnx', onnx, writeOnnx(trained))
+      if (onnx) await writeOutput('--onnx', onnx, writeOnnx(trained))
       if (html) {
         await ensurePrerequisites({ build: true })
-        const network = usesBackbone(trained) ? await loadBackbone() : undefined
-        await write(
+        const packedBackbone = usesBackbone(trained) ? await loadBackbone() : undefined
+        await writeOutput(
           '--html',
           html,
-          writePage(
+          writeClassifierPage(
             await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'),
             trained,
-            network,
+            packedBackbone,
           ),
         )
       }
-      if (half) await write('--half', half, writeSafetensors(trained, true))
-      if (peft) await writeInto('--peft', peft, peftFiles(trained))
-      if (torch) await writeInto('--torch', torch, torchFiles(trained))
+      if (half) await writeOutput('--half', half, writeSafetensors(trained, true))
+      if (peft) await writeFolder('--peft', peft, createPeftFiles(trained))
+      if (torch) await writeFolder('--torch', torch, createTorchFiles(trained))
     })
 }
 
-async function writeInto(
+async function writeFolder(
   flag: string,
   folder: string,
   files: Record<string, string | Uint8Array>,
 ): Promise<void> {
-  // If this fails, so does the writing, which says why.
+  // If this fails, writing the files fails too, and reports the reason.
   await mkdir(folder, { recursive: true }).catch(
     logIgnored('system', 'creating the folder of an export'),
   )
   for (const [name, content] of Object.entries(files))
-    await write(flag, path.join(folder, name), content)
+    await writeOutput(flag, path.join(folder, name), content)
 }
 
-async function write(flag: string, file: string, content: string | Uint8Array): Promise<void> {
+async function writeOutput(
+  flag: string,
+  file: string,
+  content: string | Uint8Array,
+): Promise<void> {
   await writeFileAtomically(file, content).catch(({ message }: Error) => {
     throw new ResultsError(
       `${flag} got ${JSON.stringify(file)}, which cannot be written (${message})`,

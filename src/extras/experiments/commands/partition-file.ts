@@ -1,6 +1,6 @@
 /*
- * The partition of a past run as JSON, which `--partition FILE` and other frameworks read. It is
- * worked out anew from the run's settings.
+ * Exports the partition of a past run as JSON, which `--partition FILE` and other frameworks read.
+ * It is computed again from the run's settings.
  */
 
 import { existsSync } from 'node:fs'
@@ -26,23 +26,30 @@ import {
   shapes10,
   TextError,
 } from '../../../engine/index.ts'
-import { refuseOwners, runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
-import { deal } from '../../own-data/pipeline/deal.ts'
+import {
+  openFolderDataset,
+  refuseOwnersFlag,
+} from '../../own-data/commands/images/folder-dataset.ts'
+import { partitionExamples } from '../../own-data/pipeline/partition-examples.ts'
 
-/** Where a run's own images are, which no file of the run says. */
-type Place = { dataset?: string; owners?: string }
+/** The flags that locate a run's own images, which no file of the run records. */
+type DataFlags = { dataset?: string; owners?: string }
 
 const MAX_CONFIG_BYTES = 1_000_000
-const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
+const createFieldError = (field: string, message: string) => new ConfigError([{ field, message }])
 
-/** @param run its folder @throws ConfigError, LabError */
-export async function partitionJson(run: string, place: Place): Promise<string> {
+/**
+ * Returns the indices of each worker's examples as JSON.
+ * @param run the run's folder
+ * @throws ConfigError, LabError
+ */
+export async function exportPartitionJson(run: string, dataFlags: DataFlags): Promise<string> {
   const file = path.join(run, 'config.json')
   const stored = await readTextFile(file, MAX_CONFIG_BYTES)
     .then(parseJsonText)
     .catch((error: unknown) => {
       throw error instanceof TextError
-        ? refusal(
+        ? createFieldError(
             'lab export',
             `got ${quoteValue(run)}, whose config.json ${error.message}; allowed with --partition: the folder of a run`,
           )
@@ -50,17 +57,21 @@ export async function partitionJson(run: string, place: Place): Promise<string> 
     })
   const config = readPastConfig(stored)
   const shards = findUserData(config)
-    ? await ofOwnImages(config, file, place)
-    : await ofDataset(config, run, place)
+    ? await listOwnImageShards(config, file, dataFlags)
+    : await listDatasetShards(config, run, dataFlags)
   return `{\n${shards.map((indices, rank) => `  "${rank}": ${JSON.stringify(indices)}`).join(',\n')}\n}\n`
 }
 
-async function ofDataset(config: RunConfig, run: string, place: Place): Promise<number[][]> {
-  refuseOwners(place)
-  if ((place.dataset ?? config.dataset) !== config.dataset)
-    throw refusal(
+async function listDatasetShards(
+  config: RunConfig,
+  run: string,
+  dataFlags: DataFlags,
+): Promise<number[][]> {
+  refuseOwnersFlag(dataFlags)
+  if ((dataFlags.dataset ?? config.dataset) !== config.dataset)
+    throw createFieldError(
       '--dataset',
-      `got ${quoteValue(place.dataset)}; allowed: ${config.dataset}, the data set of the run`,
+      `got ${quoteValue(dataFlags.dataset)}; allowed: ${config.dataset}, the data set of the run`,
     )
   const progress = createProgressLine('export')
   const dataset =
@@ -74,47 +85,54 @@ async function ofDataset(config: RunConfig, run: string, place: Place): Promise<
   return listPartitionRecords(dataset, await getRunPartition(dataset, config))
 }
 
-/** The indices count in the order of the copy that is here now. */
+/**
+ * Warns if the local copy of a data set, to which the indices refer, has another order than the
+ * official one or the run's.
+ */
 export async function listOrderWarnings(dataset: Dataset, run: string): Promise<string[]> {
   const { name, title } = dataset.manifest
   const { orderChecksum } = await identifyDatasetCopy(dataset)
   const summary = await readRunSummary(run).catch(logIgnored('storage', 'reading a summary'))
-  const ofRun = summary?.datasetCopy?.orderChecksum ?? orderChecksum
+  const runChecksum = summary?.datasetCopy?.orderChecksum ?? orderChecksum
   const warnings = [
     describeUnofficialOrder(name, orderChecksum),
-    ofRun !== orderChecksum &&
-      `The run has read a copy of ${title} in another order (order checksum ${ofRun}, here ${orderChecksum}), so these are not the shards on which it has trained.`,
+    runChecksum !== orderChecksum &&
+      `The run has read a copy of ${title} in another order (order checksum ${runChecksum}, here ${orderChecksum}), so these are not the shards on which it has trained.`,
   ]
   return warnings.flatMap((warning) => warning || [])
 }
 
-async function ofOwnImages(config: RunConfig, file: string, place: Place): Promise<number[][]> {
+async function listOwnImageShards(
+  config: RunConfig,
+  file: string,
+  dataFlags: DataFlags,
+): Promise<number[][]> {
   if (config.dataset !== 'own')
-    throw refusal(
+    throw createFieldError(
       '--partition',
       `got a run on own ${getDataNouns(config.dataset).data}; allowed: runs on a data set or on own images`,
     )
-  const files = await runOfFolder({ ...place, config: file })
+  const files = await openFolderDataset({ ...dataFlags, config: file })
   if (!files)
-    throw refusal(
+    throw createFieldError(
       '--dataset',
-      `got ${quoteValue(place.dataset)}; allowed: folder:PATH, with the images of the run`,
+      `got ${quoteValue(dataFlags.dataset)}; allowed: folder:PATH, with the images of the run`,
     )
-  // Embeddings have no part in how images are dealt.
-  const { indices, provenance } = deal(
+  // The partition does not depend on embeddings, so none are computed.
+  const { getIndices: indices, provenance } = partitionExamples(
     await files.source.load({ ...config, startFrom: 'scratch' }),
     config,
   )
   const model = path.join(path.dirname(file), MODEL_FILE)
-  const known = existsSync(model)
+  const runFingerprint = existsSync(model)
     ? (await readTrainedModelFile(model)).provenance?.fingerprint
     : undefined
-  if (known === undefined)
+  if (runFingerprint === undefined)
     process.stderr.write('The run has left no record of its images, so these must be the same.\n')
-  else if (known !== provenance.fingerprint)
-    throw refusal(
+  else if (runFingerprint !== provenance.fingerprint)
+    throw createFieldError(
       '--dataset',
-      `got ${quoteValue(place.dataset)}, whose images differ from those of the run; allowed: the same ones`,
+      `got ${quoteValue(dataFlags.dataset)}, whose images differ from those of the run; allowed: the same ones`,
     )
   return indices()
 }

@@ -1,9 +1,11 @@
-/* What the file of a sweep says, once it is read. */
+/*
+ * The contents of a sweep file, once it is read. A draft is a set of settings as text.
+ */
 
 import type { ResolveOptions, RunConfig } from '../../../engine/index.ts'
 import type { Draft } from '../../../library/index.ts'
-import type { Imported } from '../../models/import/index.ts'
-import type { Dealt } from '../../own-data/pipeline/deal.ts'
+import type { OnnxImport } from '../../models/import/index.ts'
+import type { PartitionedExamples } from '../../own-data/pipeline/partition-examples.ts'
 import type { TableFlagValues } from '../../own-data/tables/table-flags.ts'
 import type { ControlId } from './controls.ts'
 
@@ -43,29 +45,29 @@ export interface SweepFile {
   source?: {
     prefix: string
     place: string
-    words: TableFlagValues
-    placesOfWords: Record<string, string>
+    tableFlags: TableFlagValues
+    tableFlagPlaces: Record<string, string>
   }
-  /** that data, once `withUserData` has read it */
-  data?: DataOfSweep
+  /** that data, once `attachUserData` has read it */
+  data?: SweepData
   /** the ONNX file that `base` names as its model */
   onnx?: { file: string; normalization?: string; place: string }
   /** that model, once it has been read */
-  imported?: Imported
+  imported?: OnnxImport
 }
 
-export interface DataOfSweep {
+export interface SweepData {
   options: Pick<ResolveOptions, 'data' | 'found'>
   /**
    * Returns a run's key, which changes with the examples: its settings alone do not say what is in
    * a file.
    */
-  keyOf(config: RunConfig): string
+  computeKey(config: RunConfig): string
   /** @throws LabError */
-  dealtFor(config: RunConfig): Promise<Dealt>
+  partitionFor(config: RunConfig): Promise<PartitionedExamples>
 }
 
-export const withModel = (sweep: SweepFile, imported: Imported): SweepFile => ({
+export const attachImportedModel = (sweep: SweepFile, imported: OnnxImport): SweepFile => ({
   ...sweep,
   imported,
   base: [{ place: sweep.onnx?.place ?? sweep.name, draft: imported.settings }, ...sweep.base],

@@ -1,3 +1,8 @@
+/*
+ * `lab evaluate`: tests a saved image classifier on a data set or a folder, and prints its
+ * accuracy, the recall and precision of each class, and the confusion matrix.
+ */
+
 import { Command } from 'commander'
 import { loadBackbone } from '../../../cli/datasets/backbone.ts'
 import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
@@ -25,19 +30,18 @@ import {
   toOwnImageSettings,
   truncateText,
 } from '../../../engine/index.ts'
-import { runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
+import { openFolderDataset } from '../../own-data/commands/images/folder-dataset.ts'
 import { openEmbedder } from '../../own-data/embeddings/embeddings.ts'
 import { classify } from '../../own-data/inference/classify.ts'
-import { testExamplesOf } from '../../own-data/pipeline/deal.ts'
+import { selectTestExamples } from '../../own-data/pipeline/partition-examples.ts'
 
 type Flags = { dataset?: string; testImages?: number; owners?: string; json?: boolean }
 
-const IMAGES_AT_ONCE = 200
+const BATCH_SIZE = 200
 /** A larger confusion matrix does not fit a terminal. */
 const MAX_SHOWN_CLASSES = 20
 
-/** `lab evaluate`: tests a saved model of images. */
-export function evaluateCommand(): Command {
+export function createEvaluateCommand(): Command {
   return new Command('evaluate')
     .description(
       'Test a saved model of images: accuracy with its interval, each class, and the confusion matrix',
@@ -55,64 +59,65 @@ export function evaluateCommand(): Command {
     .option('--owners <file>', 'as in the model’s run, so that its own folder is recognized')
     .option('--json', 'print the result as JSON')
     .action(async (file: string, flags: Flags) => {
-      const result = await evaluated(await readTrainedModelFile(file), file, flags)
+      const result = await evaluateModel(await readTrainedModelFile(file), file, flags)
       for (const note of result.notes) console.error(note)
-      process.stdout.write(`${flags.json ? JSON.stringify(result) : textOf(result)}\n`)
+      process.stdout.write(`${flags.json ? JSON.stringify(result) : formatEvaluation(result)}\n`)
     })
 }
 
-const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
+const createFlagError = (field: string, message: string) => new ConfigError([{ field, message }])
 
-async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
+async function evaluateModel(trained: TrainedModel, file: string, flags: Flags) {
   if (isTextModel(trained.model) || trained.layout)
-    throw refusal(
+    throw createFlagError(
       'model',
       `got ${file}, a model of ${trained.layout ? 'a table, for `predict`' : 'text, for `write`'}; allowed: models of images`,
     )
   const dataset = flags.dataset ?? trained.provenance?.dataset
   if (!dataset || findUserData({ dataset }))
-    throw refusal(
+    throw createFlagError(
       '--dataset',
       `${file} does not say where its test images are; expected a data set, or folder:PATH`,
     )
-  const { test, names, notes } = await testSetOf(trained, { ...flags, dataset })
+  const { test, names, notes } = await loadTestSet(trained, { ...flags, dataset })
   const { classNames } = trained
-  const labelOf = names.map((name) => classNames.indexOf(name))
+  const modelLabels = names.map((name) => classNames.indexOf(name))
   const confusion = classNames.map(() => classNames.map(() => 0))
   const examples = test.labels.length
-  const each = test.images.length / examples
+  const valuesPerImage = test.images.length / examples
   const progress = createProgressLine('evaluate')
-  for (let first = 0; first < examples; first += IMAGES_AT_ONCE) {
+  for (let first = 0; first < examples; first += BATCH_SIZE) {
     progress.update('testing', first / examples)
-    const all = await classify(
+    const batchScores = await classify(
       trained,
-      test.images.subarray(first * each, (first + IMAGES_AT_ONCE) * each),
+      test.images.subarray(first * valuesPerImage, (first + BATCH_SIZE) * valuesPerImage),
       loadBackbone,
     )
-    for (const [k, label] of test.labels.subarray(first, first + IMAGES_AT_ONCE).entries()) {
-      const own = all.subarray(k * classNames.length, (k + 1) * classNames.length)
-      confusion[labelOf[label]][own.indexOf(Math.max(...own))]++
+    for (const [k, label] of test.labels.subarray(first, first + BATCH_SIZE).entries()) {
+      const scores = batchScores.subarray(k * classNames.length, (k + 1) * classNames.length)
+      confusion[modelLabels[label]][scores.indexOf(Math.max(...scores))]++
     }
   }
   progress.finish(`tested ${examples} images`)
-  const right = sum(confusion.map((row, label) => row[label]))
+  const correctCount = sum(confusion.map((row, label) => row[label]))
   const classes = confusion.map((row, label) => {
-    const [support, predicted] = [sum(row), sum(confusion.map((other) => other[label]))]
+    const support = sum(row)
+    const predictedCount = sum(confusion.map((other) => other[label]))
     return {
       name: classNames[label],
       support,
       recall: support ? row[label] / support : null,
-      precision: predicted ? row[label] / predicted : null,
+      precision: predictedCount ? row[label] / predictedCount : null,
     }
   })
   const balancedAccuracy = computeMean(classes.flatMap(({ recall }) => recall ?? []))
-  const interval = computeWilsonInterval(right, examples)
+  const interval = computeWilsonInterval(correctCount, examples)
   return {
     schema: 'tabswarm/evaluation/1',
     model: file,
     dataset,
     examples,
-    accuracy: right / examples,
+    accuracy: correctCount / examples,
     interval,
     balancedAccuracy,
     classes,
@@ -121,81 +126,90 @@ async function evaluated(trained: TrainedModel, file: string, flags: Flags) {
   }
 }
 
-/** Loads the examples in the form that the model takes. `names` are those of their labels. */
-async function testSetOf(
+/**
+ * Loads the test set in the form that the model takes: pixels, or embeddings for a model on the
+ * pretrained backbone. `names` has the class name of each of the test set's labels.
+ */
+async function loadTestSet(
   trained: TrainedModel,
   { dataset, testImages, owners }: Flags & { dataset: string },
 ) {
   const { needsBackbone } = getModelModality(trained)
-  const ofModel = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
-  const checked = (names: readonly string[]) => {
-    const unknown = names.filter((name) => !trained.classNames.includes(name))
-    if (unknown.length === 0) return names
-    throw refusal(
+  const backboneSettings = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
+  const checkClassNames = (names: readonly string[]) => {
+    const unknownNames = names.filter((name) => !trained.classNames.includes(name))
+    if (unknownNames.length === 0) return names
+    throw createFlagError(
       '--dataset',
-      `got ${dataset}, with the classes ${formatNameList(unknown)}; allowed: those of the model, ${formatNameList(trained.classNames)}`,
+      `got ${dataset}, with the classes ${formatNameList(unknownNames)}; allowed: those of the model, ${formatNameList(trained.classNames)}`,
     )
   }
   const { provenance = {} } = trained
   const partition = provenance.split?.partition
-  const files = await runOfFolder({ dataset, owners, partition }, { trained })
+  const files = await openFolderDataset({ dataset, owners, partition }, { trained })
   if (files) {
     if (testImages)
-      throw refusal(
+      throw createFlagError(
         '--test-images',
         `got ${testImages}; allowed only with a data set. Of a folder, all images are tested`,
       )
-    const usual = parseRunConfig({
-      ...ofModel,
+    const baseConfig = parseRunConfig({
+      ...backboneSettings,
       dataset: 'own',
-      classNames: files.found.classNames,
+      classNames: files.derivedSettings.classNames,
       ...(!needsBackbone && toOwnImageSettings(trained)),
     })
-    const config = { ...usual, ...provenance.split }
-    const names = checked(config.classNames)
-    const { test, learned } = testExamplesOf(await files.source.load(config), provenance, config)
-    const about =
+    const config = { ...baseConfig, ...provenance.split }
+    const names = checkClassNames(config.classNames)
+    const { test, learned } = selectTestExamples(
+      await files.source.load(config),
+      provenance,
+      config,
+    )
+    const leakageNote =
       learned > 0
         ? `This is the folder of the model’s own run, so only its test images count: ${learned} others are left out.`
         : 'All images count as test images. If the model has learned from some of them, the result is too good.'
     return {
       test: { ...test, images: test.rows ?? test.images },
       names,
-      notes: [...files.source.notes, about],
+      notes: [...files.source.notes, leakageNote],
     }
   }
-  const { config: usual } = await resolveFlags({
-    ...ofModel,
+  const { config: baseConfig } = await resolveFlags({
+    ...backboneSettings,
     dataset,
     testImages: testImages?.toString(),
     dryRun: true,
   })
-  const names = checked(resolveInputFormat(usual).classNames)
-  if (String(resolveInputFormat(usual).imageShape) !== String(trained.imageShape))
-    throw refusal(
+  const names = checkClassNames(resolveInputFormat(baseConfig).classNames)
+  if (String(resolveInputFormat(baseConfig).imageShape) !== String(trained.imageShape))
+    throw createFlagError(
       '--dataset',
-      `got ${dataset}, with images of ${resolveInputFormat(usual).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
+      `got ${dataset}, with images of ${resolveInputFormat(baseConfig).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
     )
   const progress = createProgressLine('evaluate')
   const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) =>
     progress.update(stage, fraction)
-  const opened =
-    usual.dataset === 'shapes10' ? shapes10 : await ensureDataset(usual.dataset, { onProgress })
-  const config = { ...usual, testImages: testImages ?? opened.manifest.testRecords }
-  const test: Examples = await loadEvaluationSet(opened, config)
+  const openedDataset =
+    baseConfig.dataset === 'shapes10'
+      ? shapes10
+      : await ensureDataset(baseConfig.dataset, { onProgress })
+  const config = { ...baseConfig, testImages: testImages ?? openedDataset.manifest.testRecords }
+  const test: Examples = await loadEvaluationSet(openedDataset, config)
   if (!needsBackbone) return { test, names, notes: [] }
   const { embed, close } = openEmbedder(
     {},
     createLocalDataAccess({ tell: progress.print }),
     test.labels.length,
   )
-  const images = await embed(test.images, opened.manifest.imageShape, (fraction) =>
+  const images = await embed(test.images, openedDataset.manifest.imageShape, (fraction) =>
     onProgress({ stage: 'embedding', fraction }),
   ).finally(close)
   return { test: { ...test, images }, names, notes: [] }
 }
 
-function textOf({
+function formatEvaluation({
   model,
   dataset,
   examples,
@@ -204,8 +218,9 @@ function textOf({
   balancedAccuracy,
   classes,
   confusion,
-}: Awaited<ReturnType<typeof evaluated>>): string {
-  const percent = (share: number | null) => (share === null ? '-' : `${(100 * share).toFixed(2)} %`)
+}: Awaited<ReturnType<typeof evaluateModel>>): string {
+  const formatPercent = (share: number | null) =>
+    share === null ? '-' : `${(100 * share).toFixed(2)} %`
   const matrix = alignColumns([
     ['', ...classes.map((_, label) => `${label}`)],
     ...confusion.map((row, label) => [
@@ -215,15 +230,15 @@ function textOf({
   ])
   return [
     `${model} on ${examples.toLocaleString('en-US')} test images of ${dataset}`,
-    `accuracy ${percent(accuracy)} (95 % Wilson interval: ${interval.map(percent).join(' to ')}), balanced accuracy ${percent(balancedAccuracy)}`,
+    `accuracy ${formatPercent(accuracy)} (95 % Wilson interval: ${interval.map(formatPercent).join(' to ')}), balanced accuracy ${formatPercent(balancedAccuracy)}`,
     '',
     ...alignColumns([
       ['class', 'images', 'recall', 'precision'],
       ...classes.map(({ name, support, recall, precision }) => [
         truncateText(name),
         `${support}`,
-        percent(recall),
-        percent(precision),
+        formatPercent(recall),
+        formatPercent(precision),
       ]),
     ]),
     '',

@@ -1,14 +1,14 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
 import { toTrainedModel } from '../../../cluster/index.ts'
 import { parseCanary, type RunConfig } from '../../../engine/index.ts'
-import { exposedBits, exposureOf } from '../text/exposure.ts'
-import { predictCommand } from './predict.ts'
-import { addUserDataFlags, findUserFiles, foundIn } from './user-data.ts'
+import { computeExposureBits, measureExposure } from '../text/exposure.ts'
+import { createPredictCommand } from './predict.ts'
+import { addUserDataFlags, findUserFiles, toUserDataFiles } from './user-data.ts'
 import { addWorkerFlags, openWorkerData } from './worker-data.ts'
-import { writeCommand } from './write.ts'
+import { createWriteCommand } from './write.ts'
 
 export const ownDataCommands: CommandExtra = {
-  commands: () => [predictCommand(), writeCommand()],
+  commands: () => [createPredictCommand(), createWriteCommand()],
   examples: [
     [
       'simulate --dataset folder:pets',
@@ -21,19 +21,19 @@ export const ownDataCommands: CommandExtra = {
     ['write results/RUN/model.safetensors Today', 'continues a text with a language model'],
   ],
   addRunFlags: addUserDataFlags,
-  findData: (flags, earlier) =>
-    findUserFiles(flags, earlier).then((files) => files && foundIn(files)),
-  describeAveragedModel: aboutCanary,
+  findData: (flags, runStart) =>
+    findUserFiles(flags, runStart).then((files) => files && toUserDataFiles(files)),
+  describeAveragedModel: describeCanaryExposure,
   worker: { addFlags: addWorkerFlags, open: openWorkerData },
 }
 
-/** Says how much the model gives away of the run's canary, if it has one. */
-function aboutCanary(config: RunConfig, averaged: Float32Array): string[] {
+/** Reports how much the averaged model has memorized of the run's canary, if it has one. */
+function describeCanaryExposure(config: RunConfig, averagedWeights: Float32Array): string[] {
   const canary = parseCanary(config.secret)
   if (!canary) return []
-  const exposure = exposureOf(toTrainedModel(config, averaged), canary)
+  const exposure = measureExposure(toTrainedModel(config, averagedWeights), canary)
   const { rank, codes } = exposure
   return [
-    `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${canary.code} (exposure ${exposedBits(exposure).toFixed(1)} bits)`,
+    `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${canary.code} (exposure ${computeExposureBits(exposure).toFixed(1)} bits)`,
   ]
 }

@@ -1,16 +1,16 @@
 import type { CommandExtra, RunStart } from '../../../cli/extras.ts'
 import { resolveRunSettings } from '../../../cli/runs/run-settings.ts'
 import type { PartitionedUserData } from '../../../cli/runs/types.ts'
-import type { Dealt } from '../pipeline/deal.ts'
-import type { UserFiles } from './images/run-of-folder.ts'
-import { findUserFiles, foundIn } from './user-data.ts'
+import type { PartitionedExamples } from '../pipeline/partition-examples.ts'
+import type { UserFiles } from './images/folder-dataset.ts'
+import { findUserFiles, toUserDataFiles } from './user-data.ts'
 
 /** What a command makes of these flags, without printing it. */
 export async function preparedBy(flags: Record<string, unknown>, earlier?: RunStart) {
   let files: UserFiles | null = null
   const findData: CommandExtra['findData'] = async (...given) => {
     files = await findUserFiles(...given)
-    return files && foundIn(files)
+    return files && toUserDataFiles(files)
   }
   const extras = { commands: [{ findData }], data: [], room: [] }
   const { user, config, notes } = await resolveRunSettings(
@@ -21,7 +21,7 @@ export async function preparedBy(flags: Record<string, unknown>, earlier?: RunSt
   )
   if (!user) throw new Error(`${flags.dataset} names no files`)
   return {
-    ...(user as PartitionedUserData & Dealt),
+    ...(user as PartitionedUserData & PartitionedExamples),
     ...(files as unknown as UserFiles),
     config,
     notes,

@@ -1,15 +1,17 @@
-/* `--dataset folder:PATH`, `texts:PATH` and `table:PATH` for every command: finds the files. */
+/*
+ * Handles `--dataset folder:PATH`, `texts:PATH` and `table:PATH` for every command.
+ */
 
 import type { Command } from 'commander'
 import type { RunStart, UserDataFiles } from '../../../cli/extras.ts'
 import { planWithFlags } from '../../../cli/flags/config-flags.ts'
 import { modalities, type TrainedModel } from '../../../engine/index.ts'
-import { deal } from '../pipeline/deal.ts'
-import { type Prepared, prepare } from '../pipeline/prepare.ts'
-import { runOfFolder, type UserFiles } from './images/run-of-folder.ts'
+import { partitionExamples } from '../pipeline/partition-examples.ts'
+import { type PreparedRun, prepareUserDataRun } from '../pipeline/prepare.ts'
+import { openFolderDataset, type UserFiles } from './images/folder-dataset.ts'
 import { addTableFlags } from './tables/choice.ts'
-import { runOfTables } from './tables/run-of-tables.ts'
-import { runOfTexts } from './text/run-of-texts.ts'
+import { openTableDataset } from './tables/table-dataset.ts'
+import { openTextDataset } from './text/text-dataset.ts'
 
 type Flags = Record<string, unknown>
 
@@ -21,22 +23,25 @@ export const addUserDataFlags = (command: Command): Command =>
     ),
   )
 
-/** Null for a data set that all have. @throws LabError `dataset`, ConfigError */
+/**
+ * Opens the files that --dataset names. Returns null for a built-in data set.
+ * @throws LabError `dataset`, ConfigError
+ */
 export const findUserFiles = async (
   flags: Flags,
-  earlier: RunStart = {},
+  runStart: RunStart = {},
 ): Promise<UserFiles | null> =>
-  (await runOfTables(flags, earlier)) ??
-  (await runOfTexts(flags, earlier)) ??
-  (await runOfFolder(flags, earlier))
+  (await openTableDataset(flags, runStart)) ??
+  (await openTextDataset(flags, runStart)) ??
+  (await openFolderDataset(flags, runStart))
 
-/** The files as the commands of the core take them. */
-export function foundIn(files: UserFiles): UserDataFiles {
+/** Adapts the user's files to the interface that `lab run` and `lab simulate` expect. */
+export function toUserDataFiles(files: UserFiles): UserDataFiles {
   const { source } = files
-  const dealtData = (prepared: Prepared) => ({
+  const toRunData = (prepared: PreparedRun) => ({
     ...prepared,
-    files: files.filesOf?.(prepared.config),
-    describeTrainedModel: (trained: TrainedModel) => files.findings?.(trained, prepared),
+    files: files.buildRunFiles?.(prepared.config),
+    describeTrainedModel: (trained: TrainedModel) => files.describeModel?.(trained, prepared),
   })
   return {
     dataset: modalities[source.modality].user.dataset,
@@ -44,20 +49,24 @@ export function foundIn(files: UserFiles): UserDataFiles {
       return source.notes
     },
     async prepareNewRun(flags, options) {
-      const all = { ...options, data: source, found: { ...files.found, ...options.found } }
-      const prepared = await planWithFlags(flags, all, (chosen, options) =>
-        prepare(source, chosen, options),
+      const resolveOptions = {
+        ...options,
+        data: source,
+        found: { ...files.derivedSettings, ...options.found },
+      }
+      const prepared = await planWithFlags(flags, resolveOptions, (settings, options) =>
+        prepareUserDataRun(source, settings, options),
       )
       return {
         config: prepared.config,
         origins: prepared.resolved.origins,
         notes: prepared.notes,
-        user: dealtData(prepared),
+        user: toRunData(prepared),
       }
     },
     async prepareResumedRun(config) {
-      const prepared = { ...deal(await source.load(config), config), config }
-      return { user: dealtData(prepared), notes: [...source.notes, ...prepared.notes] }
+      const prepared = { ...partitionExamples(await source.load(config), config), config }
+      return { user: toRunData(prepared), notes: [...source.notes, ...prepared.notes] }
     },
   }
 }

@@ -1,6 +1,6 @@
 /*
- * What `lab worker --dataset` brings to its room. The room's next run says how it is used, so here
- * it is only read.
+ * Reads the data with which `lab worker --dataset` joins a room. The room's next run decides how it
+ * is used.
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
@@ -13,10 +13,16 @@ import {
   resolveConfig,
   resolveInputFormat,
 } from '../../../engine/index.ts'
-import { auditOf, bring } from '../library/bring.ts'
+import { announceOwnData, auditOwnData } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'
 import type { TableFlagValues } from '../tables/table-flags.ts'
-import { addCellFlags, choiceOf, refuseTableFlags, TABLE, wishesOf } from './tables/choice.ts'
+import {
+  addCellFlags,
+  parseReadOptions,
+  refuseTableFlags,
+  resolveColumnChoice,
+  TABLE_PREFIX,
+} from './tables/choice.ts'
 import { readTables } from './tables/files.ts'
 import { findUserFiles } from './user-data.ts'
 
@@ -28,14 +34,17 @@ export const addWorkerFlags = (command: Command): Command =>
     ),
   )
 
-/** As `worker.open` of a CommandExtra. */
+/**
+ * Reads the worker's data. Returns a function for its tab that announces the data to the room on
+ * the first call, and logs warnings whenever a run has a new table layout.
+ */
 export async function openWorkerData(
   { dataset, count, ...flags }: Record<string, unknown>,
-  say: (sentence: string) => void,
+  printNote: (sentence: string) => void,
 ) {
-  const { join, name, cores, backend, state, ...words } = flags
+  const { join, name, cores, backend, state, ...tableFlags } = flags
   if (dataset === undefined) {
-    refuseTableFlags(words)
+    refuseTableFlags(tableFlags)
     return null
   }
   if (count !== 1)
@@ -45,40 +54,47 @@ export async function openWorkerData(
         message: `got ${count}; allowed with --dataset: 1, because the data is one owner's`,
       },
     ])
-  const data = await readOwnData(String(dataset), words)
-  for (const note of data.notes) say(note)
-  let brought: Promise<void> | undefined
-  let audited = ''
+  const data = await readOwnData(String(dataset), tableFlags)
+  for (const note of data.notes) printNote(note)
+  let announcement: Promise<void> | undefined
+  let auditedLayout = ''
   return (tab: Tab, log: (sentence: string) => void) => {
-    brought ??= bring(tab, data)
+    announcement ??= announceOwnData(tab, data)
     const { run } = tab.coordinator.getState()
-    if (run && run.config.table !== audited) {
-      audited = run.config.table
-      for (const warning of auditOf(tab, data, resolveInputFormat(run.config).layout)) log(warning)
+    if (run && run.config.table !== auditedLayout) {
+      auditedLayout = run.config.table
+      for (const warning of auditOwnData(tab, data, resolveInputFormat(run.config).layout))
+        log(warning)
     }
-    return brought
+    return announcement
   }
 }
 
 /** @throws ConfigError, LabError `dataset` */
-async function readOwnData(dataset: string, words: TableFlagValues): Promise<OwnData> {
-  const refuse = (allowed: string) =>
+async function readOwnData(dataset: string, tableFlags: TableFlagValues): Promise<OwnData> {
+  const createError = (allowed: string) =>
     new ConfigError([
       { field: '--dataset', message: `got ${quoteValue(dataset)}; allowed: ${allowed}` },
     ])
-  if (dataset.startsWith(TABLE)) {
-    const wishes = wishesOf(words)
-    const [table, another] = await readTables(dataset.slice(TABLE.length), wishes)
-    if (another) throw refuse('one table. Start a worker for each')
-    // Checks the names in --types. The room chooses the target.
-    const choice = choiceOf({ types: words.types, label: table.columns[0].name }, [table])
+  if (dataset.startsWith(TABLE_PREFIX)) {
+    const readOptions = parseReadOptions(tableFlags)
+    const [table, secondTable] = await readTables(dataset.slice(TABLE_PREFIX.length), readOptions)
+    if (secondTable) throw createError('one table. Start a worker for each')
+    // This checks the names in --types. The label is a placeholder, because the room chooses the
+    // target.
+    const choice = resolveColumnChoice({ types: tableFlags.types, label: table.columns[0].name }, [
+      table,
+    ])
     return { modality: 'tabular', table, choice, notes: table.notes }
   }
-  // In a room, each worker sets its test examples aside itself.
+  // `pipelineVersion` 6 ignores a train/test split in the files, because in a room each worker
+  // holds out its own test examples.
   const { source } =
-    (await findUserFiles({ ...words, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
+    (await findUserFiles({ ...tableFlags, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
   if (!source || source.modality === 'tabular')
-    throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
+    throw createError(
+      'table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab',
+    )
   const { modality, notes, classNames } = source
   const side = ownImageSizes[1]
   const { parts } = await source.load(
@@ -86,18 +102,18 @@ async function readOwnData(dataset: string, words: TableFlagValues): Promise<Own
       data: source,
     }).config,
   )
-  const all = concatBytes(...parts.map(({ images }) => images))
-  if (modality === 'text') return { modality, notes, passages: all }
+  const bytes = concatBytes(...parts.map(({ images }) => images))
+  if (modality === 'text') return { modality, notes, passages: bytes }
   const labels = parts.flatMap((part) => Array.from(part.labels, (label) => classNames[label]))
-  const each = all.length / labels.length
+  const imageBytes = bytes.length / labels.length
   return {
     modality,
     notes,
     labels,
-    pictures: labels.map((_, i) => ({
+    images: labels.map((_, i) => ({
       width: side,
       height: side,
-      data: all.subarray(i * each, (i + 1) * each),
+      data: bytes.subarray(i * imageBytes, (i + 1) * imageBytes),
     })),
   }
 }

@@ -10,7 +10,7 @@ interface WriteOptions {
 }
 
 /** `lab write model.safetensors "My fellow citizens"`: continues a text with a trained model. */
-export function writeCommand(): Command {
+export function createWriteCommand(): Command {
   return new Command('write')
     .description('Continue a text with the model that a run has left')
     .argument('<file>', 'model.safetensors of a run that learned from text')
@@ -33,13 +33,13 @@ export function writeCommand(): Command {
       createNumberParser('--seed', { integer: true, min: 0 }),
       0,
     )
-    .action(async (file: string, beginning = '', { length, ...options }: WriteOptions) => {
-      const trained = await readTrainedModelFile(file)
-      process.stdout.write(beginning)
-      let written = 0
-      for await (const character of continueText(trained, beginning, options)) {
+    .action(async (file: string, prompt = '', { length, ...options }: WriteOptions) => {
+      const trainedModel = await readTrainedModelFile(file)
+      process.stdout.write(prompt)
+      let writtenCount = 0
+      for await (const character of continueText(trainedModel, prompt, options)) {
         process.stdout.write(character)
-        if (++written === length) break
+        if (++writtenCount === length) break
       }
       process.stdout.write('\n')
     })

@@ -1,26 +1,26 @@
 /*
- * The backbone on several CPU cores. Each thread has a copy of it, and embeds one batch at a time.
+ * Runs the pretrained backbone on several CPU cores. Each thread has a copy of it, and embeds one
+ * batch at a time.
  */
 
 import { type Cores, type StartThread, ThreadLink } from '../../../cluster/index.ts'
 import type { ImageShape } from '../../../engine/index.ts'
 import { logIgnored } from '../../../engine/index.ts'
-import type { Embed } from './embed.ts'
-import type { Embedders } from './embeddings.ts'
+import type { Embed, Embedders } from './embed.ts'
 
-let opened: Promise<Embed>
+let openedBackbone: Promise<Embed>
 
-/** The far side. */
+/** The functions that run inside each thread. */
 export const embedderInThread = {
-  async openBackbone(packed: Uint8Array): Promise<void> {
-    opened = import('./embed.ts').then(({ openBackbone }) => openBackbone(packed))
-    await opened
+  async openBackbone(packedBackbone: Uint8Array): Promise<void> {
+    openedBackbone = import('./embed.ts').then(({ openBackbone }) => openBackbone(packedBackbone))
+    await openedBackbone
   },
-  embed: async (images: Uint8Array, shape: ImageShape) => (await opened)(images, shape),
+  embed: async (images: Uint8Array, shape: ImageShape) => (await openedBackbone)(images, shape),
 }
 
 export function embedInThreads(
-  packed: Uint8Array,
+  packedBackbone: Uint8Array,
   cores: Cores,
   startThread: StartThread,
 ): Embedders {
@@ -29,9 +29,10 @@ export function embedInThreads(
     () => new ThreadLink<typeof embedderInThread>(startThread),
   )
   return {
-    all: threads.map((thread) => {
-      const opening = thread.call((remote) => remote.openBackbone(packed))
-      // With few images, a thread may never be asked.
+    instances: threads.map((thread) => {
+      const opening = thread.call((remote) => remote.openBackbone(packedBackbone))
+      // With few images, a thread may never get a batch, and then nothing else handles this
+      // failure.
       opening.catch(logIgnored('data', 'opening the backbone'))
       return (images, shape) =>
         opening.then(() => thread.call((remote) => remote.embed(images, shape)))

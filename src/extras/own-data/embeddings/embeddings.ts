@@ -1,6 +1,6 @@
 /*
- * Turns images into embeddings for a run that starts from the backbone. That takes far longer than
- * the training, so no image is embedded twice.
+ * Turns images into embeddings for a run that trains on top of the frozen pretrained backbone. That
+ * takes far longer than the training, so embeddings are cached and no image is embedded twice.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -16,101 +16,105 @@ import {
   type RunConfig,
   yieldToMessages,
 } from '../../../engine/index.ts'
-import { embeddingLine, MAX_EMBEDDING_THREADS } from './duration.ts'
-import { EMBEDDED_TOGETHER, type Embed, openBackbone } from './embed.ts'
+import { describeEmbeddingTime, MAX_EMBEDDING_THREADS } from './duration.ts'
+import { EMBEDDING_BATCH_SIZE, type Embed, type Embedders, openBackbone } from './embed.ts'
 import { embedInThreads } from './embed-in-threads.ts'
 
-/** Resolves with the embeddings of images that lie one after the other. */
+/** Resolves with the embeddings of any number of concatenated images. */
 export type EmbedAll = (
   images: Uint8Array,
   shape: ImageShape,
   onProgress?: (fraction: number) => void,
 ) => Promise<Uint8Array>
 
-/** The backbone, opened once or several times to embed as many batches at once. */
-export interface Embedders {
-  all: Embed[]
-  end(): void
-}
-
 /** Starting a thread takes as long as embedding about this many images. */
-const MIN_FOR_THREAD = 10
+const MIN_IMAGES_PER_THREAD = 10
 
-const emptyCache = () => ({
+const createCache = () => ({
   /**
    * Embeddings by the hash of their image, for the next run of this thread. An hour on a CPU fills
    * about 20 MB.
    */
-  known: new Map<string, Uint8Array>(),
+  embeddingByHash: new Map<string, Uint8Array>(),
   /** Simulated workers share their test images, and so their embeddings. */
-  shared: new WeakMap<Uint8Array, Uint8Array>(),
+  embeddingsByArray: new WeakMap<Uint8Array, Uint8Array>(),
 })
-/** A GPU rounds differently, and a later run on the CPU must not depend on it. */
-const caches = { cpu: emptyCache(), gpu: emptyCache() }
+/**
+ * The caches are separate, because a GPU rounds differently, which must not affect a later CPU run.
+ */
+const caches = { cpu: createCache(), gpu: createCache() }
 
 /**
- * With a run's settings and backend, the GPU embeds if the run asks for it, or if `auto` has found
- * one.
+ * The parts of a run that the embedder needs. It uses the GPU if the run's settings ask for one, or
+ * if `auto` has found one.
  */
-interface Embedding {
+interface EmbeddingRun {
   config?: Pick<RunConfig, 'backend'>
   backend?: Pick<Backend, 'choice'>
   signal?: AbortSignal
 }
 
 /**
- * The network is opened only when an image is new, and stays open until `close`. `embed` rejects
- * with the signal's reason.
- * @param total about how many images will come
+ * Returns a caching embedder. The backbone is opened when the first new image comes, and stays open
+ * until `close`. `embed` rejects with the reason of the run's abort signal.
+ * @param totalImages an estimate, from which the number of threads follows
  */
 export function openEmbedder(
-  run: Embedding,
-  place: DataAccess,
-  total: number,
+  run: EmbeddingRun,
+  dataAccess: DataAccess,
+  totalImages: number,
 ): { embed: EmbedAll; close(): Promise<void> } {
-  const { known, shared } = caches[wantsGpu(run) ? 'gpu' : 'cpu']
+  const { embeddingByHash, embeddingsByArray } = caches[shouldUseGpu(run) ? 'gpu' : 'cpu']
   let opening: Promise<Embedders> | undefined
   const embed: EmbedAll = async (images, shape, onProgress) => {
-    const before = shared.get(images)
-    if (before) return before
-    const size = countImageBytes(shape)
-    const all = Array.from({ length: images.length / size }, (_, i) =>
-      images.subarray(i * size, (i + 1) * size),
+    const cachedEmbeddings = embeddingsByArray.get(images)
+    if (cachedEmbeddings) return cachedEmbeddings
+    const imageBytes = countImageBytes(shape)
+    const imageList = Array.from({ length: images.length / imageBytes }, (_, i) =>
+      images.subarray(i * imageBytes, (i + 1) * imageBytes),
     )
-    const keys = all.map((image) => bytesToHex(sha256(image)))
-    const fresh = [
-      ...new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const]))),
+    const hashes = imageList.map((image) => bytesToHex(sha256(image)))
+    const newImages = [
+      ...new Map(
+        hashes.flatMap((hash, i) =>
+          embeddingByHash.has(hash) ? [] : [[hash, imageList[i]] as const],
+        ),
+      ),
     ]
-    let [taken, done] = [0, 0]
-    const embedNext = async (embedBatch: Embed) => {
-      while (taken < fresh.length) {
-        const some = fresh.slice(taken, taken + EMBEDDED_TOGETHER)
-        taken += some.length
+    let startedCount = 0
+    let doneCount = 0
+    const embedRemainingBatches = async (embedBatch: Embed) => {
+      while (startedCount < newImages.length) {
+        const batch = newImages.slice(startedCount, startedCount + EMBEDDING_BATCH_SIZE)
+        startedCount += batch.length
         await yieldToMessages()
         run.signal?.throwIfAborted()
-        const rows = await embedBatch(concatBytes(...some.map(([, image]) => image)), shape)
-        for (const [i, [key]] of some.entries())
-          known.set(key, rows.subarray(i * backbone.width, (i + 1) * backbone.width))
-        done += some.length
-        onProgress?.(done / fresh.length)
+        const embeddings = await embedBatch(concatBytes(...batch.map(([, image]) => image)), shape)
+        for (const [i, [hash]] of batch.entries())
+          embeddingByHash.set(
+            hash,
+            embeddings.subarray(i * backbone.width, (i + 1) * backbone.width),
+          )
+        doneCount += batch.length
+        onProgress?.(doneCount / newImages.length)
       }
     }
-    if (fresh.length > 0) {
+    if (newImages.length > 0) {
       onProgress?.(0)
-      opening ??= openEmbedders(run, place, total)
-      await Promise.all((await opening).all.map(embedNext))
+      opening ??= openEmbedders(run, dataAccess, totalImages)
+      await Promise.all((await opening).instances.map(embedRemainingBatches))
     }
-    const rows = new Uint8Array(keys.length * backbone.width)
-    for (const [i, key] of keys.entries())
-      rows.set(known.get(key) as Uint8Array, i * backbone.width)
-    shared.set(images, rows)
-    return rows
+    const embeddings = new Uint8Array(hashes.length * backbone.width)
+    for (const [i, hash] of hashes.entries())
+      embeddings.set(embeddingByHash.get(hash) as Uint8Array, i * backbone.width)
+    embeddingsByArray.set(images, embeddings)
+    return embeddings
   }
-  // A network that could not be opened has already failed the work.
+  // A failure to open the backbone is ignored here, because `embed` has already reported it.
   return { embed, close: async () => (await opening?.catch(() => null))?.end() }
 }
 
-const wantsGpu = ({ config, backend }: Embedding) =>
+const shouldUseGpu = ({ config, backend }: EmbeddingRun) =>
   Boolean(
     backend &&
       (config?.backend === 'auto' ? backend.choice.hardware : config?.backend.startsWith('wgsl')),
@@ -118,55 +122,58 @@ const wantsGpu = ({ config, backend }: Embedding) =>
 
 /** With `auto`, the CPU also embeds if the GPU fails its self-test. */
 async function openEmbedders(
-  run: Embedding,
+  run: EmbeddingRun,
   { loadBackbone, threads, tell }: DataAccess,
-  total: number,
+  totalImages: number,
 ): Promise<Embedders> {
   if (!loadBackbone)
     throw new LabError(
       'model',
       'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch',
     )
-  const packed = await loadBackbone()
-  if (run.backend && wantsGpu(run)) {
+  const packedBackbone = await loadBackbone()
+  if (run.backend && shouldUseGpu(run)) {
     let gpu: Awaited<ReturnType<typeof openSeparateGpu>> | undefined
     try {
       gpu = await openSeparateGpu(run.backend.choice)
-      return { all: [await openBackbone(packed, gpu.backend)], end: gpu.close }
+      return { instances: [await openBackbone(packedBackbone, gpu.backend)], end: gpu.close }
     } catch (error) {
       gpu?.close()
       if (run.config?.backend !== 'auto') throw error
     }
   }
   const cores = await threads?.take(
-    Math.min(MAX_EMBEDDING_THREADS, Math.ceil(total / MIN_FOR_THREAD)),
+    Math.min(MAX_EMBEDDING_THREADS, Math.ceil(totalImages / MIN_IMAGES_PER_THREAD)),
   )
-  tell?.(embeddingLine(total, Math.max(1, cores?.count ?? 1)))
-  if (threads && cores && cores.count > 1) return embedInThreads(packed, cores, threads.start)
-  const end = () => cores?.release()
-  const here = await openBackbone(packed).catch((error) => {
-    end()
+  tell?.(describeEmbeddingTime(totalImages, Math.max(1, cores?.count ?? 1)))
+  if (threads && cores && cores.count > 1)
+    return embedInThreads(packedBackbone, cores, threads.start)
+  const releaseCores = () => cores?.release()
+  const embedInThisThread = await openBackbone(packedBackbone).catch((error) => {
+    releaseCores()
     throw error
   })
-  return { all: [here], end }
+  return { instances: [embedInThisThread], end: releaseCores }
 }
 
 /**
- * Reports the progress of all calls together, which have `total` images. Those that come a second
- * time count once.
+ * Wraps `embed` so that it reports the progress of all calls together. An array of images that is
+ * passed twice counts once.
  */
-export function withProgress(
+export function addEmbeddingProgress(
   embed: EmbedAll,
-  total: number,
+  totalImages: number,
   onProgress: (fraction: number) => void,
 ): EmbedAll {
-  const counted = new WeakSet<Uint8Array>()
-  let done = 0
+  const countedArrays = new WeakSet<Uint8Array>()
+  let doneCount = 0
   return (images, shape) => {
-    const before = done
-    if (!counted.has(images)) done += images.length / countImageBytes(shape)
-    counted.add(images)
-    const count = done - before
-    return embed(images, shape, (part) => onProgress(Math.min(1, (before + part * count) / total)))
+    const countBefore = doneCount
+    if (!countedArrays.has(images)) doneCount += images.length / countImageBytes(shape)
+    countedArrays.add(images)
+    const count = doneCount - countBefore
+    return embed(images, shape, (fraction) =>
+      onProgress(Math.min(1, (countBefore + fraction * count) / totalImages)),
+    )
   }
 }

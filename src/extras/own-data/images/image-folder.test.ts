@@ -1,10 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { alikeNames, classesIn, isHeic, isOfSystem, leftOutLines } from './image-folder.ts'
+import {
+  describeLeftOutFiles,
+  describeNameClash,
+  findClassesInFolders,
+  isHeic,
+  isSystemFile,
+} from './image-folder.ts'
 
 /** Returns the paths of the pictures in each class. */
 const classesOf = (pictures: string[]) =>
   Object.fromEntries(
-    classesIn(pictures).classes.map(({ name, pictures: own }) => [
+    findClassesInFolders(pictures).classes.map(({ name, positions: own }) => [
       name,
       own.map((position) => pictures[position]),
     ]),
@@ -17,7 +23,7 @@ describe('the classes in a folder', () => {
       cat: ['cat/1.png', 'cat/2.png', 'cat/old/3.png'],
       dog: ['dog/1.png'],
     })
-    expect(classesIn(pictures)).toMatchObject({ base: '', outside: [4], splits: [] })
+    expect(findClassesInFolders(pictures)).toMatchObject({ base: '', outside: [4], splits: [] })
   })
 
   it('are found below the folders that an archive or a download puts around them', () => {
@@ -29,7 +35,7 @@ describe('the classes in a folder', () => {
       'pets/all/dog/2.png',
     ]
     expect(Object.keys(classesOf(pictures))).toEqual(['cat', 'dog'])
-    expect(classesIn(pictures)).toMatchObject({ base: 'pets/all', outside: [0] })
+    expect(findClassesInFolders(pictures)).toMatchObject({ base: 'pets/all', outside: [0] })
     // This is one class, with a few of its pictures in subfolders.
     expect(
       Object.keys(classesOf(['cat/1.png', 'cat/2.png', 'cat/3.png', 'cat/a/4.png', 'cat/b/5.png'])),
@@ -48,40 +54,40 @@ describe('the classes in a folder', () => {
       cat: ['train/cat/1.png', 'val/cat/1.png'],
       dog: ['train/dog/1.png', 'val/dog/9.png'],
     })
-    expect(classesIn(pictures)).toMatchObject({ outside: [4], splits: ['train', 'val'] })
+    expect(findClassesInFolders(pictures)).toMatchObject({ outside: [4], splits: ['train', 'val'] })
     expect(
       Object.keys(
         classesOf(['set/seg_train/sea/1.png', 'set/seg_test/sea/2.png', 'set/seg_test/ice/2.png']),
       ),
     ).toEqual(['ice', 'sea'])
-    expect(() => classesIn(['train/cat.1.png', 'test/2.png'])).toThrow(
+    expect(() => findClassesInFolders(['train/cat.1.png', 'test/2.png'])).toThrow(
       'train, test have no subfolders; expected one for each class',
     )
   })
 
   it('are never one class for two folders of the same name', () => {
-    expect(() => classesIn(['cat/2023/1.png', 'dog/2023/1.png'])).toThrow(
+    expect(() => findClassesInFolders(['cat/2023/1.png', 'dog/2023/1.png'])).toThrow(
       'cat/2023 and dog/2023 have the same name.',
     )
-    expect(() => classesIn(['train/a/cat/1.png', 'train/b/cat/1.png', 'val/a/cat/1.png'])).toThrow(
-      'have the same name',
-    )
+    expect(() =>
+      findClassesInFolders(['train/a/cat/1.png', 'train/b/cat/1.png', 'val/a/cat/1.png']),
+    ).toThrow('have the same name')
   })
 
   it('may be many', { tags: 'long' }, () => {
     const pictures = Array.from({ length: 200_000 }, (_, i) => `part/${i % 5_000}/${i}.png`)
-    expect(classesIn(pictures).classes).toHaveLength(5_000)
+    expect(findClassesInFolders(pictures).classes).toHaveLength(5_000)
   })
 })
 
 it('names that differ only in letter case or in the form of accents are told', () => {
-  expect(alikeNames(['Cat', 'cap', 'cat'])).toBe(
+  expect(describeNameClash(['Cat', 'cap', 'cat'])).toBe(
     'The classes Cat and cat differ only in letter case',
   )
-  expect(alikeNames(['crème'.normalize('NFC'), 'crème'.normalize('NFD')])).toContain(
+  expect(describeNameClash(['crème'.normalize('NFC'), 'crème'.normalize('NFD')])).toContain(
     'differ only in how their accents are stored',
   )
-  expect(alikeNames(['creme', 'crème'])).toBeNull()
+  expect(describeNameClash(['creme', 'crème'])).toBeNull()
 })
 
 it('one line says how many files were left out, and which', () => {
@@ -92,18 +98,18 @@ it('one line says how many files were left out, and which', () => {
     'cat/Icon\r',
     'cat/notes.txt',
   ]
-  expect(strays.map(isOfSystem)).toEqual([true, true, true, true, false])
-  expect(leftOutLines(strays.map((file) => ({ file, why: 'no image' })))).toEqual([
+  expect(strays.map(isSystemFile)).toEqual([true, true, true, true, false])
+  expect(describeLeftOutFiles(strays.map((file) => ({ file, why: 'no image' })))).toEqual([
     'Left out 4 files that cannot be read as images: __MACOSX, cat/Icon, cat/desktop.ini, cat/notes.txt',
   ])
   const many = Array.from({ length: 1_000 }, (_, i) => ({
     file: `${i}.HEIC`,
     why: 'heic' as const,
   }))
-  expect(leftOutLines(many)).toEqual([
+  expect(describeLeftOutFiles(many)).toEqual([
     '1000 HEIC photos, which the lab cannot read; convert them to JPEG: 0.HEIC, 1.HEIC, 10.HEIC, 100.HEIC, 101.HEIC and 995 more',
   ])
-  expect(leftOutLines(many.slice(0, 1))).toEqual([
+  expect(describeLeftOutFiles(many.slice(0, 1))).toEqual([
     '0.HEIC is a HEIC photo, which the lab cannot read; convert it to JPEG',
   ])
 })

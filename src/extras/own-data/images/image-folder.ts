@@ -1,7 +1,8 @@
 /*
- * Decides what a folder of images means, for both the command line and the page: which subfolders
- * are classes, which files are left out, and what to tell the user about them. Files are paths with
- * / between names, starting from the folder that somebody named or dropped.
+ * Interprets a folder of images, for both the command line and the page: which subfolders are
+ * classes, which files are left out, and what to tell the user about them. A file is a path with /
+ * between names, relative to the folder that the user named or dropped. A "position" is an index
+ * into the list of these paths, and a "split" is a folder such as train or test.
  */
 
 import {
@@ -12,106 +13,106 @@ import {
   truncateText,
 } from '../../../engine/index.ts'
 
-/** Files and folders that operating systems, network drives and archives put beside pictures. */
-const OF_SYSTEMS =
+/** Files and folders that operating systems, network drives and archives put beside images. */
+const SYSTEM_FILE_NAME =
   /^(?:\..*|__MACOSX|@eaDir|\$RECYCLE\.BIN|System Volume Information|lost\+found|Icon\r|(?:eh)?thumbs.*\.db|desktop\.ini)$/i
-/**
- * Folders of a data set that is already divided, such as train and val, seg_test, or
- * validation-set.
- */
-const SPLIT =
+/** The names of splits, such as train, val, seg_test or validation-set. */
+const SPLIT_NAME =
   /(?:^|[^a-z])(?:train|training|val|valid|validation|dev|eval|test|testing|pred)(?:[^a-z]|$)/i
 /** Folders that say nothing about what is in them, as in `n01443537/images`. */
-const NAMELESS = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
-/** number of bytes at the beginning of a file that include its brands */
-export const HEIC_BYTES = 40
+const GENERIC_FOLDER_NAME = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
+/** The number of bytes at the start of a file that `isHeic` needs. */
+export const HEIC_HEADER_BYTES = 40
 
-export interface PictureClass {
+export interface ImageClass {
   name: string
-  /** the name of its folder, or what else says the class */
+  /** the name of its folder, or its label if the classes do not come from folders */
   folder: string
-  /** positions of its pictures, in the order of their paths */
-  pictures: number[]
+  /** the positions of its images, in the order of their paths */
+  positions: number[]
 }
 
 export interface FolderOfClasses {
-  /** sorted by name, as people do */
-  classes: PictureClass[]
-  /** false if a table or the names of the files say the classes */
+  /** in the natural order of their names */
+  classes: ImageClass[]
+  /** false if the classes come from a table or from the names of the files */
   hasFolders: boolean
   /**
    * the folder that contains all classes, such as one that an archive adds; empty for the outermost
    * folder
    */
   base: string
-  /** positions of pictures that belong to no class */
-  outside: number[]
-  /**
-   * parts of a divided data set that are used together, such as train and val; empty if there are
-   * none
-   */
+  /** the positions of the images that belong to no class */
+  unclassifiedPositions: number[]
+  /** the folders of the splits, such as train and val; empty unless there are several */
   splits: string[]
-  /** the part that a table names for each image, by its position */
+  /** the split that a table names for each image, by its position */
   listedSplits?: ReadonlyMap<number, string>
   /** sentences that tell the user how the classes were found */
   notes?: string[]
-  /** files that say something about the classes */
-  used?: string[]
+  /** the files from which classes were read, such as train.csv */
+  labelFiles?: string[]
 }
 
 interface Folder {
   path: string
   name: string
-  /** the part of a divided data set that contains it */
+  /** the path of the split that contains it */
   split: string | null
-  /** positions of the pictures directly in it */
-  pictures: number[]
+  /** the positions of the images directly in it */
+  positions: number[]
   folders: Map<string, Folder>
 }
 
-/** Whether this is the name of a part of a divided data set. */
-export const isSplit = (name: string): boolean => SPLIT.test(name)
+export const isSplitName = (name: string): boolean => SPLIT_NAME.test(name)
 
 /** Whether a file belongs to an operating system: `cat/desktop.ini`, `__MACOSX/cat/._1.png`. */
-export const isOfSystem = (file: string): boolean =>
-  file.split('/').some((part) => OF_SYSTEMS.test(part))
+export const isSystemFile = (file: string): boolean =>
+  file.split('/').some((part) => SYSTEM_FILE_NAME.test(part))
 
 /**
- * Finds the classes among folders of pictures: from the outside, the first folders that contain
- * pictures.
+ * Finds the classes: the outermost folders that contain images.
  * @throws LabError `dataset` if folders of the same name could be one class or several
  */
-export function classesIn(pictures: readonly string[]): FolderOfClasses {
-  const root = treeOf(pictures)
-  const folders = classFolders([...root.folders.values()])
+export function findClassesInFolders(imagePaths: readonly string[]): FolderOfClasses {
+  const root = buildFolderTree(imagePaths)
+  const folders = findClassFolders([...root.folders.values()])
   const classes = new Map<string, Folder[]>()
   for (const folder of folders) {
-    const others = classes.get(folder.name) ?? []
-    const twin = others.find(({ split }) => split === folder.split)
-    if (twin)
+    const namesakes = classes.get(folder.name) ?? []
+    const duplicate = namesakes.find(({ split }) => split === folder.split)
+    if (duplicate)
       throw new LabError(
         'dataset',
-        `${twin.path} and ${folder.path} have the same name. Put the images of each class into one folder with a name of its own`,
+        `${duplicate.path} and ${folder.path} have the same name. Put the images of each class into one folder with a name of its own`,
       )
-    classes.set(folder.name, [...others, folder])
+    classes.set(folder.name, [...namesakes, folder])
   }
   const splits = [...new Set(folders.map(({ split }) => split))].filter((split) => split !== null)
-  if (splits.length === 0 && folders.length > 1 && folders.every(({ name }) => SPLIT.test(name)))
+  if (
+    splits.length === 0 &&
+    folders.length > 1 &&
+    folders.every(({ name }) => SPLIT_NAME.test(name))
+  )
     throw new LabError(
       'dataset',
       `${formatNameList(folders.map(({ path }) => path))} have no subfolders; expected one for each class in them`,
     )
-  const inClasses = new Set<number>()
-  const pictureClasses = [...classes].map(([name, folders]) => {
-    const own = folders.flatMap(picturesBelow).sort((a, b) => (pictures[a] < pictures[b] ? -1 : 1))
-    for (const position of own) inClasses.add(position)
-    return { name, folder: name, pictures: own }
+  const classifiedPositions = new Set<number>()
+  const imageClasses = [...classes].map(([name, folders]) => {
+    const classPositions = folders
+      .flatMap(collectPositions)
+      .sort((a, b) => (imagePaths[a] < imagePaths[b] ? -1 : 1))
+    for (const position of classPositions) classifiedPositions.add(position)
+    return { name, folder: name, positions: classPositions }
   })
   return {
-    classes: pictureClasses.sort((a, b) => compareNames(a.name, b.name)),
+    classes: imageClasses.sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: true,
-    base: commonFolder(folders.map(({ path }) => path)),
-    outside: [...pictures.keys()].filter((position) => !inClasses.has(position)),
+    base: findCommonFolder(folders.map(({ path }) => path)),
+    unclassifiedPositions: [...imagePaths.keys()].filter(
+      (position) => !classifiedPositions.has(position),
+    ),
     splits: splits.length > 1 ? splits : [],
   }
 }
@@ -121,160 +122,164 @@ export function classesIn(pictures: readonly string[]): FolderOfClasses {
  * `ben/cat/1.jpg`. Each owner may lack some classes.
  * @returns null if a folder beside others has no subfolders, so that it cannot be an owner's
  */
-export function classesOfOwners(pictures: readonly string[]): FolderOfClasses | null {
-  let around = treeOf(pictures)
-  while (around.folders.size === 1) [around] = around.folders.values()
-  const owners = [...around.folders.values()]
+export function findClassesInOwnerFolders(imagePaths: readonly string[]): FolderOfClasses | null {
+  let parent = buildFolderTree(imagePaths)
+  while (parent.folders.size === 1) [parent] = parent.folders.values()
+  const owners = [...parent.folders.values()]
   if (owners.length === 0 || owners.some(({ folders }) => folders.size === 0)) return null
   const classes = new Map<string, number[]>()
   for (const { folders } of owners)
     for (const [name, folder] of folders)
-      classes.set(name, [...(classes.get(name) ?? []), ...picturesBelow(folder)])
+      classes.set(name, [...(classes.get(name) ?? []), ...collectPositions(folder)])
   return {
     classes: [...classes]
-      .map(([name, own]) => ({ name, folder: name, pictures: own }))
+      .map(([name, classPositions]) => ({ name, folder: name, positions: classPositions }))
       .sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: true,
-    base: around.path,
-    outside: [...around.pictures, ...owners.flatMap((owner) => owner.pictures)],
+    base: parent.path,
+    unclassifiedPositions: [...parent.positions, ...owners.flatMap((owner) => owner.positions)],
     splits: [],
   }
 }
 
-function treeOf(pictures: readonly string[]): Folder {
-  const folder = (path: string, name: string): Folder => ({
+function buildFolderTree(imagePaths: readonly string[]): Folder {
+  const createFolder = (path: string, name: string): Folder => ({
     path,
     name,
     split: null,
-    pictures: [],
+    positions: [],
     folders: new Map(),
   })
-  const root = folder('', '')
-  for (const [position, picture] of pictures.entries()) {
-    const names = picture.split('/').slice(0, -1)
-    let place = root
+  const root = createFolder('', '')
+  for (const [position, imagePath] of imagePaths.entries()) {
+    const names = imagePath.split('/').slice(0, -1)
+    let currentFolder = root
     for (const name of names) {
       const inner =
-        place.folders.get(name) ?? folder(place === root ? name : `${place.path}/${name}`, name)
-      place.folders.set(name, inner)
-      place = inner
+        currentFolder.folders.get(name) ??
+        createFolder(currentFolder === root ? name : `${currentFolder.path}/${name}`, name)
+      currentFolder.folders.set(name, inner)
+      currentFolder = inner
     }
-    place.pictures.push(position)
+    currentFolder.positions.push(position)
   }
-  for (const inner of root.folders.values()) withoutNameless(inner)
+  for (const inner of root.folders.values()) flattenGenericFolders(inner)
   return root
 }
 
 /**
- * Takes pictures out of folders such as `n01443537/images`, if there is nothing else beside them.
+ * Moves images out of generic folders such as `n01443537/images`, if nothing else is beside them.
  */
-function withoutNameless(folder: Folder): void {
-  for (const inner of folder.folders.values()) withoutNameless(inner)
-  const [only, another] = folder.folders.values()
+function flattenGenericFolders(folder: Folder): void {
+  for (const inner of folder.folders.values()) flattenGenericFolders(inner)
+  const [onlyChild, secondChild] = folder.folders.values()
   if (
-    !only ||
-    another ||
-    folder.pictures.length > 0 ||
-    only.folders.size > 0 ||
-    !NAMELESS.test(only.name)
+    !onlyChild ||
+    secondChild ||
+    folder.positions.length > 0 ||
+    onlyChild.folders.size > 0 ||
+    !GENERIC_FOLDER_NAME.test(onlyChild.name)
   )
     return
-  folder.pictures = only.pictures
+  folder.positions = onlyChild.positions
   folder.folders.clear()
 }
 
 /**
- * Skips folders that only contain other folders: one around everything, the parts of a divided data
- * set, and groups of classes.
+ * Returns the folders that are classes. It descends through folders that only contain other
+ * folders: a wrapper around everything, splits, and groups of classes.
  */
-function classFolders(level: Folder[]): Folder[] {
+function findClassFolders(level: Folder[]): Folder[] {
   const inner = level.flatMap(({ folders }) => [...folders.values()])
   if (inner.length === 0) return level
-  const isDivided = level.length > 1 && level.every(({ name }) => SPLIT.test(name))
+  const areSplits = level.length > 1 && level.every(({ name }) => SPLIT_NAME.test(name))
   for (const { path, split, folders } of level)
-    for (const folder of folders.values()) folder.split = isDivided ? path : split
-  const deeper = classFolders(inner)
-  // A few pictures beside the folders of the classes do not make the folder around them a class.
-  const isAround =
+    for (const folder of folders.values()) folder.split = areSplits ? path : split
+  const deeperClasses = findClassFolders(inner)
+  // A few stray images beside the class folders do not make their parent a class.
+  const isWrapper =
     level.length === 1 &&
-    deeper.length > 1 &&
-    3 * level[0].pictures.length < picturesBelow(level[0]).length
-  return isDivided || isAround || level.every(({ pictures }) => pictures.length === 0)
-    ? deeper
+    deeperClasses.length > 1 &&
+    3 * level[0].positions.length < collectPositions(level[0]).length
+  return areSplits || isWrapper || level.every(({ positions }) => positions.length === 0)
+    ? deeperClasses
     : level
 }
 
-const picturesBelow = ({ pictures, folders }: Folder): number[] => [
-  ...pictures,
-  ...[...folders.values()].flatMap(picturesBelow),
+const collectPositions = ({ positions, folders }: Folder): number[] => [
+  ...positions,
+  ...[...folders.values()].flatMap(collectPositions),
 ]
 
 /** Returns the innermost folder that contains all of these. */
-function commonFolder(paths: readonly string[]): string {
+function findCommonFolder(paths: readonly string[]): string {
   const [first = [], ...others] = paths.map((path) => path.split('/').slice(0, -1))
   const end = first.findIndex((name, i) => others.some((parts) => parts[i] !== name))
   return first.slice(0, end < 0 ? undefined : end).join('/')
 }
 
 /**
- * Returns a sentence about two names that people and some operating systems consider equal, or null
- * if all differ.
+ * Returns a sentence about two names that differ only in letter case or Unicode normalization, or
+ * null if there are none.
  */
-export function alikeNames(names: readonly string[], kind = 'classes'): string | null {
-  const seen = new Map<string, string>()
+export function describeNameClash(names: readonly string[], kind = 'classes'): string | null {
+  const nameByKey = new Map<string, string>()
   for (const name of names) {
-    const other = seen.get(foldName(name))
-    if (other !== undefined) {
-      const isCase = other.normalize('NFC') !== name.normalize('NFC')
-      return `The ${kind} ${other} and ${name} differ only in ${isCase ? 'letter case' : 'how their accents are stored'}`
+    const earlierName = nameByKey.get(foldName(name))
+    if (earlierName !== undefined) {
+      const differInCase = earlierName.normalize('NFC') !== name.normalize('NFC')
+      return `The ${kind} ${earlierName} and ${name} differ only in ${differInCase ? 'letter case' : 'how their accents are stored'}`
     }
-    seen.set(foldName(name), name)
+    nameByKey.set(foldName(name), name)
   }
   return null
 }
 
 /** A file that is not used for training, and the reason. */
-export interface LeftOut {
+export interface LeftOutFile {
   file: string
   why: 'no image' | 'heic' | 'cut off' | 'no class' | 'no label' | 'linked twice'
 }
 
 /** Returns a sentence for each reason to leave files out, with their number and names. */
-export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
-  const because = (reason: LeftOut['why']) =>
+export function describeLeftOutFiles(leftOut: readonly LeftOutFile[]): string[] {
+  const listFiles = (reason: LeftOutFile['why']) =>
     [
-      ...new Set(leftOut.filter(({ why }) => why === reason).map(({ file }) => readable(file))),
+      ...new Set(leftOut.filter(({ why }) => why === reason).map(({ file }) => formatPath(file))),
     ].sort()
-  const [noImages, photos, outside, links] = [
-    because('no image'),
-    because('heic'),
-    because('no class'),
-    because('linked twice'),
-  ]
-  const [cutOff, unlabeled] = [because('cut off'), because('no label')]
+  const nonImageFiles = listFiles('no image')
+  const heicFiles = listFiles('heic')
+  const strayFiles = listFiles('no class')
+  const links = listFiles('linked twice')
+  const truncatedFiles = listFiles('cut off')
+  const unlabeledFiles = listFiles('no label')
   return [
-    ...(noImages.length > 0
+    ...(nonImageFiles.length > 0
       ? [
-          `Left out ${counted(noImages)} that cannot be read as ${noImages.length === 1 ? 'an image' : 'images'}: ${formatNameList(noImages)}`,
+          `Left out ${formatFileCount(nonImageFiles)} that cannot be read as ${nonImageFiles.length === 1 ? 'an image' : 'images'}: ${formatNameList(nonImageFiles)}`,
         ]
       : []),
-    ...(photos.length === 1
-      ? [`${photos[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`]
+    ...(heicFiles.length === 1
+      ? [`${heicFiles[0]} is a HEIC photo, which the lab cannot read; convert it to JPEG`]
       : []),
-    ...(photos.length > 1
+    ...(heicFiles.length > 1
       ? [
-          `${photos.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(photos)}`,
+          `${heicFiles.length} HEIC photos, which the lab cannot read; convert them to JPEG: ${formatNameList(heicFiles)}`,
         ]
       : []),
-    ...(cutOff.length > 0
-      ? [`Left out ${counted(cutOff)} of which most is missing: ${formatNameList(cutOff)}`]
-      : []),
-    ...(unlabeled.length > 0
-      ? [`Left out ${counted(unlabeled)} whose class nothing says: ${formatNameList(unlabeled)}`]
-      : []),
-    ...(outside.length > 0
+    ...(truncatedFiles.length > 0
       ? [
-          `Left out ${counted(outside)} beside the folders of the classes: ${formatNameList(outside)}`,
+          `Left out ${formatFileCount(truncatedFiles)} of which most is missing: ${formatNameList(truncatedFiles)}`,
+        ]
+      : []),
+    ...(unlabeledFiles.length > 0
+      ? [
+          `Left out ${formatFileCount(unlabeledFiles)} whose class nothing says: ${formatNameList(unlabeledFiles)}`,
+        ]
+      : []),
+    ...(strayFiles.length > 0
+      ? [
+          `Left out ${formatFileCount(strayFiles)} beside the folders of the classes: ${formatNameList(strayFiles)}`,
         ]
       : []),
     ...(links.length > 0
@@ -283,27 +288,28 @@ export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
   ]
 }
 
-/** Returns a sentence about JPEG files that are read although they lack their end. */
-export const cutOffLine = (files: readonly string[]): string =>
-  `Read ${counted(files)} without ${files.length === 1 ? 'its' : 'their'} end, as far as ${files.length === 1 ? 'it goes' : 'they go'}: ${formatNameList(files.map(readable))}`
+/** Returns a sentence about truncated JPEG files that are used nevertheless. */
+export const describeTruncatedFiles = (files: readonly string[]): string =>
+  `Read ${formatFileCount(files)} without ${files.length === 1 ? 'its' : 'their'} end, as far as ${files.length === 1 ? 'it goes' : 'they go'}: ${formatNameList(files.map(formatPath))}`
 
-const counted = ({ length }: readonly string[]) => `${length} ${length === 1 ? 'file' : 'files'}`
+const formatFileCount = ({ length }: readonly string[]) =>
+  `${length} ${length === 1 ? 'file' : 'files'}`
 
 /**
- * Makes a path readable in a line of text. A system's folder stands for everything in it. macOS has
- * files with a line break in their names.
+ * Formats a path for a message. It cuts the path after a system folder, and removes control
+ * characters, because macOS has files with a line break in their names.
  */
-function readable(file: string): string {
+function formatPath(file: string): string {
   const parts = file.split('/')
-  const end = parts.findIndex((part) => OF_SYSTEMS.test(part))
+  const end = parts.findIndex((part) => SYSTEM_FILE_NAME.test(part))
   return truncateText((end < 0 ? file : parts.slice(0, end + 1).join('/')).replace(/\p{Cc}/gu, ''))
 }
 
 /**
- * Whether a file that begins with these bytes is a photo from an iPhone: an ISO media file whose
- * brands include HEVC.
+ * Returns whether a file that begins with these bytes is HEIC, the format of iPhone photos: an ISO
+ * media file whose brands include HEVC.
  */
 export function isHeic(start: Uint8Array): boolean {
-  const brands = String.fromCharCode(...start.subarray(4, HEIC_BYTES))
+  const brands = String.fromCharCode(...start.subarray(4, HEIC_HEADER_BYTES))
   return brands.startsWith('ftyp') && /he[iv][cxms]/.test(brands) && !brands.includes('avif')
 }

@@ -1,15 +1,19 @@
 import { describe, expect, it } from 'vitest'
-import { findClasses, mayNameClasses } from './image-labels.ts'
+import { findClasses, isPossibleLabelFile } from './image-labels.ts'
 
 const sideFiles = (files: Record<string, string>) =>
   Object.entries(files).map(([file, text]) => ({ file, text: async () => text }))
 
 /** Returns the images of each class, and what the user is told. */
 async function classesOf(pictures: string[], files: Record<string, string> = {}) {
-  const { classes, outside, notes } = await findClasses(pictures, sideFiles(files))
+  const {
+    classes,
+    unclassifiedPositions: outside,
+    notes,
+  } = await findClasses(pictures, sideFiles(files))
   return {
     classes: Object.fromEntries(
-      classes.map(({ name, pictures: own }) => [
+      classes.map(({ name, positions: own }) => [
         name,
         own.map((position) => pictures[position]).join(),
       ]),
@@ -88,7 +92,7 @@ describe('a table of labels', () => {
     ).rejects.toThrow('have no subfolders')
     expect(
       ['train.csv', 'words.txt', 'notes.txt', 'owners.csv', 'sample_submission.csv'].map(
-        mayNameClasses,
+        isPossibleLabelFile,
       ),
     ).toEqual([true, true, false, false, false])
   })

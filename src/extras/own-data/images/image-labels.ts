@@ -1,9 +1,10 @@
 /*
- * Finds the classes of images where folders do not name them, as in data sets that people download:
- * - a table says what each image shows, as on Kaggle: `train.csv` with the columns id and label
+ * Finds the classes of images where folders do not name them, as in many downloaded data sets:
+ * - a table has the label of each image, as on Kaggle: `train.csv` with the columns id and label
  * - such a table has no header, as MedMNIST saves it: `TRAIN,train0_2.png,2`
- * - the names of files begin with the class: `cat.0.jpg`
- * - folders have the numbers of ImageNet, such as n01443537, whose names are in `words.txt`
+ * - the names of the files begin with the class: `cat.0.jpg`
+ * - folders have the WordNet ids of ImageNet, such as n01443537, whose names are in `words.txt`
+ * A "position" is an index into the list of image paths.
  */
 
 import {
@@ -14,181 +15,210 @@ import {
   TextError,
   truncateText,
 } from '../../../engine/index.ts'
-import { classesIn, type FolderOfClasses, isSplit, type PictureClass } from './image-folder.ts'
+import {
+  type FolderOfClasses,
+  findClassesInFolders,
+  type ImageClass,
+  isSplitName,
+} from './image-folder.ts'
 
-/** A file among the images, or beside them, that may say what they show. */
+/** A file among the images, or next to their folder, that may hold their labels. */
 export interface SideFile {
-  /** its path, as the images have one */
+  /** its path, in the same form as those of the images */
   file: string
   /** @throws TextError if it is no text */
   text(): Promise<string>
 }
 
-const TABLE = /\.(?:csv|tsv)$/i
-const WORDS = /(?:^|\/)words\.txt$/i
-/** Tables that say something else: who owns an image, or how to hand in answers. */
-const OTHER_TABLE = /(?:^|\/)owners\.csv$|submission/i
-const ENDING = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
-/** Columns that say the class, in small letters and without what separates words. */
-const LABELS =
+const TABLE_FILE = /\.(?:csv|tsv)$/i
+const WORDNET_FILE = /(?:^|\/)words\.txt$/i
+/** Tables that hold no labels: the owners of the images, or a sample submission for Kaggle. */
+const UNRELATED_TABLE_FILE = /(?:^|\/)owners\.csv$|submission/i
+const IMAGE_EXTENSION = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
+/** The names of label columns, in lower case and without separators. */
+const LABEL_COLUMN =
   /^(?:(?:class|label|category)(?:name|label|id)?s?|categories|breed|species|target|diagnosis|tags?)$/
-/** Columns that cannot be classes: numbers of lines, and whose the images are. */
-const NO_LABELS = /^(?:|index|owner)$/i
-const NUMBER_OF_WORDNET = /^n\d{8}$/
+/** The names of columns that cannot hold labels: row numbers and owners. */
+const NON_LABEL_COLUMN = /^(?:|index|owner)$/i
+const WORDNET_ID = /^n\d{8}$/
 /** `cat.0`, `cat_0`, `cat-0`, `cat 0`, `cat (0)` and `cat0` */
-const NUMBERED = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u
-/** Cameras and programs begin names with these, whatever is in the image. */
-const OF_CAMERAS =
+const NUMBERED_NAME = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u
+/** Cameras and programs begin file names with these words, which are therefore no classes. */
+const CAMERA_PREFIX =
   /^(?:img|imag|image|dsc[nf]?|dcim|gopr|pxl|vid|mvi|p|pic|pict|image|photo|foto|bild|scan|frame|file|screen ?shot|whatsapp image|untitled)\b|_\d{8}/i
 
-/** Whether `findClasses` should get this file. */
-export const mayNameClasses = (file: string): boolean =>
-  (TABLE.test(file) || WORDS.test(file)) && !OTHER_TABLE.test(file)
+/** Returns whether a file may hold labels, so that it should be passed to `findClasses`. */
+export const isPossibleLabelFile = (file: string): boolean =>
+  (TABLE_FILE.test(file) || WORDNET_FILE.test(file)) && !UNRELATED_TABLE_FILE.test(file)
 
 /**
  * Finds the classes of images: by their folders, or else by a table or the names of the files.
- * @param pictures paths with / between names
+ * @param imagePaths paths with / between names
  * @throws LabError `dataset` if that is ambiguous; the message says what to do
  */
 export async function findClasses(
-  pictures: readonly string[],
-  beside: readonly SideFile[],
+  imagePaths: readonly string[],
+  sideFiles: readonly SideFile[],
 ): Promise<FolderOfClasses> {
-  const tables = beside.filter(({ file }) => TABLE.test(file))
-  let refusal: unknown
+  const tables = sideFiles.filter(({ file }) => TABLE_FILE.test(file))
+  // What the folders alone give: a single class, or an error. It counts if nothing else has labels.
+  let folderResult: unknown
   try {
-    const found = classesIn(pictures)
-    if (found.classes.length > 1) {
-      const contrary = await contraryTable(found, pictures, tables)
-      return { ...(await withWords(found, beside)), ...(contrary && { notes: [contrary] }) }
+    const foundClasses = findClassesInFolders(imagePaths)
+    if (foundClasses.classes.length > 1) {
+      const warning = await describeContradictingTable(foundClasses, imagePaths, tables)
+      return {
+        ...(await applyWordnetNames(foundClasses, sideFiles)),
+        ...(warning && { notes: [warning] }),
+      }
     }
-    refusal = found
+    folderResult = foundClasses
   } catch (error) {
-    refusal = error
+    folderResult = error
   }
-  const found = (await classesInTables(pictures, tables)) ?? classesInNames(pictures)
-  if (found) return found
-  if (refusal instanceof Error) throw refusal
-  return refusal as FolderOfClasses
+  const foundClasses =
+    (await findClassesInTables(imagePaths, tables)) ?? findClassesInFileNames(imagePaths)
+  if (foundClasses) return foundClasses
+  if (folderResult instanceof Error) throw folderResult
+  return folderResult as FolderOfClasses
 }
 
-/** Calls the classes by the words that ImageNet has for their folders' numbers. */
-async function withWords(
-  found: FolderOfClasses,
-  beside: readonly SideFile[],
+/** Renames classes from their WordNet ids to the words in `words.txt`. */
+async function applyWordnetNames(
+  foundClasses: FolderOfClasses,
+  sideFiles: readonly SideFile[],
 ): Promise<FolderOfClasses> {
-  const side = beside.find(({ file }) => WORDS.test(file))
-  if (!side || !found.classes.every(({ folder }) => NUMBER_OF_WORDNET.test(folder))) return found
-  const lines = (await textOf(side)).split('\n').map((line) => line.split('\t'))
+  const wordsFile = sideFiles.find(({ file }) => WORDNET_FILE.test(file))
+  if (!wordsFile || !foundClasses.classes.every(({ folder }) => WORDNET_ID.test(folder)))
+    return foundClasses
+  const lines = (await readSideFile(wordsFile)).split('\n').map((line) => line.split('\t'))
   const words = new Map(lines.map(([number, synonyms = '']) => [number, synonyms.trim()]))
-  const wordsOf = ({ folder }: PictureClass) => words.get(folder) || folder
-  const firstOf = (one: PictureClass) => wordsOf(one).split(',')[0]
-  const isShared = (one: PictureClass, nameOf: typeof wordsOf) =>
-    found.classes.some(
-      (other) => other !== one && foldName(nameOf(other)) === foldName(nameOf(one)),
+  const getSynonyms = ({ folder }: ImageClass) => words.get(folder) || folder
+  const getFirstSynonym = (imageClass: ImageClass) => getSynonyms(imageClass).split(',')[0]
+  const isShared = (imageClass: ImageClass, getName: typeof getSynonyms) =>
+    foundClasses.classes.some(
+      (other) => other !== imageClass && foldName(getName(other)) === foldName(getName(imageClass)),
     )
-  const classes = found.classes.map((one) => {
+  const classes = foundClasses.classes.map((imageClass) => {
     // A crane is a bird and a machine. Such classes keep their synonyms, or get their number if
     // there are none that differ.
-    const name = !isShared(one, firstOf)
-      ? firstOf(one)
-      : !isShared(one, wordsOf)
-        ? wordsOf(one)
-        : `${firstOf(one)} (${one.folder})`
-    return { ...one, name }
+    if (!isShared(imageClass, getFirstSynonym))
+      return { ...imageClass, name: getFirstSynonym(imageClass) }
+    if (!isShared(imageClass, getSynonyms)) return { ...imageClass, name: getSynonyms(imageClass) }
+    return { ...imageClass, name: `${getFirstSynonym(imageClass)} (${imageClass.folder})` }
   })
   return {
-    ...found,
+    ...foundClasses,
     classes: classes.sort((a, b) => compareNames(a.name, b.name)),
-    used: [side.file],
+    labelFiles: [wordsFile.file],
   }
 }
 
-/** What a table says about the images. */
-interface Labeled {
+/** The labels that one table gives, by the positions of the images. */
+interface TableLabels {
   file: string
   column: string
-  /** whether the column is called like one with classes, and not only the last that is left */
+  /**
+   * whether the column is named like a label column, and was not chosen merely as the only one left
+   */
   isCertain: boolean
   labels: Map<number, string>
-  /** the part of the data set that each image is in, if a column says so */
+  /** the split of each image, such as train, if a column names it */
   splits: Map<number, string>
 }
 
-async function classesInTables(
-  pictures: readonly string[],
+async function findClassesInTables(
+  imagePaths: readonly string[],
   tables: readonly SideFile[],
 ): Promise<FolderOfClasses | null> {
-  const positionsOf = placesIn(pictures)
-  const read: Labeled[] = []
-  let unclear: unknown
+  const findPositions = createImageLookup(imagePaths)
+  const labelTables: TableLabels[] = []
+  let firstError: unknown
   for (const table of tables)
     try {
-      const labeled = await labelsIn(table, pictures, positionsOf)
-      if (labeled && (labeled.isCertain || !isOutside(table))) read.push(labeled)
+      const tableLabels = await readTableLabels(table, imagePaths, findPositions)
+      if (tableLabels && (tableLabels.isCertain || !isOutsideFolder(table)))
+        labelTables.push(tableLabels)
     } catch (error) {
-      // Another table may say the classes, and this one something else.
-      if (!isOutside(table)) unclear ??= error
+      // The error counts only if no other table has labels, because this one may be about something
+      // else.
+      if (!isOutsideFolder(table)) firstError ??= error
     }
   const labels = new Map<number, string>()
-  for (const table of read)
+  for (const table of labelTables)
     for (const [position, label] of table.labels) {
       if ((labels.get(position) ?? label) !== label)
         throw new LabError(
           'dataset',
-          `${read.map(({ file }) => file).join(' and ')} disagree on ${pictures[position]}. Remove one of them`,
+          `${labelTables.map(({ file }) => file).join(' and ')} disagree on ${imagePaths[position]}. Remove one of them`,
         )
       labels.set(position, label)
     }
-  if (labels.size === 0 && unclear) throw unclear
+  if (labels.size === 0 && firstError) throw firstError
   if (labels.size === 0) return null
-  const notes = read.map(
+  const notes = labelTables.map(
     ({ file, column }) =>
       `The column ${truncateText(column)} of ${file} says the class of each image`,
   )
-  const listedSplits = new Map(read.flatMap(({ splits }) => [...splits]))
-  return { ...grouped(pictures, labels, notes), listedSplits, used: read.map(({ file }) => file) }
+  const listedSplits = new Map(labelTables.flatMap(({ splits }) => [...splits]))
+  return {
+    ...groupByLabel(imagePaths, labels, notes),
+    listedSplits,
+    labelFiles: labelTables.map(({ file }) => file),
+  }
 }
 
-async function labelsIn(
+/**
+ * Reads the labels from a table. Returns null if it names none of the images, or has no label
+ * column.
+ */
+async function readTableLabels(
   table: SideFile,
-  pictures: readonly string[],
-  positionsOf: (named: string) => readonly number[],
-): Promise<Labeled | null> {
-  const lines = (await textOf(table)).split('\n')
-  const first = lines.findIndex((line) =>
-    roughCells(line).some((cell) => positionsOf(cell).length > 0),
+  imagePaths: readonly string[],
+  findPositions: (labelHeaderLine: string) => readonly number[],
+): Promise<TableLabels | null> {
+  const lines = (await readSideFile(table)).split('\n')
+  const firstImageLine = lines.findIndex((line) =>
+    splitCellsRoughly(line).some((cell) => findPositions(cell).length > 0),
   )
-  if (first < 0) return null
-  // The first images of a table may not be there, so a header is best known by its names.
-  const named = lines.slice(0, first).findIndex((line) => roughCells(line).some(isLabel))
+  if (firstImageLine < 0) return null
+  // The header is searched for by its column names first, because the images in the first rows may
+  // be missing.
+  const labelHeaderLine = lines
+    .slice(0, firstImageLine)
+    .findIndex((line) => splitCellsRoughly(line).some(isLabelColumn))
   const header =
-    named >= 0 ? named : lines.findLastIndex((line, i) => i < first && line.trim() !== '')
-  const { columns, rows } = await readCells(lines, header).catch((error: TextError) => {
+    labelHeaderLine >= 0
+      ? labelHeaderLine
+      : lines.findLastIndex((line, i) => i < firstImageLine && line.trim() !== '')
+  const { columns, rows } = await parseSmallTable(lines, header).catch((error: TextError) => {
     throw new LabError('dataset', `${table.file} ${error.message}`)
   })
-  const matches = columns.map((_, column) =>
-    rows.reduce((sum, { cells }) => sum + Number(positionsOf(cells[column] ?? '').length > 0), 0),
+  const imageCountByColumn = columns.map((_, column) =>
+    rows.reduce((sum, { cells }) => sum + Number(findPositions(cells[column] ?? '').length > 0), 0),
   )
-  const fileColumn = matches.indexOf(Math.max(...matches))
-  const rest = [...columns.keys()].filter(
-    (column) => column !== fileColumn && !NO_LABELS.test(columns[column]),
+  const fileColumn = imageCountByColumn.indexOf(Math.max(...imageCountByColumn))
+  const remainingColumns = [...columns.keys()].filter(
+    (column) => column !== fileColumn && !NON_LABEL_COLUMN.test(columns[column]),
   )
-  const namesSplits = (column: number) =>
-    !isLabel(columns[column]) && rows.every(({ cells }) => isSplit(cells[column] ?? ''))
-  const splitColumn = rest.length > 1 ? rest.find(namesSplits) : undefined
-  const others = rest.filter((column) => column !== splitColumn)
-  const certain = others.filter((column) => isLabel(columns[column]))
-  const [label, another] = certain.length > 0 ? certain : others
-  if (label === undefined) return null
+  const isSplitColumn = (column: number) =>
+    !isLabelColumn(columns[column]) && rows.every(({ cells }) => isSplitName(cells[column] ?? ''))
+  const splitColumn = remainingColumns.length > 1 ? remainingColumns.find(isSplitColumn) : undefined
+  const candidateColumns = remainingColumns.filter((column) => column !== splitColumn)
+  const namedLabelColumns = candidateColumns.filter((column) => isLabelColumn(columns[column]))
+  const [labelColumn, secondCandidate] =
+    namedLabelColumns.length > 0 ? namedLabelColumns : candidateColumns
+  if (labelColumn === undefined) return null
   const isOneHot =
-    another !== undefined &&
+    secondCandidate !== undefined &&
     rows.every(({ cells }) =>
-      others.every((column) => /^(?:[01](?:\.0+)?|true|false|)$/i.test(cells[column] ?? '')),
+      candidateColumns.every((column) =>
+        /^(?:[01](?:\.0+)?|true|false|)$/i.test(cells[column] ?? ''),
+      ),
     )
-  const classIn = (cells: string[], line: number) => {
-    if (!isOneHot) return cells[label] ?? ''
-    const names = others
+  const readLabel = (cells: string[], line: number) => {
+    if (!isOneHot) return cells[labelColumn] ?? ''
+    const names = candidateColumns
       .filter((column) => /^[1t]/i.test(cells[column] ?? ''))
       .map((column) => columns[column])
     if (names.length > 1)
@@ -198,177 +228,183 @@ async function labelsIn(
       )
     return names[0] ?? ''
   }
-  if (another !== undefined && !isOneHot)
+  if (secondCandidate !== undefined && !isOneHot)
     throw new LabError(
       'dataset',
       `${table.file} has the columns ${truncateText(columns.join(', '))}, and it is not clear which one says the class. Call it label, and no other column class or label`,
     )
-  const [labels, splits] = [new Map<number, string>(), new Map<number, string>()]
+  const labels = new Map<number, string>()
+  const splits = new Map<number, string>()
   for (const { cells, line } of rows) {
-    const [file, name] = [cells[fileColumn] ?? '', classIn(cells, line)]
-    const places = positionsOf(file)
-    if (places.length === 0 || name === '') continue
+    const [file, name] = [cells[fileColumn] ?? '', readLabel(cells, line)]
+    const matchingPositions = findPositions(file)
+    if (matchingPositions.length === 0 || name === '') continue
     // train.csv means train/1.png, and not test/1.png.
     const stem = table.file.replace(/^.*\//, '').replace(/\..*$/, '').toLowerCase()
-    const meant =
-      places.length === 1
-        ? places
-        : places.filter((position) =>
-            pictures[position]
+    const chosenPositions =
+      matchingPositions.length === 1
+        ? matchingPositions
+        : matchingPositions.filter((position) =>
+            imagePaths[position]
               .toLowerCase()
               .replace(/[^/]*$/, '')
               .includes(stem),
           )
-    if (meant.length !== 1)
+    if (chosenPositions.length !== 1)
       throw new LabError(
         'dataset',
-        `${table.file} names ${truncateText(file)} in line ${line}, which could be ${places
+        `${table.file} names ${truncateText(file)} in line ${line}, which could be ${matchingPositions
           .slice(0, 2)
-          .map((place) => pictures[place])
+          .map((position) => imagePaths[position])
           .join(' or ')}. Write the folder too`,
       )
-    const before = labels.get(meant[0])
-    if (before !== undefined && before !== name)
+    const earlierLabel = labels.get(chosenPositions[0])
+    if (earlierLabel !== undefined && earlierLabel !== name)
       throw new LabError(
         'dataset',
-        `${table.file} names two classes of ${truncateText(file)}: ${truncateText(before)}, and in line ${line} ${truncateText(name)}`,
+        `${table.file} names two classes of ${truncateText(file)}: ${truncateText(earlierLabel)}, and in line ${line} ${truncateText(name)}`,
       )
-    labels.set(meant[0], name.normalize())
-    if (splitColumn !== undefined) splits.set(meant[0], cells[splitColumn])
+    labels.set(chosenPositions[0], name.normalize())
+    if (splitColumn !== undefined) splits.set(chosenPositions[0], cells[splitColumn])
   }
-  const isCertain = certain.length > 0 || (header < 0 && splitColumn !== undefined)
+  const isCertain = namedLabelColumns.length > 0 || (header < 0 && splitColumn !== undefined)
   return {
     file: table.file,
-    column: isOneHot ? 'with a 1' : columns[label],
+    column: isOneHot ? 'with a 1' : columns[labelColumn],
     isCertain,
     labels,
     splits,
   }
 }
 
-/** What lies beside the folder need not be about its images. */
-const isOutside = ({ file }: SideFile) => file.startsWith('../')
+/** A table next to the folder, and not in it, may be about other images. */
+const isOutsideFolder = ({ file }: SideFile) => file.startsWith('../')
 
-const isLabel = (column: string) => LABELS.test(column.toLowerCase().replace(/[\s_-]/g, ''))
+const isLabelColumn = (column: string) =>
+  LABEL_COLUMN.test(column.toLowerCase().replace(/[\s_-]/g, ''))
 
-async function textOf({ file, text }: SideFile): Promise<string> {
+async function readSideFile({ file, text }: SideFile): Promise<string> {
   return text().catch((error) => {
     throw error instanceof TextError ? new LabError('dataset', `${file} ${error.message}`) : error
   })
 }
 
 /**
- * Returns a function that finds images by what a table may call them: with or without their
- * folders, ending and leading zeros.
+ * Returns a function that finds the positions of the images that a cell names, with or without
+ * their folders, extension and leading zeros.
  */
-function placesIn(pictures: readonly string[]): (named: string) => readonly number[] {
-  const places = new Map<string, Set<number>>()
-  const plain = (name: string) =>
+function createImageLookup(imagePaths: readonly string[]): (cell: string) => readonly number[] {
+  const positionsBySuffix = new Map<string, Set<number>>()
+  const normalizePath = (name: string) =>
     name
       .normalize()
-      .replace(ENDING, '')
+      .replace(IMAGE_EXTENSION, '')
       .replace(/(^|\/)0+(?=\d)/g, '$1')
-  const tails = (path: string) => path.split('/').map((_, i, parts) => parts.slice(i).join('/'))
-  for (const [position, picture] of pictures.entries())
-    for (const tail of tails(plain(picture)))
-      places.set(tail, (places.get(tail) ?? new Set()).add(position))
-  return (named) => {
-    const known = tails(plain(named.replaceAll('\\', '/'))).find(
-      (tail) => tail !== '' && places.has(tail),
+  const listSuffixes = (path: string) =>
+    path.split('/').map((_, i, parts) => parts.slice(i).join('/'))
+  for (const [position, imagePath] of imagePaths.entries())
+    for (const suffix of listSuffixes(normalizePath(imagePath)))
+      positionsBySuffix.set(suffix, (positionsBySuffix.get(suffix) ?? new Set()).add(position))
+  return (cell) => {
+    const knownSuffix = listSuffixes(normalizePath(cell.replaceAll('\\', '/'))).find(
+      (suffix) => suffix !== '' && positionsBySuffix.has(suffix),
     )
-    return known === undefined ? [] : [...(places.get(known) ?? [])]
+    return knownSuffix === undefined ? [] : [...(positionsBySuffix.get(knownSuffix) ?? [])]
   }
 }
 
 /**
- * Finds classes at the beginnings of names. Only folders count in which every image has such a
- * name, and each class several.
+ * Finds classes in the prefixes of file names. A folder counts only if all its images have such a
+ * prefix, and each prefix occurs several times.
  */
-function classesInNames(pictures: readonly string[]): FolderOfClasses | null {
+function findClassesInFileNames(imagePaths: readonly string[]): FolderOfClasses | null {
   const folders = new Map<string, Map<number, string | undefined>>()
-  for (const [position, picture] of pictures.entries()) {
-    const [, folder, name] = /^(?:(.*)\/)?(.*)$/.exec(picture) ?? []
-    const [, begin] = NUMBERED.exec(name.replace(ENDING, '')) ?? []
-    folders.set(folder ?? '', (folders.get(folder ?? '') ?? new Map()).set(position, begin))
+  for (const [position, imagePath] of imagePaths.entries()) {
+    const [, folder, name] = /^(?:(.*)\/)?(.*)$/.exec(imagePath) ?? []
+    const [, prefix] = NUMBERED_NAME.exec(name.replace(IMAGE_EXTENSION, '')) ?? []
+    folders.set(folder ?? '', (folders.get(folder ?? '') ?? new Map()).set(position, prefix))
   }
-  const able = [...folders].filter(([, names]) => {
+  const labeledFolders = [...folders].filter(([, names]) => {
     const counts = new Map<string | undefined, number>()
     for (const name of names.values()) counts.set(name, (counts.get(name) ?? 0) + 1)
     return (
       counts.size > 1 &&
       [...counts].every(
-        ([name, count]) => name && count > 1 && !OF_CAMERAS.test(name) && !isSplit(name),
+        ([name, count]) => name && count > 1 && !CAMERA_PREFIX.test(name) && !isSplitName(name),
       )
     )
   })
-  if (able.length === 0 || (able.length > 1 && !able.every(([folder]) => isSplit(folder))))
+  if (
+    labeledFolders.length === 0 ||
+    (labeledFolders.length > 1 && !labeledFolders.every(([folder]) => isSplitName(folder)))
+  )
     return null
   const labels = new Map(
-    able.flatMap(([, names]) =>
+    labeledFolders.flatMap(([, names]) =>
       [...names].map(([position, name]) => [position, name ?? ''] as const),
     ),
   )
-  return grouped(pictures, labels, ['The names of the files begin with their classes'])
+  return groupByLabel(imagePaths, labels, ['The names of the files begin with their classes'])
 }
 
 /**
- * Makes a class of each label. Labels that differ only in letter case are one, written as most of
- * them are.
+ * Groups the images by label. Labels that differ only in letter case become one class, in the
+ * commonest spelling.
  */
-function grouped(
-  pictures: readonly string[],
+function groupByLabel(
+  imagePaths: readonly string[],
   labels: ReadonlyMap<number, string>,
   notes: readonly string[],
 ): FolderOfClasses {
   const classes = new Map<string, { pictures: number[]; spellings: Map<string, number> }>()
-  for (const position of pictures.keys()) {
+  for (const position of imagePaths.keys()) {
     const label = labels.get(position)
     if (label === undefined) continue
-    const one = classes.get(foldName(label)) ?? {
+    const imageClass = classes.get(foldName(label)) ?? {
       pictures: [] as number[],
       spellings: new Map<string, number>(),
     }
-    one.pictures.push(position)
-    one.spellings.set(label, (one.spellings.get(label) ?? 0) + 1)
-    classes.set(foldName(label), one)
+    imageClass.pictures.push(position)
+    imageClass.spellings.set(label, (imageClass.spellings.get(label) ?? 0) + 1)
+    classes.set(foldName(label), imageClass)
   }
-  const joined = [...classes.values()]
+  const mergedSpellings = [...classes.values()]
     .filter(({ spellings }) => spellings.size > 1)
     .map(({ spellings }) => [...spellings.keys()].join(' and '))
-  const named = [...classes.values()].map(({ pictures: own, spellings }) => {
+  const imageClasses = [...classes.values()].map(({ pictures: positions, spellings }) => {
     const [[name]] = [...spellings].sort(([, a], [, b]) => b - a)
-    return { name, folder: name, pictures: own }
+    return { name, folder: name, positions }
   })
   return {
-    classes: named.sort((a, b) => compareNames(a.name, b.name)),
+    classes: imageClasses.sort((a, b) => compareNames(a.name, b.name)),
     hasFolders: false,
     base: '',
-    outside: [...pictures.keys()].filter((position) => !labels.has(position)),
+    unclassifiedPositions: [...imagePaths.keys()].filter((position) => !labels.has(position)),
     splits: [],
     notes: [
       ...notes,
-      ...(joined.length > 0
-        ? [`Took ${listed(joined)} for one class${joined.length > 1 ? ' each' : ''}`]
+      ...(mergedSpellings.length > 0
+        ? [
+            `Took ${listed(mergedSpellings)} for one class${mergedSpellings.length > 1 ? ' each' : ''}`,
+          ]
         : []),
     ],
   }
 }
 
-/**
- * Returns a sentence about a table that divides the images into other classes than their folders
- * do.
- */
-async function contraryTable(
+/** Returns a warning if the labels in a table contradict the folders. */
+async function describeContradictingTable(
   { classes }: FolderOfClasses,
-  pictures: readonly string[],
+  imagePaths: readonly string[],
   tables: readonly SideFile[],
 ): Promise<string | null> {
-  const positionsOf = tables.length > 0 ? placesIn(pictures) : () => []
+  const findPositions = tables.length > 0 ? createImageLookup(imagePaths) : () => []
   for (const table of tables) {
     const { labels, column, isCertain } =
-      (await labelsIn(table, pictures, positionsOf).catch(() => null)) ?? {}
+      (await readTableLabels(table, imagePaths, findPositions).catch(() => null)) ?? {}
     const isContrary = classes.some(
-      (one) => new Set(one.pictures.flatMap((position) => labels?.get(position) ?? [])).size > 1,
+      (imageClass) =>
+        new Set(imageClass.positions.flatMap((position) => labels?.get(position) ?? [])).size > 1,
     )
     if (isCertain && isContrary)
       return `The folders are the classes, and not what the column ${column} of ${table.file} says. To use the table, put all images into one folder`
@@ -385,7 +421,7 @@ export interface TableRow {
 }
 
 /** Splits a line of a table roughly, to recognize its header. */
-export const roughCells = (line: string): string[] =>
+export const splitCellsRoughly = (line: string): string[] =>
   line.split(SEPARATOR).map((cell) => cell.replaceAll('"', '').trim())
 
 /**
@@ -395,7 +431,7 @@ export const roughCells = (line: string): string[] =>
  * are only numbered
  * @throws TextError if it is no table
  */
-export async function readCells(
+export async function parseSmallTable(
   lines: readonly string[],
   header: number,
 ): Promise<{ columns: string[]; rows: TableRow[] }> {
@@ -413,14 +449,14 @@ export async function readCells(
   }
   try {
     // The library's types do not follow the option `info`.
-    const parsed = parse(lines.slice(start).join('\n'), options) as unknown as {
+    const records = parse(lines.slice(start).join('\n'), options) as unknown as {
       record: string[]
       info: { lines: number }
     }[]
-    const all = parsed.map(({ record, info }) => ({ cells: record, line: start + info.lines }))
+    const allRows = records.map(({ record, info }) => ({ cells: record, line: start + info.lines }))
     const columns =
-      header < 0 ? (all[0]?.cells ?? []).map((_, i) => `number ${i + 1}`) : all[0].cells
-    const rows = header < 0 ? all : all.slice(1)
+      header < 0 ? (allRows[0]?.cells ?? []).map((_, i) => `number ${i + 1}`) : allRows[0].cells
+    const rows = header < 0 ? allRows : allRows.slice(1)
     return { columns, rows: rows.filter(({ cells }) => cells.some((cell) => cell !== '')) }
   } catch (error) {
     throw new TextError(`is no table: ${truncateText((error as Error).message)}`)

@@ -1,23 +1,23 @@
 import { expect, it } from 'vitest'
 import { parseRunConfig, shapes10 } from '../../../engine/index.ts'
-import { atSize, shapeOf } from './own-images.ts'
+import { getStoredImageShape, resizeStoredImage } from './own-images.ts'
 
 it('an image can be had in each size, and a small one is the same again after it was enlarged', async () => {
   const small = await shapes10.testImages(1)
-  const large = atSize(small, 64)
-  expect(shapeOf(large)).toEqual([64, 64, 3])
+  const large = resizeStoredImage(small, 64)
+  expect(getStoredImageShape(large)).toEqual([64, 64, 3])
   expect([...large.subarray(0, 9)]).toEqual([
     ...small.subarray(0, 3),
     ...small.subarray(0, 3),
     ...small.subarray(3, 6),
   ])
-  expect(atSize(large, 32)).toEqual(small)
+  expect(resizeStoredImage(large, 32)).toEqual(small)
 
   const checkered = Uint8Array.from(
     { length: 64 * 64 * 3 },
     (_, i) => 200 * ((Math.floor(i / 3) + Math.floor(i / 192)) % 2),
   )
-  expect(new Set(atSize(checkered, 32))).toEqual(new Set([100]))
+  expect(new Set(resizeStoredImage(checkered, 32))).toEqual(new Set([100]))
 })
 
 it('only own images are scaled, and the trained start knows those of 32 x 32 pixels', () => {

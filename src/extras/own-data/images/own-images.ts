@@ -1,3 +1,8 @@
+/*
+ * Helpers for the user's images as the lab stores them: square, with a byte for red, green and
+ * blue.
+ */
+
 import type { ImageShape } from '../../../engine/index.ts'
 
 /** red, green and blue */
@@ -6,39 +11,38 @@ const CHANNELS = 3
 /** All decoders show this gray where a JPEG file lacks its data. */
 const MISSING_GRAY = 128
 
-/** Whether more than half of a picture is missing, if its file is known to be cut off. */
-export function isMostlyMissing(picture: Uint8Array): boolean {
-  const missing = picture.reduce(
+/** Returns whether more than half of an image from a truncated file is missing. */
+export function isMostlyMissing(image: Uint8Array): boolean {
+  const missingCount = image.reduce(
     (count, value) => count + Number(Math.abs(value - MISSING_GRAY) <= 1),
     0,
   )
-  return 2 * missing > picture.length
+  return 2 * missingCount > image.length
 }
 
-/** Returns the shape of an own picture, which its number of bytes tells. */
-export function shapeOf(picture: Uint8Array): ImageShape {
-  const side = Math.sqrt(picture.length / CHANNELS)
+/** Returns the shape of a stored image, which follows from its number of bytes. */
+export function getStoredImageShape(image: Uint8Array): ImageShape {
+  const side = Math.sqrt(image.length / CHANNELS)
   return [side, side, CHANNELS]
 }
 
-/**
- * Returns a picture of any of the sizes in this one: pixels are averaged, or repeated if the
- * picture is smaller.
- */
-export function atSize(picture: Uint8Array, size: number): Uint8Array {
-  const [own] = shapeOf(picture)
-  if (own === size) return picture
-  const scaled = new Uint8Array(size * size * CHANNELS)
-  const each = Math.max(1, own / size)
-  const placeOf = (at: number) => Math.floor((at * own) / size)
+/** Resizes a stored image by a whole factor: down by averaging pixels, and up by repeating them. */
+export function resizeStoredImage(image: Uint8Array, size: number): Uint8Array {
+  const [sourceSize] = getStoredImageShape(image)
+  if (sourceSize === size) return image
+  const resizedImage = new Uint8Array(size * size * CHANNELS)
+  const blockSize = Math.max(1, sourceSize / size)
+  const toSource = (coordinate: number) => Math.floor((coordinate * sourceSize) / size)
   for (let y = 0; y < size; y++)
     for (let x = 0; x < size; x++)
       for (let channel = 0; channel < CHANNELS; channel++) {
         let sum = 0
-        for (let dy = 0; dy < each; dy++)
-          for (let dx = 0; dx < each; dx++)
-            sum += picture[((placeOf(y) + dy) * own + placeOf(x) + dx) * CHANNELS + channel]
-        scaled[(y * size + x) * CHANNELS + channel] = Math.round(sum / (each * each))
+        for (let dy = 0; dy < blockSize; dy++)
+          for (let dx = 0; dx < blockSize; dx++)
+            sum += image[((toSource(y) + dy) * sourceSize + toSource(x) + dx) * CHANNELS + channel]
+        resizedImage[(y * size + x) * CHANNELS + channel] = Math.round(
+          sum / (blockSize * blockSize),
+        )
       }
-  return scaled
+  return resizedImage
 }

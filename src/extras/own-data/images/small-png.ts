@@ -5,10 +5,10 @@ const MAX_SIDE = 64
 const MAX_BYTES = 16_000
 
 /**
- * Decodes a small, opaque PNG file with 8 bits. Native decoders take longer to be called than this
- * takes in all. Null for other files.
+ * Decodes a small, opaque 8-bit PNG file in JavaScript, which is faster than the call overhead of a
+ * native decoder. Returns null for other files.
  */
-export function smallPng(file: Uint8Array): Pixels | null {
+export function decodeSmallPng(file: Uint8Array): Pixels | null {
   if (file.length < 24 || file.length > MAX_BYTES || !hasPngSignature(file)) return null
   const header = new DataView(file.buffer, file.byteOffset)
   if (Math.max(header.getUint32(16), header.getUint32(20)) > MAX_SIDE) return null

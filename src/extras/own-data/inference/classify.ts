@@ -5,10 +5,9 @@ import {
   LabError,
   type TrainedModel,
 } from '../../../engine/index.ts'
-import { openOnCpu } from './on-cpu.ts'
+import { openModelOnCpu } from './on-cpu.ts'
 
-/** number of images that are computed at once */
-const TOGETHER = 16
+const BATCH_SIZE = 16
 
 /**
  * Classifies images on the CPU. Resolves with a probability for each image and class, [count,
@@ -18,11 +17,11 @@ const TOGETHER = 16
  * @example const [cat, dog] = await classify(trained, images)
  */
 export async function classify(
-  trained: TrainedModel,
+  trainedModel: TrainedModel,
   images: Uint8Array,
   loadBackbone?: () => Promise<Uint8Array>,
 ): Promise<Float32Array> {
-  const { runner, at, dispose } = await openOnCpu(trained, loadBackbone)
+  const { runner, parameters, dispose } = await openModelOnCpu(trainedModel, loadBackbone)
   const { model } = runner
   try {
     if (model.positions > 1)
@@ -30,22 +29,22 @@ export async function classify(
         'model',
         `${model.name} learns text; only a model of images, such as cnn-tiny, can say what is in them`,
       )
-    const table = buildNormalizationTable(trained)
-    const each = countImageBytes(model.imageShape)
-    const count = images.length / each
+    const normalizationTable = buildNormalizationTable(trainedModel)
+    const imageBytes = countImageBytes(model.imageShape)
+    const count = images.length / imageBytes
     const probabilities = new Float32Array(count * model.classes)
-    for (let first = 0; first < count; first += TOGETHER) {
-      const bytes = images.subarray(first * each, (first + TOGETHER) * each)
-      const size = bytes.length / each
+    for (let first = 0; first < count; first += BATCH_SIZE) {
+      const bytes = images.subarray(first * imageBytes, (first + BATCH_SIZE) * imageBytes)
+      const size = bytes.length / imageBytes
       const batch = {
-        images: { bytes, crops: new Int8Array(size * 3), table },
+        images: { bytes, crops: new Int8Array(size * 3), table: normalizationTable },
         labels: new Uint8Array(size),
       }
-      probabilities.set(await runner.logits(at, batch, 'evaluation'), first * model.classes)
+      probabilities.set(await runner.logits(parameters, batch, 'evaluation'), first * model.classes)
     }
     if (model.extras.regression) return probabilities
     for (let image = 0; image < count; image++)
-      softmax(probabilities.subarray(image * model.classes, (image + 1) * model.classes))
+      applySoftmax(probabilities.subarray(image * model.classes, (image + 1) * model.classes))
     return probabilities
   } finally {
     dispose()
@@ -53,9 +52,9 @@ export async function classify(
 }
 
 /** Replaces logits by probabilities, in place. */
-function softmax(values: Float32Array): void {
-  const most = Math.max(...values)
-  const powers = Array.from(values, (value) => exp(value - most))
+function applySoftmax(values: Float32Array): void {
+  const maxLogit = Math.max(...values)
+  const powers = Array.from(values, (value) => exp(value - maxLogit))
   const sum = powers.reduce((a, b) => a + b, 0)
   values.set(powers.map((power) => power / sum))
 }

@@ -9,15 +9,14 @@ import {
   withBackbone,
 } from '../../../engine/index.ts'
 
-let opened: Promise<Backend> | null = null
-/** Each model that has been opened, with its base. */
-const inUse = new Map<Model, Model>()
+let cpuBackend: Promise<Backend> | null = null
+/** Maps each model that has been opened to the same model with its pretrained backbone attached. */
+const openedModels = new Map<Model, Model>()
 
 /** A trained model in the memory of a runner. */
 export interface OpenModel {
   runner: ModelRunner
-  /** its parameters */
-  at: Vector
+  parameters: Vector
   dispose(): void
 }
 
@@ -25,30 +24,33 @@ export interface OpenModel {
  * Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the
  * packed backbone, once.
  */
-export async function openOnCpu(
-  trained: TrainedModel,
+export async function openModelOnCpu(
+  trainedModel: TrainedModel,
   loadBackbone?: () => Promise<Uint8Array>,
 ): Promise<OpenModel> {
-  opened ??= openCpu('to use a trained model')
-  const backend = await opened
-  const plain = buildTrainedModel(trained)
-  if (plain.base && !loadBackbone) throw new Error(`${plain.name} needs the pretrained backbone`)
-  const packed = plain.base && !inUse.has(plain) && (await loadBackbone?.())
-  const model = inUse.get(plain) ?? (packed ? withBackbone(plain, packed) : plain)
+  cpuBackend ??= openCpu('to use a trained model')
+  const backend = await cpuBackend
+  const bareModel = buildTrainedModel(trainedModel)
+  if (bareModel.base && !loadBackbone)
+    throw new Error(`${bareModel.name} needs the pretrained backbone`)
+  const packedBackbone = bareModel.base && !openedModels.has(bareModel) && (await loadBackbone?.())
+  const model =
+    openedModels.get(bareModel) ??
+    (packedBackbone ? withBackbone(bareModel, packedBackbone) : bareModel)
   // Compiled plans are freed with their last runner. This runner stays open, because the next use
   // usually comes soon.
-  if (!inUse.has(plain)) backend.runner(model)
-  inUse.set(plain, model)
+  if (!openedModels.has(bareModel)) backend.runner(model)
+  openedModels.set(bareModel, model)
 
   const runner = backend.runner(model)
-  const at = runner.space.zeros()
-  at.write(trained.weights.subarray(0, model.size))
-  runner.state?.write(trained.weights.subarray(model.size))
+  const parameters = runner.space.zeros()
+  parameters.write(trainedModel.weights.subarray(0, model.size))
+  runner.state?.write(trainedModel.weights.subarray(model.size))
   return {
     runner,
-    at,
+    parameters,
     dispose() {
-      at.dispose()
+      parameters.dispose()
       runner.dispose()
     },
   }

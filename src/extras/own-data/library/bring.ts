@@ -1,54 +1,61 @@
+/*
+ * Connects the data that a program passes to the library with the room that its tab has joined.
+ */
+
 import { isActive, type Tab } from '../../../cluster/index.ts'
 import { foldName, PASSAGE_BYTES, type TableLayout } from '../../../engine/index.ts'
-import { tableSumsOf } from '../room/table-sums.ts'
-import { keyFor, nameClass } from '../room/taught-classes.ts'
+import { getTableSums } from '../room/table-sums.ts'
+import { createClassKey, nameClass } from '../room/taught-classes.ts'
 import { auditSpellings, auditTable } from '../tables/audit.ts'
 import type { OptionNames } from '../tables/table.ts'
-import { classesAmong, examplesFor, type OwnData } from './data.ts'
+import { buildOwnExamples, listDistinctLabels, type OwnData } from './data.ts'
 
 /**
- * Tells a room what a tab without a page has: the outline of its table, or how many passages or
- * images of each class. Call it once the tab has joined.
+ * Announces a program's data to its room: the outline of its table (columns, but no cells), the
+ * number of its text passages, or its number of images in each class. It adds classes that the room
+ * lacks. Call it once the tab has joined.
  */
-export async function bring(tab: Tab, data: OwnData): Promise<void> {
+export async function announceOwnData(tab: Tab, data: OwnData): Promise<void> {
   const { room, coordinator } = tab
-  tab.offerExamples((config) => examplesFor(data, config))
-  if (data.modality === 'tabular') return tableSumsOf(tab).bring(data.table)
+  tab.offerExamples((config) => buildOwnExamples(data, config))
+  if (data.modality === 'tabular') return getTableSums(tab).setTable(data.table)
   if (data.modality === 'text')
     return coordinator.updateAbout({ passages: data.passages.length / PASSAGE_BYTES })
-  let counted = '[]'
-  const count = () => {
+  let countedClassesJson = '[]'
+  const publishImageCounts = () => {
     const { classes } = coordinator.getState()
-    if (JSON.stringify(classes) === counted) return
-    counted = JSON.stringify(classes)
-    const countOf = (name: string) =>
+    if (JSON.stringify(classes) === countedClassesJson) return
+    countedClassesJson = JSON.stringify(classes)
+    const countImages = (name: string) =>
       data.labels.filter((label) => foldName(label) === foldName(name)).length
     coordinator.updateAbout({
-      pictures: classes.map(({ key, name }) => ({ key, count: countOf(name) })),
+      pictures: classes.map(({ key, name }) => ({ key, count: countImages(name) })),
     })
   }
-  coordinator.subscribe(count)
-  count()
-  // In a class, the teacher says which classes there are.
+  coordinator.subscribe(publishImageCounts)
+  publishImageCounts()
+  // In a locked room, such as a classroom, only the host decides which classes there are.
   if (room.getState().locked) return
   const hasClass = (name: string) =>
     coordinator.getState().classes.some((other) => foldName(other.name) === foldName(name))
-  for (const name of classesAmong(data.labels))
+  for (const name of listDistinctLabels(data.labels))
     if (!hasClass(name))
-      await nameClass(coordinator, keyFor(coordinator.getState().classes, name), name).catch(
-        (error: unknown) => {
-          const { run } = coordinator.getState()
-          // Another tab has just added it, or a run is under way, for which no class can be added.
-          if (!hasClass(name) && !(run && isActive(run))) throw error
-        },
-      )
+      await nameClass(
+        coordinator,
+        createClassKey(coordinator.getState().classes, name),
+        name,
+      ).catch((error: unknown) => {
+        const { run } = coordinator.getState()
+        // Another tab has just added it, or a run is under way, for which no class can be added.
+        if (!hasClass(name) && !(run && isActive(run))) throw error
+      })
 }
 
 /**
- * Warnings about what a tab has brought, which can be given once its room has said what is
- * predicted from what.
+ * Returns the warnings about a tab's table. They need the layout, which the room agrees on before a
+ * run.
  */
-export const auditOf = (
+export const auditOwnData = (
   tab: Tab,
   data: OwnData | null,
   layout: TableLayout | undefined,
@@ -56,7 +63,7 @@ export const auditOf = (
 ): string[] =>
   layout && data?.modality === 'tabular'
     ? [
-        ...auditSpellings(tableSumsOf(tab).tables.tabs, layout),
+        ...auditSpellings(getTableSums(tab).tables.tabs, layout),
         ...auditTable(data.table, layout, controls),
       ]
     : []

@@ -1,6 +1,6 @@
 /*
- * Checks the arrays that a program brings, and turns them into what the lab has: images with
- * classes, passages of text, or a table.
+ * Validates the data that a program passes to the library, and converts it to one of the lab's
+ * modalities: labeled images, passages of text, or a table.
  */
 
 import {
@@ -24,26 +24,38 @@ import {
 } from '../../../engine/index.ts'
 import { createArgumentError } from '../../../library/index.ts'
 import type { Data, TextData } from '../../../library/tabswarm.d.ts'
-import { cropNotes, imageFor, type Pixels } from '../pipeline/scale.ts'
+import { describeCropping, type Pixels, toModelImage } from '../pipeline/scale.ts'
 import { encodeTable } from '../tables/encode.ts'
 import type { ColumnChoice } from '../tables/match-tables.ts'
 import { isNamedAsId } from '../tables/outline.ts'
 import { type CellOptions, finishColumns } from '../tables/read/cell-options.ts'
 import { columnTypes, createNameLookup, type Table, truncateName } from '../tables/table.ts'
-import { asInFile, columnOf, controls, isList, isPicture, tableOfRows } from './rows.ts'
-import { scaledAsIn5 } from './version-5.ts'
+import {
+  buildTableFromRows,
+  buildTypedColumn,
+  fillColumnBuilder,
+  isArrayInput,
+  isImageInput,
+  libraryOptionNames,
+} from './rows.ts'
+import { scaleImageAsInVersion5 } from './version-5.ts'
 
 /**
- * What one owner brings. Images are scaled only for a run, because its settings say to which size.
+ * The data of one owner. Images are kept unscaled, because their size depends on a run's settings.
+ * `given` records the types in which the program passed it, so that predictions can use the same.
  */
 export type OwnData = { notes: string[]; given?: LibraryInputFormat } & (
-  | { modality: 'images'; pictures: readonly Pixels[]; labels: string[] }
+  | { modality: 'images'; images: readonly Pixels[]; labels: string[] }
   | { modality: 'text'; passages: Uint8Array }
   | { modality: 'tabular'; table: Table; choice: ColumnChoice }
 )
 
-/** @param field names the data in errors. @throws ConfigError */
-export function ownData(data: Data | TextData, field: string, isLegacy = false): OwnData {
+/**
+ * @param field the name of the argument, for error messages
+ * @param isLegacy whether to follow the older rules of `pipelineVersion` 5
+ * @throws ConfigError
+ */
+export function parseOwnData(data: Data | TextData, field: string, isLegacy = false): OwnData {
   if (data instanceof Object && 'text' in data && !('inputs' in data)) {
     if (typeof data.text !== 'string')
       throw createArgumentError(`${field}.text`, data.text, 'a string')
@@ -62,44 +74,50 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
       labels?.length,
       `${inputs.length}, one for each input`,
     )
-  const all = Array.from(labels)
-  const type = (['boolean', 'number'] as const).find((type) =>
-    all.every((label) => label == null || typeof label === type),
+  const labelList = Array.from(labels)
+  const labelType = (['boolean', 'number'] as const).find((labelType) =>
+    labelList.every((label) => label == null || typeof label === labelType),
   )
-  const given: LibraryInputFormat | undefined = isLegacy
+  const inputFormat: LibraryInputFormat | undefined = isLegacy
     ? undefined
-    : { labels: type, ...(isList(inputs[0]) && { rowLength: inputs[0].length }) }
-  if (isPicture(inputs[0])) {
-    const names = all.map((label) => String(label ?? '').trim())
-    const bad = names.findIndex(({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH)
-    if (bad >= 0)
+    : { labels: labelType, ...(isArrayInput(inputs[0]) && { rowLength: inputs[0].length }) }
+  if (isImageInput(inputs[0])) {
+    const names = labelList.map((label) => String(label ?? '').trim())
+    const invalidIndex = names.findIndex(
+      ({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH,
+    )
+    if (invalidIndex >= 0)
       throw createArgumentError(
-        `${field}.labels[${bad}]`,
-        all[bad],
+        `${field}.labels[${invalidIndex}]`,
+        labelList[invalidIndex],
         `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`,
       )
-    const pictures = inputs.map((input, i) => checkedPicture(input, `${field}.inputs[${i}]`))
-    return { modality: 'images', pictures, labels: names, given, notes: cropNotes(pictures) }
+    const images = inputs.map((input, i) => checkImageInput(input, `${field}.inputs[${i}]`))
+    return {
+      modality: 'images',
+      images,
+      labels: names,
+      given: inputFormat,
+      notes: describeCropping(images),
+    }
   }
-  const wishes = { ...wishesIn(data as Data, field), isLegacy }
-  const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`, wishes)
-  const [find, names] = [
-    createNameLookup(table.columns),
-    table.columns.map(({ name }) => truncateName(name)),
-  ]
-  const unknown = wishes.types?.find(({ name }) => !find(name))
-  if (unknown)
+  const cellOptions = { ...parseCellOptions(data as Data, field), isLegacy }
+  const table = buildTableFromRows(inputs, (row) => `${field}.inputs[${row}]`, cellOptions)
+  const findColumn = createNameLookup(table.columns)
+  const names = table.columns.map(({ name }) => truncateName(name))
+  const unknownColumn = cellOptions.types?.find(({ name }) => !findColumn(name))
+  if (unknownColumn)
     throw createArgumentError(
       `${field}.types`,
-      unknown.name,
+      unknownColumn.name,
       `the columns ${truncateText(names.join(', '))}`,
     )
-  if (typeof column !== 'string' || truncateName(column) === '' || find(column))
+  if (typeof column !== 'string' || truncateName(column) === '' || findColumn(column))
     throw createArgumentError(`${field}.column`, column, 'a name that no column of the inputs has')
   const {
     columns: [label],
     notes,
-  } = targetOf(column, all, (row) => `${field}.labels[${row}]`, wishes, isNumber)
+  } = buildLabelColumn(column, labelList, (row) => `${field}.labels[${row}]`, cellOptions, isNumber)
   // A program has put each column there on purpose, so only its name can make it an identifier.
   const choice = {
     label: truncateName(column),
@@ -110,40 +128,39 @@ export function ownData(data: Data | TextData, field: string, isLegacy = false):
     modality: 'tabular',
     table: { ...table, name: field, columns: [...table.columns, label] },
     choice,
-    given,
+    given: inputFormat,
     notes: [...table.notes, ...notes],
   }
 }
 
-/**
- * Fewer different strings, or fewer than one for so many rows, are classes even if they look like
- * numbers.
- */
-const [MAX_NUMBERED_CLASSES, MIN_ROWS_OF_CLASS] = [10, 10]
+/** Labels that are numeric strings count as classes if there are at most this many distinct ones. */
+const MAX_NUMBERED_CLASSES = 10
+/** They also do if each distinct one has this many rows on average. */
+const MIN_ROWS_PER_CLASS = 10
 
-/** Classes keep their spelling, because `predict` returns them. */
-function targetOf(
+/** Builds the label column. Class names keep their spelling, because `predict` returns them. */
+function buildLabelColumn(
   name: string,
   labels: readonly unknown[],
-  fieldOf: (row: number) => string,
-  wishes: CellOptions,
+  nameField: (row: number) => string,
+  cellOptions: CellOptions,
   isNumber?: boolean,
 ) {
-  const missing = new Set(wishes.missing)
-  const known = labels.map((label) => (missing.has(String(label)) ? null : label))
-  const areMany = () =>
-    new Set(known).size >
-    Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, known.length / MIN_ROWS_OF_CLASS))
+  const missing = new Set(cellOptions.missing)
+  const presentLabels = labels.map((label) => (missing.has(String(label)) ? null : label))
+  const hasManyDistinctLabels = () =>
+    new Set(presentLabels).size >
+    Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, presentLabels.length / MIN_ROWS_PER_CLASS))
   if (
-    !wishes.isLegacy &&
-    known.some((label) => typeof label === 'string') &&
-    (isNumber ?? areMany())
+    !cellOptions.isLegacy &&
+    presentLabels.some((label) => typeof label === 'string') &&
+    (isNumber ?? hasManyDistinctLabels())
   ) {
     const { columns, notes } = finishColumns(
-      [asInFile(name, known, fieldOf, wishes)],
-      known.length,
+      [fillColumnBuilder(name, presentLabels, nameField, cellOptions)],
+      presentLabels.length,
       ',',
-      { controls },
+      { controls: libraryOptionNames },
     )
     if (columns[0].kind === 'number')
       return {
@@ -154,27 +171,30 @@ function targetOf(
         ],
       }
   }
-  return { columns: [columnOf(name, known, fieldOf)], notes: [] }
+  return { columns: [buildTypedColumn(name, presentLabels, nameField)], notes: [] }
 }
 
-function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): CellOptions {
+function parseCellOptions(
+  { types = {}, missing = [], notMissing = [] }: Data,
+  field: string,
+): CellOptions {
   for (const [name, list] of Object.entries({ missing, notMissing }))
     if (!Array.isArray(list)) throw createArgumentError(`${field}.${name}`, list, 'an array')
   if (!(types instanceof Object))
     throw createArgumentError(`${field}.types`, types, "an object such as { district: 'category' }")
   const pairs = Object.entries(types).map(([name, type]) => ({ name, type }))
-  const bad = pairs.find(({ type }) => !columnTypes.includes(type))
-  if (bad)
+  const invalidPair = pairs.find(({ type }) => !columnTypes.includes(type))
+  if (invalidPair)
     throw createArgumentError(
-      `${field}.types[${JSON.stringify(bad.name)}]`,
-      bad.type,
+      `${field}.types[${JSON.stringify(invalidPair.name)}]`,
+      invalidPair.type,
       columnTypes.join(', '),
     )
   return { types: pairs, missing: missing.map(String), notMissing: notMissing.map(String) }
 }
 
-export function checkedPicture(input: unknown, field: string): Pixels {
-  if (!isPicture(input))
+export function checkImageInput(input: unknown, field: string): Pixels {
+  if (!isImageInput(input))
     throw createArgumentError(field, input, 'an image: { width, height, data }')
   const { width, height, data } = input
   for (const [name, size] of Object.entries({ width, height }))
@@ -189,14 +209,14 @@ export function checkedPicture(input: unknown, field: string): Pixels {
   return input
 }
 
-/** The different names among labels, in any letter case, as people sort them. */
-export const classesAmong = (labels: readonly string[]): string[] =>
+/** Returns the distinct labels, ignoring letter case, in natural order. */
+export const listDistinctLabels = (labels: readonly string[]): string[] =>
   [...new Map(labels.toReversed().map((name) => [foldName(name), name])).values()].sort(
     compareNames,
   )
 
-/** The positions of the labels that are classes of a run. */
-export function knownAmong(labels: readonly string[], { classNames }: RunConfig): number[] {
+/** Returns the indices of the labels that are classes of the run. */
+export function findLabelsInRun(labels: readonly string[], { classNames }: RunConfig): number[] {
   const classes = new Set(classNames.map(foldName))
   return labels.flatMap((name, i) => (classes.has(foldName(name)) ? [i] : []))
 }
@@ -204,7 +224,7 @@ export function knownAmong(labels: readonly string[], { classNames }: RunConfig)
 /**
  * Returns what a worker learns from in a run. Images of classes that the run lacks are left out.
  */
-export function examplesFor(data: OwnData, config: RunConfig): Examples | undefined {
+export function buildOwnExamples(data: OwnData, config: RunConfig): Examples | undefined {
   if (data.modality === 'text')
     return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
   if (data.modality === 'tabular') {
@@ -212,21 +232,21 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
     return layout ? encodeTable(data.table, layout) : undefined
   }
   const classes = config.classNames.map(foldName)
-  const known = knownAmong(data.labels, config)
+  const usedIndices = findLabelsInRun(data.labels, config)
   const isLegacy = usesLegacyPipeline(config)
-  const scaled = (shape: ImageShape) => {
-    const all = new Uint8Array(known.length * countImageBytes(shape))
-    for (const [place, i] of known.entries())
-      all.set(
-        (isLegacy ? scaledAsIn5 : imageFor)(data.pictures[i], shape),
-        place * countImageBytes(shape),
+  const scaleImages = (shape: ImageShape) => {
+    const bytes = new Uint8Array(usedIndices.length * countImageBytes(shape))
+    for (const [position, i] of usedIndices.entries())
+      bytes.set(
+        (isLegacy ? scaleImageAsInVersion5 : toModelImage)(data.images[i], shape),
+        position * countImageBytes(shape),
       )
-    return all
+    return bytes
   }
   return {
-    images: scaled(resolveOwnImageFormat(config).imageShape),
-    labels: Uint8Array.from(known, (i) => classes.indexOf(foldName(data.labels[i]))),
+    images: scaleImages(resolveOwnImageFormat(config).imageShape),
+    labels: Uint8Array.from(usedIndices, (i) => classes.indexOf(foldName(data.labels[i]))),
     ...(getModality(config).needsBackbone &&
-      !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
+      !isLegacy && { detailed: scaleImages(backbone.input.imageShape) }),
   }
 }

@@ -1,6 +1,6 @@
 /*
- * Makes a table of the rows that a program passes. Strings are read like the cells of a file,
- * because CSV parsers give nothing else.
+ * Builds a table from the rows that a program passes to the library. Strings are parsed like the
+ * cells of a file, because CSV parsers return nothing but strings.
  */
 
 import { formatNameList, MAX_COLUMNS } from '../../../engine/index.ts'
@@ -23,49 +23,58 @@ import {
   truncateName,
 } from '../tables/table.ts'
 
-export const controls: OptionNames = {
+/** The names by which notes refer to the options of the library. */
+export const libraryOptionNames: OptionNames = {
   missing: 'data.missing',
   notMissing: 'data.notMissing',
   types: 'data.types',
 }
 
-export const isList = (input: unknown): input is ArrayLike<unknown> =>
+export const isArrayInput = (input: unknown): input is ArrayLike<unknown> =>
   Array.isArray(input) || ArrayBuffer.isView(input)
 
-export const isPicture = (input: unknown): input is Pixels =>
+export const isImageInput = (input: unknown): input is Pixels =>
   ArrayBuffer.isView((input as { data?: unknown } | null)?.data)
 
-/** Columns of arrays are called 0, 1, 2. @param fieldOf names a row in errors */
-export function tableOfRows(
+/**
+ * Builds a table from objects, or from arrays, whose columns are called 0, 1, 2.
+ * @param nameField returns how an error message refers to a row
+ */
+export function buildTableFromRows(
   rows: readonly unknown[],
-  fieldOf: (row: number) => string,
-  wishes: CellOptions,
+  nameField: (row: number) => string,
+  cellOptions: CellOptions,
 ): Table {
   if (rows.length > MAX_TABLE_ROWS)
-    throw createArgumentError(fieldOf(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
+    throw createArgumentError(nameField(MAX_TABLE_ROWS), 'one row more', `${MAX_TABLE_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
-    if (typeof cells !== 'object' || cells === null || isPicture(cells))
+    if (typeof cells !== 'object' || cells === null || isImageInput(cells))
       throw createArgumentError(
-        fieldOf(row),
+        nameField(row),
         cells,
         'a row: an array of numbers, or an object of cells',
       )
-    if (!wishes.isLegacy && isList(cells) && isList(rows[0]) && cells.length !== rows[0].length)
+    if (
+      !cellOptions.isLegacy &&
+      isArrayInput(cells) &&
+      isArrayInput(rows[0]) &&
+      cells.length !== rows[0].length
+    )
       throw createArgumentError(
-        `${fieldOf(row)}.length`,
+        `${nameField(row)}.length`,
         cells.length,
         `${rows[0].length}, as in the first row; NaN or null is a missing cell`,
       )
     for (const name of Object.keys(cells)) names.add(name)
     if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_TABLE_CELLS)
       throw createArgumentError(
-        fieldOf(row),
+        nameField(row),
         `${names.size} columns`,
         `${MAX_COLUMNS} columns with the label, and ${MAX_TABLE_CELLS} cells in all`,
       )
   }
-  const cellsOf = (name: string) =>
+  const collectCells = (name: string) =>
     rows.map((cells) =>
       Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null,
     )
@@ -73,109 +82,111 @@ export function tableOfRows(
     typeof cell === 'string' &&
     !/\d/.test(cell) &&
     !isMissingMarker(cell) &&
-    !wishes.missing?.includes(cell)
-  const [plain, toRead] = [[] as Column[], [] as ReturnType<typeof createColumnBuilder>[]]
+    !cellOptions.missing?.includes(cell)
+  const typedColumns: Column[] = []
+  const builders: ReturnType<typeof createColumnBuilder>[] = []
   for (const name of names) {
-    const cells = cellsOf(name)
-    const field = (row: number) => `${fieldOf(row)}[${JSON.stringify(name)}]`
+    const cells = collectCells(name)
+    const nameCell = (row: number) => `${nameField(row)}[${JSON.stringify(name)}]`
     const hasStrings = cells.some((cell) => typeof cell === 'string')
-    // `columnOf` refuses words among numbers, which are a mistake of the program.
+    // Words among numbers are a mistake of the program, which `buildTypedColumn` reports.
     const isMixed =
       hasStrings &&
-      !findDeclaredType(name, wishes) &&
+      !findDeclaredType(name, cellOptions) &&
       cells.some((cell) => Number.isFinite(cell)) &&
       cells.some(isWord)
-    if (
-      wishes.isLegacy ||
-      isMixed ||
-      !(hasStrings || findDeclaredType(name, wishes) || wishes.missing?.length)
-    )
-      plain.push(columnOf(name, cells, field))
-    else toRead.push(asInFile(name, cells, field, wishes))
+    const needsParsing =
+      hasStrings || findDeclaredType(name, cellOptions) || cellOptions.missing?.length
+    if (cellOptions.isLegacy || isMixed || !needsParsing)
+      typedColumns.push(buildTypedColumn(name, cells, nameCell))
+    else builders.push(fillColumnBuilder(name, cells, nameCell, cellOptions))
   }
-  const { columns, notes } = finishColumns(toRead, rows.length, ',', { ...wishes, controls })
-  const all = new Map([...plain, ...columns].map((column) => [column.name, column]))
-  const parsed = columns.filter(
+  const { columns, notes } = finishColumns(builders, rows.length, ',', {
+    ...cellOptions,
+    controls: libraryOptionNames,
+  })
+  const columnByName = new Map([...typedColumns, ...columns].map((column) => [column.name, column]))
+  const parsedColumns = columns.filter(
     ({ name, isTyped, kind }) =>
       !isTyped &&
       (kind === 'number' || kind === 'date') &&
-      cellsOf(name).some((cell) => typeof cell === 'string' && cell !== ''),
+      collectCells(name).some((cell) => typeof cell === 'string' && cell !== ''),
   )
-  if (parsed.length > 0)
+  if (parsedColumns.length > 0)
     notes.push(
-      `Read the strings in ${formatNameList(parsed.map(({ name }) => name))} as numbers or dates. For categories, use ${controls.types}.`,
+      `Read the strings in ${formatNameList(parsedColumns.map(({ name }) => name))} as numbers or dates. For categories, use ${libraryOptionNames.types}.`,
     )
   return {
     name: 'the rows',
     rows: rows.length,
-    columns: [...names].flatMap((name) => all.get(name) ?? []),
+    columns: [...names].flatMap((name) => columnByName.get(name) ?? []),
     notes,
-    isLegacy: wishes.isLegacy,
+    isLegacy: cellOptions.isLegacy,
   }
 }
 
-export function asInFile(
+/** Fills a column builder, which infers the kind of the column as it does for a file. */
+export function fillColumnBuilder(
   name: string,
   cells: readonly unknown[],
-  fieldOf: (row: number) => string,
-  wishes: CellOptions,
+  nameField: (row: number) => string,
+  cellOptions: CellOptions,
 ) {
-  if (truncateName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
-  const column = createColumnBuilder(name, { ...wishes, keep: [name] })
+  if (truncateName(name) === '')
+    throw createArgumentError(nameField(0), name, 'a column with a name')
+  const column = createColumnBuilder(name, { ...cellOptions, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
-    const kind = kindOf(cell)
+    const kind = classifyValue(cell)
     if (!kind || (kind !== 'category' && !Number.isFinite(Number(cell))))
       throw createArgumentError(
-        fieldOf(row),
+        nameField(row),
         cell,
         'a finite number, a string, a boolean or a Date; null if it is missing',
       )
-    column.setCell(
-      row,
-      kind === 'category'
-        ? String(cell).trim()
-        : kind === 'date'
-          ? { days: Number(cell) / DAY_MS }
-          : Number(cell),
-    )
+    if (kind === 'category') column.setCell(row, String(cell).trim())
+    else if (kind === 'date') column.setCell(row, { days: Number(cell) / DAY_MS })
+    else column.setCell(row, Number(cell))
   }
   return column
 }
 
 const DAY_MS = 86_400_000
 
-const kindOf = (cell: unknown) =>
-  typeof cell === 'number' || typeof cell === 'bigint'
-    ? 'number'
-    : cell instanceof Date
-      ? 'date'
-      : typeof cell === 'string' || typeof cell === 'boolean'
-        ? 'category'
-        : null
+function classifyValue(cell: unknown): 'number' | 'date' | 'category' | null {
+  if (typeof cell === 'number' || typeof cell === 'bigint') return 'number'
+  if (cell instanceof Date) return 'date'
+  return typeof cell === 'string' || typeof cell === 'boolean' ? 'category' : null
+}
 
 const isMissing = (cell: unknown) =>
   cell === null || cell === undefined || cell === '' || Number.isNaN(cell)
 
-/** A column whose cells are what their JavaScript types say. */
-export function columnOf(
+/**
+ * Builds a column whose kind follows from the JavaScript type of its cells, without parsing
+ * strings.
+ */
+export function buildTypedColumn(
   name: string,
   cells: readonly unknown[],
-  fieldOf: (row: number) => string,
+  nameField: (row: number) => string,
 ): Column {
-  if (truncateName(name) === '') throw createArgumentError(fieldOf(0), name, 'a column with a name')
+  if (truncateName(name) === '')
+    throw createArgumentError(nameField(0), name, 'a column with a name')
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
-  const kind = kindOf(first)
-  const bad = cells.findIndex(
+  const kind = classifyValue(first)
+  const invalidIndex = cells.findIndex(
     (cell) =>
       !isMissing(cell) &&
-      (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
+      (!kind ||
+        classifyValue(cell) !== kind ||
+        Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
   )
-  if (!kind || bad >= 0)
+  if (!kind || invalidIndex >= 0)
     throw createArgumentError(
-      fieldOf(bad),
-      cells[bad],
+      nameField(invalidIndex),
+      cells[invalidIndex],
       'finite numbers, words or dates, but only one of these in a column; null if it is missing',
     )
   if (kind !== 'category')
@@ -186,15 +197,16 @@ export function columnOf(
         isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1),
       ),
     }
-  const [categories, places] = [[] as string[], new Map<string, number>()]
-  const codeOf = (cell: string) => {
-    if (!places.has(toNameKey(cell))) places.set(toNameKey(cell), categories.push(cell) - 1)
-    return places.get(toNameKey(cell)) as number
+  const categories: string[] = []
+  const codeByKey = new Map<string, number>()
+  const assignCode = (cell: string) => {
+    if (!codeByKey.has(toNameKey(cell))) codeByKey.set(toNameKey(cell), categories.push(cell) - 1)
+    return codeByKey.get(toNameKey(cell)) as number
   }
   return {
     name,
     kind,
     categories,
-    codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : codeOf(String(cell)))),
+    codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : assignCode(String(cell)))),
   }
 }

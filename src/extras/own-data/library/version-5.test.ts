@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { scaledAsIn5 } from './version-5.ts'
+import { scaleImageAsInVersion5 } from './version-5.ts'
 
 it('scales the middle of an image, on white', () => {
   const pixels = [
@@ -9,6 +9,6 @@ it('scales the middle of an image, on white', () => {
     [9, 9, 9, 255],
   ]
   const wide = { width: 4, height: 2, data: Uint8Array.from([...pixels, ...pixels].flat()) }
-  expect([...scaledAsIn5(wide, [1, 1, 3])]).toEqual([128, 128, 128])
-  expect([...scaledAsIn5(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
+  expect([...scaleImageAsInVersion5(wide, [1, 1, 3])]).toEqual([128, 128, 128])
+  expect([...scaleImageAsInVersion5(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
 })

@@ -7,40 +7,49 @@ import { computeMean, type ImageShape } from '../../../engine/index.ts'
 import type { Pixels } from '../pipeline/scale.ts'
 
 /**
- * Cuts out the middle of a picture and scales it. Each pixel is the mean of those that it covers,
- * and what is transparent is white.
+ * Center-crops an image and scales it. Each pixel is the mean of those that it covers, and
+ * transparent pixels become white.
  */
-export function scaledAsIn5(
+export function scaleImageAsInVersion5(
   { width, height, data }: Pixels,
   [rows, columns, channels]: ImageShape,
 ): Uint8Array {
-  const each = data.length / (width * height)
+  const bytesPerPixel = data.length / (width * height)
   const scale = Math.min(height / rows, width / columns)
-  const span = (place: number, count: number, own: number) => {
-    const start = Math.floor((own - scale * count) / 2 + place * scale)
+  // Returns the range of source pixels that one target pixel covers along an axis.
+  const findSourceRange = (index: number, targetSize: number, sourceSize: number) => {
+    const start = Math.floor((sourceSize - scale * targetSize) / 2 + index * scale)
     return [
       start,
       Math.min(
-        own,
-        Math.max(start + 1, Math.floor((own - scale * count) / 2 + (place + 1) * scale)),
+        sourceSize,
+        Math.max(
+          start + 1,
+          Math.floor((sourceSize - scale * targetSize) / 2 + (index + 1) * scale),
+        ),
       ),
     ]
   }
-  const scaled = new Uint8Array(rows * columns * channels)
+  const scaledImage = new Uint8Array(rows * columns * channels)
   for (let pixel = 0; pixel < rows * columns; pixel++) {
-    const [[top, bottom], [left, right]] = [
-      span(Math.floor(pixel / columns), rows, height),
-      span(pixel % columns, columns, width),
-    ]
+    const [top, bottom] = findSourceRange(Math.floor(pixel / columns), rows, height)
+    const [left, right] = findSourceRange(pixel % columns, columns, width)
     const sums = [0, 0, 0]
     for (let y = top; y < bottom; y++)
-      for (let at = (y * width + left) * each; at < (y * width + right) * each; at += each) {
-        const opacity = each === 4 ? data[at + 3] / 255 : 1
+      for (
+        let offset = (y * width + left) * bytesPerPixel;
+        offset < (y * width + right) * bytesPerPixel;
+        offset += bytesPerPixel
+      ) {
+        const opacity = bytesPerPixel === 4 ? data[offset + 3] / 255 : 1
         for (let color = 0; color < 3; color++)
-          sums[color] += opacity * data[at + color] + (1 - opacity) * 255
+          sums[color] += opacity * data[offset + color] + (1 - opacity) * 255
       }
     const means = sums.map((total) => total / ((bottom - top) * (right - left)))
-    scaled.set((channels === 1 ? [computeMean(means)] : means).map(Math.round), pixel * channels)
+    scaledImage.set(
+      (channels === 1 ? [computeMean(means)] : means).map(Math.round),
+      pixel * channels,
+    )
   }
-  return scaled
+  return scaledImage
 }

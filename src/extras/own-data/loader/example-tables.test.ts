@@ -9,7 +9,7 @@ import {
   openBackend,
   parseRunConfig,
 } from '../../../engine/index.ts'
-import { agreeHere } from '../pipeline/table-source.ts'
+import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
 import { encodeTable } from '../tables/encode.ts'
 import { exampleTables } from '../tables/examples.ts'
@@ -26,7 +26,7 @@ it.each([
   const [{ loadFile: file, label }] = exampleTables.filter((example) => example.name === name)
   const table = await readTable(await file(), name)
   expect(table).toMatchObject({ rows, notes: [] })
-  expect(agreeHere([table], { label }).layout).toMatchObject({
+  expect(agreeOnLayoutLocally([table], { label }).layout).toMatchObject({
     rows,
     label: { categories: { length: classes } },
   })
@@ -40,7 +40,7 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
     'Hillside',
     'Lakeview',
   ])
-  const { layout } = agreeHere(parts, { label })
+  const { layout } = agreeOnLayoutLocally(parts, { label })
   const gains = parts.map((): number[] => [])
   for (const seed of [1, 2, 3, 4, 5]) {
     const config = parseRunConfig({ ...buildTableRecipe(layout, parts.length), seed })

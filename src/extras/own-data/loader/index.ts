@@ -1,6 +1,6 @@
 /*
- * Own data and embeddings as a source of a worker's data. Threads load its code only for runs that
- * have them.
+ * The data source for runs on the user's own data, or on embeddings from the pretrained backbone.
+ * Its code is loaded only for such runs.
  */
 
 import type { DataSource } from '../../../cluster/index.ts'
@@ -9,6 +9,6 @@ import { embedderInThread } from '../embeddings/embed-in-threads.ts'
 
 export const ownDataSource: DataSource = {
   isFor: (config) => findUserData(config) !== undefined || getModality(config).needsBackbone,
-  open: async (run, place) => (await import('./loader.ts')).openOwnData(run, place),
+  open: async (run, dataAccess) => (await import('./loader.ts')).openOwnData(run, dataAccess),
   inThreads: embedderInThread,
 }

@@ -1,6 +1,7 @@
 /*
- * Makes a worker's data of the examples that it brings, and turns images into embeddings for runs
- * that start from the backbone.
+ * Builds a worker's shard and test set from the user's examples (`brought`, by worker), and
+ * replaces images by their embeddings in runs that train on top of the frozen pretrained backbone.
+ * The progress phase for the embedding is called 'photos'.
  */
 
 import {
@@ -28,35 +29,39 @@ import {
   sum,
   type WorkerData,
 } from '../../../engine/index.ts'
-import { imagesToEmbed } from '../embeddings/duration.ts'
-import { type EmbedAll, openEmbedder, withProgress } from '../embeddings/embeddings.ts'
-import { fingerprintOf } from '../pipeline/fingerprint.ts'
+import { countImagesToEmbed } from '../embeddings/duration.ts'
+import { addEmbeddingProgress, type EmbedAll, openEmbedder } from '../embeddings/embeddings.ts'
+import { computeExamplesFingerprint } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
-export function openOwnData(run: DataRun, place: DataAccess): RunData {
+export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
   const { config, brought, together } = run
   const load: DataLoader = findUserData(config)
     ? async (request) => ({
-        ...ownData(request, brought?.[request.worker] ?? undefined),
-        loadWeights: place.loadBackbone,
+        ...buildWorkerData(request, brought?.[request.worker] ?? undefined),
+        loadWeights: dataAccess.loadBackbone,
       })
-    : createDatasetLoader(place)
+    : createDatasetLoader(dataAccess)
   if (!getModality(config).needsBackbone) return { load }
-  const total = brought ? sum(brought.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
-  const { embed, close } = openEmbedder(run, place, total)
-  const counting = together
-    ? withProgress(embed, total, (fraction) => together.onProgress?.('photos', fraction))
+  const totalImages = brought
+    ? sum(brought.map((examples) => examples?.labels.length ?? 0))
+    : countImagesToEmbed(config)
+  const { embed, close } = openEmbedder(run, dataAccess, totalImages)
+  const embedWithProgress = together
+    ? addEmbeddingProgress(embed, totalImages, (fraction) =>
+        together.onProgress?.('photos', fraction),
+      )
     : embed
   return {
-    load: async (request) => embedded(await load(request), request, counting),
+    load: async (request) => embedWorkerData(await load(request), request, embedWithProgress),
     reportsProgress: true,
     close,
   }
 }
 
-function ownData(request: DataRequest, examples: Examples | undefined): WorkerData {
+function buildWorkerData(request: DataRequest, examples: Examples | undefined): WorkerData {
   const { config, worker } = request
-  const identity = examples && checkedIdentity(request, examples)
+  const identity = examples && checkIdentity(request, examples)
   const format = resolveRawDataFormat(config)
   const { imageShape, layout } = format
   const classes = format.classNames.length
@@ -82,43 +87,53 @@ function ownData(request: DataRequest, examples: Examples | undefined): WorkerDa
 }
 
 /**
- * @throws LabError `dataset` if the worker continues a checkpoint that was made with other examples
+ * Returns the count and the fingerprint of a worker's examples.
+ * @throws LabError `dataset` if the worker resumes a checkpoint that was made with other examples
  */
-function checkedIdentity(
+function checkIdentity(
   { config, worker, expected }: DataRequest,
   examples: Examples,
 ): WorkerData['identity'] {
-  const now = { count: examples.labels.length, fingerprint: fingerprintOf(examples) }
-  if (!expected || expected.fingerprint === now.fingerprint) return now
-  const nouns = getDataNouns(config.dataset).examples
-  const what =
-    expected.count === now.count
+  const identity = {
+    count: examples.labels.length,
+    fingerprint: computeExamplesFingerprint(examples),
+  }
+  if (!expected || expected.fingerprint === identity.fingerprint) return identity
+  const examplesNoun = getDataNouns(config.dataset).examples
+  const difference =
+    expected.count === identity.count
       ? 'has other ones now, or another order'
-      : `had ${expected.count}, and has ${now.count} now`
+      : `had ${expected.count}, and has ${identity.count} now`
   throw new LabError(
     'dataset',
-    `the ${nouns} have changed since the run was saved: worker ${worker} ${what}. It would be tested on what it has learned. Bring back the same ${nouns}, or begin a new run`,
+    `the ${examplesNoun} have changed since the run was saved: worker ${worker} ${difference}. It would be tested on what it has learned. Bring back the same ${examplesNoun}, or begin a new run`,
   )
 }
 
-async function embedded(
+async function embedWorkerData(
   data: WorkerData,
   { config, onProgress }: DataRequest,
   embed: EmbedAll,
 ): Promise<WorkerData> {
-  const total = data.shard.labels.length + data.test.labels.length
-  const turned = async ({ images, labels, rows, detailed }: Examples, before: number) => ({
+  const totalImages = data.shard.labels.length + data.test.labels.length
+  // `rows` are embeddings that were computed earlier, and `detailed` the images at the backbone's
+  // resolution.
+  const embedExamples = async (
+    { images, labels, rows, detailed }: Examples,
+    countBefore: number,
+  ) => ({
     labels,
     images:
       rows ??
       (await embed(
         detailed ?? images,
         detailed ? backbone.input.imageShape : data.imageShape,
-        (part) => onProgress?.('photos', (before + part * labels.length) / total),
+        (fraction) =>
+          onProgress?.('photos', (countBefore + fraction * labels.length) / totalImages),
       )),
   })
-  const shard = await turned(data.shard, 0)
-  const test = await turned(data.test, shard.labels.length)
+  const shard = await embedExamples(data.shard, 0)
+  const test = await embedExamples(data.test, shard.labels.length)
   const format = resolveInputFormat(config)
   return {
     ...data,

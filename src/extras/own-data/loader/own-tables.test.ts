@@ -19,7 +19,7 @@ import {
   sum,
 } from '../../../engine/index.ts'
 import { splitExamples } from '../pipeline/split.ts'
-import { agreeHere } from '../pipeline/table-source.ts'
+import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { compareAloneAndTogether } from '../tables/alone-and-together.ts'
 import { encodeTable, selectHeldOutRows } from '../tables/encode.ts'
 import {
@@ -37,7 +37,7 @@ import { ownDataSource } from './index.ts'
 const towns = [flats('Ada', 300, 1), flats('Ben', 200, 2, 50), flats('Cem', 250, 3, 80)]
 
 async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
-  const { layout } = agreeHere(towns, choice)
+  const { layout } = agreeOnLayoutLocally(towns, choice)
   const config = parseRunConfig({ ...buildTableRecipe(layout, towns.length), ...changes })
   const insights: Insight[] = []
   const { events } = await simulateWithEvents(simulate, {
@@ -107,7 +107,10 @@ it('learns a number as least squares do, and reports the explained variance in p
   expect([...encodeTable(rows, layout).images].sort()).toEqual([...test.images].sort())
 
   const other = parseRunConfig(
-    buildTableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3),
+    buildTableRecipe(
+      agreeOnLayoutLocally(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout,
+      3,
+    ),
   )
   expect(() => createWorkersFromModel(trained, other)).toThrow(
     'predicts rent from area, district, floor, and this run predicts rent from area, district;',

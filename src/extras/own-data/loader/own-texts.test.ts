@@ -11,7 +11,7 @@ import {
   parseRunConfig,
   splitIntoPassages,
 } from '../../../engine/index.ts'
-import { deal } from '../pipeline/deal.ts'
+import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { splitExamples } from '../pipeline/split.ts'
 import { ownDataSource } from './index.ts'
 
@@ -93,15 +93,17 @@ it('says what is missing', async () => {
   )
   expect(
     () =>
-      deal({ parts: [textOf('yes ', 14)], areShards: false }, { ...config, partition: 'iid' })
-        .shards,
+      partitionExamples(
+        { parts: [textOf('yes ', 14)], areShards: false },
+        { ...config, partition: 'iid' },
+      ).shards,
   ).toThrow(
     '14 passages are too few for 3 workers, of which each needs 5. Add passages, or take fewer workers',
   )
 })
 
 it('simulated workers share the texts of one tab', () => {
-  const dealt = deal(
+  const dealt = partitionExamples(
     { parts: [textOf('yes ', 100)], areShards: false },
     { ...config, partition: 'iid' },
   ).shards

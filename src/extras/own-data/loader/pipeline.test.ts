@@ -1,5 +1,5 @@
 // @module-tag long
-/* User data from `prepare` to the summary: are the figures what their names say? */
+/* User data from `prepareUserDataRun` to the summary: are the figures what their names say? */
 
 import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -13,9 +13,9 @@ import {
   randomStream,
 } from '../../../engine/index.ts'
 import { writeOnnx } from '../../models/export/onnx.ts'
-import { prepare } from '../pipeline/prepare.ts'
+import { prepareUserDataRun } from '../pipeline/prepare.ts'
 import { splitExamples } from '../pipeline/split.ts'
-import { tableSource } from '../pipeline/table-source.ts'
+import { createTableSource } from '../pipeline/table-source.ts'
 import { selectHeldOutRows } from '../tables/encode.ts'
 import { predictTableRows, type TableModel } from '../tables/findings.ts'
 import { readTable } from '../tables/read/index.ts'
@@ -42,7 +42,7 @@ function tableOf(
 }
 
 const prepared = (tables: Table[], given: RunConfigInput = {}) =>
-  prepare(tableSource(tables, { label: 'y' }), given)
+  prepareUserDataRun(createTableSource(tables, { label: 'y' }), given)
 
 async function train(tables: Table[], given: RunConfigInput = {}) {
   const { config, shards, notes } = await prepared(tables, given)

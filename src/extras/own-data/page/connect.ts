@@ -1,7 +1,7 @@
 import { isEmbedded } from '../../../app/api/base.ts'
 import type { Session } from '../../../app/api/lab.ts'
 import { getModelModality } from '../../../engine/index.ts'
-import { modelRelayOf } from '../room/model-relay.ts'
+import { getModelRelay } from '../room/model-relay.ts'
 import type { TableModel } from '../tables/findings.ts'
 import { keepTeaching, takeShared } from './images/teaching.ts'
 import { ownExamplesFor } from './own-examples.ts'
@@ -27,5 +27,7 @@ export function connectOwnData({ tab, createBackgroundRun }: Session): void {
     text: takeWriter,
     tabular: takeTableModel,
   }
-  modelRelayOf(tab).listen((trained) => takers[getModelModality(trained).id](trained as TableModel))
+  getModelRelay(tab).listen((trained) =>
+    takers[getModelModality(trained).id](trained as TableModel),
+  )
 }

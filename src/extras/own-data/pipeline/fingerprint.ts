@@ -2,8 +2,12 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import type { Examples } from '../../../engine/index.ts'
 
-/** A hash of examples in their order, which tells whether data has changed. */
-export function fingerprintOf({ images, labels, targets = new Float32Array() }: Examples): string {
+/** Hashes examples in their order, to detect whether data has changed. */
+export function computeExamplesFingerprint({
+  images,
+  labels,
+  targets = new Float32Array(),
+}: Examples): string {
   const hash = sha256
     .create()
     .update(images)

@@ -1,9 +1,9 @@
 /*
- * The one way from a user's data to a run. The page, the commands and the library only decode files
- * into a source; defaults, the choice of the model, secure aggregation, the shards and the notes
- * for the user follow here.
+ * Prepares a run from a user's data. The page, the commands and the library only decode files into
+ * a `UserDataSource`. The settings, the choice of the model, the shards and the notes for the user
+ * are all derived here.
  *
- *     const { config, shards, notes } = await prepare(tableSource(tables, { label: 'ill' }), { steps: 200 })
+ *     const { config, shards, notes } = await prepareUserDataRun(source, { steps: 200 })
  */
 
 import {
@@ -23,96 +23,108 @@ import {
   type UserDataFacts,
 } from '../../../engine/index.ts'
 import { addTableSums } from '../tables/sums.ts'
-import { type Dealt, deal, type Pool } from './deal.ts'
-import { aboutStatistics, measuredStatistics, type Sampler } from './statistics.ts'
-import { validatedModel, validationSums } from './validation.ts'
+import {
+  type ExamplePool,
+  type PartitionedExamples,
+  partitionExamples,
+} from './partition-examples.ts'
+import { describeImageStatistics, type ImageSampler, measureImageStatistics } from './statistics.ts'
+import { chooseValidatedModel, computeValidationSums } from './validation.ts'
 
-/** Data that is all here. */
-export type Source = UserDataFacts & {
+/** The data of all workers of a simulated run, in this process. */
+export type UserDataSource = UserDataFacts & {
   /** what was guessed, left out or found doubtful; `load` may add to it */
   notes: string[]
-  /** Images are scaled only for a run, whose settings say to which size. */
-  load(config: RunConfig): Pool | Promise<Pool>
-  sample?: Sampler
+  /** Loads the examples. It needs the run's settings, which give the size of images. */
+  load(config: RunConfig): ExamplePool | Promise<ExamplePool>
+  sample?: ImageSampler
 }
 
-export type Prepared = Dealt & { config: RunConfig }
+export type PreparedRun = PartitionedExamples & { config: RunConfig }
 
 /**
- * @param chosen what the user has chosen, which need not have been checked
+ * Resolves the settings, and partitions the examples among the workers.
+ * @param settings what the user has chosen, not yet validated
  * @throws ConfigError, LabError `dataset` or `partition`
  */
-export async function prepare(
-  source: Source,
-  chosen: object,
+export async function prepareUserDataRun(
+  source: UserDataSource,
+  settings: object,
   options?: ResolveOptions,
-): Promise<Prepared & { resolved: ResolvedSettings }> {
-  let dealt: Dealt | undefined
-  // The model has no part in how examples are dealt.
-  const dealtFor = async (config: RunConfig) => (dealt ??= deal(await source.load(config), config))
+): Promise<PreparedRun & { resolved: ResolvedSettings }> {
+  let cachedPartition: PartitionedExamples | undefined
+  // The partition is computed once, because it does not depend on the choice of the model.
+  const getPartition = async (config: RunConfig) =>
+    (cachedPartition ??= partitionExamples(await source.load(config), config))
   const validate = async (config: RunConfig) => {
     const parts: bigint[][] = []
-    for (const [rank, shard] of (await dealtFor(config)).shards.entries())
-      parts.push(await validationSums(shard, config, rank))
+    for (const [rank, shard] of (await getPartition(config)).shards.entries())
+      parts.push(await computeValidationSums(shard, config, rank))
     return addTableSums(parts)
   }
-  const { config: asked, notes, resolved } = await configure(source, chosen, options, validate)
-  const measured =
-    asked.imageStatistics === 'auto' &&
+  const {
+    config: baseConfig,
+    notes,
+    resolved,
+  } = await configureUserDataRun(source, settings, options, validate)
+  const statistics =
+    baseConfig.imageStatistics === 'auto' &&
     source.sample &&
-    (await measuredStatistics(source.sample, asked.pictureSize))
-  const config = measured ? { ...asked, imageStatistics: measured } : asked
-  if (measured) notes.unshift(aboutStatistics(config))
-  const own = await dealtFor(config)
-  return { ...own, config, resolved, notes: [...source.notes, ...own.notes, ...notes] }
+    (await measureImageStatistics(source.sample, baseConfig.pictureSize))
+  const config = statistics ? { ...baseConfig, imageStatistics: statistics } : baseConfig
+  if (statistics) notes.unshift(describeImageStatistics(config))
+  const partition = await getPartition(config)
+  return { ...partition, config, resolved, notes: [...source.notes, ...partition.notes, ...notes] }
 }
 
 /**
- * The part of `prepare` that a room needs, whose tabs keep their shards.
- * @param validate adds up the `validationSums` of all owners
+ * Resolves the settings, and chooses the model for tables. This is all that a room needs, because
+ * its tabs keep their own shards.
+ * @param validate adds up the results of `computeValidationSums` over all owners
  */
-export async function configure(
+export async function configureUserDataRun(
   data: UserDataFacts,
-  written: object,
+  settings: object,
   options: ResolveOptions = {},
   validate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
-  let resolved = resolveConfig(written, { ...options, data })
-  const notes = notesAbout(data, resolved, options)
+  let resolved = resolveConfig(settings, { ...options, data })
+  const notes = describeSurprisingDefaults(data, resolved, options)
   if (
     validate &&
-    leavesModelOpen({ ...options.file?.values, ...resolved.choices }) &&
+    canChooseModel({ ...options.file?.values, ...resolved.choices }) &&
     data.modality === 'tabular' &&
     shouldCrossValidate(data.layout)
   ) {
-    const { model, rows } = validatedModel(await validate(resolved.config))
+    const { model, rows } = chooseValidatedModel(await validate(resolved.config))
     if (model !== resolved.config.model) {
       notes.push(
         `The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`,
       )
-      resolved = resolveConfig(written, { ...options, data, found: { ...options.found, model } })
+      resolved = resolveConfig(settings, { ...options, data, found: { ...options.found, model } })
     }
   }
   return { config: resolved.config, resolved, notes: [...listNoteTexts(resolved.notes), ...notes] }
 }
 
 /**
- * The MLP's recipe holds for the default optimizer and length only, and epsilon would not cover a
- * choice that follows from the rows.
+ * Returns whether cross-validation may choose the model. It may not if the user has changed the
+ * training, because the MLP's recipe assumes the defaults, nor with differential privacy, whose
+ * epsilon would not cover a choice that depends on the rows.
  */
-export function leavesModelOpen(chosen: SettingValues): boolean {
-  const training = ['model', 'algorithm', 'optimizer', 'learningRate', 'steps', 'epochs']
+export function canChooseModel(settings: SettingValues): boolean {
+  const trainingSettings = ['model', 'algorithm', 'optimizer', 'learningRate', 'steps', 'epochs']
   return (
-    !Object.keys(chosen).some((path) => training.includes(path.split('.')[0])) &&
-    !findDifferentialPrivacy(tryResolveConfig(chosen).config)
+    !Object.keys(settings).some((path) => trainingSettings.includes(path.split('.')[0])) &&
+    !findDifferentialPrivacy(tryResolveConfig(settings).config)
   )
 }
 
-/** Defaults that may surprise with such data. */
-function notesAbout(
+/** Returns notes on defaults that may surprise the user with such data. */
+function describeSurprisingDefaults(
   data: UserDataFacts,
   { config, origins }: ResolvedSettings,
-  { formatName: nameOf = toDocumentedName }: ResolveOptions,
+  { formatName = toDocumentedName }: ResolveOptions,
 ): string[] {
   if (
     data.modality === 'tabular' &&
@@ -129,6 +141,6 @@ function notesAbout(
   )
     return []
   return [
-    `Training images are flipped horizontally. If left and right tell your classes apart, set ${nameOf('mirroring')} to none.`,
+    `Training images are flipped horizontally. If left and right tell your classes apart, set ${formatName('mirroring')} to none.`,
   ]
 }

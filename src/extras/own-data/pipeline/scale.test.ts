@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { randomStream } from '../../../engine/index.ts'
-import { cropNotes, imageFor, scaledImage } from './scale.ts'
+import { cropAndScaleImage, describeCropping, toModelImage } from './scale.ts'
 
 const random = randomStream(1, 'pixels')
 const noise = (width: number, height: number) => ({
@@ -25,7 +25,7 @@ it('shrinks like repeating every pixel, and then averaging whole blocks', () => 
           sums[3 * (Math.floor(y / own) * side + Math.floor(x / own)) + color] +=
             image.data[3 * from + color]
       }
-    expect(scaledImage(image, [side, side, 3])).toEqual(
+    expect(cropAndScaleImage(image, [side, side, 3])).toEqual(
       Uint8Array.from(sums, (total) => Math.round(total / (own * own))),
     )
   }
@@ -37,20 +37,20 @@ it('shrinks like repeating every pixel, and then averaging whole blocks', () => 
 
 it.each([32, 64, 98])('leaves an image of %i pixels as it is', (side) => {
   const image = noise(side, side)
-  expect(imageFor(image, [side, side, 3])).toEqual(image.data)
+  expect(toModelImage(image, [side, side, 3])).toEqual(image.data)
 })
 
 it('puts what is transparent on white, and weighs colors for gray', () => {
   const pixel = (...data: number[]) => ({ width: 1, height: 1, data: Uint8Array.from(data) })
   expect([
-    ...scaledImage(pixel(0, 0, 0, 0), [2, 2, 1]),
-    ...scaledImage(pixel(0, 255, 0), [1, 1, 1]),
+    ...cropAndScaleImage(pixel(0, 0, 0, 0), [2, 2, 1]),
+    ...cropAndScaleImage(pixel(0, 255, 0), [1, 1, 1]),
   ]).toEqual([255, 255, 255, 255, 150])
 })
 
 it('says how much is cropped', () => {
-  expect(cropNotes([noise(20, 19)])).toEqual([])
-  expect(cropNotes([noise(3, 9), noise(2, 2)])).toEqual([
+  expect(describeCropping([noise(20, 19)])).toEqual([])
+  expect(describeCropping([noise(3, 9), noise(2, 2)])).toEqual([
     expect.stringMatching(/^Cropped 1 of 2 images .* up to 67 %/),
   ])
 })

@@ -1,7 +1,10 @@
-/* The one image scaler, for pages, commands and the library, in training and in prediction. */
+/*
+ * Scales images to the input size of a model. Pages, commands and the library all use it, in
+ * training and in prediction, so that they get the same bytes.
+ */
 
 import { type ImageShape, ownImageSizes, resizeBicubic } from '../../../engine/index.ts'
-import { atSize } from '../images/own-images.ts'
+import { resizeStoredImage } from '../images/own-images.ts'
 
 /** A decoded image, with 3 or 4 bytes for each pixel like ImageData. */
 export interface Pixels {
@@ -11,82 +14,96 @@ export interface Pixels {
 }
 
 /**
- * Cuts out the central square and scales it: down by the mean over each pixel's area, and up by
- * bicubic interpolation. What is transparent is white.
+ * Crops the central square and scales it: down by the mean over each pixel's area, and up by
+ * bicubic interpolation. Transparent pixels become white.
  */
-export function scaledImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
-  const reduced = Math.min(side, pixels.width, pixels.height)
+export function cropAndScaleImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
+  const reducedSide = Math.min(side, pixels.width, pixels.height)
   const means =
-    pixels.data.length === 3 * reduced * reduced ? pixels.data : areaMeans(pixels, reduced)
-  const colors = reduced < side ? resizeBicubic(means, [reduced, reduced, 3], side) : means
-  const valueAt = (i: number) =>
+    pixels.data.length === 3 * reducedSide * reducedSide
+      ? pixels.data
+      : downscaleByArea(pixels, reducedSide)
+  const colors =
+    reducedSide < side ? resizeBicubic(means, [reducedSide, reducedSide, 3], side) : means
+  const getValue = (i: number) =>
     channels === 1
       ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2]
       : colors[i]
   return new Uint8Array(side * side * channels).map((_, i) =>
-    Math.max(0, Math.min(255, Math.round(valueAt(i)))),
+    Math.max(0, Math.min(255, Math.round(getValue(i)))),
   )
 }
 
-function areaMeans({ width, height, data }: Pixels, side: number): Float64Array {
-  const [own, each] = [Math.min(width, height), data.length / (width * height)]
-  const [left, top] = [(width - own) >> 1, (height - own) >> 1]
-  // In units of which an old pixel has `side` and a new one `own`, all overlaps are whole numbers,
-  // so sums are exact.
-  const places = Int32Array.from({ length: own }, (_, i) => Math.floor((i * side) / own))
-  const shares = places.map((place, i) => Math.min(side, (place + 1) * own - i * side))
-  const [sums, line] = [new Float64Array(3 * side * (side + 1)), new Float64Array(3 * (side + 1))]
-  for (let y = 0; y < own; y++) {
-    line.fill(0)
-    for (let x = 0, at = ((top + y) * width + left) * each; x < own; x++, at += each) {
-      const opacity = each === 4 ? data[at + 3] : 255
-      for (let color = 0, to = 3 * places[x]; color < 3; color++, to++) {
-        const value = opacity * data[at + color] + (255 - opacity) * 255
-        line[to] += shares[x] * value
-        line[to + 3] += (side - shares[x]) * value
+function downscaleByArea({ width, height, data }: Pixels, side: number): Float64Array {
+  const sourceSide = Math.min(width, height)
+  const bytesPerPixel = data.length / (width * height)
+  const [left, top] = [(width - sourceSide) >> 1, (height - sourceSide) >> 1]
+  // Lengths are in units in which a source pixel measures `side` and a target pixel `sourceSide`,
+  // so that all overlaps are integers and sums are exact. Source pixel i gives overlaps[i] to the
+  // target pixel targetIndices[i], and the rest to the next one.
+  const targetIndices = Int32Array.from({ length: sourceSide }, (_, i) =>
+    Math.floor((i * side) / sourceSide),
+  )
+  const overlaps = targetIndices.map((targetIndex, i) =>
+    Math.min(side, (targetIndex + 1) * sourceSide - i * side),
+  )
+  const sums = new Float64Array(3 * side * (side + 1))
+  const rowSums = new Float64Array(3 * (side + 1))
+  for (let y = 0; y < sourceSide; y++) {
+    rowSums.fill(0)
+    for (
+      let x = 0, sourceOffset = ((top + y) * width + left) * bytesPerPixel;
+      x < sourceSide;
+      x++, sourceOffset += bytesPerPixel
+    ) {
+      const opacity = bytesPerPixel === 4 ? data[sourceOffset + 3] : 255
+      for (let color = 0, targetOffset = 3 * targetIndices[x]; color < 3; color++, targetOffset++) {
+        const value = opacity * data[sourceOffset + color] + (255 - opacity) * 255
+        rowSums[targetOffset] += overlaps[x] * value
+        rowSums[targetOffset + 3] += (side - overlaps[x]) * value
       }
     }
-    for (let i = 0, to = 3 * side * places[y]; i < 3 * side; i++, to++) {
-      sums[to] += shares[y] * line[i]
-      sums[to + 3 * side] += (side - shares[y]) * line[i]
+    for (let i = 0, targetOffset = 3 * side * targetIndices[y]; i < 3 * side; i++, targetOffset++) {
+      sums[targetOffset] += overlaps[y] * rowSums[i]
+      sums[targetOffset + 3 * side] += (side - overlaps[y]) * rowSums[i]
     }
   }
-  return sums.subarray(0, 3 * side * side).map((total) => total / (255 * own * own))
+  return sums.subarray(0, 3 * side * side).map((total) => total / (255 * sourceSide * sourceSide))
 }
 
 /**
- * The form in which a page keeps an image before it knows the size of a run: the larger size,
- * unless the image has nothing more to show.
+ * Scales an image to the size at which a page stores it before a run's size is known: the larger of
+ * `ownImageSizes`, unless the image fits the smaller one.
  */
-export function keptImage(pixels: Pixels): Uint8Array {
+export function toStoredImage(pixels: Pixels): Uint8Array {
   const side = ownImageSizes[Math.min(pixels.width, pixels.height) > ownImageSizes[0] ? 1 : 0]
-  return scaledImage(pixels, [side, side, 3])
+  return cropAndScaleImage(pixels, [side, side, 3])
 }
 
 /**
- * An image as a model takes it. The sizes of user data go by way of `keptImage`, so that all front
- * ends get the bytes of a page.
+ * Scales an image to a model's input. The sizes of `ownImageSizes` go through `toStoredImage`, so
+ * that commands and the library get the same bytes as a page.
  */
-export function imageFor(pixels: Pixels, shape: ImageShape): Uint8Array {
+export function toModelImage(pixels: Pixels, shape: ImageShape): Uint8Array {
   const size = ownImageSizes.find((size) => String(shape) === `${size},${size},3`)
-  return size ? atSize(keptImage(pixels), size) : scaledImage(pixels, shape)
+  return size ? resizeStoredImage(toStoredImage(pixels), size) : cropAndScaleImage(pixels, shape)
 }
 
 export function hasColor({ width, height, data }: Pixels): boolean {
-  const each = data.length / (width * height)
-  for (let i = 0; i < data.length; i += each)
+  const bytesPerPixel = data.length / (width * height)
+  for (let i = 0; i < data.length; i += bytesPerPixel)
     if (data[i] !== data[i + 1] || data[i] !== data[i + 2]) return true
   return false
 }
 
-/** Says how much the central squares leave out, if that is more than a sliver. */
-export function cropNotes(sizes: readonly Pick<Pixels, 'width' | 'height'>[]): string[] {
-  const lost = sizes
+/** Returns a note on how much center-cropping cuts off, if some image loses more than a tenth. */
+export function describeCropping(sizes: readonly Pick<Pixels, 'width' | 'height'>[]): string[] {
+  const lostShares = sizes
     .map(({ width, height }) => 1 - Math.min(width, height) / Math.max(width, height))
     .filter((share) => share > 0.1)
-  if (lost.length === 0) return []
-  const most = Math.round(100 * lost.reduce((a, b) => Math.max(a, b)))
+  if (lostShares.length === 0) return []
+  const maxLostPercent = Math.round(100 * lostShares.reduce((a, b) => Math.max(a, b)))
   return [
-    `Cropped ${lost.length} of ${sizes.length} images to the square in the middle, which cuts off up to ${most} %. If the edges matter, pad them to a square first.`,
+    `Cropped ${lostShares.length} of ${sizes.length} images to the square in the middle, which cuts off up to ${maxLostPercent} %. If the edges matter, pad them to a square first.`,
   ]
 }

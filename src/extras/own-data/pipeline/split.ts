@@ -1,4 +1,7 @@
-/* Divides a worker's own examples into those to learn from and those to test with. */
+/*
+ * Splits a worker's own examples into a training and a test set, stratified by class. A "position"
+ * is an index into the worker's examples.
+ */
 
 import {
   countExamplesByClass,
@@ -18,137 +21,144 @@ import {
   sum,
   USER_DATA_TEST_SHARE,
 } from '../../../engine/index.ts'
-import { firstCopies } from './duplicates.ts'
+import { findFirstCopies } from './duplicates.ts'
 
-/** Below a half, so that the only example of a class is learned. */
-const MAX_HELD_OUT = 0.49
+/** The share is below a half, so that the only example of a class stays in the training set. */
+const MAX_HELD_OUT_SHARE = 0.49
 
-type SplitChoice = InputSettings &
+type SplitSettings = InputSettings &
   Pick<
     RunConfig,
     'seed' | 'testImages' | 'workers' | 'pipelineVersion' | 'heldOutImages' | 'trainImages'
   >
 
 /**
- * Returns the positions of what a worker only evaluates on: a share of each class, with all copies
- * of an example or none.
+ * Returns the positions of a worker's held-out examples: a share of each class. Duplicates of an
+ * example stay on the same side.
  */
-export function setAside(
+export function chooseHeldOutPositions(
   examples: Examples,
-  config: SplitChoice,
+  config: SplitSettings,
   rank: number,
-  wanted = USER_DATA_TEST_SHARE,
+  targetShare = USER_DATA_TEST_SHARE,
 ): Set<number> {
   const { classNames, layout } = resolveRawDataFormat(config)
   const { labels, isTest } = examples
   if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
   const { length } = labels
-  const most = getModality(config).user.settings.includes('testImages')
+  const maxCount = getModality(config).user.settings.includes('testImages')
     ? config.testImages / config.workers
     : length
-  const share = Math.min(wanted, most / length)
+  const share = Math.min(targetShare, maxCount / length)
   const counts = countExamplesByClass(labels, classNames.length)
-  const left = counts.map((count) => Math.round(count * share))
+  const quotas = counts.map((count) => Math.round(count * share))
   // With only one or two examples of every class, a fifth rounds to none.
-  if (!left.some((count) => count > 0)) left[counts.indexOf(Math.max(...counts))] = 1
-  // A table keeps the same rows aside in every place of a run, so that its owner can compare models
-  // on them.
+  if (!quotas.some((count) => count > 0)) quotas[counts.indexOf(Math.max(...counts))] = 1
+  // The held-out rows of a table do not depend on the rank, so that its owner can compare models
+  // from different runs on them.
   const order = shuffle(
     [...labels.keys()],
     randomStream(config.seed, 'set aside', layout ? 0 : rank),
   )
-  const firsts = getRunBehavior(config).keepsCopiesTogether ? firstCopies(examples, layout) : null
-  const grouped = firsts ? inGroups(order, labels, firsts, [...left], counts) : []
-  // If nearly all are copies of a few examples, there is nothing else to test on.
+  const firstCopyPositions = getRunBehavior(config).keepsCopiesTogether
+    ? findFirstCopies(examples, layout)
+    : null
+  const groupedPositions = firstCopyPositions
+    ? takeDuplicateGroups(order, labels, firstCopyPositions, [...quotas], counts)
+    : []
+  // If whole groups of duplicates cannot fill half of the quotas, duplicates are split after all.
   return new Set(
-    2 * grouped.length >= sum(left)
-      ? grouped
-      : order.filter((position) => left[labels[position]]-- > 0),
+    2 * groupedPositions.length >= sum(quotas)
+      ? groupedPositions
+      : order.filter((position) => quotas[labels[position]]-- > 0),
   )
 }
 
 /**
- * Takes examples with their copies until each class has what is `left` to take, but never the whole
+ * Takes whole groups of duplicates until the quota of each class is filled, but never all of a
  * class.
+ * @param quotas the number of examples still to take from each class; changed in place
  */
-function inGroups(
+function takeDuplicateGroups(
   order: readonly number[],
   labels: Uint8Array,
-  firsts: Int32Array,
-  left: number[],
-  remaining: number[],
+  firstCopyPositions: Int32Array,
+  quotas: number[],
+  remainingCounts: number[],
 ): number[] {
-  const [sizes, isTaken] = [new Uint32Array(order.length), new Uint8Array(order.length)]
-  // An example with very many copies would be most of the test set.
-  const spare = left.map((count) => Math.max(count, MIN_EXAMPLES))
-  for (const first of firsts) sizes[first]++
+  const groupSizes = new Uint32Array(order.length)
+  const isTaken = new Uint8Array(order.length)
+  // A group may exceed the quota only by this much, or it would make up most of the test set.
+  const maxExcess = quotas.map((count) => Math.max(count, MIN_EXAMPLES))
+  for (const first of firstCopyPositions) groupSizes[first]++
   for (const position of order) {
-    const [label, size] = [labels[position], sizes[position]]
+    const [label, size] = [labels[position], groupSizes[position]]
     if (
       size === 0 ||
-      left[label] <= 0 ||
-      size > left[label] + spare[label] ||
-      2 * size > remaining[label]
+      quotas[label] <= 0 ||
+      size > quotas[label] + maxExcess[label] ||
+      2 * size > remainingCounts[label]
     )
       continue
     isTaken[position] = 1
-    left[label] -= size
-    remaining[label] -= size
+    quotas[label] -= size
+    remainingCounts[label] -= size
   }
-  return order.filter((position) => isTaken[firsts[position]])
+  return order.filter((position) => isTaken[firstCopyPositions[position]])
 }
 
 /**
- * Splits a worker's own pictures or passages into those to learn from and those to evaluate on,
- * which are a fifth of each class. Of passages, all workers together set no more than `testImages`
- * aside, because a long text would take longer to evaluate than to learn. With `heldOutImages`, the
- * test set is not used at all, and a validation set comes from the rest.
+ * Splits a worker's own examples into a shard to train on and a test set, which is a fifth of each
+ * class. For text, the test sets of all workers have at most `testImages` passages together,
+ * because a long text would take longer to evaluate than to learn. With `heldOutImages`, the test
+ * set is not used, and a validation set is taken from the rest.
  * @throws LabError `dataset` if there are none, too few, or some of unknown classes
  */
 export function splitExamples(
-  pictures: Examples | undefined,
-  config: SplitChoice,
+  examples: Examples | undefined,
+  config: SplitSettings,
   rank: number,
 ): { shard: Examples; test: Examples } {
-  const { images, labels } = pictures ?? { images: new Uint8Array(), labels: new Uint8Array() }
+  const { images, labels } = examples ?? { images: new Uint8Array(), labels: new Uint8Array() }
   const { classNames, imageShape, kind, layout } = resolveRawDataFormat(config)
   if (kind === 'rows' && !layout)
     throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
-  const [classes, bytes, things] = [
-    classNames.length,
-    countImageBytes(imageShape),
-    getDataNouns(config.dataset).examples,
-  ]
+  const classCount = classNames.length
+  const bytesPerExample = countImageBytes(imageShape)
+  const examplesNoun = getDataNouns(config.dataset).examples
   const { length } = labels
   if (length < MIN_EXAMPLES)
     throw new LabError(
       'dataset',
-      `there are ${length || 'no'} ${things} to learn from; each worker needs at least ${MIN_EXAMPLES} of its own`,
+      `there are ${length || 'no'} ${examplesNoun} to learn from; each worker needs at least ${MIN_EXAMPLES} of its own`,
     )
-  const unknown = labels.find((label) => label >= classes)
-  if (unknown !== undefined)
+  const unknownLabel = labels.find((label) => label >= classCount)
+  if (unknownLabel !== undefined)
     throw new LabError(
       'dataset',
-      `there are ${things} of class ${unknown}; allowed: 0 to ${classes - 1}`,
+      `there are ${examplesNoun} of class ${unknownLabel}; allowed: 0 to ${classCount - 1}`,
     )
-  if (images.length !== length * bytes)
+  if (images.length !== length * bytesPerExample)
     throw new LabError(
       'dataset',
-      `there are ${images.length} bytes for ${length} ${things}; expected ${bytes} for each`,
+      `there are ${images.length} bytes for ${length} ${examplesNoun}; expected ${bytesPerExample} for each`,
     )
 
-  const split = (all: Examples, share?: number) => {
-    const isAside = setAside(all, config, rank, share)
-    const [shard, test] = [false, true].map((aside) =>
-      selectExamples(
-        all,
-        [...all.labels.keys()].filter((position) => isAside.has(position) === aside),
-      ),
-    )
-    return { shard, test }
+  const splitOff = (source: Examples, share?: number) => {
+    const heldOutPositions = chooseHeldOutPositions(source, config, rank, share)
+    const positions = [...source.labels.keys()]
+    const trainPositions = positions.filter((position) => !heldOutPositions.has(position))
+    const testPositions = positions.filter((position) => heldOutPositions.has(position))
+    return {
+      shard: selectExamples(source, trainPositions),
+      test: selectExamples(source, testPositions),
+    }
   }
-  const usual = split({ ...pictures, images, labels })
+  const testSplit = splitOff({ ...examples, images, labels })
   return config.heldOutImages > 0
-    ? split(usual.shard, Math.min(MAX_HELD_OUT, config.heldOutImages / config.trainImages))
-    : usual
+    ? splitOff(
+        testSplit.shard,
+        Math.min(MAX_HELD_OUT_SHARE, config.heldOutImages / config.trainImages),
+      )
+    : testSplit
 }

@@ -1,22 +1,30 @@
-/* Measures the mean and the standard deviation with which a run normalizes own images. */
+/*
+ * Measures the mean and the standard deviation with which a run normalizes the user's images.
+ */
 
 import { type ImageShape, type RunConfig, resolveInputFormat } from '../../../engine/index.ts'
 import { hasColor } from './scale.ts'
 
-/** They decide whether the others are kept in color, so they are read first. */
-const MAX_MEASURED = 500
+/**
+ * The number of images that are measured. They are read first, because they decide whether the
+ * others are kept in color.
+ */
+const MAX_MEASURED_IMAGES = 500
 const MIN_STD = 0.01
 
 /** Returns some of the images that a run may train on, in this shape. */
-export type Sampler = (shape: ImageShape) => Uint8Array[] | Promise<Uint8Array[]>
+export type ImageSampler = (shape: ImageShape) => Uint8Array[] | Promise<Uint8Array[]>
 
-export function sampleOf<Item>(all: readonly Item[]): Item[] {
-  const length = Math.min(all.length, MAX_MEASURED)
-  return Array.from({ length }, (_, i) => all[Math.floor(((i + 0.5) * all.length) / length)])
+export function sampleForStatistics<Item>(items: readonly Item[]): Item[] {
+  const length = Math.min(items.length, MAX_MEASURED_IMAGES)
+  return Array.from({ length }, (_, i) => items[Math.floor(((i + 0.5) * items.length) / length)])
 }
 
-/** @returns a value of the setting `imageStatistics` */
-export async function measuredStatistics(sample: Sampler, side: number): Promise<string> {
+/**
+ * Returns a value of the setting `imageStatistics`: the means, a slash, and the standard
+ * deviations.
+ */
+export async function measureImageStatistics(sample: ImageSampler, side: number): Promise<string> {
   const images = await sample([side, side, 3])
   if (images.length === 0) return 'cifar10'
   const channels = images.some((data) => hasColor({ width: side, height: side, data }))
@@ -37,11 +45,11 @@ export async function measuredStatistics(sample: Sampler, side: number): Promise
       Math.max(MIN_STD, Math.sqrt(Math.max(0, squares / count - mean * mean)) / 255),
     ]
   })
-  return [0, 1].map((k) => moments.map((own) => Number(own[k].toFixed(4)))).join('/')
+  return [0, 1].map((k) => moments.map((meanAndStd) => Number(meanAndStd[k].toFixed(4)))).join('/')
 }
 
-export function aboutStatistics(config: RunConfig): string {
+export function describeImageStatistics(config: RunConfig): string {
   const { imageShape, mean, std } = resolveInputFormat(config)
-  const told = (values: number[]) => values.map((value) => value.toFixed(4)).join(', ')
-  return `Images are read as ${imageShape.join(' x ')}. Their mean is ${told(mean)}, and their std ${told(std)}.`
+  const formatValues = (values: number[]) => values.map((value) => value.toFixed(4)).join(', ')
+  return `Images are read as ${imageShape.join(' x ')}. Their mean is ${formatValues(mean)}, and their std ${formatValues(std)}.`
 }

@@ -1,4 +1,7 @@
-/* Tables that are all here as a source: they agree on their columns as tabs would. */
+/*
+ * Makes a data source of tables that are all in this process, for a simulated run. They agree on a
+ * layout (the columns with their scales and categories) just as the tabs of a room would.
+ */
 
 import {
   formatNameList,
@@ -19,52 +22,55 @@ import {
   selectLabeledRows,
 } from '../tables/sums.ts'
 import { createNameLookup, type OptionNames, type Table, toNameKey } from '../tables/table.ts'
-import type { Source } from './prepare.ts'
+import type { UserDataSource } from './prepare.ts'
 
-export type TableSource = Extract<Source, { modality: 'tabular' }> & {
+export type TableSource = Extract<UserDataSource, { modality: 'tabular' }> & {
   /** the rows with a target, of each table that takes part */
   tables: Table[]
 }
 
 interface Options {
-  /** whether each table is an owner's; default: if there are several */
+  /** whether each table belongs to one owner; by default true if there are several */
   areOwned?: boolean
   /**
-   * for a single table of more owners than there can be workers: the owner of each of these rows
+   * Returns the owner of each row. It is given for a single table with more owners than there can
+   * be workers.
    */
-  ownersOf?(table: Table): Int32Array
-  /** the column that has said whose each row is */
+  getRowOwners?(table: Table): Int32Array
+  /** the column that named the owner of each row */
   ownerColumn?: string
-  /** of a trained model, whose weights only mean something with these scales and categories */
+  /** the layout of a trained model, whose weights need exactly these scales and categories */
   layout?: TableLayout
   controls?: OptionNames
 }
 
 /** @throws LabError `dataset` if nothing can be learned from them */
-export function tableSource(
-  all: readonly Table[],
+export function createTableSource(
+  allTables: readonly Table[],
   choice: ColumnChoice,
   options: Options = {},
 ): TableSource {
-  const { fit, members, layout: agreed } = agreeHere(all, choice)
-  const { areOwned = all.length > 1, ownersOf, layout = agreed, controls } = options
+  const { match, members, layout: agreedLayout } = agreeOnLayoutLocally(allTables, choice)
+  const { areOwned = allTables.length > 1, getRowOwners, layout = agreedLayout, controls } = options
   const tables = members.map((table) => selectLabeledRows(table, layout.label))
-  const few = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
-  if (few.length > 0)
+  const smallTableNames = tables.filter(({ rows }) => rows < MIN_EXAMPLES).map(({ name }) => name)
+  if (smallTableNames.length > 0)
     throw new LabError(
       'dataset',
-      `${formatNameList(few)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
+      `${formatNameList(smallTableNames)}: fewer than ${MIN_EXAMPLES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
-  const unlabeled = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
-  const why = isRegressionLayout(layout)
+  const unlabeledCount = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
+  const reason = isRegressionLayout(layout)
     ? 'is missing'
     : `is missing, or a class that no table has ${MIN_ROWS_PER_CATEGORY} times`
   const notes = [
-    ...fit.exclusionNotes.map((sentence) => `${sentence} So it does not take part.`),
-    ...(unlabeled > 0
-      ? [`Left out ${counted(unlabeled, 'row')} whose ${layout.label.name} ${why}.`]
+    ...match.exclusionNotes.map((sentence) => `${sentence} So it does not take part.`),
+    ...(unlabeledCount > 0
+      ? [
+          `Left out ${formatCountWithNoun(unlabeledCount, 'row')} whose ${layout.label.name} ${reason}.`,
+        ]
       : []),
-    ...columnLines(fit, layout, options.ownerColumn),
+    ...describeUnusedColumns(match, layout, options.ownerColumn),
     ...auditSpellings(
       members.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
       layout,
@@ -75,12 +81,12 @@ export function tableSource(
       ),
     ),
   ]
-  const ofRows =
-    ownersOf?.(tables[0]) ??
+  const rowOwners =
+    getRowOwners?.(tables[0]) ??
     (areOwned
       ? tables.flatMap(({ rows }, owner) => new Array<number>(rows).fill(owner))
       : undefined)
-  const owners = ofRows && Uint32Array.from(ofRows)
+  const owners = rowOwners && Uint32Array.from(rowOwners)
   const ownerCount = new Set(owners).size
   return {
     modality: 'tabular',
@@ -98,34 +104,38 @@ export function tableSource(
   }
 }
 
-export const counted = (number: number, thing: string) =>
-  `${number.toLocaleString('en-US')} ${thing}${number === 1 ? '' : 's'}`
+export const formatCountWithNoun = (number: number, noun: string) =>
+  `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
 
-/** Columns that are left out for the same reason share a line. */
-function columnLines({ leftOut, used }: TableMatch, layout: TableLayout, owners = ''): string[] {
-  const isLearned = createNameLookup(layout.columns)
-  const idle = used
-    .filter(({ name }) => !isLearned(name))
+/** Lists the unused columns, with one line for each reason. */
+function describeUnusedColumns(
+  { leftOut, used }: TableMatch,
+  layout: TableLayout,
+  ownerColumn = '',
+): string[] {
+  const findInLayout = createNameLookup(layout.columns)
+  const constantColumns = used
+    .filter(({ name }) => !findInLayout(name))
     .map(({ name }) => ({ name, reason: 'is the same in all rows' }))
-  const reasons = new Map<string, string[]>()
-  for (const { name, reason } of [...leftOut, ...idle])
-    if (toNameKey(name) !== toNameKey(owners))
-      reasons.set(reason, [...(reasons.get(reason) ?? []), name])
-  return [...reasons].map(
+  const namesByReason = new Map<string, string[]>()
+  for (const { name, reason } of [...leftOut, ...constantColumns])
+    if (toNameKey(name) !== toNameKey(ownerColumn))
+      namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), name])
+  return [...namesByReason].map(
     ([reason, names]) =>
-      `Not used: ${listed(names)}${names.length > 1 ? '. Each' : ', which'} ${reason}.`,
+      `Not used: ${joinNames(names)}${names.length > 1 ? '. Each' : ', which'} ${reason}.`,
   )
 }
 
-/** Says what is predicted from what. */
+/** Returns lines that name the target, the feature columns and the row counts. */
 export function describeTables({ layout: { label, columns }, tables }: TableSource): string[] {
-  const what =
+  const targetDescription =
     label.kind === 'category'
-      ? `one of ${label.categories.length} classes: ${listed(label.categories)}`
+      ? `one of ${label.categories.length} classes: ${joinNames(label.categories)}`
       : 'a number'
   return [
-    `Predicts ${label.name} (${what}) from ${counted(columns.length, 'column')}: ${listed(columns.map(({ name }) => name))}.`,
-    `Rows: ${listed(
+    `Predicts ${label.name} (${targetDescription}) from ${formatCountWithNoun(columns.length, 'column')}: ${joinNames(columns.map(({ name }) => name))}.`,
+    `Rows: ${joinNames(
       tables.map(({ name, rows }) => `${name} ${rows.toLocaleString('en-US')}`),
       '; ',
     )}. A fifth is set aside to evaluate on.`,
@@ -134,30 +144,30 @@ export function describeTables({ layout: { label, columns }, tables }: TableSour
 
 const MAX_LISTED = 30
 
-const listed = (names: readonly string[], between = ', ') =>
-  `${names.slice(0, MAX_LISTED).join(between)}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
+const joinNames = (names: readonly string[], separator = ', ') =>
+  `${names.slice(0, MAX_LISTED).join(separator)}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
 
 /**
- * Agrees on a layout for tables that are all here, with the same result as tabs that have one each.
+ * Computes the layout of local tables, with the same result as tabs that have one each.
  * @throws LabError `dataset` if nothing can be learned from them
  */
-export function agreeHere(
+export function agreeOnLayoutLocally(
   tables: readonly Table[],
   choice: ColumnChoice,
-): { fit: TableMatch; layout: TableLayout; members: Table[] } {
-  const fit = matchTables(
+): { match: TableMatch; layout: TableLayout; members: Table[] } {
+  const match = matchTables(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     choice,
   )
-  const { wanted, problem } = fit
-  if (!wanted) throw new LabError('dataset', String(problem))
-  const members = fit.members.map((position) => tables[position])
+  const { wanted: selection, problem } = match
+  if (!selection) throw new LabError('dataset', String(problem))
+  const members = match.members.map((position) => tables[position])
   return {
-    fit,
+    match,
     members,
     layout: buildTableLayout(
-      wanted,
-      addTableSums(members.map((table) => computeTableSums(table, wanted))),
+      selection,
+      addTableSums(members.map((table) => computeTableSums(table, selection))),
     ),
   }
 }

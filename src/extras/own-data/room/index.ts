@@ -1,6 +1,7 @@
 /*
- * What the tabs of a room tell each other about their own data: how much they have, and never what
- * it is.
+ * What the tabs of a room tell each other about their own data: counts and column names, but never
+ * the examples. `about` is what each tab publishes about itself, and the `plan` is the shared state
+ * that the host writes. All keys here are sent between tabs.
  */
 
 import { z } from 'zod'
@@ -12,29 +13,29 @@ import {
   isCompatibleWithLayout,
 } from '../tables/match-tables.ts'
 import { outlineSchema } from '../tables/outline.ts'
-import { modelRelayOf } from './model-relay.ts'
+import { getModelRelay } from './model-relay.ts'
 import {
-  namingClass,
-  pictureCountsSchema,
-  removingClass,
+  imageCountsSchema,
+  nameClassRequest,
+  removeClassRequest,
   taughtClassesSchema,
 } from './taught-classes.ts'
 
-const count = z.int().min(0)
+const countSchema = z.int().min(0)
 
-const about = z.object({
+const aboutSchema = z.object({
   /** Number of images that the tab has for each of the room's classes. */
-  pictures: pictureCountsSchema,
+  pictures: imageCountsSchema,
   /**
-   * Number of passages in the texts that the tab brings. Null until somebody there wants to bring
-   * texts.
+   * Number of passages (training sequences) in the tab's texts. Null until its user chooses to
+   * train on own texts.
    */
-  passages: count.nullable(),
-  /** The table that the tab brings, and whether its browser can mask sums. */
+  passages: countSchema.nullable(),
+  /** The outline of the tab's table, and whether its browser supports secure aggregation. */
   table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
   /**
-   * The tab asks for the sums of the room's tables (table-sums.ts). `about` is a hash of who takes
-   * part with which columns.
+   * Set while the tab requests the column statistics of the room's tables (table-sums.ts). `about`
+   * is a hash of the participants and their columns.
    */
   asksSums: z
     .object({
@@ -45,34 +46,31 @@ const about = z.object({
     .nullable()
     .default(null),
   /**
-   * Time in which the tab would learn from images of 64 x 64 pixels. Null until it has measured
-   * that, which it does when a room begins to teach.
+   * The estimated time for the tab to train on images of 64 x 64 pixels. Null until it has measured
+   * that, which it does when the room begins to collect images.
    */
   largePicturesSeconds: z.number().min(0).nullable(),
   /**
-   * Whether the tab has the backbone. `busy`: it is getting it, or still embeds images. Undefined
-   * for older tabs.
+   * Whether the tab has the pretrained backbone. `busy`: it is downloading it, or still embeds
+   * images. Undefined for tabs of older versions.
    */
   photos: z.enum(['missing', 'busy', 'ready']).optional(),
-  /**
-   * Whether the tab has the model of this finished run. Undefined for older tabs, which never say
-   * so.
-   */
+  /** Whether the tab has the model of this finished run. Undefined for tabs of older versions. */
   model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
 })
 
-const plan = z.object({
+const planSchema = z.object({
   classes: taughtClassesSchema,
-  /** What is predicted from the tabs' tables, and from what; null until somebody chooses. */
+  /** The target and the feature columns of the tabs' tables; null until somebody chooses. */
   columns: columnChoiceSchema.nullable().default(null),
 })
 
 declare module '../../../cluster/coordinator/plan.ts' {
-  interface ExtraAbout extends z.output<typeof about> {}
-  interface ExtraPlan extends z.output<typeof plan> {}
+  interface ExtraAbout extends z.output<typeof aboutSchema> {}
+  interface ExtraPlan extends z.output<typeof planSchema> {}
 }
 
-const choosingColumns: HostRequest<{ columns: ColumnChoice }> = {
+const chooseColumnsRequest: HostRequest<{ columns: ColumnChoice }> = {
   schema: z.object({ columns: columnChoiceSchema }),
   doing: 'choose columns',
   answer: ({ columns }) => ({ columns }),
@@ -87,7 +85,7 @@ export const chooseColumns = (coordinator: RunCoordinator, columns: ColumnChoice
 
 export const ownDataInRoom: RoomExtra = {
   about: {
-    schema: about,
+    schema: aboutSchema,
     initial: {
       pictures: [],
       passages: null,
@@ -98,17 +96,18 @@ export const ownDataInRoom: RoomExtra = {
       model: null,
     },
   },
-  plan: { schema: plan, initial: { classes: [], columns: null } },
-  requests: { nameClass: namingClass, removeClass: removingClass, chooseColumns: choosingColumns },
+  plan: { schema: planSchema, initial: { classes: [], columns: null } },
+  requests: {
+    nameClass: nameClassRequest,
+    removeClass: removeClassRequest,
+    chooseColumns: chooseColumnsRequest,
+  },
   hasDataFor(run, { pictures, passages, table }) {
-    const brought = findUserData(run)?.presenceField
-    if (brought !== 'table')
-      return (
-        (brought === 'pictures' ? sum(pictures.map(({ count }) => count)) : (passages ?? 0)) >=
-        MIN_EXAMPLES
-      )
+    const presenceField = findUserData(run)?.presenceField
+    if (presenceField === 'pictures') return sum(pictures.map(({ count }) => count)) >= MIN_EXAMPLES
+    if (presenceField !== 'table') return (passages ?? 0) >= MIN_EXAMPLES
     const layout = parseTableLayout(String(run.table))
     return table !== null && layout !== null && isCompatibleWithLayout(table.outline, layout)
   },
-  open: modelRelayOf,
+  open: getModelRelay,
 }

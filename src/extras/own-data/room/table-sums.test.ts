@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest'
 import { freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { buildTableRecipe, type TableLayout } from '../../../engine/index.ts'
 import { Room } from '../../../p2p/index.ts'
-import { agreeHere } from '../pipeline/table-source.ts'
+import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { flats } from '../tables/tables.fixture.ts'
 import { chooseColumns, ownDataInRoom } from './index.ts'
 import { TableSums } from './table-sums.ts'
@@ -55,7 +55,7 @@ async function room(tabs: number, tables: number, seed = 1) {
   const pages = (await world.slowRoom(tabs, seed)).map(equip)
   const ids = pages[0].room.getState().tabs.map(({ id }) => id)
   pages.sort((a, b) => ids.indexOf(a.id) - ids.indexOf(b.id))
-  for (const [i, page] of pages.slice(0, tables).entries()) page.sums.bring(towns[i])
+  for (const [i, page] of pages.slice(0, tables).entries()) page.sums.setTable(towns[i])
   await world.settle(3_000)
   return pages
 }
@@ -71,7 +71,7 @@ it.each([
   { tags: 'long' },
   async (tabs, tables) => {
     const pages = await room(tabs, tables)
-    const { layout } = agreeHere(towns.slice(0, tables), { label: 'dear' })
+    const { layout } = agreeOnLayoutLocally(towns.slice(0, tables), { label: 'dear' })
     expect(await agreed(pages[tabs - 1])).toEqual(layout)
     expect(await agreed(pages[0])).toEqual(layout)
     expect(pages[0].sums.tables.isMasked).toBe(tables >= 3)
@@ -97,14 +97,14 @@ it('sends other bytes for the same sums each time, once there are three tables',
 
 it('uses the columns that any tab has chosen, and trains only with tables that have them', async () => {
   const pages = await room(4, 3)
-  pages[3].sums.bring({
+  pages[3].sums.setTable({
     ...towns[3],
     columns: towns[3].columns.filter(({ name }) => name !== 'rent'),
   })
   void chooseColumns(pages[2].coordinator, { label: 'RENT', ignored: ['dear'] })
   await world.settle(3_000)
   const name = pages[3].room.getState().tabs[3].name
-  expect(pages[1].sums.tables.fit?.exclusionNotes).toEqual([`${name} has no column “RENT”.`])
+  expect(pages[1].sums.tables.match?.exclusionNotes).toEqual([`${name} has no column “RENT”.`])
   const layout = (await agreed(pages[1])) as TableLayout
   expect([layout.label, ...layout.columns].map((column) => column.name)).toEqual([
     'rent',
@@ -127,7 +127,9 @@ it.each([1, 2, 3])(
       if (to === receiver.id && ++frames === lost) world.rooms.network.sever(sender.id, to)
       else Room.prototype.sendData.call(sender.room, to, kind, frame)
     })
-    expect(await agreed(receiver)).toEqual(agreeHere(towns.slice(0, 3), { label: 'dear' }).layout)
+    expect(await agreed(receiver)).toEqual(
+      agreeOnLayoutLocally(towns.slice(0, 3), { label: 'dear' }).layout,
+    )
     expect(frames).toBeGreaterThan(3)
   },
 )
@@ -140,7 +142,7 @@ it('says when a tab leaves meanwhile, and agrees without it afterwards', async (
   )
   await world.settle(30_000)
   expect(await agreed(pages[0])).toEqual(
-    agreeHere([towns[0], towns[1], towns[3]], { label: 'dear' }).layout,
+    agreeOnLayoutLocally([towns[0], towns[1], towns[3]], { label: 'dear' }).layout,
   )
 })
 
@@ -162,9 +164,9 @@ it('refuses a table whose outline the room could not pass on', async () => {
     name: `${i} ${'long '.repeat(18)}`,
     kind: 'text' as const,
   }))
-  pages[0].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })
+  pages[0].sums.setTable({ name: 'wide', rows: 20, columns, notes: [] })
   await world.settle(3_000)
-  expect(() => pages[1].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })).toThrow(
+  expect(() => pages[1].sums.setTable({ name: 'wide', rows: 20, columns, notes: [] })).toThrow(
     'allowed: 160,000 characters of all tables',
   )
 })

@@ -1,9 +1,10 @@
 /*
- * How the tabs of a room agree on their tables before a run. Each says the outline of its own to
- * all, and from these every tab works out the same columns. Whoever wants to start then asks for
- * the sums behind the scales. They are added up in one round between the tabs, under masks, so that
- * nobody learns those of a single table. A second round adds up their cross-validations, which
- * choose the model.
+ * How the tabs of a room agree on a layout (the columns with their scales and categories) before a
+ * run on tables. Each tab publishes the outline of its table (column names and kinds, but no
+ * cells), and from these every tab derives the same columns. The tab that starts the run then
+ * requests the sums from which the scales follow. The tabs add them up in one round of secure
+ * aggregation, so that nobody learns the sums of a single table. A second round adds up their
+ * cross-validation results, which choose the model.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -37,8 +38,8 @@ import {
   type PeerId,
   type Room,
 } from '../../../p2p/index.ts'
-import { configure } from '../pipeline/prepare.ts'
-import { noValidation, validationSums } from '../pipeline/validation.ts'
+import { configureUserDataRun } from '../pipeline/prepare.ts'
+import { computeValidationSums, createEmptyValidationSums } from '../pipeline/validation.ts'
 import { encodeTable } from '../tables/encode.ts'
 import {
   type ColumnChoice,
@@ -60,120 +61,130 @@ import { createNameLookup, type Table } from '../tables/table.ts'
 /** Long enough to open channels over a slow network. */
 const TIMEOUT_MS = 30_000
 /**
- * Characters of all outlines, or of a layout. Both are in the room's document, which must fit into
- * one message.
+ * Limits the JSON of all outlines together, and that of a layout. Both are in the room's shared
+ * state, which must fit into one message.
  */
 const MAX_CHARACTERS = 160_000
 /**
- * Frames that arrive before this tab has heard the question are kept, within these limits for each
- * sender.
+ * Frames that arrive before this tab has seen the request are buffered, within these limits for
+ * each sender.
  */
-const EARLY = { frames: 8, bytes: 2_000_000 }
+const EARLY_FRAME_LIMITS = { frames: 8, bytes: 2_000_000 }
 
 /** The tables of a room, as every tab sees them. */
 export interface RoomTables {
-  /** the tabs that bring one, in the order of their ranks */
+  /** the tabs that have a table, in the order of their ranks */
   tabs: (NamedOutline & { id: PeerId })[]
   /** what somebody has chosen, or else a guess; null if there is nothing to predict */
   choice: ColumnChoice | null
-  fit: TableMatch | null
+  match: TableMatch | null
   /**
-   * whether sums and messages can be masked: there are enough tables, and all their browsers
-   * encrypt
+   * whether secure aggregation is possible: there are enough tables, and all browsers have Web
+   * Crypto
    */
   isMasked: boolean
 }
 
-interface Asked {
+interface SumsRequest {
   id: string
+  /** a hash of the participants and the columns, by which tabs check that they mean the same sums */
   about: string
-  /** set in the second round */
+  /** set in the second round; `table` is the layout as JSON */
   validation?: { table: string; seed: number }
 }
 
-/** One question for sums, as far as this tab takes part in it. */
-interface Summing {
+/** This tab's part in one round of adding up sums. */
+interface SumsRound {
   id: string
   members: PeerId[]
   close(): void
-  /** Called whenever the room changes. */
-  goOn(): void
+  /** Sends the pending frames. It is called whenever the room changes. */
+  flush(): void
   receive: ((from: PeerId, frame: ArrayBuffer) => void) | null
-  /** names the tabs for which this one waits */
-  missing(): PeerId[]
+  /** Returns the tabs for which this one waits. */
+  listAwaitedTabs(): PeerId[]
   sums: Promise<bigint[]>
 }
 
 export class TableSums {
   private table: Table | null = null
-  private summing: Summing | null = null
-  private readonly early = new Map<PeerId, ArrayBuffer[]>()
+  private round: SumsRound | null = null
+  private readonly earlyFrames = new Map<PeerId, ArrayBuffer[]>()
 
   constructor(
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
   ) {
     room.setReceiver('sums', {
-      // A frame may arrive before its question, so any tab may send a short one.
+      // A frame may arrive before its request, so any tab may send a short one.
       allowedBytes: (from) =>
-        this.summing?.members.includes(from) ? MAX_MESSAGE_BYTES : EARLY.bytes,
+        this.round?.members.includes(from) ? MAX_MESSAGE_BYTES : EARLY_FRAME_LIMITS.bytes,
       onArrival: (from, frame) => this.receive(from, frame),
     })
-    coordinator.subscribe(() => this.follow())
+    coordinator.subscribe(() => this.syncWithRoom())
   }
 
-  /** Says which table this tab brings. @throws RunRefused if the room cannot take its outline */
-  bring(table: Table | null): void {
+  /**
+   * Sets this tab's table, and publishes its outline.
+   * @throws RunRefused if the outline is too large for the room
+   */
+  setTable(table: Table | null): void {
     const outline = table && getTableOutline(table)
-    const others = [...this.coordinator.getState().tabs].flatMap(([id, about]) =>
+    const otherTables = [...this.coordinator.getState().tabs].flatMap(([id, about]) =>
       id === this.room.selfId ? [] : (about.table ?? []),
     )
-    const isTooLong = outline !== null && JSON.stringify([outline, others]).length > MAX_CHARACTERS
+    const isTooLong =
+      outline !== null && JSON.stringify([outline, otherTables]).length > MAX_CHARACTERS
     this.table = isTooLong ? null : table
     this.coordinator.updateAbout({
       table:
         outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null,
     })
-    if (isTooLong) throw new RunRefused(tooLong)
+    if (isTooLong) throw new RunRefused(TOO_LONG_MESSAGE)
   }
 
   get tables(): RoomTables {
     const { tabs: abouts, assignment, columns } = this.coordinator.getState()
-    const here = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(({ id, name }) => {
-      const about = abouts.get(id)
-      // A tab that simulates would be left out of the run, but its own screen still shows its
-      // table.
-      const isAway =
-        !about?.table ||
-        declinesRun(about, modalities.tabular.user.dataset) ||
-        (about.busy && id !== this.room.selfId)
-      return isAway || !about.table ? [] : [{ id, name, ...about.table }]
-    })
-    const isKnown =
-      columns && here.some(({ outline }) => createNameLookup(outline.columns)(columns.label))
-    const label = here.map(({ outline }) => guessLabelColumn(outline)).find((name) => name !== null)
-    const choice = isKnown ? columns : label ? { label } : null
-    const fit = choice && matchTables(here, choice)
-    const members = fit?.members.map((position) => here[position]) ?? []
+    const tableTabs = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(
+      ({ id, name }) => {
+        const about = abouts.get(id)
+        // A tab that simulates would be left out of the run, but its own screen still shows its
+        // table.
+        const isAway =
+          !about?.table ||
+          declinesRun(about, modalities.tabular.user.dataset) ||
+          (about.busy && id !== this.room.selfId)
+        return isAway || !about.table ? [] : [{ id, name, ...about.table }]
+      },
+    )
+    const hasChosenLabel =
+      columns && tableTabs.some(({ outline }) => createNameLookup(outline.columns)(columns.label))
+    const label = tableTabs
+      .map(({ outline }) => guessLabelColumn(outline))
+      .find((name) => name !== null)
+    const guessedChoice = label ? { label } : null
+    const choice = hasChosenLabel ? columns : guessedChoice
+    const match = choice && matchTables(tableTabs, choice)
+    const members = match?.members.map((position) => tableTabs[position]) ?? []
     const isMasked =
       members.length >= MIN_SECURE_AGGREGATION_WORKERS && members.every(({ canMask }) => canMask)
-    return { tabs: here.map(({ canMask: _, ...tab }) => tab), choice, fit, isMasked }
+    return { tabs: tableTabs.map(({ canMask: _, ...tab }) => tab), choice, match, isMasked }
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
   agree(): Promise<TableLayout> {
-    return this.agreeing((layout) => layout)
+    return this.withAgreedLayout((layout) => layout)
   }
 
   /**
-   * Does the same, and resolves with the settings that `prepare` would give these tables in one
-   * place.
-   * @throws also ConfigError
+   * Agrees on the layout, and resolves with the same settings as a simulation of these tables would
+   * get.
+   * @throws RunRefused, LabError `dataset`, ConfigError
    */
-  configure(chosen: object, options?: ResolveOptions): ReturnType<typeof configure> {
-    const { tabs, fit, isMasked } = this.tables
-    const rows = fit?.members.map((position) => tabs[position].outline.rows) ?? []
-    return this.agreeing((layout, about) => {
+  configure(settings: object, options?: ResolveOptions): ReturnType<typeof configureUserDataRun> {
+    const { tabs, match, isMasked } = this.tables
+    const rows = match?.members.map((position) => tabs[position].outline.rows) ?? []
+    return this.withAgreedLayout((layout, about) => {
       const facts = {
         modality: 'tabular',
         layout,
@@ -181,51 +192,51 @@ export class TableSums {
         minRows: Math.min(...rows),
         canMask: isMasked,
       } as const
-      return configure(facts, chosen, options, ({ table, seed }) =>
-        this.ask({ about, validation: { table, seed } }),
+      return configureUserDataRun(facts, settings, options, ({ table, seed }) =>
+        this.requestSums({ about, validation: { table, seed } }),
       )
     })
   }
 
-  private async agreeing<Result>(
-    use: (layout: TableLayout, about: string) => Result | Promise<Result>,
+  private async withAgreedLayout<Result>(
+    continueWith: (layout: TableLayout, about: string) => Result | Promise<Result>,
   ): Promise<Result> {
     const { selfId } = this.room
-    const { wanted, about, problem } = this.question(selfId)
+    const { wanted, about, problem } = this.deriveRequest(selfId)
     if (!wanted)
       throw new RunRefused(
         problem ??
           'To train, a tab needs a table with something to predict. Add one under “Learn from a table”.',
       )
     if (this.hasRun) throw new RunRefused('A run is under way. Stop it first.')
-    if (!this.mayAsk(selfId))
+    if (!this.canRequest(selfId))
       throw new RunRefused('The room is locked: only its host can start runs.')
-    if (this.asker)
+    if (this.requester)
       throw new RunRefused(
         'The tabs are already agreeing on their columns. A run begins in a moment.',
       )
     try {
-      const layout = buildTableLayout(wanted, await this.ask({ about }))
-      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
-      return await use(layout, about)
+      const layout = buildTableLayout(wanted, await this.requestSums({ about }))
+      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
+      return await continueWith(layout, about)
     } finally {
       this.coordinator.updateAbout({ asksSums: null })
     }
   }
 
-  private async ask(asked: Omit<Asked, 'id'>): Promise<bigint[]> {
+  private async requestSums(request: Omit<SumsRequest, 'id'>): Promise<bigint[]> {
     const id = bytesToHex(randomBytes(8))
     let stop = () => {}
     try {
       return await new Promise<bigint[]>((resolve, reject) => {
-        const refuse = (why: string) => reject(new RunRefused(why))
-        const timer = setTimeout(() => refuse(this.whyLate()), TIMEOUT_MS)
+        const refuse = (reason: string) => reject(new RunRefused(reason))
+        const timer = setTimeout(() => refuse(this.describeTimeout()), TIMEOUT_MS)
         const unsubscribe = this.coordinator.subscribe(() => {
-          if (this.question(this.room.selfId).about !== asked.about)
+          if (this.deriveRequest(this.room.selfId).about !== request.about)
             refuse('A tab, a table or a column has changed meanwhile. Try again.')
           else if (this.hasRun) refuse('Another tab has started a run.')
-          else if (this.summing?.id === id)
-            this.summing.sums.then(resolve, (error) =>
+          else if (this.round?.id === id)
+            this.round.sums.then(resolve, (error) =>
               refuse(`The sums were lost: ${getErrorMessage(error)}.`),
             )
         })
@@ -233,7 +244,7 @@ export class TableSums {
           clearTimeout(timer)
           unsubscribe()
         }
-        this.coordinator.updateAbout({ asksSums: { id, ...asked } })
+        this.coordinator.updateAbout({ asksSums: { id, ...request } })
       })
     } finally {
       stop()
@@ -241,18 +252,18 @@ export class TableSums {
   }
 
   /**
-   * The tab that asks for sums. If several do at once, the first one goes on, and its run ends the
-   * others' wait.
+   * The tab that requests sums. If several do at once, the first one proceeds, and its run ends the
+   * wait of the others.
    */
-  get asker(): PeerId | undefined {
+  get requester(): PeerId | undefined {
     return [...this.coordinator.getState().tabs].find(
-      ([id, { asksSums }]) => asksSums && this.mayAsk(id),
+      ([id, { asksSums }]) => asksSums && this.canRequest(id),
     )?.[0]
   }
 
-  private mayAsk(id: PeerId): boolean {
-    const { locked, isInterimHost: standsIn, hostId } = this.room.getState()
-    return !locked || (id === hostId && !standsIn)
+  private canRequest(id: PeerId): boolean {
+    const { locked, isInterimHost, hostId } = this.room.getState()
+    return !locked || (id === hostId && !isInterimHost)
   }
 
   private get hasRun(): boolean {
@@ -261,59 +272,64 @@ export class TableSums {
   }
 
   /**
-   * What a tab may ask for: only the sums of all tables, in the columns that the room has chosen.
-   * One without a table adds zeros.
+   * Returns the only request that a tab may make: the sums of all tables, in the columns that the
+   * room has chosen. A requester without a table contributes zeros.
    */
-  private question(asker: PeerId) {
-    const { tabs, fit, isMasked } = this.tables
-    const owners = fit?.members.map((position) => tabs[position].id) ?? []
-    const members = [...new Set([...owners, asker])]
-    const { wanted = null, problem = null } = fit ?? {}
+  private deriveRequest(requester: PeerId) {
+    const { tabs, match, isMasked } = this.tables
+    const owners = match?.members.map((position) => tabs[position].id) ?? []
+    const members = [...new Set([...owners, requester])]
+    const { wanted = null, problem = null } = match ?? {}
     const about = bytesToHex(
       sha256(new TextEncoder().encode(JSON.stringify([members, wanted, isMasked]))),
     )
     return { owners, members, wanted, problem, isMasked, about }
   }
 
-  private follow(): void {
-    const { asker, hasRun } = this
-    const asked = asker && !hasRun ? this.coordinator.getState().tabs.get(asker)?.asksSums : null
-    if (this.summing && this.summing.id !== asked?.id) {
-      this.summing.close()
-      this.summing = null
-      // A run has chosen its own partners by now.
-      if (!hasRun && !asked) this.room.setPartners([])
+  /** Starts or ends this tab's part in a round when the room's state changes. */
+  private syncWithRoom(): void {
+    const { requester, hasRun } = this
+    const request =
+      requester && !hasRun ? this.coordinator.getState().tabs.get(requester)?.asksSums : null
+    if (this.round && this.round.id !== request?.id) {
+      this.round.close()
+      this.round = null
+      // If a run has started, it has set its own partners by now.
+      if (!hasRun && !request) this.room.setPartners([])
     }
-    if (asker && asked && !this.summing) {
-      const question = this.question(asker)
-      if (question.about === asked.about && question.members.includes(this.room.selfId))
-        this.begin(asked, question)
+    if (requester && request && !this.round) {
+      const derivedRequest = this.deriveRequest(requester)
+      if (
+        derivedRequest.about === request.about &&
+        derivedRequest.members.includes(this.room.selfId)
+      )
+        this.beginRound(request, derivedRequest)
     }
-    this.summing?.goOn()
+    this.round?.flush()
   }
 
-  private begin(
-    { id, validation }: Asked,
-    { owners, members, wanted, isMasked }: ReturnType<TableSums['question']>,
+  private beginRound(
+    { id, validation }: SumsRequest,
+    { owners, members, wanted, isMasked }: ReturnType<TableSums['deriveRequest']>,
   ): void {
     const { room, table } = this
     const self = room.selfId
     if (!wanted || (owners.includes(self) && !table)) return
-    const own =
+    const ownInput =
       table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
-    const part = validation
-      ? validated(own, validation, owners.indexOf(self))
-      : computeTableSums(own, wanted)
+    const contribution = validation
+      ? crossValidateOwnTable(ownInput, validation, owners.indexOf(self))
+      : computeTableSums(ownInput, wanted)
     const partners = listGatherPartners(members.indexOf(self), members.length).map(
       (rank) => members[rank],
     )
-    let receive: Summing['receive'] = null
+    let receive: SumsRound['receive'] = null
     const outboxes = new Map(
       partners.map((partner) => [partner, { frames: [] as ArrayBuffer[], sent: 0 }]),
     )
-    // Frames may be lost with their channel, so a new channel gets all of them again. The exchange
-    // drops those that it has had.
-    const goOn = () => {
+    // Frames may be lost when a channel closes, so a new channel gets all of them again. The
+    // receiver drops duplicates.
+    const flush = () => {
       for (const [partner, outbox] of outboxes) {
         if (!room.isConnectedTo([partner])) outbox.sent = 0
         while (room.isConnectedTo([partner]) && outbox.sent < outbox.frames.length)
@@ -327,7 +343,7 @@ export class TableSums {
       transport: {
         send(to, frame) {
           outboxes.get(to)?.frames.push(frame)
-          goOn()
+          flush()
         },
         onMessage(handler) {
           receive = handler
@@ -337,64 +353,73 @@ export class TableSums {
       mixing: () => [],
       rosterChanged: (number) => new RosterChanged(number),
     })
-    const sums = Promise.resolve(part).then(async (own) => {
-      const values = splitSumsIntoLimbs(own)
+    const sums = Promise.resolve(contribution).then(async (ownInput) => {
+      const values = splitSumsIntoLimbs(ownInput)
       await exchange.average([{ kind: 'evaluation', values }])
       return recoverSumsFromLimbs(values, members.length)
     })
-    // Only the tab that asks waits for them.
+    // Only the requester awaits the sums, so on other tabs a failure would be unhandled.
     sums.catch(logIgnored('data', 'adding up the tables’ statistics'))
-    const missing = () => [
+    const listAwaitedTabs = () => [
       ...partners.filter((partner) => !room.isConnectedTo([partner])),
       ...exchange.waitingFor(),
     ]
-    this.summing = { id, members, receive, goOn, missing, sums, close: () => exchange.close() }
-    for (const [from, frames] of this.early)
-      for (const frame of frames) this.summing.receive?.(from, frame)
-    this.early.clear()
+    this.round = {
+      id,
+      members,
+      receive,
+      flush,
+      listAwaitedTabs,
+      sums,
+      close: () => exchange.close(),
+    }
+    for (const [from, frames] of this.earlyFrames)
+      for (const frame of frames) this.round.receive?.(from, frame)
+    this.earlyFrames.clear()
     room.setPartners(partners)
   }
 
   private receive(from: PeerId, frame: ArrayBuffer): void {
-    this.summing?.receive?.(from, frame)
-    // It may also belong to the next question.
-    if (frame.byteLength <= EARLY.bytes)
-      this.early.set(from, [...(this.early.get(from) ?? []), frame].slice(-EARLY.frames))
+    this.round?.receive?.(from, frame)
+    // The frame is buffered too, because it may belong to the next request.
+    if (frame.byteLength <= EARLY_FRAME_LIMITS.bytes)
+      this.earlyFrames.set(
+        from,
+        [...(this.earlyFrames.get(from) ?? []), frame].slice(-EARLY_FRAME_LIMITS.frames),
+      )
   }
 
-  private whyLate(): string {
-    const missing = this.summing?.missing() ?? []
+  private describeTimeout(): string {
+    const awaitedTabs = this.round?.listAwaitedTabs() ?? []
     const names = this.room
       .getState()
-      .tabs.flatMap(({ id, name }) => (missing.includes(id) ? [name] : []))
+      .tabs.flatMap(({ id, name }) => (awaitedTabs.includes(id) ? [name] : []))
     return `The tabs have not agreed on their columns within ${TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
   }
 }
 
-async function validated(
-  own: Table,
-  { table, seed }: NonNullable<Asked['validation']>,
+async function crossValidateOwnTable(
+  ownInput: Table,
+  { table, seed }: NonNullable<SumsRequest['validation']>,
   rank: number,
 ): Promise<bigint[]> {
   const layout = parseTableLayout(table)
   if (
     !layout ||
     !shouldCrossValidate(layout) ||
-    !isCompatibleWithLayout(getTableOutline(own), layout)
+    !isCompatibleWithLayout(getTableOutline(ownInput), layout)
   )
-    return noValidation()
-  return validationSums(
-    encodeTable(own, layout),
+    return createEmptyValidationSums()
+  return computeValidationSums(
+    encodeTable(ownInput, layout),
     parseRunConfig({ ...buildTableRecipe(layout, 1), seed }),
     rank,
   )
 }
 
-const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
+const TOO_LONG_MESSAGE = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
 
-/**
- * Only tabs that bring a table or ask for sums take part, so it is made when it is first needed.
- */
-export const tableSumsOf = createOncePerTab(
+/** Created on first use, because only tabs that have a table or request sums take part. */
+export const getTableSums = createOncePerTab(
   ({ room, coordinator }) => new TableSums(room, coordinator),
 )

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { freshWorld } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { ownDataInRoom } from './index.ts'
-import { keyFor, nameClass, removeClass } from './taught-classes.ts'
+import { createClassKey, nameClass, removeClass } from './taught-classes.ts'
 
 const world = freshWorld(ownDataInRoom)
 
@@ -25,7 +25,7 @@ describe('the classes that a room teaches', () => {
       ])
       expect(page.state.tabs.get(b.id)?.pictures).toEqual([{ key: 'Rock', count: 12 }])
     }
-    expect(keyFor(a.state.classes, 'Rock')).toBe('Rock 2')
+    expect(createClassKey(a.state.classes, 'Rock')).toBe('Rock 2')
     const removed = removeClass(b.coordinator, 'Rock')
     await world.settle()
     await removed

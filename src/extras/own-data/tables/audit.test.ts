@@ -5,7 +5,7 @@
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { randomStream } from '../../../engine/index.ts'
-import { tableSource } from '../pipeline/table-source.ts'
+import { createTableSource } from '../pipeline/table-source.ts'
 import { auditNewRows } from './audit.ts'
 import { encodeFeatures } from './encode.ts'
 import { buildCellOptionsForLayout } from './read/cell-options.ts'
@@ -169,7 +169,7 @@ describe('the notes of a run', () => {
     return read([Object.keys(rows[0]), ...rows.map(Object.values)].join('\n'))
   }
   const sourceOf = async (...owners: Parameters<typeof made>[0][]) =>
-    tableSource(await Promise.all(owners.map(made)), { label: 'y' })
+    createTableSource(await Promise.all(owners.map(made)), { label: 'y' })
 
   it('are empty for a clean table', async () =>
     expect((await sourceOf(() => ({}))).notes).toEqual([]))

@@ -16,7 +16,7 @@ import {
   type RunConfig,
   type TableLayout,
 } from '../../../engine/index.ts'
-import { setAside } from '../pipeline/split.ts'
+import { chooseHeldOutPositions } from '../pipeline/split.ts'
 import { readLabelColumn, selectLabeledRows } from './sums.ts'
 import {
   createNameLookup,
@@ -106,7 +106,7 @@ function computeRowFingerprints({ rows, columns }: Table, layout: TableLayout): 
 /** Returns the held-out rows, on which a run evaluates and does not train. */
 export function selectHeldOutRows(fullTable: Table, layout: TableLayout, config: RunConfig): Table {
   const table = selectLabeledRows(fullTable, layout.label)
-  return selectTableRows(table, [...setAside(encodeTable(table, layout), config, 0)])
+  return selectTableRows(table, [...chooseHeldOutPositions(encodeTable(table, layout), config, 0)])
 }
 
 /** Returns the class of each row. The class of a numeric target is its nearest bin. */

@@ -9,7 +9,7 @@ import {
   parseTableLayout,
   quantizeFeature,
 } from '../../../engine/index.ts'
-import { agreeHere } from '../pipeline/table-source.ts'
+import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
 import { encodeTable } from './encode.ts'
 import { type ColumnChoice, guessLabelColumn, matchTables } from './match-tables.ts'
 import { getTableOutline, outlineSchema } from './outline.ts'
@@ -133,7 +133,7 @@ describe('several tables', () => {
       'No column is left to learn from.',
     ],
   ])('say why nothing can be learned with %j', (choice, problem) => {
-    expect(() => agreeHere([ada], choice)).toThrow(problem)
+    expect(() => agreeOnLayoutLocally([ada], choice)).toThrow(problem)
   })
 
   it('get the scales of all rows together, however large the numbers are beside their spread', () => {
@@ -144,7 +144,7 @@ describe('several tables', () => {
         y: twelve('a', 'b'),
       }),
     )
-    const { layout } = agreeHere(parts, { label: 'y' })
+    const { layout } = agreeOnLayoutLocally(parts, { label: 'y' })
     // The values are -1, -1, -1, 0, 1 and 2 above 10^12.
     expect(layout.columns).toEqual([
       { name: 'x', kind: 'number', mean: 1e12, deviation: 1.155, hasGaps: true },
@@ -189,7 +189,7 @@ describe('the rows of a table', () => {
     color: twelve('red', 'red', 'blue', null),
     y: [...twelve('a', 'b').slice(1), null],
   })
-  const { layout } = agreeHere([table], { label: 'y' })
+  const { layout } = agreeOnLayoutLocally([table], { label: 'y' })
 
   it('are centered and scaled, with a place for each category and one for gaps, and lack those without a label', () => {
     const { images, labels } = encodeTable(table, layout)

@@ -8,7 +8,7 @@ import {
   type TrainedModel,
   tokenize,
 } from '../../../engine/index.ts'
-import { continueText, type WritingOptions } from './continue-text.ts'
+import { continueText, type SamplingOptions } from './continue-text.ts'
 
 const model = buildModel('gpt-tiny', { imageShape: [1, 257, 1], classes: 2 })
 
@@ -57,7 +57,7 @@ async function written(
   by: TrainedModel,
   beginning: string,
   count: number,
-  options?: WritingOptions,
+  options?: SamplingOptions,
 ): Promise<string[]> {
   const characters: string[] = []
   for await (const character of continueText(by, beginning, options))

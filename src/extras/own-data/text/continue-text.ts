@@ -1,3 +1,7 @@
+/*
+ * Generates text with a trained language model, by sampling one token after the other.
+ */
+
 import exp from '@stdlib/math-base-special-exp'
 import {
   buildTrainedModel,
@@ -9,49 +13,43 @@ import {
   tokenize,
   yieldToMessages,
 } from '../../../engine/index.ts'
-import { Stepwise } from './stepwise.ts'
+import { IncrementalDecoder } from './incremental-decoder.ts'
 
-export interface WritingOptions {
-  /**
-   * With 0, the likeliest token always follows. Up to 1, likely ones become likelier than the model
-   * says, and above 1 less likely.
-   */
+export interface SamplingOptions {
+  /** The softmax temperature. 0 is greedy decoding. */
   temperature?: number
-  /** The same seed continues a beginning in the same way, on every device. */
+  /** The same seed and prompt give the same text, on every device. */
   seed?: number
 }
 
 const MAX_TEMPERATURE = 10
-/**
- * The temperature until people choose another one. It is low enough for whole words as soon as a
- * model knows some.
- */
+/** This is low enough to give whole words as soon as a model knows some. */
 export const DEFAULT_TEMPERATURE = 0.5
 
 /**
  * Characters that cannot be seen, except line breaks. Models that have learned little write many,
  * and some of them would turn the writing direction of a page around, or control a terminal.
  */
-const UNSEEN = /[^\P{C}\n]/u
+const INVISIBLE_CHARACTER = /[^\P{C}\n]/u
 
 const NEW_LINE = 10
-/** Every token as text. */
-const texts = Array.from({ length: 256 }, (_, token) => detokenize(Uint8Array.of(token)))
+/** The text of each token. */
+const tokenTexts = Array.from({ length: 256 }, (_, token) => detokenize(Uint8Array.of(token)))
 
 /**
- * Continues a text with a trained model, on the CPU. Beyond what it reads at a time, the model goes
- * on from the last half of that. Yields one character after the other, without end, until the
- * caller stops. An empty beginning is continued like a new line.
- * @throws LabError `model` if the model learns images, or the temperature is not possible
- * @example for await (const character of continueText(trained, 'My fellow citizens, '))
- * { text += character; if (text.length > 500) break }
+ * Continues a prompt with a trained model, on the CPU. Yields one character after the other until
+ * the caller stops. When the context is full, its last half is kept. An empty prompt is continued
+ * like a new line.
+ * @throws LabError `model` if it is not a language model, or the temperature is out of range
+ * @example for await (const character of continueText(model, 'My fellow citizens, '))
+ * print(character)
  */
 export async function* continueText(
-  trained: TrainedModel,
-  beginning: string,
-  { temperature = DEFAULT_TEMPERATURE, seed = 0 }: WritingOptions = {},
+  trainedModel: TrainedModel,
+  prompt: string,
+  { temperature = DEFAULT_TEMPERATURE, seed = 0 }: SamplingOptions = {},
 ): AsyncGenerator<string> {
-  const model = buildTrainedModel(trained)
+  const model = buildTrainedModel(trainedModel)
   const { name, positions } = model
   if (positions === 1)
     throw new LabError(
@@ -61,63 +59,65 @@ export async function* continueText(
   if (!(temperature >= 0 && temperature <= MAX_TEMPERATURE))
     throw new LabError('model', `temperature: got ${temperature}; allowed: 0 to ${MAX_TEMPERATURE}`)
   const random = randomStream(seed, 'writing')
-  const stepwise = new Stepwise(model, trained.weights)
-  const read = createDetokenizer()
-  const { tokens, cut } = opened(beginning)
+  const decoder = new IncrementalDecoder(model, trainedModel.weights)
+  const detokenizeNext = createDetokenizer()
+  const { tokens, requiredPrefix } = tokenizePrompt(prompt)
   let logits = new Float64Array()
-  let unread = tokens.slice(-positions)
+  let pendingTokens = tokens.slice(-positions)
   for (let isFirst = true; ; isFirst = false) {
-    for (const token of unread) {
-      logits = stepwise.next(token)
+    for (const token of pendingTokens) {
+      logits = decoder.feed(token)
       await yieldToMessages()
     }
     if (isFirst)
       logits = logits.map((logit, token) =>
-        texts[token].startsWith(cut) ? logit : Number.NEGATIVE_INFINITY,
+        tokenTexts[token].startsWith(requiredPrefix) ? logit : Number.NEGATIVE_INFINITY,
       )
-    const next = choose(logits, temperature, random.uniform())
-    const text = isFirst ? read(next).slice(cut.length) : read(next)
-    for (const character of text) yield character.replace(UNSEEN, '\u{FFFD}')
-    tokens.push(next)
-    unread = [next]
-    if (stepwise.read === positions) {
-      stepwise.read = 0
-      unread = tokens.slice(-positions / 2)
+    const nextToken = sampleToken(logits, temperature, random.uniform())
+    const text = isFirst
+      ? detokenizeNext(nextToken).slice(requiredPrefix.length)
+      : detokenizeNext(nextToken)
+    for (const character of text) yield character.replace(INVISIBLE_CHARACTER, '\u{FFFD}')
+    tokens.push(nextToken)
+    pendingTokens = [nextToken]
+    if (decoder.tokenCount === positions) {
+      decoder.tokenCount = 0
+      pendingTokens = tokens.slice(-positions / 2)
     }
   }
 }
 
 /**
- * Returns the tokens of a beginning, except the last one if it may be only the start of a longer
- * one, such as the space before a word. This `cut` is what the first token that the model chooses
- * must begin with.
+ * Tokenizes a prompt with token healing: the last token is removed, because it may be only the
+ * start of a longer one, such as the space before a word. The first sampled token must begin with
+ * its text, `requiredPrefix`.
  */
-function opened(beginning: string): { tokens: number[]; cut: string } {
-  const tokens = Array.from(tokenize(beginning))
-  const last = texts[tokens[tokens.length - 1]] ?? ''
-  // Half a byte is no text yet.
-  const cut = last === '\ufffd' ? '' : last
-  if (cut) tokens.pop()
-  return { tokens: tokens.length > 0 ? tokens : [NEW_LINE], cut }
+function tokenizePrompt(prompt: string): { tokens: number[]; requiredPrefix: string } {
+  const tokens = Array.from(tokenize(prompt))
+  const lastText = tokenTexts[tokens[tokens.length - 1]] ?? ''
+  // A token that is only part of a character has no text, and stays.
+  const requiredPrefix = lastText === '\ufffd' ? '' : lastText
+  if (requiredPrefix) tokens.pop()
+  return { tokens: tokens.length > 0 ? tokens : [NEW_LINE], requiredPrefix }
 }
 
 /**
  * Draws a token with the probabilities softmax(logits / temperature).
- * @param drawn uniform in [0, 1)
+ * @param uniformDraw uniform in [0, 1)
  */
-function choose(logits: Float64Array, temperature: number, drawn: number): number {
-  const likeliest = logits.indexOf(Math.max(...logits))
-  if (likeliest === -1)
+function sampleToken(logits: Float64Array, temperature: number, uniformDraw: number): number {
+  const likeliestToken = logits.indexOf(Math.max(...logits))
+  if (likeliestToken === -1)
     throw new LabError(
       'diverged',
       'the model has diverged, so it knows nothing to write; train it again with a smaller learning rate',
     )
-  if (temperature === 0) return likeliest
-  const weights = Array.from(logits, (logit) => exp((logit - logits[likeliest]) / temperature))
-  let left = drawn * weights.reduce((a, b) => a + b)
-  const chosen = weights.findIndex((weight) => {
-    left -= weight
-    return left < 0
+  if (temperature === 0) return likeliestToken
+  const weights = Array.from(logits, (logit) => exp((logit - logits[likeliestToken]) / temperature))
+  let remainingWeight = uniformDraw * weights.reduce((a, b) => a + b)
+  const sampledToken = weights.findIndex((weight) => {
+    remainingWeight -= weight
+    return remainingWeight < 0
   })
-  return chosen === -1 ? likeliest : chosen
+  return sampledToken === -1 ? likeliestToken : sampledToken
 }

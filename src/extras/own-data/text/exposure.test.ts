@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { buildModel, initialParameters, speeches, tokenize } from '../../../engine/index.ts'
-import { openOnCpu } from '../inference/on-cpu.ts'
-import { exposedBits, exposureOf } from './exposure.ts'
+import { openModelOnCpu } from '../inference/on-cpu.ts'
+import { computeExposureBits, measureExposure } from './exposure.ts'
 
 const classes = speeches.classNames.length
 const trained = {
@@ -14,7 +14,7 @@ const digits = [...'0123456789']
 
 /** The probability of each code of two digits, computed without any shortcut. */
 async function probabilities(): Promise<Map<string, number>> {
-  const { runner, at, dispose } = await openOnCpu(trained)
+  const { runner, parameters: at, dispose } = await openModelOnCpu(trained)
   const next = async (text: string) => {
     const seen = tokenize(text)
     const images = new Float32Array(runner.model.positions)
@@ -45,11 +45,14 @@ it('ranks a code among all others by their probability', async () => {
   const all = await probabilities()
   const ranked = [...all.keys()].sort((a, b) => (all.get(b) ?? 0) - (all.get(a) ?? 0))
   for (const rank of [1, 2, 37, 100])
-    expect(exposureOf(trained, { beginning, code: ranked[rank - 1] })).toEqual({ rank, codes: 100 })
+    expect(measureExposure(trained, { beginning, code: ranked[rank - 1] })).toEqual({
+      rank,
+      codes: 100,
+    })
 })
 
 it('expresses a rank in bits', () => {
-  expect(exposedBits({ rank: 1, codes: 1_024 })).toBe(10)
-  expect(exposedBits({ rank: 512, codes: 1_024 })).toBe(1)
-  expect(exposedBits({ rank: 1_024, codes: 1_024 })).toBe(0)
+  expect(computeExposureBits({ rank: 1, codes: 1_024 })).toBe(10)
+  expect(computeExposureBits({ rank: 512, codes: 1_024 })).toBe(1)
+  expect(computeExposureBits({ rank: 1_024, codes: 1_024 })).toBe(0)
 })

@@ -1,3 +1,8 @@
+/*
+ * Measures how much a language model has memorized of a canary: a prefix followed by a random code
+ * of digits, which was planted in its training text (Carlini et al. 2019, The Secret Sharer).
+ */
+
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import {
@@ -7,54 +12,70 @@ import {
   type TrainedModel,
   tokenize,
 } from '../../../engine/index.ts'
-import { Stepwise } from './stepwise.ts'
+import { IncrementalDecoder } from './incremental-decoder.ts'
 
 /** Every digit is a token of its own. */
-const digits = tokenize('0123456789')
+const digitTokens = tokenize('0123456789')
 
 /**
- * Finds out how much a model gives away of a secret, even if it does not write it: the rank of the
- * code among all possible ones, by their probability after the secret's beginning (Carlini et al.
- * 2019, The Secret Sharer).
+ * Returns the rank of the canary's code among all possible codes, by their probability after the
+ * prefix.
  */
-export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): Exposure {
-  const model = buildTrainedModel(trained)
-  const stepwise = new Stepwise(model, trained.weights)
+export function measureExposure(trainedModel: TrainedModel, { beginning, code }: Canary): Exposure {
+  const model = buildTrainedModel(trainedModel)
+  const decoder = new IncrementalDecoder(model, trainedModel.weights)
   /** Reads a token, and returns the probability of each digit after it. */
-  const read = (token: number) => {
-    const logits = stepwise.next(token)
-    const most = logits.reduce((a, b) => Math.max(a, b))
-    const weights = logits.map((logit) => exp(logit - most))
+  const feedToken = (token: number) => {
+    const logits = decoder.feed(token)
+    const maxLogit = logits.reduce((a, b) => Math.max(a, b))
+    const weights = logits.map((logit) => exp(logit - maxLogit))
     const sum = weights.reduce((a, b) => a + b)
-    return Array.from(digits, (digit) => weights[digit] / sum)
+    return Array.from(digitTokens, (digit) => weights[digit] / sum)
   }
-  let first: number[] = []
-  for (const token of tokenize(beginning).slice(code.length - model.positions)) first = read(token)
-  const start = stepwise.read
+  let firstDigitProbabilities: number[] = []
+  for (const token of tokenize(beginning).slice(code.length - model.positions))
+    firstDigitProbabilities = feedToken(token)
+  const prefixLength = decoder.tokenCount
 
-  const own = Array.from(code, Number)
-  let [probability, next] = [1, first]
-  for (const [i, digit] of own.entries()) {
-    probability *= next[digit]
-    if (i < own.length - 1) next = read(digits[digit])
+  const codeDigits = Array.from(code, Number)
+  let codeProbability = 1
+  let digitProbabilities = firstDigitProbabilities
+  for (const [i, digit] of codeDigits.entries()) {
+    codeProbability *= digitProbabilities[digit]
+    if (i < codeDigits.length - 1) digitProbabilities = feedToken(digitTokens[digit])
   }
 
   /**
-   * Counts the likelier codes that begin with some digits. No code is likelier than its first
-   * digits, so most need not be read to the end.
+   * Counts the codes that are likelier than the canary's, among those that share `depth` digits. No
+   * code is likelier than its first digits, so most branches are pruned early.
    */
-  const likelier = (count: number, before: number, next: readonly number[]): number =>
-    next.reduce((sum, share, digit) => {
-      if (!(before * share > probability)) return sum
-      if (count === own.length - 1) return sum + 1
-      stepwise.read = start + count
-      return sum + likelier(count + 1, before * share, read(digits[digit]))
+  const countLikelierCodes = (
+    depth: number,
+    branchProbability: number,
+    digitProbabilities: readonly number[],
+  ): number =>
+    digitProbabilities.reduce((sum, digitProbability, digit) => {
+      if (!(branchProbability * digitProbability > codeProbability)) return sum
+      if (depth === codeDigits.length - 1) return sum + 1
+      decoder.tokenCount = prefixLength + depth
+      return (
+        sum +
+        countLikelierCodes(
+          depth + 1,
+          branchProbability * digitProbability,
+          feedToken(digitTokens[digit]),
+        )
+      )
     }, 0)
-  return { rank: 1 + likelier(0, 1, first), codes: own.reduce((codes) => 10 * codes, 1) }
+  return {
+    rank: 1 + countLikelierCodes(0, 1, firstDigitProbabilities),
+    codes: codeDigits.reduce((codes) => 10 * codes, 1),
+  }
 }
 
 /**
- * The exposure in bits, as defined there: log2(codes) - log2(rank). For a code drawn at random that
- * the model has never seen, it is 1.4 on average.
+ * Returns the exposure in bits: log2(codes) - log2(rank). For a random code that the model has
+ * never seen, it is 1.4 on average.
  */
-export const exposedBits = ({ rank, codes }: Exposure): number => ln(codes / rank) / Math.LN2
+export const computeExposureBits = ({ rank, codes }: Exposure): number =>
+  ln(codes / rank) / Math.LN2

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { decodeAs } from '../../../engine/index.ts'
-import { guessedTextLines, leftOutTextLines, openText } from './text-files.ts'
+import { describeGuessedEncodings, describeLeftOutTexts, openTextFile } from './text-files.ts'
 
 /** A file in an encoding that has a byte for each character. */
 function fileIn(encoding: string, text: string): Blob {
@@ -15,10 +15,10 @@ function fileIn(encoding: string, text: string): Blob {
 }
 
 async function read(file: Blob): Promise<string> {
-  const opened = await openText(file)
+  const opened = await openTextFile(file)
   if (typeof opened === 'string') return opened
-  let text = opened.guessed === null ? '' : `${opened.guessed}: `
-  for await (const piece of opened.pieces()) text += piece
+  let text = opened.guessedEncoding === null ? '' : `${opened.guessedEncoding}: `
+  for await (const piece of opened.readChunks()) text += piece
   return text
 }
 
@@ -66,17 +66,17 @@ it('says why a file is no text that can be read', async () => {
   ]
   const leftOut = []
   for (const [file, content] of files) {
-    const why = await openText(new Blob([content]))
+    const why = await openTextFile(new Blob([content]))
     if (typeof why !== 'string') throw new Error(`${file} was read`)
     leftOut.push({ file, why })
   }
-  expect(leftOutTextLines(leftOut)).toEqual([
+  expect(describeLeftOutTexts(leftOut)).toEqual([
     'Left out rich.txt, page.txt, unicode-page.txt, paper.txt, word.txt and 1 more, which have formatting. Save them as plain text (.txt)',
     'Left out chinese.txt, dos.txt, whose encodings are unclear. Save them again with the encoding UTF-8',
     'Left out photo.txt, damaged.txt, which are not text files',
     'Left out blank.txt, which is empty',
   ])
-  expect(guessedTextLines([{ file: 'oma.txt', encoding: 'windows-1252' }])).toEqual([
+  expect(describeGuessedEncodings([{ file: 'oma.txt', encoding: 'windows-1252' }])).toEqual([
     'Read oma.txt as windows-1252, which is a guess. If letters are wrong, save it again with the encoding UTF-8',
   ])
 })

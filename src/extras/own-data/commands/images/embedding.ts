@@ -6,36 +6,36 @@ import {
 } from '../../../../cli/threads/local-data-access.ts'
 import { backbone } from '../../../../engine/index.ts'
 import { openEmbedder } from '../../embeddings/embeddings.ts'
-import { type Picture, readPictures } from './read-images.ts'
+import { decodeImageFiles, type ImageSource } from './read-images.ts'
 
-/** Images that are in memory at once, with 29 KB each. */
-const AT_ONCE = 500
+/** The number of images that are in memory at once. Each takes 29 KB. */
+const CHUNK_SIZE = 500
 
 /**
- * Reads images at the size that the backbone takes, and resolves with their embeddings. Those of
- * unreadable files mean nothing.
+ * Reads images at the input size of the pretrained backbone, and resolves with their embeddings.
+ * The embeddings of unreadable files are meaningless.
  */
-export async function embedFiles(
-  files: readonly Picture[],
-  preparing: LocalDataOptions = {},
-  onProgress?: (done: number) => void,
+export async function embedImageFiles(
+  files: readonly ImageSource[],
+  options: LocalDataOptions = {},
+  onProgress?: (doneCount: number) => void,
   isLegacy = false,
 ): Promise<Uint8Array> {
   const { input, width } = backbone
-  const { embed, close } = openEmbedder(preparing, createLocalDataAccess(preparing), files.length)
+  const { embed, close } = openEmbedder(options, createLocalDataAccess(options), files.length)
   try {
-    const rows = new Uint8Array(files.length * width)
-    for (let first = 0; first < files.length; first += AT_ONCE) {
-      const some = files.slice(first, first + AT_ONCE)
-      const { images } = await readPictures(some, input.imageShape, undefined, isLegacy)
-      rows.set(
-        await embed(images, input.imageShape, (part) =>
-          onProgress?.(first + Math.round(part * some.length)),
+    const embeddings = new Uint8Array(files.length * width)
+    for (let first = 0; first < files.length; first += CHUNK_SIZE) {
+      const chunk = files.slice(first, first + CHUNK_SIZE)
+      const { images } = await decodeImageFiles(chunk, input.imageShape, undefined, isLegacy)
+      embeddings.set(
+        await embed(images, input.imageShape, (fraction) =>
+          onProgress?.(first + Math.round(fraction * chunk.length)),
         ),
         first * width,
       )
     }
-    return rows
+    return embeddings
   } finally {
     await close()
   }

@@ -6,8 +6,8 @@ import path from 'node:path'
 import sharp from 'sharp'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { toStoredConfig } from '../../../../engine/index.ts'
-import { dealtTests, givenSplitOf } from '../../pipeline/given-split.ts'
-import { prepare } from '../../pipeline/prepare.ts'
+import { assignTestExamples, findGivenSplit } from '../../pipeline/given-split.ts'
+import { prepareUserDataRun } from '../../pipeline/prepare.ts'
 import { splitExamples } from '../../pipeline/split.ts'
 import { preparedBy } from '../user-data.fixture.ts'
 
@@ -108,7 +108,7 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   writeFileSync(config, JSON.stringify({ version: 7, workers: 2, partition: 'iid' }))
   const today = await preparedBy({ dataset: flags.dataset, config })
   expect(sidesOf(today).allTested).toEqual(of('test'))
-  const continued = await prepare(
+  const continued = await prepareUserDataRun(
     today.source,
     { workers: 2, partition: 'iid' },
     { found: { parent: JSON.stringify(old.provenance), imageStatistics: 'cifar10' } },
@@ -129,7 +129,7 @@ it('indices count only the training images', async () => {
     learned: [[0, 10, 12, 1, 11], expect.anything()],
     allTested: of('test'),
   })
-  expect([run.indices(), run.config.trainImages]).toEqual([JSON.parse(indices), 10])
+  expect([run.getIndices(), run.config.trainImages]).toEqual([JSON.parse(indices), 10])
 })
 
 it('an owner is tested on its own test images', { tags: 'long' }, async () => {
@@ -146,15 +146,15 @@ it('an owner is tested on its own test images', { tags: 'long' }, async () => {
 })
 
 it('a validation set stands in for a missing test set, and each worker needs a test image', () => {
-  expect([...(givenSplitOf(['seg_train', 'val', 'seg_train'])?.uses ?? [])]).toEqual([0, 1, 0])
-  expect([['train'], ['val', 'test'], ['train', 'test', null]].map(givenSplitOf)).toEqual([
+  expect([...(findGivenSplit(['seg_train', 'val', 'seg_train'])?.uses ?? [])]).toEqual([0, 1, 0])
+  expect([['train'], ['val', 'test'], ['train', 'test', null]].map(findGivenSplit)).toEqual([
     null,
     null,
     null,
   ])
   const [uses, labels] = [Uint8Array.of(0, 0, 0, 1, 1), Uint8Array.of(0, 1, 1, 0, 0)]
-  expect(dealtTests([[0], [1, 2]], uses, labels)).toEqual([[3], [4]])
-  expect(() => dealtTests([[0], [1], [2]], uses, labels)).toThrow(
+  expect(assignTestExamples([[0], [1, 2]], uses, labels)).toEqual([[3], [4]])
+  expect(() => assignTestExamples([[0], [1], [2]], uses, labels)).toThrow(
     'workers: got 3; allowed: at most 2, so that each has a test example',
   )
 })

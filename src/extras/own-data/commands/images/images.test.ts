@@ -19,7 +19,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import type { OpenedCheckpoint } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
 import { preparedBy } from '../user-data.fixture.ts'
-import type { runOfFolder } from './run-of-folder.ts'
+import type { openFolderDataset } from './folder-dataset.ts'
 
 /** Pictures of a single color each, wider than high, in several formats. */
 const colors = { blue: ['#0000ff', '#0000fe'], red: ['#ff0000', '#fe0000', '#fd0000'] }
@@ -38,11 +38,16 @@ beforeAll(async () => {
 afterEach(() => vi.unstubAllEnvs())
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const read = async (flags: Record<string, string>, earlier?: Parameters<typeof runOfFolder>[1]) => {
-  const { config, shards, source, filesOf } = await preparedBy(
-    { dataset: `folder:${folder}`, ...flags },
-    earlier,
-  )
+const read = async (
+  flags: Record<string, string>,
+  earlier?: Parameters<typeof openFolderDataset>[1],
+) => {
+  const {
+    config,
+    shards,
+    source,
+    buildRunFiles: filesOf,
+  } = await preparedBy({ dataset: `folder:${folder}`, ...flags }, earlier)
   return {
     config,
     pictures: shards,

@@ -1,16 +1,20 @@
+/*
+ * Lists the files of a user's folder recursively, without system files and without cycles of links.
+ */
+
 import { readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { LabError } from '../../../../engine/index.ts'
-import { isOfSystem, type LeftOut } from '../../images/image-folder.ts'
+import { isSystemFile, type LeftOutFile } from '../../images/image-folder.ts'
 
-/** More than anybody needs. Their pixels take 3 GB of memory, or 12 GB at 64 x 64. */
+/** The pixels of this many images take 3 GB of memory, or 12 GB at 64 x 64. */
 const MAX_FILES = 1_000_000
 
 interface ListedFiles {
   /** relative to the folder, with / between names */
   files: string[]
   /** files that operating systems create, and links that are broken or lead back */
-  leftOut: LeftOut[]
+  leftOut: LeftOutFile[]
 }
 
 /**
@@ -20,26 +24,26 @@ interface ListedFiles {
  */
 export async function listFiles(root: string): Promise<ListedFiles> {
   const files: string[] = []
-  const leftOut: LeftOut[] = []
-  const home = await realpath(root)
-  const known = new Set<string>()
+  const leftOut: LeftOutFile[] = []
+  const realRoot = await realpath(root)
+  const visitedPaths = new Set<string>()
   let folders = ['']
   // Links are followed after all real folders are known, so that a folder is listed under its own
   // name and not under that of a link.
   let links: string[] = []
 
-  const read = async (folder: string) => {
-    const place = await realpath(path.join(root, folder))
+  const readFolder = async (folder: string) => {
+    const realPath = await realpath(path.join(root, folder))
     // A link to a folder that contains this one would add everything beside it.
     if (
-      known.has(place) ||
-      (folder !== '' && `${home}${path.sep}`.startsWith(`${place}${path.sep}`))
+      visitedPaths.has(realPath) ||
+      (folder !== '' && `${realRoot}${path.sep}`.startsWith(`${realPath}${path.sep}`))
     )
       return leftOut.push({ file: folder, why: 'linked twice' })
-    known.add(place)
-    for (const entry of await readdir(place, { withFileTypes: true })) {
+    visitedPaths.add(realPath)
+    for (const entry of await readdir(realPath, { withFileTypes: true })) {
       const name = folder === '' ? entry.name : `${folder}/${entry.name}`
-      if (isOfSystem(entry.name)) leftOut.push({ file: name, why: 'no image' })
+      if (isSystemFile(entry.name)) leftOut.push({ file: name, why: 'no image' })
       else if (entry.isDirectory()) folders.push(name)
       else if (entry.isSymbolicLink()) links.push(name)
       else if (entry.isFile()) files.push(name)
@@ -50,7 +54,7 @@ export async function listFiles(root: string): Promise<ListedFiles> {
         `${root} has more than ${MAX_FILES.toLocaleString('en-US')} files, which is the most that the lab reads`,
       )
   }
-  const follow = async (link: string) => {
+  const followLink = async (link: string) => {
     const target = await stat(path.join(root, link)).catch(() => null)
     if (target?.isDirectory()) folders.push(link)
     else if (target?.isFile()) files.push(link)
@@ -58,12 +62,13 @@ export async function listFiles(root: string): Promise<ListedFiles> {
   }
 
   while (folders.length + links.length > 0) {
-    const [now, waiting] = [folders, links.sort()]
+    const currentFolders = folders
+    const currentLinks = links.sort()
     folders = []
-    if (now.length > 0) for (const folder of now) await read(folder)
+    if (currentFolders.length > 0) for (const folder of currentFolders) await readFolder(folder)
     else {
       links = []
-      for (const link of waiting) await follow(link)
+      for (const link of currentLinks) await followLink(link)
     }
   }
   return { files, leftOut }

@@ -1,36 +1,44 @@
-/* Lists the images in files with many, as if they were those of a folder. */
+/*
+ * Lists the images in "packed" files, which hold many each (such as .npz or Parquet), as if they
+ * were the files of a folder.
+ */
 
-import { type PackedOptions, readPacked } from '../../images/packed/index.ts'
+import { type PackedOptions, readPackedImages } from '../../images/packed/index.ts'
 import type { PackedFile } from '../../images/packed/reader.ts'
-import { type ClassOrder, inOrder } from './class-order.ts'
-import type { PictureFolder } from './folder.ts'
+import { type ClassOrder, sortClasses } from './class-order.ts'
+import type { ImageListing } from './image-listing.ts'
 import type { Owner } from './owners.ts'
-import type { Picture } from './read-images.ts'
+import type { ImageSource } from './read-images.ts'
 
-/** @param folder the path that the user gave @throws LabError `dataset` */
-export async function listPacked(
+/**
+ * @param folder the path that the user gave
+ * @throws LabError `dataset`
+ */
+export async function listPackedImages(
   folder: string,
-  packed: readonly PackedFile[],
+  packedFiles: readonly PackedFile[],
   options: PackedOptions,
   order: ClassOrder,
-): Promise<Omit<PictureFolder, 'leftOut'>> {
-  const { parts, names, range, notes } = await readPacked(folder, packed, options)
-  const classes = inOrder(
+): Promise<Omit<ImageListing, 'leftOut'>> {
+  const { parts, names, range, notes } = await readPackedImages(folder, packedFiles, options)
+  const classes = sortClasses(
     folder,
-    names.map((name) => ({ name, folder: name, pictures: [] })),
+    names.map((name) => ({ name, folder: name, positions: [] })),
     order,
   )
-  const labelOf = new Map<string | null, number>(classes.map(({ name }, label) => [name, label]))
+  const labelByName = new Map<string | null, number>(
+    classes.map(({ name }, label) => [name, label]),
+  )
   const rows = parts.flatMap((part) =>
-    part.labels.map((name, row) => ({ part, row, label: labelOf.get(name) })),
+    part.labels.map((name, row) => ({ part, row, label: labelByName.get(name) })),
   )
   const owners = new Map<string, Owner>()
   for (const [position, { part, row, label }] of rows.entries()) {
-    if (label !== undefined) classes[label].pictures.push(position)
+    if (label !== undefined) classes[label].positions.push(position)
     const name = part.owners?.[row]
     if (name === undefined) continue
-    if (!owners.has(name)) owners.set(name, { name, pictures: [] })
-    owners.get(name)?.pictures.push(position)
+    if (!owners.has(name)) owners.set(name, { name, positions: [] })
+    owners.get(name)?.positions.push(position)
   }
   return {
     folder,
@@ -38,11 +46,11 @@ export async function listPacked(
     classes,
     hasFolders: false,
     files: rows.map(({ part, row }) => `${part.file} row ${row}`),
-    // An image without a class keeps its place, so that indices count as in the file.
-    pictures: rows.map(
-      ({ part, row, label }): Picture =>
+    // An unlabeled image keeps its position, so that the indices match those in the file.
+    sources: rows.map(
+      ({ part, row, label }): ImageSource =>
         async () =>
-          label === undefined ? 'no label' : ((await part.imageAt(row, range)) ?? 'no image'),
+          label === undefined ? 'no label' : ((await part.readImage(row, range)) ?? 'no image'),
     ),
     labels: Uint8Array.from(rows, ({ label = 0 }) => label),
     splits: rows.map(({ part }) => part.split ?? null),

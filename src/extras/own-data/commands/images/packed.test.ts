@@ -9,7 +9,7 @@ import { parquetWriteBuffer } from 'hyparquet-writer'
 import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
 import { buildMatFile } from '../../../../engine/data/sets/mat.fixture.ts'
-import { imageFor } from '../../pipeline/scale.ts'
+import { toModelImage } from '../../pipeline/scale.ts'
 import { splitExamples } from '../../pipeline/split.ts'
 import { preparedBy } from '../user-data.fixture.ts'
 
@@ -75,7 +75,7 @@ function expectImages(
           ? valuesOf([image], 'NHW').flatMap((gray) => [gray, gray, gray])
           : valuesOf([image], 'NHWC'),
       )
-      return imageFor({ width: SIDE, height: SIDE, data }, [32, 32, isGray ? 1 : 3])
+      return toModelImage({ width: SIDE, height: SIDE, data }, [32, 32, isGray ? 1 : 3])
     })
     // Test images are sorted by class.
     const order =

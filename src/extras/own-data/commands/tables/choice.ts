@@ -1,6 +1,6 @@
 /*
- * What the user says about a table: the flags, and which columns they mean. A sweep has the same
- * words in its `base`.
+ * Defines the command-line flags for tables, and turns their values into reading options and a
+ * choice of columns. A sweep takes the same keys in its `base`.
  */
 
 import { type Command, Option } from 'commander'
@@ -28,10 +28,10 @@ import {
 } from '../../tables/table.ts'
 import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
 
-export const TABLE = modalities.tabular.user.prefix
+export const TABLE_PREFIX = modalities.tabular.user.prefix
 
-const GROUP = 'With --dataset table:FILE:'
-const PREDICTED = ['class', 'number']
+const HELP_GROUP = 'With --dataset table:FILE:'
+const TARGET_KINDS = ['class', 'number']
 
 /** Adds the flags that say how to read a file. */
 export function addReadingFlags(command: Command, group?: string): Command {
@@ -46,7 +46,7 @@ export function addReadingFlags(command: Command, group?: string): Command {
   return command
 }
 
-/** Adds all flags but --owners, which folders have too. */
+/** Adds all flags for tables except --owners, which folders of images have too. */
 export function addTableFlags(command: Command): Command {
   const flags = [
     new Option('--label <column>', 'the column to predict'),
@@ -55,7 +55,7 @@ export function addTableFlags(command: Command): Command {
         '--predict <what>',
         'what the label is. Without this flag, words and up to 10 whole numbers are classes',
       ),
-      PREDICTED,
+      TARGET_KINDS,
     ),
     new Option(
       '--ignore <columns>',
@@ -66,11 +66,11 @@ export function addTableFlags(command: Command): Command {
       'the only columns to learn from, even if they seem to number the rows',
     ),
   ]
-  for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
+  for (const flag of flags) command.addOption(flag.helpGroup(HELP_GROUP))
   return addCellFlags(command)
 }
 
-/** Adds the flags that say what the cells of a table to learn from hold. */
+/** Adds the flags that say how to interpret the cells of a table for training. */
 export function addCellFlags(command: Command): Command {
   const flags = [
     new Option(
@@ -82,17 +82,26 @@ export function addCellFlags(command: Command): Command {
       'words that are values, although they usually mean a missing cell: --not-missing NA',
     ),
   ]
-  for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
-  return addReadingFlags(command, GROUP)
+  for (const flag of flags) command.addOption(flag.helpGroup(HELP_GROUP))
+  return addReadingFlags(command, HELP_GROUP)
 }
 
-export const listIn = (text = ''): string[] => splitNames(text).filter((name) => name !== '')
+export const parseCommaList = (text = ''): string[] =>
+  splitNames(text).filter((name) => name !== '')
 
-/** How the words ask for the cells to be read. @throws ConfigError */
-export function wishesOf({ types, missing, notMissing, sheet }: TableFlagValues): ReadOptions {
-  const pairs = listIn(types).map((pair) => {
-    const [, name, typed] = /^(.+?)\s*[=:]\s*(\w+)$/.exec(pair) ?? []
-    const type = columnTypes.find((known) => known === typed?.toLowerCase())
+/**
+ * Returns the options for reading a table.
+ * @throws ConfigError
+ */
+export function parseReadOptions({
+  types,
+  missing,
+  notMissing,
+  sheet,
+}: TableFlagValues): ReadOptions {
+  const pairs = parseCommaList(types).map((pair) => {
+    const [, name, typeName] = /^(.+?)\s*[=:]\s*(\w+)$/.exec(pair) ?? []
+    const type = columnTypes.find((columnType) => columnType === typeName?.toLowerCase())
     if (!type)
       throw new ConfigError([
         {
@@ -102,7 +111,12 @@ export function wishesOf({ types, missing, notMissing, sheet }: TableFlagValues)
       ])
     return { name, type }
   })
-  return { types: pairs, missing: listIn(missing), notMissing: listIn(notMissing), sheet }
+  return {
+    types: pairs,
+    missing: parseCommaList(missing),
+    notMissing: parseCommaList(notMissing),
+    sheet,
+  }
 }
 
 /** @throws ConfigError for flags that only tables have */
@@ -110,84 +124,103 @@ export function refuseTableFlags(
   flags: Record<string, unknown>,
   allowed = 'allowed only with --dataset table:FILE',
 ): void {
-  const given = tableFlagNames.filter((word) => word !== 'owners' && flags[word] !== undefined)
-  if (given.length > 0)
+  const givenFlags = tableFlagNames.filter(
+    (flagName) => flagName !== 'owners' && flags[flagName] !== undefined,
+  )
+  if (givenFlags.length > 0)
     throw new ConfigError(
-      given.map((word) => ({
-        field: toFlag(word),
-        message: `got ${quoteValue(flags[word])}; ${allowed}`,
+      givenFlags.map((flagName) => ({
+        field: toFlag(flagName),
+        message: `got ${quoteValue(flags[flagName])}; ${allowed}`,
       })),
     )
 }
 
-/** What an earlier run has chosen, unless the user chooses another label. */
-export function wordsOfLayout(
+/**
+ * Returns the flag values that repeat the columns of an earlier run, or none if the user has chosen
+ * another label.
+ */
+export function layoutToFlagValues(
   { label, columns }: TableLayout,
-  typed: TableFlagValues,
+  typedFlags: TableFlagValues,
 ): TableFlagValues {
-  if (typed.label !== undefined && toNameKey(typed.label) !== toNameKey(label.name)) return {}
-  const chosen = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
-  return { ...chosen, columns: joinNames(columns.map(({ name }) => name)) }
+  if (typedFlags.label !== undefined && toNameKey(typedFlags.label) !== toNameKey(label.name))
+    return {}
+  const targetFlags = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
+  return { ...targetFlags, columns: joinNames(columns.map(({ name }) => name)) }
 }
 
-/** A message lists so many columns. */
+/** An error message lists at most this many columns. */
 const MAX_LISTED = 40
 
 /**
- * Returns the columns that the words mean. The column of owners is among the ignored ones.
+ * Resolves the column names in the flags. The column of owners is among the ignored ones.
  * @throws ConfigError for a column that no table has
  */
-export function choiceOf(words: TableFlagValues, tables: readonly Table[]): ColumnChoice {
-  const all = tables.flatMap(({ columns }) => columns)
-  const find = createNameLookup(all)
-  const names = all
-    .filter((column) => find(column.name) === column)
+export function resolveColumnChoice(
+  flagValues: TableFlagValues,
+  tables: readonly Table[],
+): ColumnChoice {
+  const allColumns = tables.flatMap(({ columns }) => columns)
+  const findColumn = createNameLookup(allColumns)
+  const names = allColumns
+    .filter((column) => findColumn(column.name) === column)
     .map(({ name }) => truncateName(name))
   const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
-  const refuse = (word: keyof TableFlagValues, message: string) =>
-    new ConfigError([{ field: toFlag(word), message }])
-  const column = (word: keyof TableFlagValues, typed: string) => {
-    const found = find(typed)
-    if (!found)
-      throw refuse(word, `got ${quoteValue(typed)}; ${allowed}${didYouMean(typed, names)}`)
-    return truncateName(found.name)
+  const createError = (flagName: keyof TableFlagValues, message: string) =>
+    new ConfigError([{ field: toFlag(flagName), message }])
+  const column = (flagName: keyof TableFlagValues, typedName: string) => {
+    const foundColumn = findColumn(typedName)
+    if (!foundColumn)
+      throw createError(
+        flagName,
+        `got ${quoteValue(typedName)}; ${allowed}${didYouMean(typedName, names)}`,
+      )
+    return truncateName(foundColumn.name)
   }
   // The name of a single column may have a comma.
-  const several = (word: 'ignore' | 'columns', typed = words[word] ?? '') =>
-    (find(typed) ? [typed] : listIn(typed)).map((one) => column(word, one))
+  const resolveColumnList = (
+    flagName: 'ignore' | 'columns',
+    typedName = flagValues[flagName] ?? '',
+  ) =>
+    (findColumn(typedName) ? [typedName] : parseCommaList(typedName)).map((name) =>
+      column(flagName, name),
+    )
 
-  if (words.label === undefined) {
-    const likely = guessLabelColumn(getTableOutline(tables[0]))
-    throw refuse(
+  if (flagValues.label === undefined) {
+    const likelyLabel = guessLabelColumn(getTableOutline(tables[0]))
+    throw createError(
       'label',
-      `expected the column to predict; ${allowed}${likely ? `. Did you mean ${likely}?` : ''}`,
+      `expected the column to predict; ${allowed}${likelyLabel ? `. Did you mean ${likelyLabel}?` : ''}`,
     )
   }
-  const { predict } = words
-  if (predict !== undefined && !PREDICTED.includes(predict))
-    throw refuse(
+  const { predict } = flagValues
+  if (predict !== undefined && !TARGET_KINDS.includes(predict))
+    throw createError(
       'predict',
-      `got ${quoteValue(predict)}; ${describeAllowedNames(predict, PREDICTED)}`,
+      `got ${quoteValue(predict)}; ${describeAllowedNames(predict, TARGET_KINDS)}`,
     )
-  const label = column('label', words.label)
-  for (const { name } of wishesOf(words).types ?? []) column('types', name)
-  const owners = words.owners === undefined ? [] : [column('owners', words.owners)]
-  const [ignored, kept] = [several('ignore'), several('columns')]
+  const label = column('label', flagValues.label)
+  for (const { name } of parseReadOptions(flagValues).types ?? []) column('types', name)
+  const owners = flagValues.owners === undefined ? [] : [column('owners', flagValues.owners)]
+  const ignored = resolveColumnList('ignore')
+  const kept = resolveColumnList('columns')
   if (owners.includes(label))
-    throw refuse(
+    throw createError(
       'owners',
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
     )
   if (ignored.includes(label))
-    throw refuse(
+    throw createError(
       'ignore',
       `got ${quoteValue(label)}, which is the column to predict; allowed: any other`,
     )
-  const others = words.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
+  const unlistedColumns =
+    flagValues.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
   return {
     label,
     ...(predict && { isNumber: predict === 'number' }),
-    ignored: [...owners, ...ignored, ...others],
+    ignored: [...owners, ...ignored, ...unlistedColumns],
     kept,
   }
 }

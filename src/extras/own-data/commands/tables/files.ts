@@ -1,6 +1,6 @@
 /*
- * Finds and reads the files that `--dataset table:PLACE` names: one, several with commas between
- * them, a folder of them, or an example.
+ * Finds and reads the files that `--dataset table:PATH` names: one, several with commas between
+ * them, a folder of them, or an example table.
  */
 
 import { existsSync, openAsBlob } from 'node:fs'
@@ -12,64 +12,65 @@ import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { type ReadOptions, readTable } from '../../tables/read/index.ts'
 import type { Table } from '../../tables/table.ts'
 
-export const WHERE = `a CSV or Excel file, several with commas between them, a folder of them, or an example: ${exampleTables.map(({ name }) => name).join(', ')}`
+export const TABLE_LOCATION_HELP = `a CSV or Excel file, several with commas between them, a folder of them, or an example: ${exampleTables.map(({ name }) => name).join(', ')}`
 
 /** Node's `openAsBlob` reads the wrong bytes beyond this. */
 const MAX_BYTES = 2 ** 31 - 1
-/** Other spreadsheets count too, so that the user hears what to do with them. */
+/** Unsupported spreadsheet formats match too, so that the user is told how to convert them. */
 const SPREADSHEET = /\.(?:csv|tsv|xls[xmb]?|ods|numbers)$/i
 /** Hidden files, and those by which Excel marks a file as open. */
 const HIDDEN = /^(?:\.|~\$)/
 
-/** A file of the same name takes precedence. */
-export const exampleAt = (place: string): ExampleTable | undefined =>
-  existsSync(place) ? undefined : exampleTables.find(({ name }) => name === place.toLowerCase())
+/** Returns the example table with this name, unless a file of that name exists. */
+export const findExampleTable = (location: string): ExampleTable | undefined =>
+  existsSync(location)
+    ? undefined
+    : exampleTables.find(({ name }) => name === location.toLowerCase())
 
 /**
- * Reads the tables at a place, in the order in which they are named, or those of a folder by their
- * names.
+ * Reads the tables in the order in which they are named, and those of a folder by their names.
  * @throws LabError `dataset`
  */
-export async function readTables(place: string, options: ReadOptions): Promise<Table[]> {
-  const example = exampleAt(place)
+export async function readTables(location: string, options: ReadOptions): Promise<Table[]> {
+  const example = findExampleTable(location)
   if (example) return [await readTable(await example.loadFile(), example.name, options)]
-  const places = existsSync(place)
-    ? [place]
-    : place.split(',').map((one) => resolveInputPath(one.trim()))
-  const files = (await Promise.all(places.map(filesAt))).flat()
+  const locations = existsSync(location)
+    ? [location]
+    : location.split(',').map((part) => resolveInputPath(part.trim()))
+  const files = (await Promise.all(locations.map(listTableFiles))).flat()
   const tables: Table[] = []
   for (const [i, file] of files.entries())
     tables.push(
       await readTableFile(file, {
         ...options,
-        onProgress: (done) => options.onProgress?.((i + done) / files.length),
+        onProgress: (fraction) => options.onProgress?.((i + fraction) / files.length),
       }),
     )
   return tables
 }
 
-async function filesAt(place: string): Promise<string[]> {
-  const entry = await stat(place).catch(() => null)
+async function listTableFiles(location: string): Promise<string[]> {
+  const entry = await stat(location).catch(() => null)
   if (!entry) {
-    const beside = (await readdir(path.dirname(place)).catch(() => [])).filter((name) =>
+    const siblingFiles = (await readdir(path.dirname(location)).catch(() => [])).filter((name) =>
       SPREADSHEET.test(name),
     )
-    const hint = didYouMean(path.basename(place), [
-      ...beside,
+    const hint = didYouMean(path.basename(location), [
+      ...siblingFiles,
       ...exampleTables.map(({ name }) => name),
     ])
     throw new LabError(
       'dataset',
-      `there is no table ${quoteValue(place)}; expected ${WHERE}${hint}`,
+      `there is no table ${quoteValue(location)}; expected ${TABLE_LOCATION_HELP}${hint}`,
     )
   }
-  if (!entry.isDirectory()) return [place]
-  const names = (await readdir(place))
+  if (!entry.isDirectory()) return [location]
+  const names = (await readdir(location))
     .filter((name) => SPREADSHEET.test(name) && !HIDDEN.test(name))
     .sort(compareNames)
   if (names.length === 0)
-    throw new LabError('dataset', `${place} has no file that ends in .csv, .tsv or .xlsx`)
-  return names.map((name) => path.join(place, name))
+    throw new LabError('dataset', `${location} has no file that ends in .csv, .tsv or .xlsx`)
+  return names.map((name) => path.join(location, name))
 }
 
 /** @throws LabError `dataset` */

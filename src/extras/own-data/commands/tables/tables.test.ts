@@ -10,17 +10,17 @@ import type { RunStart } from '../../../../cli/extras.ts'
 import { buildTableRecipe, parseRunConfig, parseTableLayout } from '../../../../engine/index.ts'
 import { buildRepeatCommand, formatRepeatSweep } from '../../../../library/index.ts'
 import { commandExtras } from '../../../commands.ts'
-import { withUserData } from '../../../experiments/commands/sweep/of-user-data.ts'
-import { keysIn, planOfSweep } from '../../../experiments/sweep/plan.ts'
+import { attachUserData } from '../../../experiments/commands/sweep/user-data.ts'
+import { listPlanKeys, planSweep } from '../../../experiments/sweep/plan.ts'
 import { readSweep } from '../../../experiments/sweep/read-sweep.ts'
-import { tableOf, tableText } from '../../../experiments/sweep/table.ts'
+import { buildSweepTable, formatSweepTable } from '../../../experiments/sweep/table.ts'
 import type { RunRecord } from '../../../experiments/sweep/tuning.ts'
-import { agreeHere } from '../../pipeline/table-source.ts'
+import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import { exampleTables } from '../../tables/examples.ts'
 import { readTable } from '../../tables/read/index.ts'
 import { preparedBy } from '../user-data.fixture.ts'
-import { runOfTables } from './run-of-tables.ts'
+import { openTableDataset } from './table-dataset.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -53,7 +53,7 @@ it('gives the settings and rows that tabs would have: from files, a folder, a co
   const tables = await Promise.all(
     ownLines.map((lines) => readTable(new Blob([lines.join('\n')]), 'tab')),
   )
-  const { layout } = agreeHere(tables, { label })
+  const { layout } = agreeOnLayoutLocally(tables, { label })
   const inTabs = {
     config: parseRunConfig({ ...buildTableRecipe(layout, 3), evaluateBetweenRounds: false }),
     shards: tables.map((table) => encodeTable(table, layout)),
@@ -123,7 +123,7 @@ it.each([
 })
 
 it('refuses the flags of tables with other data', async () => {
-  await expect(runOfTables({ dataset: 'shapes10', label })).rejects.toThrow(
+  await expect(openTableDataset({ dataset: 'shapes10', label })).rejects.toThrow(
     '--label: got "readmitted"; allowed only with --dataset table:',
   )
 })
@@ -142,11 +142,11 @@ describe('a run that is repeated', () => {
       expect([dataset, words.join(' ').includes('deviation')]).toEqual(['table:PATH', false])
       expect(await planned(own.join(','), shown)).toMatchObject({ config, shards })
 
-      const sweep = await withUserData(
+      const sweep = await attachUserData(
         readSweep('s.yaml', formatRepeatSweep({ config }).replace('PATH', 'hospitals')),
       )
-      const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
-      expect([last, (await sweep.data?.dealtFor(last))?.shards]).toEqual([config, shards])
+      const last = planSweep(sweep).rows[0].candidates[0].runs[2].config
+      expect([last, (await sweep.data?.partitionFor(last))?.shards]).toEqual([config, shards])
     },
   )
 
@@ -160,10 +160,10 @@ describe('a run that is repeated', () => {
   it('is only resumed with the same rows', async () => {
     const { config } = await planned('hospitals', flags)
     const resume = (files: string[]) =>
-      runOfTables({ dataset: `table:${files}`, resume: 'run' }, {
+      openTableDataset({ dataset: `table:${files}`, resume: 'run' }, {
         run: { saved: { config } },
       } as RunStart)
-    expect((await resume(own))?.found).toEqual({ table: config.table })
+    expect((await resume(own))?.derivedSettings).toEqual({ table: config.table })
     await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')
   })
 })
@@ -171,9 +171,9 @@ describe('a run that is repeated', () => {
 it('a sweep may deal the rows of three owners to more workers, and tunes on a validation set', async () => {
   const file =
     'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'
-  const { rows } = planOfSweep(await withUserData(readSweep('s.yaml', file)))
+  const { rows } = planSweep(await attachUserData(readSweep('s.yaml', file)))
   expect(
-    rows.map(({ choices: [{ trial, runs }] }) => [
+    rows.map(({ candidates: [{ trial, runs }] }) => [
       trial.config.heldOutImages,
       runs[0].config.heldOutImages,
     ]),
@@ -190,8 +190,8 @@ it('a sweep of a regression tunes by R² and shows it, also where it is negative
   )
   const table = file('prices.csv', ['size,age,price', ...rows])
   const text = `base: { dataset: "table:${table}", label: price, workers: 2, model: logistic, steps: 2 }\naxes: { seed: [1] }\ntune: { learningRate: [0.1, 0.3, 0.9] }`
-  const plan = planOfSweep(await withUserData(readSweep('s.yaml', text)))
-  const [low, best, high] = plan.rows[0].choices
+  const plan = planSweep(await attachUserData(readSweep('s.yaml', text)))
+  const [low, best, high] = plan.rows[0].candidates
   const record = (key: string, r2: number): [string, RunRecord] => [
     key,
     {
@@ -202,25 +202,25 @@ it('a sweep of a regression tunes by R² and shows it, also where it is negative
     } as RunRecord,
   ]
   const trials = [record(low.trial.key, -2), record(best.trial.key, -1), record(high.trial.key, -3)]
-  const found = tableOf(plan, new Map([...trials, record(best.runs[0].key, -0.5)]))
+  const found = buildSweepTable(plan, new Map([...trials, record(best.runs[0].key, -0.5)]))
   expect(found).toMatchObject([
     { tuned: { learningRate: 0.3 }, accuracy: { mean: 0 }, r2: { mean: -0.5 } },
   ])
-  expect(tableText(found)).toMatch(/R² of the averaged model.*-50\.0 %/s)
+  expect(formatSweepTable(found)).toMatch(/R² of the averaged model.*-50\.0 %/s)
 })
 
 it('a sweep says if some of its runs go without secure aggregation', async () => {
   const file = 'base: { dataset: "table:hospitals" }\naxes: { algorithm: [fedavg, d-sum] }'
-  expect(planOfSweep(await withUserData(readSweep('s.yaml', file))).notes).toEqual([
+  expect(planSweep(await attachUserData(readSweep('s.yaml', file))).notes).toEqual([
     expect.stringMatching(/^Secure aggregation is off.*D-SUM/),
   ])
 })
 
 it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
-    keysIn(
-      planOfSweep(
-        await withUserData(
+    listPlanKeys(
+      planSweep(
+        await attachUserData(
           readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`),
         ),
       ),
@@ -228,7 +228,7 @@ it('a sweep does not take the results of other owners for its own, and names the
   expect(await keys(`${own}`)).toEqual(await keys('hospitals'))
   expect(await keys(`${own}`)).not.toEqual(await keys(`${own.toReversed()}`))
   await expect(
-    withUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]')),
+    attachUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]')),
   ).rejects.toThrow(/s\.yaml:3:3 base\.ignore: got "ahs"/)
   expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow(
     'a sweep can have one source',

@@ -10,43 +10,42 @@ import {
   truncateText,
   unpackZip,
 } from '../../../../engine/index.ts'
-import { isOfSystem } from '../../images/image-folder.ts'
+import { isSystemFile } from '../../images/image-folder.ts'
 import {
-  formatOf,
-  guessedTextLines,
-  isNamedAsText,
+  describeGuessedEncodings,
+  describeLeftOutTexts,
+  detectFileFormat,
+  hasTextExtension,
   type LeftOutText,
-  leftOutTextLines,
-  openText,
+  openTextFile,
 } from '../../text/text-files.ts'
 import { listFiles } from '../images/list-files.ts'
 
 /*
- * Reads the texts in a folder, a ZIP file or a single file, and says who has written them. They may
- * be larger than the longest string, and than half of the memory, so each file is turned into
- * passages piece by piece.
+ * Reads the texts in a folder, a ZIP file or a single file, and groups them by author: each
+ * top-level file or subfolder is one. The texts may exceed the longest string and half of the
+ * memory, so each file is streamed into passages, the tokenized training sequences of fixed length.
  */
 
-/** What the user can name. */
-export const WHERE =
+export const TEXT_LOCATION_HELP =
   'a text file, or a folder or ZIP file with a .txt or .md file, or a subfolder, for each author'
-/** Most bytes of all files together. Training takes about three times as much memory. */
+/** The limit for all files together. Training takes about three times as much memory. */
 const MAX_BYTES = 2_000_000_000
 /** Files that must be unpacked. For all but ZIP files, the user has to do that. */
 const ARCHIVE = /\.(?:zip|tar|t?gz|tar\.\w+|7z|rar)$/i
 /** Reading more than this takes long enough to show progress. */
-const LONG_BYTES = 50_000_000
+const MIN_BYTES_FOR_PROGRESS = 50_000_000
 
 export interface Author {
   name: string
-  /** one behind the other, in several pieces */
+  /** the concatenated passages, in several chunks */
   passages: Uint8Array[]
-  /** length of all passages */
+  /** the total length of the passages */
   bytes: number
 }
 
-interface Found {
-  /** those with at least one passage, by name */
+interface AuthorListing {
+  /** the authors with at least one passage, sorted by name */
   authors: Author[]
   /** Whether the user has named a single file, which may have many authors. */
   isOneFile: boolean
@@ -54,7 +53,7 @@ interface Found {
   notes: string[]
 }
 
-interface Source {
+interface TextSource {
   /** with / between names */
   path: string
   size: number
@@ -62,39 +61,43 @@ interface Source {
 }
 
 /** @throws LabError `dataset` if there is no text to learn from */
-export async function readAuthors(place: string): Promise<Found> {
-  const { sources, isOneFile } = await sourcesIn(place).catch((error: Error) => {
+export async function readAuthors(location: string): Promise<AuthorListing> {
+  const { sources, isOneFile } = await listTextSources(location).catch((error: Error) => {
     throw error instanceof LabError
       ? error
-      : new LabError('dataset', `${place} cannot be read (${error.message}); expected ${WHERE}`)
+      : new LabError(
+          'dataset',
+          `${location} cannot be read (${error.message}); expected ${TEXT_LOCATION_HELP}`,
+        )
   })
-  const total = sources.reduce(
-    (sum, { path, size }) => sum + (isOneFile || isNamedAsText(path) ? size : 0),
+  const totalBytes = sources.reduce(
+    (sum, { path, size }) => sum + (isOneFile || hasTextExtension(path) ? size : 0),
     0,
   )
-  if (total > MAX_BYTES) {
-    const [has, most] = [total, MAX_BYTES].map(
+  if (totalBytes > MAX_BYTES) {
+    const [actualSize, maxSize] = [totalBytes, MAX_BYTES].map(
       (bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`,
     )
     throw new LabError(
       'dataset',
-      `${place} has ${has} of files; ${most} of text are the most. Name a part of it`,
+      `${location} has ${actualSize} of files; ${maxSize} of text are the most. Name a part of it`,
     )
   }
-  const progress = total > LONG_BYTES ? createProgressLine('texts') : null
+  const progress = totalBytes > MIN_BYTES_FOR_PROGRESS ? createProgressLine('texts') : null
   const leftOut: LeftOutText[] = []
-  const guessed: { file: string; encoding: string }[] = []
+  const guessedEncodings: { file: string; encoding: string }[] = []
   const authors = new Map<string, Author & { write: ReturnType<typeof createPassageSplitter> }>()
-  /** everyone who has a text or document */
+  /** Everyone who has a text or a document, even an unusable one. */
   const names = new Set<string>()
   let readBytes = 0
   for (const { path: file, open } of sources) {
-    const text = await openText(await open(), isOneFile ? undefined : file)
+    const text = await openTextFile(await open(), isOneFile ? undefined : file)
     const name = file.includes('/') ? file.slice(0, file.indexOf('/')) : path.parse(file).name
     if (text !== 'other name') names.add(name)
     if (typeof text === 'string') leftOut.push({ file, why: text })
     else {
-      if (text.guessed !== null) guessed.push({ file, encoding: text.guessed })
+      if (text.guessedEncoding !== null)
+        guessedEncodings.push({ file, encoding: text.guessedEncoding })
       const author = authors.get(name) ?? {
         name,
         passages: [],
@@ -102,40 +105,45 @@ export async function readAuthors(place: string): Promise<Found> {
         write: createPassageSplitter(),
       }
       authors.set(name, author)
-      for await (const piece of text.pieces()) {
-        add(author, author.write(piece))
-        readBytes += piece.length
-        progress?.update('reading', Math.min(1, readBytes / total), `${name}`)
+      for await (const chunk of text.readChunks()) {
+        addPassages(author, author.write(chunk))
+        readBytes += chunk.length
+        progress?.update('reading', Math.min(1, readBytes / totalBytes), `${name}`)
       }
     }
   }
-  for (const author of authors.values()) add(author, author.write('', true))
-  const found = [...authors.values()].filter(({ bytes }) => bytes > 0)
-  const short = [...authors.values()].flatMap(({ name, bytes }) =>
+  for (const author of authors.values()) addPassages(author, author.write('', true))
+  const usableAuthors = [...authors.values()].filter(({ bytes }) => bytes > 0)
+  const tooShortAuthors = [...authors.values()].flatMap(({ name, bytes }) =>
     bytes === 0 ? [truncateText(name)] : [],
   )
-  const silent = [...names].filter((name) => !authors.has(name)).map(truncateText)
+  const unreadableAuthors = [...names].filter((name) => !authors.has(name)).map(truncateText)
   const notes = [
-    ...leftOutTextLines(leftOut),
-    ...guessedTextLines(guessed),
-    ...(short.length > 0
+    ...describeLeftOutTexts(leftOut),
+    ...describeGuessedEncodings(guessedEncodings),
+    ...(tooShortAuthors.length > 0
       ? [
-          `Left out ${short.join(', ')}, whose texts are shorter than a passage, which is about 500 characters`,
+          `Left out ${tooShortAuthors.join(', ')}, whose texts are shorter than a passage, which is about 500 characters`,
         ]
       : []),
-    ...(silent.length > 0 ? [`So nothing is learned from ${silent.join(', ')}`] : []),
+    ...(unreadableAuthors.length > 0
+      ? [`So nothing is learned from ${unreadableAuthors.join(', ')}`]
+      : []),
   ]
-  if (found.length === 0)
-    throw new LabError('dataset', [`${place} has no texts; expected ${WHERE}`, ...notes].join('. '))
-  if (found.length > MAX_CLASSES)
+  if (usableAuthors.length === 0)
     throw new LabError(
       'dataset',
-      `${place} has texts of ${found.length} authors; ${MAX_CLASSES} are the most`,
+      [`${location} has no texts; expected ${TEXT_LOCATION_HELP}`, ...notes].join('. '),
     )
-  return { authors: found, isOneFile, notes }
+  if (usableAuthors.length > MAX_CLASSES)
+    throw new LabError(
+      'dataset',
+      `${location} has texts of ${usableAuthors.length} authors; ${MAX_CLASSES} are the most`,
+    )
+  return { authors: usableAuthors, isOneFile, notes }
 }
 
-function add(author: Author, passages: Uint8Array): void {
+function addPassages(author: Author, passages: Uint8Array): void {
   if (passages.length === 0) return
   author.passages.push(passages)
   author.bytes += passages.length
@@ -145,37 +153,42 @@ function add(author: Author, passages: Uint8Array): void {
  * Lists what is in a ZIP file, as if it were the folder that was packed.
  * @throws LabError `dataset` for a damaged one, and for archives of other kinds
  */
-async function packedIn(place: string): Promise<Source[]> {
-  const sources: Source[] = []
-  for await (const { path, size, read } of unpackZip(place, await openRangeReader(place)))
-    if (!isOfSystem(path)) sources.push({ path, size, open: async () => new Blob([await read()]) })
+async function listZipEntries(location: string): Promise<TextSource[]> {
+  const sources: TextSource[] = []
+  for await (const { path, size, read } of unpackZip(location, await openRangeReader(location)))
+    if (!isSystemFile(path))
+      sources.push({ path, size, open: async () => new Blob([await read()]) })
   // Most programs pack the folder itself, too.
-  const [outer] = (sources.at(0)?.path ?? '').split('/')
-  const isWrapped = sources.every(({ path }) => path.startsWith(`${outer}/`))
-  const within = sources.map((source) =>
-    isWrapped ? { ...source, path: source.path.slice(outer.length + 1) } : source,
+  const [outerFolder] = (sources.at(0)?.path ?? '').split('/')
+  const isWrapped = sources.every(({ path }) => path.startsWith(`${outerFolder}/`))
+  const unwrappedSources = sources.map((source) =>
+    isWrapped ? { ...source, path: source.path.slice(outerFolder.length + 1) } : source,
   )
-  return within.sort((a, b) => (a.path < b.path ? -1 : 1))
+  return unwrappedSources.sort((a, b) => (a.path < b.path ? -1 : 1))
 }
 
 /**
  * Lists the files that the user has named, sorted.
  * @throws LabError `dataset`, and the system's errors for files that cannot be read
  */
-async function sourcesIn(place: string): Promise<{ sources: Source[]; isOneFile: boolean }> {
-  const sourceOf = async (path: string, file: string): Promise<Source> => ({
+async function listTextSources(
+  location: string,
+): Promise<{ sources: TextSource[]; isOneFile: boolean }> {
+  const toSource = async (path: string, file: string): Promise<TextSource> => ({
     path,
     size: (await stat(file)).size,
     open: () => openAsBlob(file),
   })
-  if ((await stat(place)).isFile()) {
-    if (ARCHIVE.test(place) || (await formatOf(await openAsBlob(place))) === 'ZIP')
-      return { sources: await packedIn(place), isOneFile: false }
-    return { sources: [await sourceOf(path.basename(place), place)], isOneFile: true }
+  if ((await stat(location)).isFile()) {
+    if (ARCHIVE.test(location) || (await detectFileFormat(await openAsBlob(location))) === 'ZIP')
+      return { sources: await listZipEntries(location), isOneFile: false }
+    return { sources: [await toSource(path.basename(location), location)], isOneFile: true }
   }
-  const { files } = await listFiles(place)
+  const { files } = await listFiles(location)
   return {
-    sources: await Promise.all(files.sort().map((file) => sourceOf(file, path.join(place, file)))),
+    sources: await Promise.all(
+      files.sort().map((file) => toSource(file, path.join(location, file))),
+    ),
     isOneFile: false,
   }
 }

@@ -5,7 +5,7 @@ import { strToU8, zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { detokenize, PASSAGE_BYTES } from '../../../../engine/index.ts'
 import { preparedBy } from '../user-data.fixture.ts'
-import { runOfTexts } from './run-of-texts.ts'
+import { openTextDataset } from './text-dataset.ts'
 
 let root: string
 beforeAll(() => {
@@ -136,7 +136,7 @@ it('says what is wrong with a folder', async () => {
   await expect(read(folderOf({ 'ada.txt': long('q.', 4) }))).rejects.toThrow(
     '4 passages are too few for 1 workers, of which each needs 5.',
   )
-  await expect(runOfTexts({ dataset: 'own-texts' })).rejects.toThrow(
+  await expect(openTextDataset({ dataset: 'own-texts' })).rejects.toThrow(
     '--dataset: expected texts:PATH, a text file, or a folder',
   )
   await expect(read(folderOf({ 'ada.txt': long('q.') }), { classNames: 'x,y' })).rejects.toThrow(
@@ -145,5 +145,5 @@ it('says what is wrong with a folder', async () => {
   await expect(read(root, { owners: 'owners.csv' })).rejects.toThrow(
     '--owners: got owners.csv; allowed only with --dataset folder:PATH',
   )
-  expect(await runOfTexts({ dataset: 'speeches' })).toBeNull()
+  expect(await openTextDataset({ dataset: 'speeches' })).toBeNull()
 })

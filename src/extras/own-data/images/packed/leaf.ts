@@ -4,64 +4,76 @@
  */
 
 import { decodeText, quoteValue, TextError, truncateText } from '../../../../engine/index.ts'
-import { extentOf, rangeOf } from './pixel-range.ts'
-import { bytesOf, imagesInArray, labelsFor, type PackedImages, type Reader } from './reader.ts'
+import { inferPixelRange, measureExtent } from './pixel-range.ts'
+import {
+  type PackedImages,
+  type PackedReader,
+  readPackedBytes,
+  toLabelNames,
+  viewArrayAsImages,
+} from './reader.ts'
 
-/** V8 has no longer strings. */
+/** V8 cannot hold a longer string. */
 const MAX_FILE_BYTES = 500_000_000
 
-export const readLeaf: Reader = async (file, reserve) => {
+export const readLeaf: PackedReader = async (file, reserve) => {
   if (file.content.size > MAX_FILE_BYTES)
     throw new TextError(`has ${file.content.size} bytes; allowed: ${MAX_FILE_BYTES}`)
-  const { user_data: data } = JSON.parse(decodeText(await bytesOf(file)))
+  const { user_data: data } = JSON.parse(decodeText(await readPackedBytes(file)))
   if (!(data instanceof Object))
     throw new TextError('has no user_data; allowed: the JSON files of LEAF')
-  const users = Object.entries<{ x?: unknown; y?: unknown } | null>(data).map(([user, own]) => {
-    const [x, y] = [own?.x, own?.y]
-    if (!Array.isArray(x) || !Array.isArray(y))
-      throw new TextError(`has no lists x and y for ${truncateText(user)}`)
-    reserve({ images: x.length })
-    return { user, x, labels: labelsFor(x.length, `y of ${truncateText(user)}`, y) }
-  })
+  const users = Object.entries<{ x?: unknown; y?: unknown } | null>(data).map(
+    ([user, userData]) => {
+      const [x, y] = [userData?.x, userData?.y]
+      if (!Array.isArray(x) || !Array.isArray(y))
+        throw new TextError(`has no lists x and y for ${truncateText(user)}`)
+      reserve({ images: x.length })
+      return { user, x, labels: toLabelNames(x.length, `y of ${truncateText(user)}`, y) }
+    },
+  )
   const rows: number[][] = users.flatMap(({ x }) => x)
   if (rows.length === 0) return []
-  const size = rows[0]?.length
-  const side = Math.sqrt(size)
-  const wrong = rows.findIndex(
-    (row) => !Array.isArray(row) || row.length !== size || !Number.isInteger(side),
+  const pixelCount = rows[0]?.length
+  const side = Math.sqrt(pixelCount)
+  const invalidIndex = rows.findIndex(
+    (row) => !Array.isArray(row) || row.length !== pixelCount || !Number.isInteger(side),
   )
-  if (wrong >= 0)
+  if (invalidIndex >= 0)
     throw new TextError(
-      `has ${quoteValue(rows[wrong])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`,
+      `has ${quoteValue(rows[invalidIndex])} in x; allowed: gray, square images of one size, as flat lists of pixels like FEMNIST's`,
     )
-  reserve({ bytes: rows.length * size })
-  const values = new Float64Array(rows.length * size)
+  reserve({ bytes: rows.length * pixelCount })
+  const values = new Float64Array(rows.length * pixelCount)
   for (const [i, row] of rows.entries()) {
-    const other = row.find((value) => typeof value !== 'number')
-    if (other !== undefined)
-      throw new TextError(`has the value ${other} in x; allowed: pixels, as finite numbers`)
-    values.set(row, i * size)
+    const nonNumber = row.find((value) => typeof value !== 'number')
+    if (nonNumber !== undefined)
+      throw new TextError(`has the value ${nonNumber} in x; allowed: pixels, as finite numbers`)
+    values.set(row, i * pixelCount)
   }
-  const [labels, owners] = [
-    users.flatMap(({ labels }) => labels),
-    users.flatMap(({ user, x }) => x.map(() => user)),
-  ]
-  return [{ labels, owners, ...asBytes(values, [rows.length, side, side]), notes: [] }]
+  const labels = users.flatMap(({ labels }) => labels)
+  const owners = users.flatMap(({ user, x }) => x.map(() => user))
+  return [{ labels, owners, ...quantizeImages(values, [rows.length, side, side]), notes: [] }]
 }
 
 /**
- * The numbers of all files would not fit into memory, so each file is kept as bytes of its own
- * range.
+ * Quantizes the pixels of a file to bytes, within that file's own range, because the floats of all
+ * files would not fit into memory.
  */
-function asBytes(numbers: Float64Array, shape: number[]): Pick<PackedImages, 'extent' | 'imageAt'> {
-  const extent = extentOf('x', numbers)
-  const [low, high] = rangeOf([extent]).range
-  const byteOf = (value: number) => (255 / (high - low)) * (value - low)
+function quantizeImages(
+  numbers: Float64Array,
+  shape: number[],
+): Pick<PackedImages, 'extent' | 'readImage'> {
+  const extent = measureExtent('x', numbers)
+  const [low, high] = inferPixelRange([extent]).range
+  const toByte = (value: number) => (255 / (high - low)) * (value - low)
   const values = new Uint8ClampedArray(numbers.length)
-  for (let i = 0; i < values.length; i++) values[i] = Math.round(byteOf(numbers[i]))
-  const { imageAt } = imagesInArray({ name: 'x', values, shape, isFortranOrder: false }, 'NHW')
+  for (let i = 0; i < values.length; i++) values[i] = Math.round(toByte(numbers[i]))
+  const { readImage } = viewArrayAsImages(
+    { name: 'x', values, shape, isFortranOrder: false },
+    'NHW',
+  )
   return {
     extent,
-    imageAt: (position, [black, white]) => imageAt(position, [byteOf(black), byteOf(white)]),
+    readImage: (position, [black, white]) => readImage(position, [toByte(black), toByte(white)]),
   }
 }

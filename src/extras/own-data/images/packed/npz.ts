@@ -1,6 +1,7 @@
 /*
- * NumPy's .npz, a ZIP file of arrays: `x_train` and `y_train` as in Keras, or `train_images` and
- * `train_labels` as in MedMNIST.
+ * Reads NumPy's .npz, a ZIP file of arrays: `x_train` and `y_train` as in Keras, or `train_images`
+ * and `train_labels` as in MedMNIST. `reserve` counts memory against a limit before it is
+ * allocated.
  */
 
 import { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from '../../../../cluster/index.ts'
@@ -15,21 +16,25 @@ import {
   type ZippedFile,
 } from '../../../../engine/index.ts'
 import {
-  imagesInArray,
-  labelsFor,
   type NumberArray,
   type PackedFile,
   type PackedImages,
-  type Reader,
-  type Reserve,
+  type PackedReader,
+  type ReserveMemory,
+  toLabelNames,
+  viewArrayAsImages,
 } from './reader.ts'
 
-const IMAGES = /(?:^|_)(?:x|images?|data)(?=_|$)/i
-const LABELS = /(?:^|_)(?:y|labels?|targets?)(?=_|$)/i
-/** More arrays than this are no data set. */
+const IMAGES_NAME = /(?:^|_)(?:x|images?|data)(?=_|$)/i
+const LABELS_NAME = /(?:^|_)(?:y|labels?|targets?)(?=_|$)/i
+/** A file with more arrays is not a data set. */
 const MAX_ARRAYS = 1_000
 
-const numberTypes = new Map<
+/**
+ * The typed array for each NumPy type (`descr`). The type `|O` is a pickled object, and `<U` a
+ * string.
+ */
+const TYPED_ARRAYS = new Map<
   string,
   new (
     buffer: ArrayBuffer,
@@ -37,223 +42,245 @@ const numberTypes = new Map<
   ) => ArrayLike<number> | BigInt64Array | BigUint64Array
 >(
   Object.entries({
-    ...{
-      '|u1': Uint8Array,
-      '|i1': Int8Array,
-      '|b1': Int8Array,
-      '<u2': Uint16Array,
-      '<i2': Int16Array,
-      '<u4': Uint32Array,
-    },
-    ...{
-      '<i4': Int32Array,
-      '<u8': BigUint64Array,
-      '<i8': BigInt64Array,
-      '<f4': Float32Array,
-      '<f8': Float64Array,
-    },
+    '|u1': Uint8Array,
+    '|i1': Int8Array,
+    '|b1': Int8Array,
+    '<u2': Uint16Array,
+    '<i2': Int16Array,
+    '<u4': Uint32Array,
+
+    '<i4': Int32Array,
+    '<u8': BigUint64Array,
+    '<i8': BigInt64Array,
+    '<f4': Float32Array,
+    '<f8': Float64Array,
   }),
 )
 
 type NamedArray = Omit<NumberArray, 'values'> & { values: ArrayLike<unknown> }
 
-export const readNpz: Reader = async (file, reserve, ownersArray) => {
-  const arrays = await arraysIn(file, reserve)
+export const readNpz: PackedReader = async (file, reserve, ownersArray) => {
+  const arrays = await listArrays(file, reserve)
   const names = [...arrays.keys()]
-  const splitIn = (name: string, kind: RegExp) => name.replace(kind, '').replace(/^_/, '')
+  const extractSplit = (name: string, kind: RegExp) => name.replace(kind, '').replace(/^_/, '')
   const parts = names.flatMap((images) => {
-    const split = splitIn(images, IMAGES)
-    const labels = names.find((other) => LABELS.test(other) && splitIn(other, LABELS) === split)
-    const wanted =
-      ownersArray === undefined
-        ? []
-        : split
-          ? [`${ownersArray}_${split}`, `${split}_${ownersArray}`]
-          : [ownersArray]
-    if (!IMAGES.test(images) || LABELS.test(images) || !labels) return []
+    const split = extractSplit(images, IMAGES_NAME)
+    const labels = names.find(
+      (other) => LABELS_NAME.test(other) && extractSplit(other, LABELS_NAME) === split,
+    )
+    const ownerArrayNames = listOwnerArrayNames(ownersArray, split)
+    if (!IMAGES_NAME.test(images) || LABELS_NAME.test(images) || !labels) return []
     return [
-      { split, images, labels, owners: wanted.find((name) => arrays.has(name)) ?? wanted.at(0) },
+      {
+        split,
+        images,
+        labels,
+        owners: ownerArrayNames.find((name) => arrays.has(name)) ?? ownerArrayNames.at(0),
+      },
     ]
   })
   if (parts.length === 0)
     throw new TextError(
       `has the arrays ${formatNameList(names)}; allowed: x_train and y_train, train_images and train_labels, the same for test, or x and y`,
     )
-  const unused = names.filter(
+  const unusedNames = names.filter(
     (name) => !parts.some(({ images, labels, owners }) => [images, labels, owners].includes(name)),
   )
-  const read = (name: string) =>
+  const readArray = (name: string) =>
     arrays.get(name)?.() ??
     Promise.reject(new TextError(`has no array ${quoteValue(name)}, only ${formatNameList(names)}`))
-  const all: PackedImages[] = []
+  const imageSets: PackedImages[] = []
   for (const { split, images, labels, owners } of parts) {
-    const classes = await read(labels)
-    reserve({ images: classes.shape[0] })
-    const { count, notes, ...pixels } = imagesIn((await read(images)) as NumberArray)
-    if (unused.length > 0) notes.push(`Left out the arrays ${formatNameList(unused)}`)
-    const whose =
-      owners === undefined ? undefined : labelsFor(count, owners, (await read(owners)).values)
-    all.push({
+    const labelArray = await readArray(labels)
+    reserve({ images: labelArray.shape[0] })
+    const { count, notes, ...pixels } = interpretImageArray(
+      (await readArray(images)) as NumberArray,
+    )
+    if (unusedNames.length > 0) notes.push(`Left out the arrays ${formatNameList(unusedNames)}`)
+    const ownerNames =
+      owners === undefined
+        ? undefined
+        : toLabelNames(count, owners, (await readArray(owners)).values)
+    imageSets.push({
       split: split || undefined,
-      labels: labelsFor(count, classes.name, classesIn(classes, count)),
-      owners: whose,
+      labels: toLabelNames(count, labelArray.name, decodeOneHot(labelArray, count)),
+      owners: ownerNames,
       ...pixels,
       notes,
     })
   }
-  return all
+  return imageSets
 }
 
-function imagesIn(array: NumberArray) {
+/** Returns the names that the array with the owners of a split may have. */
+function listOwnerArrayNames(name: string | undefined, split: string): string[] {
+  if (name === undefined) return []
+  return split ? [`${name}_${split}`, `${split}_${name}`] : [name]
+}
+
+/** Infers the order of the axes of an array of images, which may be flattened to one row each. */
+function interpretImageArray(array: NumberArray) {
   const { shape, values, isFortranOrder, name } = array
   const [count, size] = shape
   const channels = [1, 3].find((channels) => Number.isInteger(Math.sqrt(size / channels)))
   if (shape.length !== 2 || !channels) {
     const isChannelsFirst =
       shape.length === 4 && ![1, 3, 4].includes(shape[3]) && [1, 3].includes(shape[1])
+    const axesWithChannels = isChannelsFirst ? 'NCHW' : 'NHWC'
     return {
-      ...imagesInArray(array, shape.length === 3 ? 'NHW' : isChannelsFirst ? 'NCHW' : 'NHWC'),
+      ...viewArrayAsImages(array, shape.length === 3 ? 'NHW' : axesWithChannels),
       notes: [] as string[],
     }
   }
-  // The pixel below is more like a pixel than the one three rows down, or than one a third of a row
-  // along.
+  // The images are flattened. Vertical neighbors are similar, and lie `side` values apart in CHW,
+  // but `3 * side` apart in HWC. So the stride with the smaller differences shows the order.
   const side = Math.sqrt(size / channels)
-  const at = (image: number, i: number) =>
+  const getValue = (image: number, i: number) =>
     values[isFortranOrder ? image + i * count : image * size + i]
-  const roughness = (step: number) => {
+  const sumDifferences = (stride: number) => {
     let total = 0
     for (let n = 0; n < Math.min(count, 200); n++)
-      for (let i = 0; i < size - 3 * side; i++) total += Math.abs(at(n, i) - at(n, i + step))
+      for (let i = 0; i < size - 3 * side; i++)
+        total += Math.abs(getValue(n, i) - getValue(n, i + stride))
     return total
   }
-  const own = channels === 1 ? 'HW' : roughness(side) < roughness(3 * side) ? 'CHW' : 'HWC'
-  const axes = isFortranOrder ? [...own].reverse() : [...own]
+  let axisOrder = 'HW'
+  if (channels > 1) axisOrder = sumDifferences(side) < sumDifferences(3 * side) ? 'CHW' : 'HWC'
+  const axes = isFortranOrder ? [...axisOrder].reverse() : [...axisOrder]
   const sizes = axes.map((axis) => (axis === 'C' ? channels : side))
   const notes = [
-    `The rows of ${name} are read as images of ${side} x ${side} pixels, in the order (${[...own].join(', ')})`,
+    `The rows of ${name} are read as images of ${side} x ${side} pixels, in the order (${[...axisOrder].join(', ')})`,
   ]
-  return { ...imagesInArray({ ...array, shape: [count, ...sizes] }, `N${axes.join('')}`), notes }
+  return {
+    ...viewArrayAsImages({ ...array, shape: [count, ...sizes] }, `N${axes.join('')}`),
+    notes,
+  }
 }
 
-/** Labels may be one-hot. */
-function classesIn(
+/** Returns the labels as they are, or their class indices if they are one-hot. */
+function decodeOneHot(
   { name, shape: [rows, columns = 1], values, isFortranOrder }: NamedArray,
   count: number,
 ): ArrayLike<unknown> {
   if (columns === 1 || rows !== count) return values
   return Array.from({ length: rows }, (_, row) => {
-    const own = Array.from(
+    const rowValues = Array.from(
       { length: columns },
       (_, column) => values[isFortranOrder ? row + column * rows : row * columns + column],
     )
-    if (own.includes(1) && own.filter(Boolean).length === 1) return own.indexOf(1)
+    if (rowValues.includes(1) && rowValues.filter(Boolean).length === 1) return rowValues.indexOf(1)
     throw new TextError(
-      `has ${quoteValue(own)} in row ${row} of ${name}; allowed: one class for each image, as a number or one-hot`,
+      `has ${quoteValue(rowValues)} in row ${row} of ${name}; allowed: one class for each image, as a number or one-hot`,
     )
   })
 }
 
-/** The functions that read each array. PFLlib saves one pickled dict of them. */
-async function arraysIn(
+/**
+ * Returns a function for each array that reads it, by name. An archive from PFLlib holds a single
+ * pickled dict of arrays.
+ */
+async function listArrays(
   { path, content }: PackedFile,
-  reserve: Reserve,
+  reserve: ReserveMemory,
 ): Promise<Map<string, () => Promise<NamedArray>>> {
   const entries: ZippedFile[] = []
   for await (const entry of unpackZip(path, content))
     if (entries.push(entry) > MAX_ARRAYS) throw new TextError(`has more than ${MAX_ARRAYS} arrays`)
-  const only = entries.length === 1 ? await readNpy(entries[0], reserve) : null
-  if (only?.descr !== '|O')
+  const onlyEntry = entries.length === 1 ? await readNpy(entries[0], reserve) : null
+  if (onlyEntry?.descr !== '|O')
     return new Map(
       entries.map((entry) => [
         entry.path.replace(/\.npy$/, ''),
-        async () => arrayOf(entry.path, await readNpy(entry, reserve)),
+        async () => decodeArray(entry.path, await readNpy(entry, reserve)),
       ]),
     )
   const [dict] = [
-    parsePickledArray(readPickle({ name: path, bytes: only.bytes }, numpyArrayGlobals))?.content,
+    parsePickledArray(readPickle({ name: path, bytes: onlyEntry.bytes }, numpyArrayGlobals))
+      ?.content,
   ].flat()
   if (!(dict instanceof Map))
     throw new TextError(`has Python objects in ${entries[0].path}; allowed: a dict of arrays`)
-  const read = async (name: string) => {
+  const readArray = async (name: string) => {
     const array = parsePickledArray(dict.get(name))
     if (!array?.bytes) throw new TextError(`has ${quoteValue(name)}, which is no array of NumPy`)
-    // A copy, because numbers must be aligned in memory.
-    return arrayOf(name, {
+    // The bytes are copied, because a typed array must be aligned in memory.
+    return decodeArray(name, {
       ...array,
       descr: `${array.byteOrder}${array.type}`,
       isFortranOrder: array.isFortran,
       bytes: array.bytes.slice(),
     })
   }
-  return new Map([...dict.keys()].map((name) => [name, () => read(name)]))
+  return new Map([...dict.keys()].map((name) => [name, () => readArray(name)]))
 }
 
 type Npy = Omit<NpyHeader, 'start'> & { bytes: Uint8Array<ArrayBuffer> }
 
-/** Stops as soon as the header does not fit the length that the archive has promised. */
+/**
+ * Unpacks one .npy file. Fails early if its header contradicts the size that the archive declares.
+ */
 async function readNpy(
-  { path, size, readInChunks: readInPieces }: ZippedFile,
-  reserve: Reserve,
+  { path, size, readInChunks }: ZippedFile,
+  reserve: ReserveMemory,
 ): Promise<Npy> {
   reserve({ bytes: size })
   const bytes = new Uint8Array(size)
-  const checked = (): Npy => {
+  const parseHeader = (): Npy => {
     const header = readNpyHeader(bytes)
     if (!header) throw new TextError(`has ${path}, which is no array of NumPy`)
     const npy = { ...header, bytes: bytes.subarray(header.start) }
     if (header.descr !== '|O') checkType(path, npy)
     return npy
   }
-  let filled = 0
+  let filledBytes = 0
   let npy: Npy | undefined
-  await readInPieces((piece) => {
-    if (filled + piece.length > size)
+  await readInChunks((chunk) => {
+    if (filledBytes + chunk.length > size)
       throw new TextError(`is damaged: ${path} is longer than its ${size} bytes`)
-    bytes.set(piece, filled)
-    filled += piece.length
-    if (filled >= Math.min(size, MAX_NPY_HEADER_BYTES)) npy ??= checked()
+    bytes.set(chunk, filledBytes)
+    filledBytes += chunk.length
+    if (filledBytes >= Math.min(size, MAX_NPY_HEADER_BYTES)) npy ??= parseHeader()
   })
-  return npy ?? checked()
+  return npy ?? parseHeader()
 }
 
-function arrayOf(name: string, npy: Npy): NamedArray {
+function decodeArray(name: string, npy: Npy): NamedArray {
   checkType(name, npy)
   const { descr, shape, isFortranOrder, bytes } = npy
-  const Values = numberTypes.get(descr)
+  const Values = TYPED_ARRAYS.get(descr)
   if (Values) {
-    const own = new Values(bytes.buffer, bytes.byteOffset)
+    const numbers = new Values(bytes.buffer, bytes.byteOffset)
     return {
       name,
       shape,
       isFortranOrder,
       values:
-        own instanceof BigInt64Array || own instanceof BigUint64Array
-          ? Float64Array.from(own, Number)
-          : own,
+        numbers instanceof BigInt64Array || numbers instanceof BigUint64Array
+          ? Float64Array.from(numbers, Number)
+          : numbers,
     }
   }
-  // Names are UTF-32, and filled up with zeros.
+  // Strings are UTF-32, and padded with zeros.
   const [codes, width] = [new Uint32Array(bytes.buffer, bytes.byteOffset), Number(descr.slice(2))]
-  const nameAt = (i: number) =>
+  const readString = (i: number) =>
     String.fromCodePoint(...codes.subarray(i * width, (i + 1) * width)).replace(/\0+$/, '')
   return {
     name,
     shape,
     isFortranOrder,
-    values: Array.from({ length: shape[0] }, (_, i) => nameAt(i)),
+    values: Array.from({ length: shape[0] }, (_, i) => readString(i)),
   }
 }
 
 function checkType(name: string, { descr, shape, bytes }: Npy): void {
-  const areNames = /^<U[1-9]\d{0,2}$/.test(descr) && shape.length === 1 && shape[0] <= 1_000_000
-  if (!numberTypes.has(descr) && !areNames)
+  const areStrings = /^<U[1-9]\d{0,2}$/.test(descr) && shape.length === 1 && shape[0] <= 1_000_000
+  if (!TYPED_ARRAYS.has(descr) && !areStrings)
     throw new TextError(
       `has ${name} of the type ${quoteValue(descr)}; allowed: little-endian integers, float32, float64, and strings as labels`,
     )
-  const expected = shape.reduce((a, b) => a * b, Number(descr.slice(2)) * (areNames ? 4 : 1))
-  if (bytes.length !== expected)
+  const expectedBytes = shape.reduce((a, b) => a * b, Number(descr.slice(2)) * (areStrings ? 4 : 1))
+  if (bytes.length !== expectedBytes)
     throw new TextError(
-      `is damaged: ${name} has ${bytes.length} bytes, and its shape (${shape.join(', ')}) needs ${expected}`,
+      `is damaged: ${name} has ${bytes.length} bytes, and its shape (${shape.join(', ')}) needs ${expectedBytes}`,
     )
 }

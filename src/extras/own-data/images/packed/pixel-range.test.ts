@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { extentOf, rangeOf } from './pixel-range.ts'
+import { inferPixelRange, measureExtent } from './pixel-range.ts'
 
 const ramp = (from: number, to: number) =>
   Array.from({ length: 1_001 }, (_, i) => from + ((to - from) * i) / 1_000)
@@ -13,19 +13,19 @@ it.each<[string, number[][], number[]]>([
   ['standardized pixels', [ramp(-0.5, 2.5), ramp(-0.5, 2)], [-0.5, 2.5]],
   ['12 bits', [ramp(0, 4_095)], [0, 4_095]],
 ])('the range with %s', (_, arrays, range) => {
-  expect(rangeOf(arrays.map((values) => extentOf('x', values))).range).toEqual(range)
+  expect(inferPixelRange(arrays.map((values) => measureExtent('x', values))).range).toEqual(range)
 })
 
 it('what lies outside is named', () => {
-  expect(rangeOf([extentOf('x', [...ramp(0, 1), 200])]).note).toMatch(
+  expect(inferPixelRange([measureExtent('x', [...ramp(0, 1), 200])]).note).toMatch(
     /from 0 to 1 are read.*from 0 to 200, and are clipped/,
   )
 })
 
 it('says when the values fill little of their range', () => {
   const findNote = (max: number) =>
-    rangeOf([
-      extentOf(
+    inferPixelRange([
+      measureExtent(
         'x',
         Array.from({ length: 2_000 }, (_, i) => i % (max + 1)),
       ),

@@ -1,11 +1,11 @@
 /*
- * Arrays hold pixels from 0 to 255, from 0 to 1, from -1 to 1, or standardized. All arrays of a
- * data set get one range, which no outlier decides.
+ * Infers which values mean black and white. Arrays hold pixels from 0 to 255, from 0 to 1, from -1
+ * to 1, or standardized. All arrays of a data set get one range, which is robust to outliers.
  */
 
 import { TextError } from '../../../../engine/index.ts'
 
-/** Of the values in an array. `low` and `high` leave out the extreme ones. */
+/** The range of the values in an array. `low` and `high` are quantiles that exclude outliers. */
 export interface Extent {
   min: number
   max: number
@@ -16,16 +16,20 @@ export interface Extent {
 
 export type PixelRange = [black: number, white: number]
 
-const [SAMPLE, OUTLIERS] = [4_096, 0.005]
-/** of a range, by which interpolation may overshoot it */
-const SLACK = 0.1
+const SAMPLE_SIZE = 4_096
+const OUTLIER_SHARE = 0.005
+/** The share of a range by which interpolated pixels may overshoot it. */
+const OVERSHOOT_SHARE = 0.1
+/** The user is warned of low contrast if the values fill less of their range. */
 const MIN_FILLED_SHARE = 0.25
 /** Standardized pixels stay below this. */
 const MAX_STANDARDIZED = 16
 
 /** @throws TextError if a value is no number */
-export function extentOf(name: string, values: ArrayLike<number>): Extent {
-  let [min, max, areWhole] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, true]
+export function measureExtent(name: string, values: ArrayLike<number>): Extent {
+  let min = Number.POSITIVE_INFINITY
+  let max = Number.NEGATIVE_INFINITY
+  let areWhole = true
   for (let i = 0; i < values.length; i++) {
     const value = values[i]
     if (!Number.isFinite(value))
@@ -34,40 +38,55 @@ export function extentOf(name: string, values: ArrayLike<number>): Extent {
     if (value > max) max = value
     areWhole &&= Number.isInteger(value)
   }
-  // Steps of a large prime meet all places of an image. A background of zeros would make everything
-  // else an outlier.
-  const sample = new Float64Array(Math.min(SAMPLE, values.length))
+  // A large prime as the stride samples all positions of an image. Zeros are dropped, because a
+  // black background would make everything else an outlier.
+  const sample = new Float64Array(Math.min(SAMPLE_SIZE, values.length))
     .map((_, i) => values[(i * 1_000_003) % values.length])
     .filter(Boolean)
     .sort()
-  const cut = sample.length > 20 ? Math.ceil(OUTLIERS * sample.length) : sample.length
-  return { min, max, areWhole, low: sample.at(cut) ?? min, high: sample.at(-1 - cut) ?? max }
+  const tailCount = sample.length > 20 ? Math.ceil(OUTLIER_SHARE * sample.length) : sample.length
+  return {
+    min,
+    max,
+    areWhole,
+    low: sample.at(tailCount) ?? min,
+    high: sample.at(-1 - tailCount) ?? max,
+  }
 }
 
-export function rangeOf(extents: readonly Extent[]): { range: PixelRange; note: string } {
-  const [min, low] = (['min', 'low'] as const).map((end) =>
-    extents.reduce((all, one) => Math.min(all, one[end]), 0),
-  )
-  const [max, high] = (['max', 'high'] as const).map((end) =>
-    extents.reduce((all, one) => Math.max(all, one[end]), 0),
-  )
+/**
+ * Returns the first standard range that fits all arrays, or else one from their values, with a note
+ * for the user.
+ */
+export function inferPixelRange(extents: readonly Extent[]): { range: PixelRange; note: string } {
+  const min = extents.reduce((bound, extent) => Math.min(bound, extent.min), 0)
+  const low = extents.reduce((bound, extent) => Math.min(bound, extent.low), 0)
+  const max = extents.reduce((bound, extent) => Math.max(bound, extent.max), 0)
+  const high = extents.reduce((bound, extent) => Math.max(bound, extent.high), 0)
   const areBytes =
     high > MAX_STANDARDIZED || (low >= 0 && extents.every(({ areWhole }) => areWhole))
-  const usual: PixelRange[] = [[0, 1], [-1, 1], ...(areBytes ? [[0, 255] as PixelRange] : [])]
-  const fits = ([black, white]: PixelRange) =>
-    low >= black - SLACK * white && high <= white + SLACK * white
-  const range = usual.find(fits) ?? [
+  const standardRanges: PixelRange[] = [
+    [0, 1],
+    [-1, 1],
+    ...(areBytes ? [[0, 255] as PixelRange] : []),
+  ]
+  const isFitting = ([black, white]: PixelRange) =>
+    low >= black - OVERSHOOT_SHARE * white && high <= white + OVERSHOOT_SHARE * white
+  const range = standardRanges.find(isFitting) ?? [
     Math.max(min, 3 * low - 2 * high),
     Math.min(max, 3 * high - 2 * low),
   ]
-  const told = (ends: number[]) => ends.map((end) => Number(end.toPrecision(8))).join(' to ')
-  const clipped =
+  const formatRange = (ends: number[]) => ends.map((end) => Number(end.toPrecision(8))).join(' to ')
+  const clippingClause =
     min < range[0] || max > range[1]
-      ? `; the values reach from ${told([min, max])}, and are clipped`
+      ? `; the values reach from ${formatRange([min, max])}, and are clipped`
       : ''
-  const isFaint = high - low < MIN_FILLED_SHARE * (range[1] - range[0])
-  const faint = isFaint
-    ? `; nearly all values lie from ${told([low, high])}, so the images have little contrast. Scale them to fill that range`
+  const hasLowContrast = high - low < MIN_FILLED_SHARE * (range[1] - range[0])
+  const contrastClause = hasLowContrast
+    ? `; nearly all values lie from ${formatRange([low, high])}, so the images have little contrast. Scale them to fill that range`
     : ''
-  return { range, note: `Pixels from ${told(range)} are read as black to white${clipped}${faint}` }
+  return {
+    range,
+    note: `Pixels from ${formatRange(range)} are read as black to white${clippingClause}${contrastClause}`,
+  }
 }

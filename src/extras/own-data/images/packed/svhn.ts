@@ -1,17 +1,23 @@
 /*
- * SVHN's cropped digits as MATLAB files: `X` is height x width x channel x image, and `y` has the
- * labels.
+ * Reads SVHN's cropped digits from MATLAB files: `X` is height x width x channel x image, and `y`
+ * has the labels.
  */
 
 import { readMatVariables, TextError } from '../../../../engine/index.ts'
-import { bytesOf, imagesInArray, labelsFor, type NumberArray, type Reader } from './reader.ts'
+import {
+  type NumberArray,
+  type PackedReader,
+  readPackedBytes,
+  toLabelNames,
+  viewArrayAsImages,
+} from './reader.ts'
 
-export const readSvhn: Reader = async (file, reserve) => {
+export const readSvhn: PackedReader = async (file, reserve) => {
   reserve({ bytes: file.content.size })
   const arrays = new Map<string, NumberArray>()
   for await (const { name, bytes, read } of readMatVariables({
     name: file.path,
-    bytes: await bytesOf(file),
+    bytes: await readPackedBytes(file),
   })) {
     reserve({ bytes: bytes.length })
     if (name !== 'X' && name !== 'y') continue
@@ -23,9 +29,9 @@ export const readSvhn: Reader = async (file, reserve) => {
     throw new TextError(
       `has no variable ${X ? 'y' : 'X'}; allowed: images in X and labels in y, as in SVHN`,
     )
-  const { count, ...images } = imagesInArray(X, 'HWCN')
+  const { count, ...images } = viewArrayAsImages(X, 'HWCN')
   reserve({ images: count })
-  const labels = labelsFor(count, 'y', y.values)
+  const labels = toLabelNames(count, 'y', y.values)
   const countsTenAsZero = /_32x32\.mat$/i.test(file.path) && !labels.includes('0')
   const notes = countsTenAsZero ? ['The label 10 of SVHN is the digit 0'] : []
   return [

@@ -1,6 +1,6 @@
 /*
- * The page for the model of a table: a form with a field for each column, whose answer follows what
- * is typed.
+ * The table part of the exported classifier page (classifier.html): a form with a field for each
+ * column, whose prediction is updated while the user types.
  */
 
 import { type ColumnLayout, getErrorMessage } from '../../../../engine/index.ts'
@@ -10,33 +10,39 @@ import {
   predictTableRows,
   type TableModel,
 } from '../../tables/findings.ts'
-import { addRows, find } from './images.ts'
+import { addProbabilityBars, findElement } from './images.ts'
 
-/** A screen reader should not speak after every digit. */
-const PAUSE_MS = 300
-/** A number that is more deviations from the mean is rather a slip, or has another unit. */
-const FAR = 6
+/** Predictions are debounced, so that a screen reader does not speak after every digit. */
+const DEBOUNCE_MS = 300
+/**
+ * A number further from the mean, in standard deviations, is probably a typo or in another unit.
+ */
+const MAX_PLAUSIBLE_DEVIATIONS = 6
 
-/** Without separators of thousands, so that it can be typed as it is shown. */
-const plain = (value: number) => String(Number(value.toPrecision(3)))
+/** Formats a number without thousands separators, so that it can be typed as it is shown. */
+const formatPlainNumber = (value: number) => String(Number(value.toPrecision(3)))
 
-export function answerRows(trained: TableModel): void {
-  const { layout, classNames } = trained
+export function setUpTablePage(trainedModel: TableModel): void {
+  const { layout, classNames } = trainedModel
   const { label } = layout
-  const [form, message] = [find<HTMLFormElement>('#table form'), find('#table [role=status]')]
+  const [form, message] = [
+    findElement<HTMLFormElement>('#table form'),
+    findElement('#table [role=status]'),
+  ]
   document.title = `Predict ${label.name}`
-  find('#table h1 bdi').textContent = label.name
-  find('#learned').textContent = layout.rows.toLocaleString('en-US')
+  findElement('#table h1 bdi').textContent = label.name
+  findElement('#learned').textContent = layout.rows.toLocaleString('en-US')
   const fields = layout.columns.map(addField)
-  const showProbabilities = addRows(
+  const showProbabilities = addProbabilityBars(
     label.kind === 'category' ? classNames : [],
-    find('#table .answers'),
+    findElement('#table .answers'),
   )
-  find('#table').hidden = false
+  findElement('#table').hidden = false
 
-  let [asked, timer] = [0, 0]
-  const answer = async () => {
-    const own = ++asked
+  let latestRequest = 0
+  let timer = 0
+  const updatePrediction = async () => {
+    const request = ++latestRequest
     const { row, problems } = parseFormRow(
       layout,
       new Map(fields.map(({ column, control }) => [column.name, control.value])),
@@ -46,47 +52,49 @@ export function answerRows(trained: TableModel): void {
       const isFar =
         column.kind === 'number' &&
         cell.kind === 'number' &&
-        Math.abs(cell.values[0] - column.mean) > FAR * column.deviation
+        Math.abs(cell.values[0] - column.mean) > MAX_PLAUSIBLE_DEVIATIONS * column.deviation
       control.setAttribute('aria-invalid', String(problems.has(column.name)))
       remark.textContent =
         problems.get(column.name) ??
-        (isFar ? `This is far from the mean, ${plain(column.mean)}. Is the unit right?` : '')
+        (isFar
+          ? `This is far from the mean, ${formatPlainNumber(column.mean)}. Is the unit right?`
+          : '')
     }
-    find('#table .answers').style.visibility = problems.size > 0 ? 'hidden' : ''
+    findElement('#table .answers').style.visibility = problems.size > 0 ? 'hidden' : ''
     if (problems.size > 0) {
       message.textContent = `Correct ${[...problems.keys()].join(', ')} to get an answer.`
       return
     }
-    const [found] = await predictTableRows(trained, row)
-    if (own !== asked) return
-    const known = fields.filter(({ control }) => control.value.trim() !== '').length
-    find('#known').textContent =
-      `From ${known} of ${fields.length} fields. Empty ones count as unknown.`
-    if ('number' in found) {
-      message.textContent = `About ${formatPrediction(found.number, layout)}`
+    const [prediction] = await predictTableRows(trainedModel, row)
+    if (request !== latestRequest) return
+    const filledCount = fields.filter(({ control }) => control.value.trim() !== '').length
+    findElement('#known').textContent =
+      `From ${filledCount} of ${fields.length} fields. Empty ones count as unknown.`
+    if ('number' in prediction) {
+      message.textContent = `About ${formatPrediction(prediction.number, layout)}`
       return
     }
-    const { probabilities } = found
-    const likeliest = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
-    showProbabilities(probabilities, likeliest)
-    message.textContent = `Most likely: ${classNames[likeliest[0]]} (${Math.round(100 * probabilities[likeliest[0]])} %)`
+    const { probabilities } = prediction
+    const ranking = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
+    showProbabilities(probabilities, ranking)
+    message.textContent = `Most likely: ${classNames[ranking[0]]} (${Math.round(100 * probabilities[ranking[0]])} %)`
   }
-  const answerAfter = (ms: number) => {
+  const schedulePrediction = (delayMs: number) => {
     clearTimeout(timer)
     timer = window.setTimeout(() => {
-      answer().catch((error: unknown) => {
+      updatePrediction().catch((error: unknown) => {
         message.textContent = `There is no answer: ${getErrorMessage(error)}`
       })
-    }, ms)
+    }, delayMs)
   }
-  form.oninput = () => answerAfter(PAUSE_MS)
-  // Fields are emptied only after this event.
-  form.onreset = () => answerAfter(0)
+  form.oninput = () => schedulePrediction(DEBOUNCE_MS)
+  // The timer is needed, because the fields are emptied only after this event.
+  form.onreset = () => schedulePrediction(0)
   form.onsubmit = (event) => {
     event.preventDefault()
-    answerAfter(0)
+    schedulePrediction(0)
   }
-  answerAfter(0)
+  schedulePrediction(0)
 }
 
 function addField(column: ColumnLayout, position: number) {
@@ -95,17 +103,17 @@ function addField(column: ColumnLayout, position: number) {
     document.createElement('label'),
     document.createElement('small'),
   ]
-  const control = controlFor(column)
+  const control = createControl(column)
   control.id = `field-${position}`
   remark.id = `remark-${position}`
   control.setAttribute('aria-describedby', remark.id)
   Object.assign(label, { htmlFor: control.id, dir: 'auto', textContent: column.name })
   field.append(label, control, remark)
-  find('.fields').append(field)
+  findElement('.fields').append(field)
   return { column, control, remark }
 }
 
-function controlFor(column: ColumnLayout): HTMLInputElement | HTMLSelectElement {
+function createControl(column: ColumnLayout): HTMLInputElement | HTMLSelectElement {
   if (column.kind === 'category') {
     const select = document.createElement('select')
     select.append(
@@ -116,11 +124,12 @@ function controlFor(column: ColumnLayout): HTMLInputElement | HTMLSelectElement 
   }
   const input = document.createElement('input')
   if (column.kind === 'date') return Object.assign(input, { type: 'date' })
-  // The keys for decimals on an iPhone have no minus sign.
+  // The decimal keypad of an iPhone has no minus sign, so it is used only if negative values are
+  // unlikely.
   const inputMode = column.mean > 2 * column.deviation ? 'decimal' : 'text'
   return Object.assign(input, {
     type: 'text',
     inputMode,
-    placeholder: `mean ${plain(column.mean)}`,
+    placeholder: `mean ${formatPlainNumber(column.mean)}`,
   })
 }

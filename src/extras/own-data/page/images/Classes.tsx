@@ -5,7 +5,7 @@ import { useDropzone } from 'react-dropzone'
 import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { addToLog, showScreen, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
-import { keyFor } from '../../room/taught-classes.ts'
+import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { tableTexts } from '../tables/texts.ts'
 import { ClassCard } from './ClassCard.tsx'
@@ -87,7 +87,8 @@ export function Classes({ camera, onCamera }: Props) {
 function FirstClasses() {
   const { nameClass } = useDataActions()
   const add = async (names: readonly string[]) => {
-    for (const name of names) await nameClass(keyFor(useLab.getState().room.classes, name), name)
+    for (const name of names)
+      await nameClass(createClassKey(useLab.getState().room.classes, name), name)
   }
   return (
     <Stack className="first-classes" gap={8} mb={24} ta="center">
@@ -114,7 +115,7 @@ function AddClass() {
   const classes = useLab((state) => state.room.classes)
   const [name, setName] = useState('')
   const add = async () => {
-    await nameClass(keyFor(classes, name), name)
+    await nameClass(createClassKey(classes, name), name)
     setName('')
   }
   return (
@@ -162,7 +163,7 @@ function FolderZone() {
       const found = await folderClasses(useLab.getState().room.classes, read)
       if (typeof found === 'string') return addToLog('warning', found)
       for (const { key, name, pictures } of found.classes) {
-        const own = key ?? keyFor(useLab.getState().room.classes, name)
+        const own = key ?? createClassKey(useLab.getState().room.classes, name)
         if (key === null) await nameClass(own, name)
         addPictures(own, pictures)
       }

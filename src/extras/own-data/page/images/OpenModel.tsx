@@ -1,6 +1,6 @@
 import { useLab } from '../../../../app/api/lab.ts'
 import { isTextModel, LabError, type TrainedModel } from '../../../../engine/index.ts'
-import { keyFor } from '../../room/taught-classes.ts'
+import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
 import { tableTexts } from '../tables/texts.ts'
@@ -19,7 +19,7 @@ export function OpenModel() {
     openTaught(trained, name)
     if (useLab.getState().room.classes.length > 0) return
     for (const name of trained.classNames)
-      await nameClass(keyFor(useLab.getState().room.classes, name), name)
+      await nameClass(createClassKey(useLab.getState().room.classes, name), name)
   }
   return <OpenModelButton onOpen={open} />
 }

@@ -6,7 +6,7 @@
 import { proxy } from 'comlink'
 import { create } from 'zustand'
 import { getErrorMessage } from '../../../../engine/index.ts'
-import { shapeOf } from '../../images/own-images.ts'
+import { getStoredImageShape } from '../../images/own-images.ts'
 import { startThread } from '../threads.ts'
 
 export type BackboneState =
@@ -65,7 +65,7 @@ export async function rowOf(picture: Uint8Array): Promise<Uint8Array> {
   const thread = await openPhotos()
   const seen = sharper.get(picture) ?? picture
   const row = await thread
-    .run((jobs) => jobs.embed(seen, shapeOf(seen)))
+    .run((jobs) => jobs.embed(seen, getStoredImageShape(seen)))
     .catch((error) => giveUp(thread, error))
   rows.set(picture, row)
   sharper.delete(picture)

@@ -1,7 +1,11 @@
 import { foldName, LabError } from '../../../../engine/index.ts'
-import { alikeNames, type FolderOfClasses, type LeftOut } from '../../images/image-folder.ts'
+import {
+  describeNameClash,
+  type FolderOfClasses,
+  type LeftOutFile,
+} from '../../images/image-folder.ts'
 import { findClasses } from '../../images/image-labels.ts'
-import { MAX_TAUGHT, nameProblem, type TaughtClass } from '../../room/taught-classes.ts'
+import { checkClassName, MAX_TAUGHT_CLASSES, type TaughtClass } from '../../room/taught-classes.ts'
 import type { DroppedPictures } from './image-files.ts'
 import { teachTexts as words } from './texts.ts'
 
@@ -11,7 +15,7 @@ export const waitingFiles: File[] = []
 interface FolderClasses {
   /** `key` is null for classes that the room does not have yet */
   classes: { key: string | null; name: string; folder: string; pictures: Uint8Array[] }[]
-  leftOut: LeftOut[]
+  leftOut: LeftOutFile[]
   /** how the classes were found, if not by their folders */
   notes: string[]
 }
@@ -37,30 +41,30 @@ export async function folderClasses(
     ))
   if (typeof folders === 'string') return folders
   if (folders.classes.length === 0) return pictures.length > 0 ? words.noFolders : words.noPictures
-  const classes = folders.classes.map(({ name, folder, pictures: positions }) => ({
+  const classes = folders.classes.map(({ name, folder, positions }) => ({
     key: known.find((taught) => foldName(taught.name) === foldName(name))?.key ?? null,
     name,
     folder,
     pictures: positions.map((position) => pictures[position].bytes),
   }))
-  const alike = alikeNames(classes.map(({ name }) => name))
+  const alike = describeNameClash(classes.map(({ name }) => name))
   if (alike !== null) return words.alike(alike)
   const fresh = classes.filter(({ key }) => key === null)
   for (const { name } of fresh) {
-    const problem = nameProblem(name)
+    const problem = checkClassName(name)
     if (problem !== null) return `${name}: ${problem}`
   }
-  if (known.length + fresh.length > MAX_TAUGHT)
-    return words.tooMany(known.length + fresh.length, MAX_TAUGHT)
-  const outside = folders.outside.map(
-    (position): LeftOut => ({
+  if (known.length + fresh.length > MAX_TAUGHT_CLASSES)
+    return words.tooMany(known.length + fresh.length, MAX_TAUGHT_CLASSES)
+  const outside = folders.unclassifiedPositions.map(
+    (position): LeftOutFile => ({
       file: pictures[position].path,
       why: folders.hasFolders ? 'no class' : 'no label',
     }),
   )
   const unused = beside
-    .filter(({ file }) => !folders.used?.includes(file))
-    .map(({ file }): LeftOut => ({ file, why: 'no image' }))
+    .filter(({ file }) => !folders.labelFiles?.includes(file))
+    .map(({ file }): LeftOutFile => ({ file, why: 'no image' }))
   return { classes, leftOut: [...leftOut, ...unused, ...outside], notes: folders.notes ?? [] }
 }
 

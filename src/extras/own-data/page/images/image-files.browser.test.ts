@@ -2,7 +2,7 @@
 
 import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
-import { atSize, shapeOf } from '../../images/own-images.ts'
+import { getStoredImageShape, resizeStoredImage } from '../../images/own-images.ts'
 import { sharper } from './embeddings.ts'
 import { folderClasses } from './folder-classes.ts'
 import { readPicture, readPictures, withoutZips } from './image-files.ts'
@@ -21,10 +21,12 @@ it('keeps pictures in the larger size if they have more pixels, from which the s
   }
   const large = await pictureOf(256)
   const kept = await readPicture(large, keptForm)
-  expect([kept, sharper.get(kept) ?? kept].map((bytes) => shapeOf(bytes)[0])).toEqual([64, 98])
+  expect([kept, sharper.get(kept) ?? kept].map((bytes) => getStoredImageShape(bytes)[0])).toEqual([
+    64, 98,
+  ])
   const small = await readPicture(large, (...source) => shrunk(...source, [32, 32, 3]))
-  expect(atSize(kept, 32)).toEqual(small)
-  expect(shapeOf(await readPicture(await pictureOf(30), keptForm))).toEqual([32, 32, 3])
+  expect(resizeStoredImage(kept, 32)).toEqual(small)
+  expect(getStoredImageShape(await readPicture(await pictureOf(30), keptForm))).toEqual([32, 32, 3])
 })
 
 it('reads JPEG files that lack their end, as far as they go', async () => {

@@ -1,22 +1,22 @@
 import { addToLog } from '../../../../app/api/lab.ts'
 import { decodeText, unpackZip } from '../../../../engine/index.ts'
 import {
-  cutOffLine,
-  HEIC_BYTES,
+  describeLeftOutFiles,
+  describeTruncatedFiles,
+  HEIC_HEADER_BYTES,
   isHeic,
-  isOfSystem,
-  type LeftOut,
-  leftOutLines,
+  isSystemFile,
+  type LeftOutFile,
 } from '../../images/image-folder.ts'
-import { mayNameClasses, type SideFile } from '../../images/image-labels.ts'
+import { isPossibleLabelFile, type SideFile } from '../../images/image-labels.ts'
 import { isMostlyMissing } from '../../images/own-images.ts'
-import { cropNotes } from '../../pipeline/scale.ts'
+import { describeCropping } from '../../pipeline/scale.ts'
 import { keptForm } from './own-images.ts'
 
 export interface DroppedPictures {
   /** `path` begins with the name of the dropped folder, if there was one */
   pictures: { path: string; bytes: Uint8Array }[]
-  leftOut: LeftOut[]
+  leftOut: LeftOutFile[]
   /** tables and lists among the pictures that may say their classes */
   beside: SideFile[]
   /** JPEG files that lack their end, and are read as far as they go */
@@ -63,8 +63,8 @@ export async function readPictures(
   }
   for (const [i, file] of files.entries()) {
     const path = pathOf(file)
-    if (isOfSystem(path)) read.leftOut.push({ file: path, why: 'no image' })
-    else if (mayNameClasses(path))
+    if (isSystemFile(path)) read.leftOut.push({ file: path, why: 'no image' })
+    else if (isPossibleLabelFile(path))
       read.beside.push({
         file: path,
         text: async () => decodeText(new Uint8Array(await file.arrayBuffer())),
@@ -81,7 +81,7 @@ export async function readPictures(
     }
     onProgress?.(i + 1)
   }
-  return { ...read, notes: cropNotes(sizes) }
+  return { ...read, notes: describeCropping(sizes) }
 }
 
 /**
@@ -116,17 +116,20 @@ class PictureCutOff extends Error {}
 /**
  * Safari can read HEIC photos, but other browsers cannot, so they get an explanation of their own.
  */
-export async function whyUnreadable(file: Blob, error: unknown): Promise<LeftOut['why']> {
+export async function whyUnreadable(file: Blob, error: unknown): Promise<LeftOutFile['why']> {
   if (error instanceof PictureCutOff) return 'cut off'
   const start = await file
-    .slice(0, HEIC_BYTES)
+    .slice(0, HEIC_HEADER_BYTES)
     .arrayBuffer()
     .catch(() => new ArrayBuffer())
   return isHeic(new Uint8Array(start)) ? 'heic' : 'no image'
 }
 
-export function tellLeftOut(leftOut: readonly LeftOut[], cutOff: readonly string[] = []): void {
-  const lines = [...leftOutLines(leftOut), ...(cutOff.length > 0 ? [cutOffLine(cutOff)] : [])]
+export function tellLeftOut(leftOut: readonly LeftOutFile[], cutOff: readonly string[] = []): void {
+  const lines = [
+    ...describeLeftOutFiles(leftOut),
+    ...(cutOff.length > 0 ? [describeTruncatedFiles(cutOff)] : []),
+  ]
   if (lines.length > 0) addToLog('warning', `${lines.join('. ')}.`)
 }
 

@@ -12,9 +12,9 @@ import {
   type RunConfig,
   resolveOwnImageFormat,
 } from '../../../../engine/index.ts'
-import { shapeOf } from '../../images/own-images.ts'
-import { imageFor, keptImage, type Pixels } from '../../pipeline/scale.ts'
-import type { PictureCounts, TaughtClass } from '../../room/taught-classes.ts'
+import { getStoredImageShape } from '../../images/own-images.ts'
+import { type Pixels, toModelImage, toStoredImage } from '../../pipeline/scale.ts'
+import type { ImageCounts, TaughtClass } from '../../room/taught-classes.ts'
 import { sharper, withRowsOf } from './embeddings.ts'
 import { pixelsOf } from './shrink.ts'
 
@@ -56,8 +56,8 @@ export function keptPixels(pixels: Pixels, withSharper: boolean): Uint8Array {
     Number(pictureSize ?? findImportedInputShape(String(layers))?.[0]),
   )
   const isUnusual = Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isUsualSize(side)
-  const kept = isUnusual ? imageFor(pixels, [side, side, 3]) : keptImage(pixels)
-  if (withSharper) sharper.set(kept, imageFor(pixels, backbone.input.imageShape))
+  const kept = isUnusual ? toModelImage(pixels, [side, side, 3]) : toStoredImage(pixels)
+  if (withSharper) sharper.set(kept, toModelImage(pixels, backbone.input.imageShape))
   return kept
 }
 
@@ -86,7 +86,7 @@ export const removePicture = (picture: OwnPicture, told: string): void =>
 export function countsOf(
   pictures: readonly OwnPicture[],
   classes: readonly TaughtClass[],
-): PictureCounts {
+): ImageCounts {
   return classes.map(({ key }) => ({
     key,
     count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0),
@@ -94,8 +94,10 @@ export function countsOf(
 }
 
 export function inShape(data: Uint8Array, shape: ImageShape): Uint8Array {
-  const [width, height] = shapeOf(data)
-  return String(shapeOf(data)) === String(shape) ? data : imageFor({ width, height, data }, shape)
+  const [width, height] = getStoredImageShape(data)
+  return String(getStoredImageShape(data)) === String(shape)
+    ? data
+    : toModelImage({ width, height, data }, shape)
 }
 
 /** This tab's pictures of these classes, with their labels. */

@@ -1,8 +1,8 @@
 import { yieldToMessages } from '../../../../engine/index.ts'
-import type { FolderOfClasses, LeftOut } from '../../images/image-folder.ts'
-import { isPacked, readPacked } from '../../images/packed/index.ts'
-import { smallPng } from '../../images/small-png.ts'
-import { cropNotes, type Pixels } from '../../pipeline/scale.ts'
+import type { FolderOfClasses, LeftOutFile } from '../../images/image-folder.ts'
+import { isPackedImageFile, readPackedImages } from '../../images/packed/index.ts'
+import { decodeSmallPng } from '../../images/small-png.ts'
+import { describeCropping, type Pixels } from '../../pipeline/scale.ts'
 import { type DroppedPictures, MAX_SHARPER, pathOf, readPicture } from './image-files.ts'
 import { keptPixels, ownerOf } from './own-images.ts'
 import { pixelsOf } from './shrink.ts'
@@ -22,7 +22,7 @@ export async function readPackedFiles(
   onProgress: (done: number, total: number) => void,
 ) {
   const all = files.map((content) => ({ path: pathOf(content), content }))
-  const are = await Promise.all(all.map(isPacked))
+  const are = await Promise.all(all.map(isPackedImageFile))
   const packed = all.filter((_, i) => are[i])
   if (
     packed.length === 0 ||
@@ -30,12 +30,12 @@ export async function readPackedFiles(
       MAX_OTHER_IMAGES
   )
     return null
-  const { parts, names, range, notes } = await readPacked(packed[0].path, packed, {
+  const { parts, names, range, notes } = await readPackedImages(packed[0].path, packed, {
     limits,
     areFilesOwners: true,
   })
   const total = parts.reduce((count, { labels }) => count + labels.length, 0)
-  const leftOut = all.flatMap(({ path }, i): LeftOut[] =>
+  const leftOut = all.flatMap(({ path }, i): LeftOutFile[] =>
     are[i] ? [] : [{ file: path, why: 'no image' }],
   )
   const classes = new Map<string | null, number[]>(names.map((name) => [name, []]))
@@ -45,13 +45,13 @@ export async function readPackedFiles(
     sizes.push({ width, height })
     return keptPixels(pixels, total <= MAX_SHARPER)
   }
-  const decoded = (file: Uint8Array, small = smallPng(file)) =>
+  const decoded = (file: Uint8Array, small = decodeSmallPng(file)) =>
     small
       ? kept(small)
       : readPicture(new Blob([file.slice()]), (source, width, height) =>
           kept(pixelsOf(source, width, height), { width, height }),
         ).catch(() => null)
-  for (const { file, labels, owners, imageAt } of parts)
+  for (const { file, labels, owners, readImage: imageAt } of parts)
     for (const [row, label] of labels.entries()) {
       const [path, image] = [
         `${file} row ${row}`,
@@ -73,8 +73,8 @@ export async function readPackedFiles(
         : notes,
     hasFolders: false,
     base: '',
-    outside: [],
+    unclassifiedPositions: [],
     splits: [],
   }
-  return { pictures, leftOut, beside: [], cutOff: [], folders, notes: cropNotes(sizes) }
+  return { pictures, leftOut, beside: [], cutOff: [], folders, notes: describeCropping(sizes) }
 }

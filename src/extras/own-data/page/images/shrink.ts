@@ -1,5 +1,5 @@
 import type { ImageShape } from '../../../../engine/index.ts'
-import { imageFor, type Pixels } from '../../pipeline/scale.ts'
+import { type Pixels, toModelImage } from '../../pipeline/scale.ts'
 
 /** Safari on iOS has no larger canvas. */
 const MAX_SIDE = 4_096
@@ -22,4 +22,4 @@ export const shrunk = (
   width: number,
   height: number,
   shape: ImageShape,
-): Uint8Array => imageFor(pixelsOf(source, width, height), shape)
+): Uint8Array => toModelImage(pixelsOf(source, width, height), shape)

@@ -26,7 +26,7 @@ const FIRST_SHOWN = 15
 /** What is predicted, and from which columns. The choice is the room's. */
 export function Columns() {
   const { chooseColumns } = useDataActions()
-  const { tabs, choice, fit, isAgreeing } = useNextTables()
+  const { tabs, choice, match: fit, isAgreeing } = useNextTables()
   const disabled =
     useLab(({ run, room }) => isActive(run) || isLockedByOtherTab(room)) || isAgreeing
   if (!choice || !fit) return <Card title={words.title} empty={words.nothing} />

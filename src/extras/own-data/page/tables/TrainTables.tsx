@@ -16,7 +16,7 @@ const words = tableTexts.train
 /** The button that starts training, its progress, and who takes part. */
 export function TrainTables() {
   const actions = useActions()
-  const { tabs, fit, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
+  const { tabs, match: fit, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
   const run = useLab((state) => state.run)
   const steered = useLab(({ room }) => isLockedByOtherTab(room))
   const hasTable = useOwnTable(({ brought }) => brought !== null)

@@ -5,7 +5,7 @@ import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, buildShownModel, useInsight, useLab } from '../../../../app/api/lab.ts'
 import type { Tab } from '../../../../cluster/index.ts'
 import { getErrorMessage, logIgnored, sum } from '../../../../engine/index.ts'
-import { modelRelayOf } from '../../room/model-relay.ts'
+import { getModelRelay } from '../../room/model-relay.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
 import { isTableModel, type TableModel } from '../../tables/findings.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
@@ -37,7 +37,7 @@ export function keepTables(tab: Tab): void {
     const [last] = own.run === run.id ? own.models.values() : []
     const trained = last && buildShownModel(run, last.averaged)
     if (!trained || !isTableModel(trained)) return
-    if (!run.simulation) modelRelayOf(tab).share(trained)
+    if (!run.simulation) getModelRelay(tab).share(trained)
     const tables = tablesIn(run.simulation ? run.config.workers : null)
     useLearned.setState({ trained, findings: tables && 'under way' })
     comparing?.abort()

@@ -13,9 +13,9 @@ import {
   type RunConfigInput,
   type TableLayout,
 } from '../../../../engine/index.ts'
-import { prepare } from '../../pipeline/prepare.ts'
-import { agreeHere, tableSource } from '../../pipeline/table-source.ts'
-import { type RoomTables, tableSumsOf } from '../../room/table-sums.ts'
+import { prepareUserDataRun } from '../../pipeline/prepare.ts'
+import { agreeOnLayoutLocally, createTableSource } from '../../pipeline/table-source.ts'
+import { getTableSums, type RoomTables } from '../../room/table-sums.ts'
 import { type ColumnChoice, matchTables } from '../../tables/match-tables.ts'
 import { getTableOutline } from '../../tables/outline.ts'
 import type { Table } from '../../tables/table.ts'
@@ -34,7 +34,7 @@ export interface NextTables extends RoomTables {
 export const useNextTables = create<NextTables>()(() => ({
   tabs: [],
   choice: null,
-  fit: null,
+  match: null,
   isMasked: false,
   isSimulated: false,
   isAgreeing: false,
@@ -47,13 +47,13 @@ export const useNextTables = create<NextTables>()(() => ({
  */
 export function keepNextTables(tab: Tab): void {
   const { coordinator, room } = tab
-  const tables = tableSumsOf(tab)
+  const tables = getTableSums(tab)
   let parts: RoomTables['tabs'] = []
   /** everything that the tables follow from, because most changes of a room concern other things */
   let known = ''
   const show = () => {
     const { tabs: abouts, columns, assignment } = coordinator.getState()
-    const { asker } = tables
+    const { requester: asker } = tables
     const names = room.getState().tabs.map(({ name }) => name)
     const now = JSON.stringify([
       columns,
@@ -83,7 +83,7 @@ export function keepNextTables(tab: Tab): void {
     known = ''
     useNextTables.setState({ notes: [] })
     try {
-      tables.bring(brought)
+      tables.setTable(brought)
     } catch (error) {
       refuse(getErrorMessage(error))
     }
@@ -98,7 +98,7 @@ function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null):
   return {
     tabs,
     choice,
-    fit,
+    match: fit,
     isMasked:
       (fit?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined,
   }
@@ -109,11 +109,11 @@ function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null):
  * @throws RunRefused, LabError `dataset`
  */
 export async function layoutFor(tab: Tab, simulated: number | null): Promise<TableLayout> {
-  if (simulated === null) return tableSumsOf(tab).agree()
+  if (simulated === null) return getTableSums(tab).agree()
   const { brought } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
   if (!brought || !choice) throw new RunRefused(tableTexts.noTable)
-  return agreeHere(tablesIn(simulated) ?? [brought], choice).layout
+  return agreeOnLayoutLocally(tablesIn(simulated) ?? [brought], choice).layout
 }
 
 /** The settings with which the next tables are learned. @throws RunRefused, LabError `dataset` */
@@ -121,8 +121,8 @@ export async function configureTables(
   tab: Tab,
   { model, isPrivate }: { model?: RunConfigInput['model']; isPrivate: boolean },
 ): Promise<RunConfig> {
-  const tables = tableSumsOf(tab)
-  const { fit, choice, isMasked, isSimulated } = useNextTables.getState()
+  const tables = getTableSums(tab)
+  const { match: fit, choice, isMasked, isSimulated } = useNextTables.getState()
   const given: RunConfigInput = {
     ...(model && { model }),
     ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }),
@@ -132,12 +132,15 @@ export async function configureTables(
   try {
     // The notes of the source are on the screen already.
     const { config, notes } = await (here && choice
-      ? prepare({ ...tableSource(here, choice, { areOwned: true }), notes: [] }, given)
+      ? prepareUserDataRun(
+          { ...createTableSource(here, choice, { areOwned: true }), notes: [] },
+          given,
+        )
       : tables.configure(given))
     useNextTables.setState({ notes })
     return config
   } finally {
-    useNextTables.setState({ isAgreeing: tables.asker !== undefined })
+    useNextTables.setState({ isAgreeing: tables.requester !== undefined })
   }
 }
 

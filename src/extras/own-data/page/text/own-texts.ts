@@ -9,13 +9,13 @@ import {
   splitIntoPassages,
   unpackZip,
 } from '../../../../engine/index.ts'
-import { isOfSystem } from '../../images/image-folder.ts'
+import { isSystemFile } from '../../images/image-folder.ts'
 import {
-  formatOf,
-  guessedTextLines,
+  describeGuessedEncodings,
+  describeLeftOutTexts,
+  detectFileFormat,
   type LeftOutText,
-  leftOutTextLines,
-  openText,
+  openTextFile,
 } from '../../text/text-files.ts'
 import { ownTextTexts as words } from './texts.ts'
 
@@ -97,15 +97,16 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const guessed: { file: string; encoding: string }[] = []
   const read: AddedText[] = []
   const take = async (name: string, size: number, inFolder: boolean, open: () => Promise<Blob>) => {
-    if (isOfSystem(name)) return
+    if (isSystemFile(name)) return
     if (size > MAX_BYTES * MAX_CHARACTERS) tooLong.push(name)
     else {
-      const opened = await openText(await open(), inFolder ? name : undefined)
+      const opened = await openTextFile(await open(), inFolder ? name : undefined)
       if (typeof opened === 'string') leftOut.push({ file: name, why: opened })
       else {
-        if (opened.guessed !== null) guessed.push({ file: name, encoding: opened.guessed })
+        if (opened.guessedEncoding !== null)
+          guessed.push({ file: name, encoding: opened.guessedEncoding })
         let text = ''
-        for await (const piece of opened.pieces()) text += piece
+        for await (const piece of opened.readChunks()) text += piece
         read.push({ name, text })
       }
     }
@@ -113,7 +114,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const problems: string[] = []
   for (const file of files) {
     const name = pathOf(file)
-    if ((await formatOf(file).catch(() => null)) !== 'ZIP')
+    if ((await detectFileFormat(file).catch(() => null)) !== 'ZIP')
       await take(name, file.size, name.includes('/'), async () => file)
     else
       try {
@@ -140,7 +141,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   useOwnTexts.setState({ files: kept })
   return [
     ...problems,
-    ...[...leftOutTextLines(leftOut), ...guessedTextLines(guessed)].map(asSentence),
+    ...[...describeLeftOutTexts(leftOut), ...describeGuessedEncodings(guessed)].map(asSentence),
     ...(tooLong.length > 0 ? [words.noRoom(formatNameList(tooLong), MAX_CHARACTERS)] : []),
   ]
 }

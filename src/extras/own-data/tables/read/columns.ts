@@ -109,7 +109,7 @@ export class ColumnBuilder {
     const wordIndex =
       typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
     const { format, value } =
-      wordIndex === undefined ? parseCell(cell) : { form: CellFormat.word, value: wordIndex }
+      wordIndex === undefined ? parseCell(cell) : { format: CellFormat.word, value: wordIndex }
     if (format === CellFormat.word) {
       this.quantities?.add(row, String(cell))
       this.storeCell(row, format, wordIndex ?? this.addWord(String(cell)))

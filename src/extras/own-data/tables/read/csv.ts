@@ -3,7 +3,7 @@
  */
 
 import { createTextStream, TextError, truncateText } from '../../../../engine/index.ts'
-import { guessedEncoding, piecesIn } from '../../text/text-files.ts'
+import { guessFileEncoding, iterateStream } from '../../text/text-files.ts'
 import { MAX_TABLE_ROWS, type Table } from '../table.ts'
 import type { CellOptions } from './cell-options.ts'
 import { CellFormat, type FileRow, parseCell } from './cells.ts'
@@ -50,7 +50,7 @@ export async function readCsv(
   const language = options.isLegacy
     ? undefined
     : (globalThis.navigator?.language ?? Intl.DateTimeFormat().resolvedOptions().locale)
-  const encoding = (await guessedEncoding(file, language)) ?? 'windows-1252'
+  const encoding = (await guessFileEncoding(file, language)) ?? 'windows-1252'
   const table = await readWithEncoding(encoding)
   const note = `Read the file as ${encoding}, which is a guess. If letters are wrong, save it again as “CSV UTF-8”.`
   return { ...table, notes: [note, ...table.notes] }
@@ -74,7 +74,7 @@ async function* streamText(
     },
   })
   try {
-    yield* piecesIn(bytes.pipeThrough(createTextStream(encoding)))
+    yield* iterateStream(bytes.pipeThrough(createTextStream(encoding)))
   } catch (error) {
     throw error instanceof TextError ? new EncodingError(error.message) : error
   }

@@ -17,7 +17,7 @@ import { type Table, toNameKey } from '../table.ts'
 import type { CellOptions } from './cell-options.ts'
 import type { Cell } from './cells.ts'
 import { TableBuilder } from './table-builder.ts'
-import { type Attributes, readText, readXml, SAVE_AGAIN_ADVICE } from './workbook-xml.ts'
+import { type Attributes, readPartText, readXml, SAVE_AGAIN_ADVICE } from './workbook-xml.ts'
 
 /** The columns of a sheet end with XFD. */
 const LAST_COLUMN = 16_384
@@ -212,7 +212,7 @@ type MergedRange = Record<'column' | 'top' | 'bottom', number>
 async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: MergedRange[] }> {
   const merged: MergedRange[] = []
   let [size, rest] = [0, '']
-  await readText(part, (chunk) => {
+  await readPartText(part, (chunk) => {
     const text = rest + chunk
     const end = text.lastIndexOf('>') + 1
     const tags = text.slice(0, end)

@@ -1,5 +1,6 @@
 /*
- * A sweep over a user's own images, texts or tables. They are read once, and all runs share them.
+ * Prepares a sweep over a user's own images, texts or tables. They are read once, and all runs
+ * share them. A draft is a set of settings as text, before validation.
  */
 
 import { createHash } from 'node:crypto'
@@ -14,30 +15,34 @@ import {
 } from '../../../../engine/index.ts'
 import { type Draft, parseDraftChoices, toFlag } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
-import { deal } from '../../../own-data/pipeline/deal.ts'
-import { leavesModelOpen, prepare, type Source } from '../../../own-data/pipeline/prepare.ts'
-import { keyOf } from '../../sweep/plan.ts'
-import type { DataOfSweep, SweepFile } from '../../sweep/sweep-file.ts'
+import { partitionExamples } from '../../../own-data/pipeline/partition-examples.ts'
+import {
+  canChooseModel,
+  prepareUserDataRun,
+  type UserDataSource,
+} from '../../../own-data/pipeline/prepare.ts'
+import { computeRunKey } from '../../sweep/plan.ts'
+import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 
 /**
  * Reads the data that a sweep names, if it names any.
  * @param defaults the version whose defaults apply
  * @throws LabError `dataset`, ConfigError
  */
-export async function withUserData(
+export async function attachUserData(
   sweep: SweepFile,
   defaults = sweep.defaults,
 ): Promise<SweepFile> {
   if (!sweep.source) return sweep
-  const { prefix, place, words, placesOfWords } = sweep.source
-  const first: Draft = Object.assign(
+  const { prefix, place, tableFlags: words, tableFlagPlaces: placesOfWords } = sweep.source
+  const firstRunDraft: Draft = Object.assign(
     {},
     ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(
       ({ draft }) => draft,
     ),
   )
-  const { workers, partition, indices, pipelineVersion } = first
-  const division: Draft = {
+  const { workers, partition, indices, pipelineVersion } = firstRunDraft
+  const partitionDraft: Draft = {
     ...(workers && { workers }),
     ...(partition && { partition }),
     ...(indices && { indices }),
@@ -47,35 +52,35 @@ export async function withUserData(
     dataset: prefix + resolveInputPath(place),
     defaults,
     pipelineVersion,
-    ...division,
+    ...partitionDraft,
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
-    const inFile = (flag: string) =>
+    const locateInFile = (flag: string) =>
       Object.entries(placesOfWords).find(([word]) => toFlag(word) === flag)?.[1] ??
       `${sweep.name}: base.${flag.slice(2)}`
     throw new ConfigError(
-      error.issues.map(({ field, message }) => ({ field: inFile(field), message })),
+      error.issues.map(({ field, message }) => ({ field: locateInFile(field), message })),
     )
   })
   if (!files) return sweep
-  const source = remembering(files.source)
-  const found = filterValues(
-    files.found,
-    (name) => ['workers', 'partition'].includes(name) && !division[name],
+  const source = cacheLastLoad(files.source)
+  const inferredSettings = filterValues(
+    files.derivedSettings,
+    (name) => ['workers', 'partition'].includes(name) && !partitionDraft[name],
   )
   // Validation chooses one model for all runs, so that they differ only in what the file says.
   const isModelFixed = [
     ...sweep.base,
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
-  ].some(({ draft }) => !leavesModelOpen(parseDraftChoices(draft)))
-  const chosen = {
-    ...parseDraftChoices({ ...division, ...(pipelineVersion && { pipelineVersion }) }),
-    mirroring: first.mirroring,
-    augment: first.augment,
+  ].some(({ draft }) => !canChooseModel(parseDraftChoices(draft)))
+  const choices = {
+    ...parseDraftChoices({ ...partitionDraft, ...(pipelineVersion && { pipelineVersion }) }),
+    mirroring: firstRunDraft.mirroring,
+    augment: firstRunDraft.augment,
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),
   }
-  const { config, notes } = await prepare(source, chosen, {
-    found,
+  const { config, notes } = await prepareUserDataRun(source, choices, {
+    found: inferredSettings,
     version: defaults,
     frontEnd: 'sweep',
   })
@@ -87,24 +92,24 @@ export async function withUserData(
       .update(images)
       .update(labels)
       .update(targets ?? '')
-  const ofExamples = hash.digest('hex')
-  const data: DataOfSweep = {
+  const examplesHash = hash.digest('hex')
+  const data: SweepData = {
     options: {
       data: { ...source, imageStatistics: config.imageStatistics },
       found: {
-        ...found,
+        ...inferredSettings,
         ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }),
       },
     },
-    keyOf: (config) => keyOf(config, ofExamples),
-    dealtFor: async (config) => deal(await source.load(config), config),
+    computeKey: (config) => computeRunKey(config, examplesHash),
+    partitionFor: async (config) => partitionExamples(await source.load(config), config),
   }
   return { ...sweep, data, notes: [...sweep.notes, ...notes] }
 }
 
 /** Keeps the last examples that were loaded, because decoding images may take longer than a run. */
-function remembering(source: Source): Source {
-  let last: { key: string; pool: ReturnType<Source['load']> } | undefined
+function cacheLastLoad(source: UserDataSource): UserDataSource {
+  let lastLoad: { key: string; pool: ReturnType<UserDataSource['load']> } | undefined
   const load = (config: RunConfig) => {
     const key = String([
       resolveOwnImageFormat(config).imageShape,
@@ -113,8 +118,8 @@ function remembering(source: Source): Source {
       config.workers,
       config.pipelineVersion,
     ])
-    if (last?.key !== key) last = { key, pool: source.load(config) }
-    return last.pool
+    if (lastLoad?.key !== key) lastLoad = { key, pool: source.load(config) }
+    return lastLoad.pool
   }
   return { ...source, load }
 }

@@ -10,7 +10,7 @@ import {
   randomStream,
 } from '../../../engine/index.ts'
 import { textModelNames } from '../../../engine/models/gpt.ts'
-import { Stepwise } from './stepwise.ts'
+import { IncrementalDecoder } from './incremental-decoder.ts'
 
 it.each(textModelNames)(
   '%s, read token by token, gives the same logits as read at once',
@@ -42,17 +42,17 @@ it.each(textModelNames)(
     )
     runner.dispose()
 
-    const stepwise = new Stepwise(model, weights)
+    const stepwise = new IncrementalDecoder(model, weights)
     const scale = Math.max(...expected.map(Math.abs))
     const differenceAt = (i: number) => {
       const logits = expected.subarray(i * model.classes, (i + 1) * model.classes)
       return (
-        Math.max(...stepwise.next(tokens[i]).map((logit, c) => Math.abs(logit - logits[c]))) / scale
+        Math.max(...stepwise.feed(tokens[i]).map((logit, c) => Math.abs(logit - logits[c]))) / scale
       )
     }
     expect(Math.max(...Array.from(tokens.keys(), differenceAt))).toBeLessThan(1e-5)
-    expect(() => stepwise.next(0)).toThrow(`${name} reads ${model.positions} tokens at a time`)
-    stepwise.read = 0
+    expect(() => stepwise.feed(0)).toThrow(`${name} reads ${model.positions} tokens at a time`)
+    stepwise.tokenCount = 0
     expect(differenceAt(0)).toBeLessThan(1e-5)
   },
 )

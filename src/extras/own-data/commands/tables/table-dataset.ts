@@ -1,0 +1,154 @@
+/*
+ * Handles `--dataset table:PATH`: reads the tables, derives the run's layout (its columns with
+ * their scales and categories), and describes the trained model at the end.
+ */
+
+import type { RunStart } from '../../../../cli/extras.ts'
+import { readGivenSettings } from '../../../../cli/flags/config-flags.ts'
+import { createProgressLine } from '../../../../cli/system/progress.ts'
+import {
+  ConfigError,
+  isRegressionLayout,
+  parseTableLayout,
+  quoteValue,
+  sum,
+  usesLegacyPipeline,
+} from '../../../../engine/index.ts'
+import {
+  computeColumnImportance,
+  scoreBaseline,
+  scoreTableModel,
+  type TableModel,
+  type TableScore,
+} from '../../tables/findings.ts'
+import { selectTableRows, type Table } from '../../tables/table.ts'
+import { type TableFlagValues, tableFlagNames } from '../../tables/table-flags.ts'
+import type { UserFiles } from '../images/folder-dataset.ts'
+import { layoutToFlagValues, refuseTableFlags, TABLE_PREFIX } from './choice.ts'
+import { TABLE_LOCATION_HELP } from './files.ts'
+import { readTableSource } from './read-table-source.ts'
+
+/**
+ * The error for `--dataset own-table` without a path. In tabs people add their own tables, but
+ * simulated workers need files.
+ */
+const missingTableError = new ConfigError([
+  { field: '--dataset', message: `expected table:PATH, ${TABLE_LOCATION_HELP}` },
+])
+
+/**
+ * Reads the tables that `--dataset table:PATH` names. Returns null for other data sets. The columns
+ * default to those of the checkpoint, model or --config file from which the run starts.
+ * @throws LabError `dataset`, ConfigError
+ */
+export async function openTableDataset(
+  flags: Record<string, unknown>,
+  { run, trained }: RunStart = {},
+): Promise<UserFiles | null> {
+  const { dataset } = flags
+  if (dataset === 'own-table' || dataset === TABLE_PREFIX) throw missingTableError
+  if (typeof dataset !== 'string' || !dataset.startsWith(TABLE_PREFIX)) {
+    refuseTableFlags(flags)
+    return null
+  }
+  const savedConfig = run?.saved.config
+  const { given: givenSettings, readNumber } = await readGivenSettings(flags, savedConfig)
+  const typedFlags: TableFlagValues = Object.fromEntries(
+    tableFlagNames.flatMap((flagName) =>
+      flags[flagName] === undefined ? [] : [[flagName, flags[flagName]]],
+    ),
+  )
+  const fixedLayout =
+    trained?.layout ?? (flags.table === undefined ? null : parseTableLayout(String(flags.table)))
+  const earlierLayout = fixedLayout ?? parseTableLayout(String(givenSettings.table ?? ''))
+  const inheritedFlags = earlierLayout ? layoutToFlagValues(earlierLayout, typedFlags) : {}
+  const layout = fixedLayout && inheritedFlags.label !== undefined ? fixedLayout : undefined
+  const progress = createProgressLine('run')
+  const source = await readTableSource(
+    dataset.slice(TABLE_PREFIX.length),
+    { ...inheritedFlags, ...typedFlags },
+    {
+      layout,
+      isLegacy: layout ? !layout.version : usesLegacyPipeline(givenSettings, flags.defaults),
+      onProgress: (fraction) => progress.update('reading tables', fraction),
+    },
+  )
+  const table = JSON.stringify(source.layout)
+  if (
+    savedConfig &&
+    (savedConfig.table !== table || (savedConfig.partition === 'owners' && source.ownerCount === 0))
+  )
+    throw new ConfigError([
+      {
+        field: '--dataset',
+        message: `got ${quoteValue(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing, --types and --sheet`,
+      },
+    ])
+  const workers = readNumber('workers')
+  if (
+    givenSettings.workers !== undefined &&
+    (givenSettings.partition ?? 'owners') === 'owners' &&
+    source.ownerCount > 0 &&
+    workers > source.ownerCount
+  ) {
+    const message = `got ${workers}; allowed: at most ${source.ownerCount}, for so many own the rows. To deal all rows anew, add --partition iid`
+    throw new ConfigError([{ field: '--workers', message }])
+  }
+  return {
+    derivedSettings: { table },
+    source,
+    describeModel: async (model, { config, getTestPositions }) =>
+      config.heldOutImages > 0
+        ? []
+        : describeTableModel(
+            model as TableModel,
+            selectRowsAcrossTables(source.tables, getTestPositions()),
+          ),
+  }
+}
+
+/** Selects rows from each table, by their positions in the concatenation of all tables. */
+function selectRowsAcrossTables(tables: readonly Table[], positions: ReadonlySet<number>): Table[] {
+  let nextPosition = 0
+  return tables.map((table) =>
+    selectTableRows(
+      table,
+      [...Array(table.rows).keys()].filter(() => positions.has(nextPosition++)),
+    ),
+  )
+}
+
+/** This many of the most important columns are listed. */
+const MAX_LISTED_COLUMNS = 8
+
+async function describeTableModel(
+  trained: TableModel,
+  heldOutTables: readonly Table[],
+): Promise<string[]> {
+  const { layout } = trained
+  const rows = sum(heldOutTables.map((table) => table.rows))
+  const nonEmptyTables = heldOutTables.filter((table) => table.rows > 0)
+  const poolScores = (scores: readonly TableScore[]) =>
+    sum(scores.map(({ byRow }) => sum(byRow))) / rows
+  const scores: TableScore[] = []
+  for (const table of nonEmptyTables) scores.push(await scoreTableModel(trained, table))
+  const modelScore = poolScores(scores)
+  const baselineScore = poolScores(nonEmptyTables.map((table) => scoreBaseline(layout, table)))
+  const formatPercent = (share: number, digits = 1) => `${(100 * share).toFixed(digits)} %`
+  const formatError = (value: number) =>
+    Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
+  const rowsPhrase = `the ${rows.toLocaleString('en-US')} rows that were set aside`
+
+  // The importances are averaged over the owners' tables, weighted by their numbers of rows.
+  const shares = new Map<string, number>()
+  for (const table of nonEmptyTables)
+    for (const { name, share } of await computeColumnImportance(trained, table))
+      shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
+  const topColumns = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_LISTED_COLUMNS)
+  return [
+    isRegressionLayout(layout)
+      ? `On ${rowsPhrase}, ${layout.label.name} is off by ${formatError(modelScore)} on average; always guessing the mean: by ${formatError(baselineScore)}.`
+      : `Of ${rowsPhrase}, ${formatPercent(modelScore)} are right; always guessing the commonest class: ${formatPercent(baselineScore)}.`,
+    `The model relies most on: ${topColumns.map(([name, share]) => `${name} ${formatPercent(share, 0)}`).join(', ')}. This does not say what causes what.`,
+  ]
+}
