@@ -7,8 +7,8 @@ import { expect, it } from 'vitest'
 import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
 import { listTrialConfigs } from '../../src/app/lab/lessons/schema.ts'
 import { parseRunConfig } from '../../src/engine/index.ts'
-import { sweepsIn } from '../../src/extras/experiments/commands/report/files.ts'
-import { reportOf } from '../../src/extras/experiments/commands/report/page.ts'
+import { readSweepResults } from '../../src/extras/experiments/commands/report/files.ts'
+import { buildReport } from '../../src/extras/experiments/commands/report/page.ts'
 import { headingsOf, movedPages, movedSections, proseOf } from '../manual/pages.mts'
 import { rowsOf, storedSweep } from '../tools/headlines/main-models.mts'
 import { findMedianSeed } from '../tools/headlines/paper-races.mts'
@@ -66,7 +66,11 @@ it.each(Object.entries(resultFiles()))(
 )
 
 it('the report beside the raw data is what lab report writes', { tags: 'long' }, async () => {
-  const { page } = reportOf(await sweepsIn(path.join(root, 'docs/results')), 'figures', false)
+  const { page } = buildReport(
+    await readSweepResults(path.join(root, 'docs/results')),
+    'figures',
+    false,
+  )
   expect(read('docs/results/report.md')).toContain(page)
 })
 

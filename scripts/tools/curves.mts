@@ -15,7 +15,7 @@ import {
   readLayerGraph,
   readPastConfig,
 } from '../../src/engine/index.ts'
-import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { renderSvg } from '../../src/extras/experiments/figures/drawing.ts'
 import {
   drawFigure,
   type Figure,
@@ -39,7 +39,7 @@ export function drawCurves(title: string, curves: Record<string, Curve>): string
       label,
     })),
   }))
-  return svgOf(
+  return renderSvg(
     drawFigure(
       { title, x: { label: 'Minutes' }, y: { label: 'Accuracy on CIFAR-10 (%)' }, lines },
       figureWidths.page,
@@ -74,7 +74,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
     const lines = await Promise.all(others.map(averagedOverEpochs))
     const axes = { x: { label: 'Epochs' }, y: { label: 'Test accuracy on CIFAR-10 (%)' } }
     process.stdout.write(
-      svgOf(
+      renderSvg(
         drawFigure(
           { title: 'Test accuracy of the averaged model over epochs', ...axes, lines },
           figureWidths.page,

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
+import { formatLeaderboard } from '../../src/extras/experiments/commands/records.ts'
 import { gmcCurves, gmcTable } from './headlines/gmc-table.mts'
 import { algorithmTable, bytesFigure } from './headlines/main-models.mts'
 import {
@@ -34,7 +34,7 @@ import { trackingTable } from './headlines/tracking-table.mts'
 import { seedsTable, workersFigure, workersTable } from './workers.mts'
 
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
-const leaderboard = await recordsPage(path.join(projectFolder, 'records'))
+const leaderboard = await formatLeaderboard(path.join(projectFolder, 'records'))
 
 /** Replaces the marked tables and paragraphs of a page, in their order. */
 function withTables(page: string, tables: string[]): string {

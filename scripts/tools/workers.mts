@@ -9,7 +9,7 @@ import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { SimulationResult } from '../../src/cluster/index.ts'
 import { computeMean, readPastConfig } from '../../src/engine/index.ts'
-import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { renderSvg } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
 import {
   buildRepeatCommand,
@@ -99,7 +99,7 @@ export function workersFigure(): string {
         : { ...shape, points: shape.points.map(moved) },
     )
   })
-  return svgOf({
+  return renderSvg({
     title: 'The main job against the number of workers',
     width: 3 * panels[0].width,
     height: panels[0].height,

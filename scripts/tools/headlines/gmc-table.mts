@@ -6,14 +6,17 @@ import {
   drawPartition,
   type RunConfig,
 } from '../../../src/engine/index.ts'
-import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
-import { figureOf, methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
+import {
+  buildMethodFigure,
+  listSweepMethods,
+} from '../../../src/extras/experiments/figures/methods.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import { storedSweep } from './main-models.mts'
 
 const named = (sweep: string) =>
-  methodsOf(storedSweep(sweep)).flatMap(({ config, runs }) =>
+  listSweepMethods(storedSweep(sweep)).flatMap(({ config, runs }) =>
     config ? { config, runs, name: config.algorithm.id.toUpperCase() } : [],
   )
 
@@ -56,4 +59,4 @@ export function gmcTable(): string {
 }
 
 export const gmcCurves = (epochs: keyof typeof byEpochs): string =>
-  svgOf(drawFigure(figureOf(byEpochs[epochs], 'epochs').figure, figureWidths.page))
+  renderSvg(drawFigure(buildMethodFigure(byEpochs[epochs], 'epochs').figure, figureWidths.page))

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { projectFolder } from '../../../src/cli/system/paths.ts'
 import { computeMean } from '../../../src/engine/index.ts'
-import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
 import {
-  figureOf,
-  methodsOf,
-  nameOf,
+  buildMethodFigure,
+  listSweepMethods,
+  nameMethod,
   type Settings,
 } from '../../../src/extras/experiments/figures/methods.ts'
 import { readSweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
@@ -27,10 +27,10 @@ const titles: Record<string, string> = {
   local: 'no communication',
 }
 const titleOf = ({ algorithm, 'algorithm.trackingStrength': strength }: Settings) =>
-  `${titles[String(algorithm)] ?? nameOf({ algorithm })}${strength === 0 ? ' without tracking' : ''}`
+  `${titles[String(algorithm)] ?? nameMethod({ algorithm })}${strength === 0 ? ' without tracking' : ''}`
 
 export const rowsOf = (model: string, partition = 'dirichlet') =>
-  methodsOf(summary)
+  listSweepMethods(summary)
     .map((method, i) => ({
       ...method,
       name: titleOf(summary.table[i].settings),
@@ -92,5 +92,5 @@ export function bytesFigure(): string {
   const methods = rowsOf('resnet20-bn')
     .filter(({ name }) => drawn.includes(name))
     .map((method) => ({ ...method, isPerWorker: true, runs: method.runs.map(countPerWorker) }))
-  return svgOf(drawFigure(figureOf(methods, 'megabytes').figure, figureWidths.page))
+  return renderSvg(drawFigure(buildMethodFigure(methods, 'megabytes').figure, figureWidths.page))
 }

@@ -14,9 +14,9 @@ import { mainModels } from '../../../src/extras/experiments/commands/paper/claim
 import { prSgd } from '../../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
 import { ump } from '../../../src/extras/experiments/commands/paper/claims/ump.ts'
 import type { MeasuredSpeedup } from '../../../src/extras/experiments/commands/paper/speedup.ts'
-import { publishedPoints } from '../../../src/extras/experiments/commands/paper/text.ts'
+import { computePublishedDifference } from '../../../src/extras/experiments/commands/paper/text.ts'
 import {
-  type Compared,
+  type ComparisonResult,
   evaluateClaim,
 } from '../../../src/extras/experiments/commands/paper/verdict.ts'
 import type { SweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
@@ -30,7 +30,7 @@ export function readResults(claim: Claim, scale: Scale): Pick<SweepSummary, 'tab
 
 export interface EvaluatedExperiment {
   title: string
-  compared: Compared[]
+  compared: ComparisonResult[]
 }
 
 function evaluateExperiment(title: string, claim: Claim, scale: Scale): EvaluatedExperiment {
@@ -51,7 +51,7 @@ export const umpExperiments = {
   fourEpochs: {
     ...atEarlierDefaults,
     compared: atEarlierDefaults.compared.filter(
-      ({ comparison }) => comparison.more[0].algorithm === 'gt-dsum',
+      ({ comparison }) => comparison.plus[0].algorithm === 'gt-dsum',
     ),
   },
 }
@@ -76,10 +76,10 @@ export function listExperiments(experiments: Record<string, EvaluatedExperiment>
     })
 }
 
-function toDifference({ comparison, difference, seeds }: Compared): Difference | null {
-  const published = comparison.published && publishedPoints(comparison.published)
+function toDifference({ comparison, difference, seeds }: ComparisonResult): Difference | null {
+  const published = comparison.published && computePublishedDifference(comparison.published)
   // A figure names what is subtracted, and not what the claim expects of it.
-  const title = comparison.says.replace(/ is (ahead of|at most 2 points behind) /, ' − ')
+  const title = comparison.statement.replace(/ is (ahead of|at most 2 points behind) /, ' − ')
   return difference && { title, ...difference, seeds, published }
 }
 

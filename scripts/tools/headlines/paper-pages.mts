@@ -9,10 +9,10 @@ import {
   gmcTables,
 } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
 import { drawDifferences } from '../../../src/extras/experiments/commands/report/drawings.ts'
-import { svgOf } from '../../../src/extras/experiments/figures/drawing.ts'
+import { renderSvg } from '../../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../../src/extras/experiments/figures/figure.ts'
-import { isRow } from '../../../src/extras/experiments/sweep/rows.ts'
-import { estimateText } from '../../../src/extras/experiments/sweep/table.ts'
+import { matchesRow } from '../../../src/extras/experiments/sweep/rows.ts'
+import { formatEstimate } from '../../../src/extras/experiments/sweep/table.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 import {
   type EvaluatedExperiment,
@@ -107,7 +107,7 @@ export function drawSpeedups(): string {
     y: { label: 'Speedup', log: true },
     lines: [...lines, diagonal],
   }
-  return svgOf(drawFigure(figure, figureWidths.page))
+  return renderSvg(drawFigure(figure, figureWidths.page))
 }
 
 export function tabulateDifferences(experiments: Record<string, EvaluatedExperiment>): string {
@@ -126,10 +126,10 @@ export function drawExperiments(experiments: Record<string, EvaluatedExperiment>
   const compared = Object.values(experiments).flatMap(({ title, compared }) =>
     compared.map((one) => ({
       ...one,
-      comparison: { ...one.comparison, says: `${title}: ${one.comparison.says}` },
+      comparison: { ...one.comparison, says: `${title}: ${one.comparison.statement}` },
     })),
   )
-  return svgOf(drawDifferences(compared))
+  return renderSvg(drawDifferences(compared))
 }
 
 /** Tables 1, 2 and 4 of the GMC paper, as far as they have run. */
@@ -138,7 +138,7 @@ export function tabulateGmcMethods(): string {
   const rows = (['iid', 'dirichlet'] as const).flatMap((partition) =>
     Object.values(gmcMethods).flatMap(({ title, row, published }) => {
       const wanted = { ...row, partition }
-      const measured = results.table.find(({ settings }) => isRow(settings, wanted))
+      const measured = results.table.find(({ settings }) => matchesRow(settings, wanted))
       if (!measured?.accuracy) return []
       const costs = findRow(results, wanted).runs.map((run) =>
         Number(run.relativeCommunicationCost),
@@ -149,7 +149,7 @@ export function tabulateGmcMethods(): string {
           partition === 'iid' ? 'IID' : 'α 0.1',
           title,
           String(measured.tuned?.learningRate),
-          estimateText(measured.accuracy),
+          formatEstimate(measured.accuracy),
           `${(100 * computeMean(costs)).toFixed(2)} %`,
           `${accuracy.toFixed(2)} % (${place})`,
           rcc ? `${rcc} %` : '-',

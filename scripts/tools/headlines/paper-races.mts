@@ -6,15 +6,15 @@
 import type { Race, RacesByDataset } from '../../../src/app/papers/findings.ts'
 import { findStepsToLoss } from '../../../src/cluster/index.ts'
 import { parseRunConfig, type RunConfig, toStoredConfig } from '../../../src/engine/index.ts'
-import type { Scale, WantedSettings } from '../../../src/extras/experiments/commands/paper/claim.ts'
+import type { RowSelector, Scale } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import {
   gmcMethods,
   gmcTables,
 } from '../../../src/extras/experiments/commands/paper/claims/gmc-tables.ts'
 import { prSgd } from '../../../src/extras/experiments/commands/paper/claims/pr-sgd.ts'
 import { evaluateClaim } from '../../../src/extras/experiments/commands/paper/verdict.ts'
-import { methodsOf } from '../../../src/extras/experiments/figures/methods.ts'
-import { isRow } from '../../../src/extras/experiments/sweep/rows.ts'
+import { listSweepMethods } from '../../../src/extras/experiments/figures/methods.ts'
+import { matchesRow } from '../../../src/extras/experiments/sweep/rows.ts'
 import type { SweepSummary } from '../../../src/extras/experiments/sweep/sweep-summary.ts'
 import type { RunRecord } from '../../../src/extras/experiments/sweep/tuning.ts'
 import { storedSweep } from './main-models.mts'
@@ -25,9 +25,9 @@ type Results = Pick<SweepSummary, 'table' | 'runs'>
 const MAX_RACING_WORKERS = 8
 const EVALUATIONS = 15
 
-export function findRow(results: Results, wanted: WantedSettings) {
-  const index = results.table.findIndex(({ settings }) => isRow(settings, wanted))
-  const { config, runs = [] } = methodsOf(results)[index] ?? {}
+export function findRow(results: Results, wanted: RowSelector) {
+  const index = results.table.findIndex(({ settings }) => matchesRow(settings, wanted))
+  const { config, runs = [] } = listSweepMethods(results)[index] ?? {}
   if (!config) throw new Error(`the raw data has no tuned row ${JSON.stringify(wanted)}`)
   return { config, runs }
 }
@@ -35,7 +35,7 @@ export function findRow(results: Results, wanted: WantedSettings) {
 /** The seed with which the first row's score exceeds the second's by the median amount. */
 export function findMedianSeed(
   results: Results,
-  rows: readonly [WantedSettings, WantedSettings],
+  rows: readonly [RowSelector, RowSelector],
   score = ({ accuracy }: RunRecord) => Number(accuracy?.averaged),
 ): number {
   const [runs, rivals] = rows.map((row) => findRow(results, row).runs)
@@ -73,7 +73,7 @@ function planSpeedupRace(scale: Scale): Race {
 }
 
 /** It adds evaluations on samples of the test images, which leave the experiment's result as it is. */
-function planCompressionRace(results: Results, shards: WantedSettings): Race {
+function planCompressionRace(results: Results, shards: RowSelector): Race {
   const { gmc, dgc } = gmcMethods
   const seed = findMedianSeed(results, [
     { ...gmc.row, ...shards },

@@ -7,7 +7,7 @@ import type { PaperId } from '../../../src/app/base/papers.ts'
 import { formatDifference } from '../../../src/app/papers/texts.ts'
 import { startPageSeeds } from '../../../src/extras/experiments/commands/paper/claim.ts'
 import { formatSpeedup } from '../../../src/extras/experiments/commands/paper/text.ts'
-import type { Compared } from '../../../src/extras/experiments/commands/paper/verdict.ts'
+import type { ComparisonResult } from '../../../src/extras/experiments/commands/paper/verdict.ts'
 import {
   type EvaluatedExperiment,
   gmcExperiments,
@@ -36,7 +36,7 @@ function describeSpeedups(): string {
 }
 
 /** `leads DGC by +4.2 [+1.0, +7.4] points`, or why that cannot be said. */
-function describeLead({ difference, verdict }: Compared, rival: string): string {
+function describeLead({ difference, verdict }: ComparisonResult, rival: string): string {
   if (!difference) throw new Error(`there are no runs against ${rival}`)
   const size = `${Math.abs(difference.mean).toFixed(1)} points`
   if (!difference.interval)

@@ -64,14 +64,14 @@ export default function FoundElsewhere({ search }: { search: string }) {
       const searchText = [title, authors, claim, keywords, 'paper'].join(' ')
       return {
         title: `${name}: its claim, and what we measured`,
-        more: searchText,
-        go: () => showPaper(id),
+        keywords: searchText,
+        onSelect: () => showPaper(id),
       }
     }),
     Lessons: listLessons().map((lesson) => ({
       title: lesson.title,
-      more: lesson.summary,
-      go: () => openLesson(selectEdition(lesson, hasCifar)),
+      keywords: lesson.summary,
+      onSelect: () => openLesson(selectEdition(lesson, hasCifar)),
     })),
     Manual: useFetch<ManualHeading[]>(MANUAL_INDEX_PATH).data ?? [],
   }

@@ -12,7 +12,7 @@ import {
 } from '../../engine/index.ts'
 import { aliases } from '../../engine/settings/versions/aliases.ts'
 import { commandExtras } from '../../extras/commands.ts'
-import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
+import { planSweep } from '../../extras/experiments/sweep/plan.ts'
 import { readSweep } from '../../extras/experiments/sweep/read-sweep.ts'
 import { planWithSettings, resolveWithNotes } from '../../library/api/settings.ts'
 import {
@@ -34,7 +34,7 @@ const ofFlags = async (...args: string[]) =>
       addConfigFlags(new Command().exitOverride()).parse(args, { from: 'user' }).opts(),
     )
   ).config
-const sweep = (content: Written) => planOfSweep(readSweep('sweep.yaml', JSON.stringify(content)))
+const sweep = (content: Written) => planSweep(readSweep('sweep.yaml', JSON.stringify(content)))
 
 const readers: Record<string, (settings: Written) => Promise<RunConfig>> = {
   flags: (settings) =>
@@ -42,7 +42,7 @@ const readers: Record<string, (settings: Written) => Promise<RunConfig>> = {
   library: async (settings) => (await planWithSettings(settings, resolveWithNotes)).config,
   'a config file': async (settings) =>
     resolveStored({ version: CONFIG_VERSION, ...settings }).config,
-  'a sweep': async (base) => sweep({ base }).rows[0].choices[0].runs[0].config,
+  'a sweep': async (base) => sweep({ base }).rows[0].candidates[0].runs[0].config,
 }
 
 /** With standard names, and with older ones. */

@@ -4,9 +4,9 @@ import path from 'node:path'
 import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
 import { resolveConfig, toStoredConfig } from '../../engine/index.ts'
-import { partitionJson } from '../../extras/experiments/commands/partition-file.ts'
+import { exportPartitionJson } from '../../extras/experiments/commands/partition-file.ts'
 import { readSweepFile } from '../../extras/experiments/commands/sweep/read.ts'
-import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
+import { planSweep } from '../../extras/experiments/sweep/plan.ts'
 import { preparedBy } from '../../extras/own-data/commands/user-data.fixture.ts'
 import { buildRepeatCommand } from '../../library/index.ts'
 import { refuseChangesToResumedRun, resolveFlags } from './config-flags.ts'
@@ -22,7 +22,7 @@ function fileWith(name: string, content: string): string {
 const configOf = async (flags: Record<string, string>) =>
   (await resolveFlags({ ...flags, dryRun: true })).config
 const runsOf = async (sweep: string) =>
-  planOfSweep(await readSweepFile(fileWith('sweep.yaml', sweep))).rows
+  planSweep(await readSweepFile(fileWith('sweep.yaml', sweep))).rows
 
 describe('--topology FILE', () => {
   const topology = fileWith('path.edgelist', '0 1 {}\n1 2 {}\n')
@@ -73,7 +73,7 @@ describe('--topology FILE', () => {
       { topology },
       { topology: other },
     ])
-    expect(rows.map(({ choices }) => choices[0].runs[0].config.graph)).toEqual([
+    expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config.graph)).toEqual([
       '',
       '0 1;1 2',
       '0 2;1 2',
@@ -108,7 +108,7 @@ describe('--partition FILE', () => {
     expect(
       await configOf({ config: fileWith('config.json', JSON.stringify(toStoredConfig(config))) }),
     ).toEqual(config)
-    expect(JSON.parse(await partitionJson(folder, {}))).toEqual({
+    expect(JSON.parse(await exportPartitionJson(folder, {}))).toEqual({
       0: [30, 1, 2],
       1: [7, 8],
       2: [9_999],
@@ -120,7 +120,7 @@ describe('--partition FILE', () => {
     await expect(configOf({ partition: fileWith('twice.json', '[[1], [2, 2]]') })).rejects.toThrow(
       /^--partition: got ".*twice.json"; shard 1/,
     )
-    await expect(partitionJson(partition, {})).rejects.toThrow(
+    await expect(exportPartitionJson(partition, {})).rejects.toThrow(
       'allowed with --partition: the folder of a run',
     )
   })
@@ -130,7 +130,7 @@ describe('--partition FILE', () => {
       `axes: ${JSON.stringify({ partition: [partition] })}\ncontrols: [iid, centralized, no-communication]`,
     )
     expect(rows[0].settings).toEqual({ partition })
-    expect(rows.map(({ choices }) => choices[0].runs[0].config)).toMatchObject([
+    expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config)).toMatchObject([
       { workers: 3 },
       { workers: 3, partition: 'iid', trainImages: 10_000 },
       {
@@ -153,12 +153,12 @@ describe('--partition FILE', () => {
     const dataset = `folder:${path.join(folder, 'pets')}`
     const first = await preparedBy({ dataset, partition: 'owners' })
     fileWith('config.json', JSON.stringify(toStoredConfig(first.config)))
-    await expect(partitionJson(folder, {})).rejects.toThrow(
+    await expect(exportPartitionJson(folder, {})).rejects.toThrow(
       '--dataset: got nothing; allowed: folder:PATH',
     )
     const again = await preparedBy({
       dataset,
-      partition: fileWith('pets.json', await partitionJson(folder, { dataset })),
+      partition: fileWith('pets.json', await exportPartitionJson(folder, { dataset })),
     })
     expect(again.shards).toEqual(first.shards)
   })

@@ -1,7 +1,7 @@
 import { pastRunTexts, useLab } from '../../../app/api/lab.ts'
 import type { LessonPosition } from '../../../app/api/lessons.ts'
 import { isAssignment } from '../../../app/api/lessons.ts'
-import { overSeeds } from '../../experiments/figures/methods.ts'
+import { averageOverSeeds } from '../../experiments/figures/methods.ts'
 import { SweepPlots } from '../../experiments/page/results/SweepPlots.tsx'
 import { CheckCard } from './CheckCard.tsx'
 import { openSubmissionCheck } from './handed-in.ts'
@@ -45,7 +45,7 @@ function StudentWork({ position }: { position: LessonPosition }) {
         curves={toFigureLines(rows, results).map((method, rank) => ({
           rank,
           method,
-          points: overSeeds(method.runs),
+          points: averageOverSeeds(method.runs),
         }))}
       />
       <RowShards rows={rows} results={results} />

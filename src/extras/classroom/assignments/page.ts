@@ -13,16 +13,16 @@ import {
 import { listQuestions } from '../../../app/api/lessons.ts'
 import { listComparedFields } from '../../../app/api/records.ts'
 import { buildRepeatCommand, formatRepeatCommand } from '../../../library/index.ts'
-import { escapeText, svgOf } from '../../experiments/figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_LINES } from '../../experiments/figures/figure.ts'
-import { type FigureAxisName, figureOf } from '../../experiments/figures/methods.ts'
+import { escapeText, renderSvg } from '../../experiments/figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../../experiments/figures/figure.ts'
+import { buildMethodFigure, type FigureAxisName } from '../../experiments/figures/methods.ts'
 import {
-  figure,
-  heatTable,
-  htmlPage,
-  keyTable,
-  section,
-  textTable,
+  renderFactsTable,
+  renderFigure,
+  renderHeatTable,
+  renderPage,
+  renderSection,
+  renderTextTable,
 } from '../../experiments/page/report/html.ts'
 import { findAnswer } from './check.ts'
 import { appendChecksum, type HandIn, renderHandInData } from './file.ts'
@@ -48,22 +48,27 @@ export function renderHandInPage(handIn: HandIn, labCommand?: string): string {
   const content = [
     `<p class="student">${escapeText(student || texts.noName)}</p>`,
     `<p class="dim">${escapeText(texts.subtitle(writtenAt.slice(0, 16).replace('T', ' ')))}</p>`,
-    section(texts.runs, renderRunTable(rows, results)),
-    section(
+    renderSection(texts.runs, renderRunTable(rows, results)),
+    renderSection(
       texts.curves,
       `<div class="charts">${[...renderFigures(rows, results, 'steps'), ...renderFigures(rows, results, 'megabytes')].join('')}</div>`,
     ),
-    section(texts.shards, renderShards(rows, results)),
-    section(texts.answers, renderAnswers(handIn)),
-    section(texts.repeat, renderRepeatCommands(rows, results, labCommand)),
-    section(texts.settings, `<div class="two">${keyTable(listSharedSettings(rows))}</div>`),
+    renderSection(texts.shards, renderShards(rows, results)),
+    renderSection(texts.answers, renderAnswers(handIn)),
+    renderSection(texts.repeat, renderRepeatCommands(rows, results, labCommand)),
+    renderSection(
+      texts.settings,
+      `<div class="two">${renderFactsTable(listSharedSettings(rows))}</div>`,
+    ),
   ]
-  return appendChecksum(htmlPage(lesson.title, content.join('\n'), `${renderHandInData(handIn)}\n`))
+  return appendChecksum(
+    renderPage(lesson.title, content.join('\n'), `${renderHandInData(handIn)}\n`),
+  )
 }
 
 function renderRunTable(rows: readonly AssignmentRow[], results: RowResults): string {
   const settings = listVaryingSettings(rows)
-  return textTable(
+  return renderTextTable(
     [
       tableTexts.name,
       tableTexts.accuracy,
@@ -90,9 +95,16 @@ function renderFigures(
   axis: FigureAxisName,
 ): string[] {
   const lines = toFigureLines(rows, results)
-  return Array.from({ length: Math.ceil(lines.length / MAX_LINES) }, (_, i) => {
-    const plot = figureOf(lines.slice(i * MAX_LINES, (i + 1) * MAX_LINES), axis)
-    return figure(plot.caption, svgOf(drawFigure(plot.figure, figureWidths.page)), plot.caption)
+  return Array.from({ length: Math.ceil(lines.length / MAX_FIGURE_LINES) }, (_, i) => {
+    const plot = buildMethodFigure(
+      lines.slice(i * MAX_FIGURE_LINES, (i + 1) * MAX_FIGURE_LINES),
+      axis,
+    )
+    return renderFigure(
+      plot.caption,
+      renderSvg(drawFigure(plot.figure, figureWidths.page)),
+      plot.caption,
+    )
   })
 }
 
@@ -109,7 +121,7 @@ const renderShards = (rows: readonly AssignmentRow[], results: RowResults) =>
   listRowPartitions(rows, results)
     .map(({ labels, config, shards }) => {
       const columns = shards.map((values, rank) => ({ name: pageTexts.worker(rank), values }))
-      const table = heatTable(
+      const table = renderHeatTable(
         listClassNames(config, shards[0].length),
         columns,
         formatCount,

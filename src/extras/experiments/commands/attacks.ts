@@ -1,3 +1,9 @@
+/*
+ * `lab attacks`: trains small simulated runs under Byzantine attacks, and prints a table of
+ * accuracies. A cell of the table is one run, with an algorithm, an attack, a number of attackers
+ * and a defense.
+ */
+
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -76,7 +82,7 @@ const SCHEMA = 'tabswarm/attacks/1'
  * Settings of all runs, as in the first release, whose tables are continued: a run takes seconds,
  * but still learns something.
  */
-const common = {
+const sharedSettings = {
   model: 'cnn',
   trainImages: 2_000,
   testImages: 100,
@@ -91,10 +97,6 @@ const realAttacks = attackNames.filter((name) => name !== 'none')
 /** Compared unless `--aggregators` names others. */
 const defaultAggregators = ['none', 'clipping', 'trimmed-mean', 'median']
 
-/**
- * `lab attacks`: measures how much accuracy attackers cost, how much of it each defense saves, and
- * what the defenses cost without an attack.
- */
 export function attacksCommand(): Command {
   const command = new Command('attacks')
     .description(
@@ -153,29 +155,35 @@ export function attacksCommand(): Command {
     )
   return addDefaultsFlag(command).action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
-    const config = resolveStored({ ...common, topology, workers, steps, seed }).config
-    const earlier = await tableIn(flags.out, config)
-    const defaults = flags.defaults ?? (earlier ? (earlier.defaults ?? 1) : CONFIG_VERSION)
-    const wanted = cellsOf(flags)
+    const config = resolveStored({ ...sharedSettings, topology, workers, steps, seed }).config
+    const earlierTable = await readEarlierTable(flags.out, config)
+    const defaults =
+      flags.defaults ?? (earlierTable ? (earlierTable.defaults ?? 1) : CONFIG_VERSION)
+    const plannedCells = listCells(flags)
     // Refuses settings that cannot run before the first run begins.
-    for (const cell of wanted) configOf(config, cell, defaults)
-    if (!flags.defaults && !earlier)
+    for (const cell of plannedCells) resolveCellConfig(config, cell, defaults)
+    if (!flags.defaults && !earlierTable)
       for (const id of flags.algorithms)
         printChangedDefaults(tryResolveConfig({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
-    const cells = earlier && (earlier.defaults ?? 1) === defaults ? earlier.cells : []
+    const cells =
+      earlierTable && (earlierTable.defaults ?? 1) === defaults ? earlierTable.cells : []
     const table: AttackTable = { schema: SCHEMA, config: toStoredConfig(config), defaults, cells }
     const signal = createInterruptSignal()
     const backend = await openBackend(await chooseBackend('simd'))
     const progress = createProgressLine('attacks')
-    for (const [i, cell] of wanted.entries()) {
-      if (table.cells.some((known) => isSame(known, cell))) continue
+    for (const [i, cell] of plannedCells.entries()) {
+      if (table.cells.some((finishedCell) => isSameCell(finishedCell, cell))) continue
       progress.update(
         'training',
-        i / wanted.length,
-        `${i + 1} of ${wanted.length}: ${nameOf(cell)}`,
+        i / plannedCells.length,
+        `${i + 1} of ${plannedCells.length}: ${describeCell(cell)}`,
       )
-      const accuracy = await accuracyOf(configOf(config, cell, defaults), backend, signal)
+      const accuracy = await measureAccuracy(
+        resolveCellConfig(config, cell, defaults),
+        backend,
+        signal,
+      )
       if (signal.aborted) break
       table.cells.push({ ...cell, accuracy })
       await writeFileAtomically(flags.out, formatJsonFile(table))
@@ -185,27 +193,27 @@ export function attacksCommand(): Command {
     )
     if (signal.aborted) process.exitCode = 130
     process.stdout.write(
-      `${textOf(wanted.flatMap((cell) => table.cells.find((known) => isSame(known, cell)) ?? []))}\n`,
+      `${formatTable(plannedCells.flatMap((cell) => table.cells.find((finishedCell) => isSameCell(finishedCell, cell)) ?? []))}\n`,
     )
   })
 }
 
-type Wanted = Omit<AttackedRun, 'accuracy'>
+type PlannedCell = Omit<AttackedRun, 'accuracy'>
 
-function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] {
+function listCells({ algorithms, attacks, defences, attackers }: Flags): PlannedCell[] {
   const counts = Array.from({ length: attackers }, (_, i) => i + 1)
   const attacked = attacks.flatMap((attack) => counts.map((attackers) => ({ attack, attackers })))
   return algorithms.flatMap((algorithm) =>
-    [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((one) =>
-      defences.map((defence) => ({ algorithm, defence, ...one }) as Wanted),
+    [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((attackSettings) =>
+      defences.map((defence) => ({ algorithm, defence, ...attackSettings }) as PlannedCell),
     ),
   )
 }
 
 /** @throws ConfigError where the algorithm has no such defense, or too many attack */
-function configOf(
+function resolveCellConfig(
   config: RunConfig,
-  { algorithm, defence, attack, attackers }: Wanted,
+  { algorithm, defence, attack, attackers }: PlannedCell,
   defaults: number,
 ): RunConfig {
   const { defendAgainst, trainerVersion, ...shared } = config
@@ -215,8 +223,11 @@ function configOf(
   ).config
 }
 
-/** The table of an earlier command with the same settings; null if there is none. */
-async function tableIn(file: string, config: RunConfig): Promise<AttackTable | null> {
+/**
+ * Reads the table that an earlier command has written with the same settings; null if there is
+ * none.
+ */
+async function readEarlierTable(file: string, config: RunConfig): Promise<AttackTable | null> {
   const text = await readFile(file, 'utf8').catch(() => null)
   if (text === null) return null
   try {
@@ -227,18 +238,18 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
   }
 }
 
-async function accuracyOf(
+async function measureAccuracy(
   config: RunConfig,
   backend: Backend,
   signal: AbortSignal,
 ): Promise<AttackedRun['accuracy']> {
   try {
-    const place = createLocalDataAccess({ sources: [ownDataSource], signal })
+    const dataAccess = createLocalDataAccess({ sources: [ownDataSource], signal })
     const { summary } = await simulate({
       run: randomUUID(),
       config,
       backend,
-      dataAccess: place,
+      dataAccess,
       signal,
     })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }
@@ -248,17 +259,20 @@ async function accuracyOf(
   }
 }
 
-const isSame = (a: Wanted, b: Wanted) =>
+const isSameCell = (a: PlannedCell, b: PlannedCell) =>
   a.algorithm === b.algorithm &&
   a.defence === b.defence &&
   a.attack === b.attack &&
   a.attackers === b.attackers
 
-const nameOf = ({ algorithm, defence, attack, attackers }: Wanted) =>
+const describeCell = ({ algorithm, defence, attack, attackers }: PlannedCell) =>
   `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, aggregator ${defence}`
 
-/** Markdown: a row for each algorithm and attack, a column for each defense. */
-function textOf(cells: AttackedRun[]): string {
+/**
+ * Formats the table as Markdown, with a row for each algorithm and attack, and a column for each
+ * defense.
+ */
+function formatTable(cells: AttackedRun[]): string {
   const defences = [...new Set(cells.map(({ defence }) => defence))]
   const rows = new Map<string, AttackedRun[]>()
   for (const cell of cells) {
@@ -266,14 +280,16 @@ function textOf(cells: AttackedRun[]): string {
     const name = `${title} | ${cell.attack} | ${cell.attackers}`
     rows.set(name, [...(rows.get(name) ?? []), cell])
   }
-  const shown = (cell?: AttackedRun) =>
-    !cell ? '' : cell.accuracy ? `${(100 * cell.accuracy.mean).toFixed(0)} %` : 'diverged'
+  const formatCell = (cell?: AttackedRun) => {
+    if (!cell) return ''
+    return cell.accuracy ? `${(100 * cell.accuracy.mean).toFixed(0)} %` : 'diverged'
+  }
   return [
     `| method | attack | attackers | ${defences.join(' | ')} |`,
     `| --- | --- | --- |${' --- |'.repeat(defences.length)}`,
     ...[...rows].map(
-      ([name, own]) =>
-        `| ${name} | ${defences.map((defence) => shown(own.find((cell) => cell.defence === defence))).join(' | ')} |`,
+      ([name, rowCells]) =>
+        `| ${name} | ${defences.map((defence) => formatCell(rowCells.find((cell) => cell.defence === defence))).join(' | ')} |`,
     ),
   ].join('\n')
 }

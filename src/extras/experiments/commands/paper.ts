@@ -1,3 +1,8 @@
+/*
+ * `lab paper`: tests the claims of papers, and repeats well-known benchmarks. Each claim
+ * (paper/claim.ts) defines sweeps at up to three scales, and the comparisons that decide it.
+ */
+
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
@@ -11,31 +16,31 @@ import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import type { RunSpeed } from '../../../engine/index.ts'
 import type { Settings } from '../figures/methods.ts'
-import { tableText } from '../sweep/table.ts'
+import { formatSweepTable } from '../sweep/table.ts'
 import { countRuns } from '../sweep/tuning.ts'
 import {
-  chosenPlan,
-  issueOfOnly,
-  isWanted,
-  keepSummary,
-  type Only,
-  parseOnly,
+  findFilterProblem,
+  matchesFilter,
+  parseRowFilter,
+  planSelectedRuns,
+  type RowFilter,
   readKnownRuns,
-  Seeds,
+  SeedCounts,
+  writeKnownSummary,
 } from './paper/chosen-runs.ts'
 import {
   type Claim,
   getDefaultSeedCounts,
-  planOfClaim,
+  listClaimScales,
+  planClaim,
   type Scale,
   scales,
-  scalesOf,
 } from './paper/claim.ts'
 import { claims } from './paper/index.ts'
-import { besidePublished, besideText } from './paper/published.ts'
-import { comparedText, describeSpeedup, verdictText } from './paper/text.ts'
+import { formatBenchmarkLine, listBenchmarkRows } from './paper/published.ts'
+import { describeComparison, describeSpeedup, formatVerdict } from './paper/text.ts'
 import { evaluateClaim } from './paper/verdict.ts'
-import { dryRunText, durationText, estimateSeconds } from './sweep/estimate.ts'
+import { describeDryRun, estimateSeconds, formatRoughDuration } from './sweep/estimate.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
 
 interface PaperFlags extends MachineFlags {
@@ -44,14 +49,13 @@ interface PaperFlags extends MachineFlags {
   mostSeeds?: number
   out: string
   known?: string
-  only?: Only
+  only?: RowFilter
   queue?: string
   dryRun?: boolean
 }
 
-const names = [...claims.map(({ name }) => name), 'all']
+const claimNames = [...claims.map(({ name }) => name), 'all']
 
-/** `lab paper`: tests the claims of papers, and repeats the benchmarks that people cite. */
 export function paperCommand(): Command {
   const command = new Command('paper')
     .description(
@@ -59,8 +63,8 @@ export function paperCommand(): Command {
     )
     .addArgument(
       new Argument('[claim]', 'one of them, or all')
-        .choices(names)
-        .argParser(createNameParser(names)),
+        .choices(claimNames)
+        .argParser(createNameParser(claimNames)),
     )
     .addOption(
       acceptOneOf(
@@ -95,38 +99,47 @@ export function paperCommand(): Command {
     .option(
       '--only <settings>',
       'only the rows with these settings, such as algorithm=fedavg,partition=iid; for either of two: algorithm=fedavg,algorithm=fedprox',
-      parseOnly,
+      parseRowFilter,
     )
     .option(
       '--queue <url>',
       'PostgreSQL server for the queue, postgres://...: then other machines can help with `lab sweep work`',
     )
     .option('--dry-run', 'list the runs, estimate the time, and stop')
-  return addMachineFlags(command).action(async (name: string | undefined, given: PaperFlags) => {
-    const { threads, dryRun, only = [] } = given
-    if (!name) return list(threads)
-    const named = claims.filter((claim) => claim.name === name)
-    const isChosen = command.getOptionValueSource('scale') !== 'default'
-    const scale = isChosen || named.length === 0 ? given.scale : scalesOf(named[0])[0]
-    const flags = { ...given, scale }
-    const chosen =
-      name === 'all' ? claims.filter((claim) => scalesOf(claim).includes(scale)) : named
-    for (const claim of chosen)
-      if (!scalesOf(claim).includes(scale))
-        command.error(
-          `error: --scale: got "${scale}"; allowed for ${name}: ${scalesOf(claim).join(', ')}`,
+  return addMachineFlags(command).action(
+    async (name: string | undefined, parsedFlags: PaperFlags) => {
+      const { threads, dryRun, only = [] } = parsedFlags
+      if (!name) return printClaims(threads)
+      const namedClaims = claims.filter((claim) => claim.name === name)
+      const isScaleGiven = command.getOptionValueSource('scale') !== 'default'
+      const scale =
+        isScaleGiven || namedClaims.length === 0
+          ? parsedFlags.scale
+          : listClaimScales(namedClaims[0])[0]
+      const flags = { ...parsedFlags, scale }
+      const selectedClaims =
+        name === 'all'
+          ? claims.filter((claim) => listClaimScales(claim).includes(scale))
+          : namedClaims
+      for (const claim of selectedClaims)
+        if (!listClaimScales(claim).includes(scale))
+          command.error(
+            `error: --scale: got "${scale}"; allowed for ${name}: ${listClaimScales(claim).join(', ')}`,
+          )
+      for (const claim of selectedClaims) {
+        const issue = findFilterProblem(only, planClaim(claim, scale, 1).rows)
+        if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
+      }
+      if (!dryRun) return testClaims(selectedClaims, flags)
+      for (const claim of selectedClaims) {
+        const { first } = countSeeds(claim, flags)
+        const countRowSeeds = (settings: Settings) => (matchesFilter(settings, only) ? first : 0)
+        process.stdout.write(
+          await describeDryRun(planClaim(claim, scale, first, countRowSeeds), threads),
         )
-    for (const claim of chosen) {
-      const issue = issueOfOnly(only, planOfClaim(claim, scale, 1).rows)
-      if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
-    }
-    if (!dryRun) return putToTheTest(chosen, flags)
-    for (const claim of chosen) {
-      const { first } = countSeeds(claim, flags)
-      const countOf = (settings: Settings) => (isWanted(settings, only) ? first : 0)
-      process.stdout.write(await dryRunText(planOfClaim(claim, scale, first, countOf), threads))
-    }
-  })
+      }
+    },
+  )
 }
 
 function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
@@ -136,13 +149,13 @@ function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
 }
 
 /** Prints all claims, and how long it takes to test each on this machine. */
-async function list(threads: number): Promise<void> {
+async function printClaims(threads: number): Promise<void> {
   const speeds = new Map<string, RunSpeed>()
   for (const claim of claims) {
-    process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.says}.\n`)
-    for (const scale of scalesOf(claim)) {
-      const plan = planOfClaim(claim, scale, getDefaultSeedCounts(claim, scale).first)
-      const time = durationText(await estimateSeconds(plan, threads, speeds))
+    process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.statement}.\n`)
+    for (const scale of listClaimScales(claim)) {
+      const plan = planClaim(claim, scale, getDefaultSeedCounts(claim, scale).first)
+      const time = formatRoughDuration(await estimateSeconds(plan, threads, speeds))
       process.stdout.write(
         `  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`,
       )
@@ -150,10 +163,10 @@ async function list(threads: number): Promise<void> {
   }
 }
 
-async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promise<void> {
+async function testClaims(selectedClaims: readonly Claim[], flags: PaperFlags): Promise<void> {
   const signal = createInterruptSignal()
-  for (const claim of chosen) {
-    process.stdout.write(await judgedText(claim, flags, signal))
+  for (const claim of selectedClaims) {
+    process.stdout.write(await testClaim(claim, flags, signal))
     if (signal.aborted) {
       process.exitCode = 130
       return
@@ -162,34 +175,37 @@ async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promis
 }
 
 /**
- * Runs what the claim needs, with more seeds where that can still decide something, and returns
- * what came out.
+ * Runs a claim's sweep, adds seeds while that can still decide a comparison, and returns the
+ * results as text.
  */
-async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
+async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
   const { out, scale, known: knownFolder, only = [] } = flags
   const { first, most } = countSeeds(claim, flags)
-  const seeds = new Seeds(first, most)
-  const place = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
-  const chosen =
+  const seeds = new SeedCounts(first, most)
+  const knownFlag = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
+  const onlyFlag =
     only.length > 0 ? ` --only ${quoteShellWord(only.map((part) => part.join('=')).join(','))}` : ''
-  const again = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${quoteShellWord(out)}${place}${chosen}`
+  const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
   for (;;) {
-    const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
-    const plan = chosenPlan(claim, scale, { seeds, only, known })
+    const knownRuns = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
+    const plan = planSelectedRuns(claim, scale, { seeds, only, known: knownRuns })
     const summary = await runSweep({
       ...flags,
       plan,
-      known,
+      known: knownRuns,
       folder: path.join(out, plan.name),
-      again,
+      resumeCommand,
       signal,
     })
-    if (knownFolder) await keepSummary(knownFolder, summary)
+    if (knownFolder) await writeKnownSummary(knownFolder, summary)
     const { compared, speedups, verdict } = evaluateClaim(claim, summary)
-    if (!signal.aborted && seeds.add(compared, summary.table)) continue
+    if (!signal.aborted && seeds.addSeeds(compared, summary.table)) continue
     const details = claim.benchmark
-      ? [...besidePublished(claim, summary).map(besideText), claim.benchmark.differs]
-      : [...speedups.map(describeSpeedup), ...compared.map((one) => comparedText(one, claim))]
-    return `${tableText(summary.table)}\n\n${claim.says} (${claim.paper})${claim.benchmark ? '' : `: ${verdictText(verdict, claim)}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
+      ? [...listBenchmarkRows(claim, summary).map(formatBenchmarkLine), claim.benchmark.differences]
+      : [
+          ...speedups.map(describeSpeedup),
+          ...compared.map((comparison) => describeComparison(comparison, claim)),
+        ]
+    return `${formatSweepTable(summary.table)}\n\n${claim.statement} (${claim.paper})${claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
   }
 }

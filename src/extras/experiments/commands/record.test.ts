@@ -7,7 +7,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { labScript, projectFolder } from '../../../cli/system/paths.ts'
 import { TASK } from '../leaderboard/tables.ts'
-import { recordsPage } from './records.ts'
+import { formatLeaderboard } from './records.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-record-'))
 const at = (...names: string[]) => path.join(folder, ...names)
@@ -89,20 +89,22 @@ it('sorts each ranking by its own figure, keeps markup out of the table, and tak
   entry('a', 'short', 1, 9e6)
   entry('b', '<b>|quiet', 2, 1e6)
   const rows = [
-    ...(await recordsPage(at('entries'))).matchAll(/^\| (\d) \| (\d) \| (\d) \|.* (\S+) \|$/gm),
+    ...(await formatLeaderboard(at('entries'))).matchAll(
+      /^\| (\d) \| (\d) \| (\d) \|.* (\S+) \|$/gm,
+    ),
   ].map((row) => row.slice(1))
   expect(rows).toEqual([
     ['1', '1', '2', '&#60;b&#62;&#124;quiet'],
     ['2', '2', '1', 'short'],
   ])
   changed('entries/c.json', {})
-  await expect(recordsPage(at('entries'))).rejects.toThrow(
+  await expect(formatLeaderboard(at('entries'))).rejects.toThrow(
     'c.json: dataset: got "shapes10"; allowed: "cifar10"',
   )
 })
 
 it('has written docs/cifar10.md from the records of the project', async () => {
   expect(readFileSync(path.join(projectFolder, 'docs/cifar10.md'), 'utf8')).toContain(
-    await recordsPage(path.join(projectFolder, 'records')),
+    await formatLeaderboard(path.join(projectFolder, 'records')),
   )
 })

@@ -1,6 +1,7 @@
 /*
- * `lab record`: makes the record of a run from its folder, and runs a record again to see whether
- * it holds.
+ * `lab record`. A record is an entry of the leaderboard: a run's settings, results and hash, with
+ * which anybody can repeat it. This command makes one from a run's folder, or runs one again to see
+ * whether it holds.
  */
 
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
@@ -17,10 +18,16 @@ import { createProgressLine } from '../../../cli/system/progress.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { readMetricHeader } from '../../../cluster/index.ts'
 import { ConfigError, getErrorMessage, parseRunConfig } from '../../../engine/index.ts'
-import { outcomeOf, type Verdict, verdictOf, verdictOfSettings } from '../leaderboard/outcome.ts'
-import { dataSha256Of, type RunRecord, recordOf, recordText } from '../leaderboard/record.ts'
-import { whyNoEntry } from '../leaderboard/tables.ts'
-import { readRecordFile, recordsPage } from './records.ts'
+import {
+  checkRecordSettings,
+  compareWithRecord,
+  computeOutcome,
+  type RunRecord,
+  type Verdict,
+} from '../leaderboard/outcome.ts'
+import { createRecord, formatRecord, hashDataset } from '../leaderboard/record.ts'
+import { listDisqualifications } from '../leaderboard/tables.ts'
+import { formatLeaderboard, readRecordFile } from './records.ts'
 
 interface Flags {
   by?: string
@@ -30,7 +37,7 @@ interface Flags {
   markdown?: boolean
 }
 
-/** 1 is that of every command for what cannot be read or run. */
+/** The exit code 1 is taken: every command uses it for input that cannot be read or run. */
 const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
 
 export function recordCommand(extras: Extras): Command {
@@ -56,37 +63,38 @@ export function recordCommand(extras: Extras): Command {
       'after',
       '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, with another copy of the data set or another backend, which give another hash.',
     )
-    .action(async (place: string, flags: Flags) => {
-      if (flags.markdown) process.stdout.write(await recordsPage(place))
-      else if ((await stat(place).catch(() => null))?.isDirectory()) await make(place, flags)
-      else await check(extras, place, flags)
+    .action(async (target: string, flags: Flags) => {
+      if (flags.markdown) process.stdout.write(await formatLeaderboard(target))
+      else if ((await stat(target).catch(() => null))?.isDirectory())
+        await makeRecord(target, flags)
+      else await checkRecord(extras, target, flags)
     })
 }
 
-async function make(
+async function makeRecord(
   folder: string,
   { by, out = path.join(folder, 'record.json') }: Flags,
 ): Promise<void> {
-  const run = await runIn(folder)
+  const run = await readFinishedRun(folder)
   if (by === undefined)
     throw new ConfigError([
       { field: '--by', message: 'got nothing; a record needs the name of who has made it' },
     ])
-  // What is wrong with the run is said before a data set is fetched for it.
-  const made = recordOf(run, { by, dataSha256: null })
-  const record = { ...made, dataSha256: await dataOf(made) }
+  // The run is validated first, so that no data set is downloaded for an invalid one.
+  const unhashedRecord = createRecord(run, { by, dataSha256: null })
+  const record = { ...unhashedRecord, dataSha256: await hashRecordData(unhashedRecord) }
   try {
     await mkdir(path.dirname(out), { recursive: true })
-    await writeFile(out, recordText(record))
+    await writeFile(out, formatRecord(record))
   } catch (error) {
     throw new ResultsError(
       `--out got ${JSON.stringify(out)}, where no file can be written (${getErrorMessage(error)})`,
     )
   }
-  process.stdout.write(`${claimOf(record)}written to ${out}\n`)
+  process.stdout.write(`${describeRecord(record)}written to ${out}\n`)
 }
 
-async function runIn(folder: string) {
+async function readFinishedRun(folder: string) {
   try {
     const summary = await readRunSummary(folder)
     if (summary?.schema !== 'tabswarm/summary/1') throw new Error('it has no summary.json of a run')
@@ -99,7 +107,7 @@ async function runIn(folder: string) {
   }
 }
 
-async function check(
+async function checkRecord(
   extras: Extras,
   file: string,
   { by, out = resolveDefaultPath('results'), threads, backend }: Flags,
@@ -112,16 +120,16 @@ async function check(
       },
     ])
   const record = await readRecordFile(file)
-  process.stdout.write(claimOf(record))
+  process.stdout.write(describeRecord(record))
   const verdict =
-    verdictOfSettings(record) ?? (await repeat(extras, record, { out, threads }, backend))
+    checkRecordSettings(record) ?? (await repeatRecord(extras, record, { out, threads }, backend))
   process.stdout.write(
     [verdict.text, ...verdict.differences.map((line) => `  ${line}`), ''].join('\n'),
   )
   process.exitCode = exitCodes[verdict.status]
 }
 
-async function repeat(
+async function repeatRecord(
   extras: Extras,
   record: RunRecord,
   flags: { out: string; threads?: number },
@@ -129,7 +137,7 @@ async function repeat(
 ): Promise<Verdict> {
   const config = parseRunConfig({ ...record.config, backend })
   await makeResultsFolder(flags.out)
-  const dataSha256 = await dataOf(record)
+  const dataSha256 = await hashRecordData(record)
   if (dataSha256 !== record.dataSha256)
     process.stderr.write(
       `This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`,
@@ -138,29 +146,29 @@ async function repeat(
     simulateInProcess(run, flags),
   )
   if (summary.status !== 'finished') throw new Interrupted()
-  return verdictOf(record, {
+  return compareWithRecord(record, {
     dataSha256,
-    result: outcomeOf(summary),
+    result: computeOutcome(summary),
     backend: summary.workers[0].backend ?? backend,
   })
 }
 
-function dataOf({ config }: RunRecord): Promise<string | null> {
+function hashRecordData({ config }: RunRecord): Promise<string | null> {
   const line = createProgressLine(config.dataset)
-  return dataSha256Of(config.dataset, (name) =>
+  return hashDataset(config.dataset, (name) =>
     ensureDataset(name, {
       onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail),
     }),
   )
 }
 
-/** What a record says, and whether it qualifies for the tables. */
-function claimOf(record: RunRecord): string {
+/** Describes a record, and says whether it qualifies for the leaderboard. */
+function describeRecord(record: RunRecord): string {
   const { accuracy, steps, bytes, images } = record.result
-  const [shownBytes, shownImages] = [bytes, images].map((count) => count.toLocaleString('en-US'))
-  const issues = whyNoEntry(record).map(({ field, message }) => `  ${field}: ${message}`)
+  const [bytesText, imagesText] = [bytes, images].map((count) => count.toLocaleString('en-US'))
+  const issues = listDisqualifications(record).map(({ field, message }) => `  ${field}: ${message}`)
   return [
-    `${record.by}: ${(100 * accuracy).toFixed(2)} % on ${record.config.dataset} after ${steps} steps, ${shownBytes} bytes and ${shownImages} images`,
+    `${record.by}: ${(100 * accuracy).toFixed(2)} % on ${record.config.dataset} after ${steps} steps, ${bytesText} bytes and ${imagesText} images`,
     issues.length === 0 ? 'It qualifies for the tables.' : 'It does not qualify for the tables:',
     ...issues,
     '',

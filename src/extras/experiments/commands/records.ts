@@ -1,4 +1,6 @@
-/* Reads files with records, and writes the page with their tables. */
+/*
+ * Reads records, which are the entries of the leaderboard, and writes the leaderboard as Markdown.
+ */
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -12,9 +14,14 @@ import {
   TextError,
 } from '../../../engine/index.ts'
 import { formatMarkdownTable, getFieldFlag, readRuleName } from '../../../library/index.ts'
-import { TOLERANCE, verdictOfSettings } from '../leaderboard/outcome.ts'
-import { type RunRecord, readRecord } from '../leaderboard/record.ts'
-import { GOAL, TASK, tables, whyNoEntry } from '../leaderboard/tables.ts'
+import { checkRecordSettings, type RunRecord, TOLERANCE } from '../leaderboard/outcome.ts'
+import { readRecord } from '../leaderboard/record.ts'
+import {
+  listDisqualifications,
+  rankingTables,
+  TARGET_ACCURACY,
+  TASK,
+} from '../leaderboard/tables.ts'
 
 /** A record has two kilobytes, and a few more with a typed rule. */
 const MAX_BYTES = 1_000_000
@@ -26,18 +33,18 @@ export async function readRecordFile(file: string): Promise<RunRecord> {
   } catch (error) {
     if (error instanceof TextError)
       throw new ResultsError(`${file} ${error.message}; expected a record, or the folder of a run`)
-    throw error instanceof ConfigError ? refusal(file, error.message.split('\n')) : error
+    throw error instanceof ConfigError ? createFileError(file, error.message.split('\n')) : error
   }
 }
 
-const refusal = (file: string, lines: string[]) =>
+const createFileError = (file: string, lines: string[]) =>
   new ResultsError(lines.map((line) => `${file}: ${line}`).join('\n'))
 
 interface Entry extends RunRecord {
   name: string
 }
 
-async function entriesIn(folder: string): Promise<Entry[]> {
+async function readEntries(folder: string): Promise<Entry[]> {
   const names = await readdir(folder).catch((error: unknown) => {
     throw new ResultsError(
       `${folder} cannot be read (${getErrorMessage(error)}); expected a folder with records`,
@@ -47,31 +54,33 @@ async function entriesIn(folder: string): Promise<Entry[]> {
   for (const name of names.filter((name) => name.endsWith('.json')).sort()) {
     const file = path.join(folder, name)
     const record = await readRecordFile(file)
-    const broken = [
-      ...whyNoEntry(record).map(({ field, message }) => `${field}: ${message}`),
-      ...(verdictOfSettings(record)?.differences ?? []),
+    const problems = [
+      ...listDisqualifications(record).map(({ field, message }) => `${field}: ${message}`),
+      ...(checkRecordSettings(record)?.differences ?? []),
     ]
-    if (broken.length > 0) throw refusal(file, broken)
+    if (problems.length > 0) throw createFileError(file, problems)
     entries.push({ ...record, name })
   }
   return entries
 }
 
-/** Names come from strangers, and must not become links, markup or columns. */
-const plain = (text: string) =>
+/**
+ * Escapes Markdown, since names come from strangers and must not become links, markup or columns.
+ */
+const escapeMarkdown = (text: string) =>
   text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
 
-function rowOf({ name, by, config: { algorithm, model }, result }: Entry): string[] {
+function formatEntryCells({ name, by, config: { algorithm, model }, result }: Entry): string[] {
   const method =
     readRuleName(String(algorithm.rule ?? '')).trim() ||
     (findAlgorithm(algorithm)?.title ?? algorithm.id)
   return [
-    `[${plain(method)}](../records/${encodeURIComponent(name)})`,
+    `[${escapeMarkdown(method)}](../records/${encodeURIComponent(name)})`,
     model,
     Math.round(result.bytes / 1e6).toLocaleString('en-US'),
     result.images.toLocaleString('en-US'),
     (100 * result.accuracy).toFixed(2),
-    plain(by),
+    escapeMarkdown(by),
   ]
 }
 
@@ -79,20 +88,20 @@ function rowOf({ name, by, config: { algorithm, model }, result }: Entry): strin
  * The leaderboard, which is a section of docs/cifar10.md.
  * @throws ResultsError if a file in the folder does not qualify
  */
-export async function recordsPage(folder: string): Promise<string> {
-  const entries = await entriesIn(folder)
+export async function formatLeaderboard(folder: string): Promise<string> {
+  const entries = await readEntries(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${getFieldFlag({ path })} ${value}`)
-  const rankings = tables.map(({ least, admits = () => true }) =>
+  const rankings = rankingTables.map(({ least, admits = () => true }) =>
     entries
       .filter(({ config }) => admits(config))
       .sort((a, b) => a.result[least] - b.result[least]),
   )
   const rows = rankings[0].map((entry) => [
     ...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')),
-    ...rowOf(entry),
+    ...formatEntryCells(entry),
   ])
   const header = [
-    ...tables.map(({ title }) => title),
+    ...rankingTables.map(({ title }) => title),
     'algorithm',
     'model',
     'MB',
@@ -102,7 +111,7 @@ export async function recordsPage(folder: string): Promise<string> {
   ]
   return `# Leaderboard
 
-Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/extras/experiments/leaderboard/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](guides/resnet-vit.md#batchnorm-calibration).
+Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * TARGET_ACCURACY} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/extras/experiments/leaderboard/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](guides/resnet-vit.md#batchnorm-calibration).
 
 \`\`\`sh
 node scripts/lab.mjs simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { Command } from 'commander'
 import { isPackage, projectFolder } from '../../../cli/system/paths.ts'
-import { sweepsIn, writeReport } from './report/files.ts'
+import { readSweepResults, writeReport } from './report/files.ts'
 
 /** `lab report`: writes the results of sweeps as a page in Markdown. */
 export function reportCommand(): Command {
@@ -20,7 +20,7 @@ export function reportCommand(): Command {
       'a short page: leave out the tables with every row of the sweeps, and sentences that repeat a table or a map',
     )
     .action(async (folders: string[], { out, rows }: { out: string; rows: boolean }) => {
-      const sweeps = (await Promise.all(folders.map(sweepsIn))).flat()
+      const sweeps = (await Promise.all(folders.map(readSweepResults))).flat()
       await writeReport(out, sweeps, rows)
       process.stderr.write(`${sweeps.length} sweep${sweeps.length === 1 ? '' : 's'} in ${out}\n`)
     })

@@ -1,3 +1,8 @@
+/*
+ * `lab sweep` and its subcommands. A sweep is a table of experiments that a YAML file describes.
+ * Its runs wait in a queue, from which this machine and others take them.
+ */
+
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,23 +15,23 @@ import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
 import { ConfigError, quoteValue, WHY_NO_QUEUE } from '../../../engine/index.ts'
-import { svgOf } from '../figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_LINES } from '../figures/figure.ts'
+import { renderSvg } from '../figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../figures/figure.ts'
 import { loadFont } from '../figures/font.ts'
-import { type FigureAxisName, figureAxes, figureOf } from '../figures/methods.ts'
-import { pdfOf } from '../figures/pdf.ts'
-import { tableText } from '../sweep/table.ts'
-import { sweepsIn } from './report/files.ts'
-import { methodsIn } from './report/page.ts'
+import { buildMethodFigure, type FigureAxisName, figureAxes } from '../figures/methods.ts'
+import { renderPdf } from '../figures/pdf.ts'
+import { formatSweepTable } from '../sweep/table.ts'
+import { readSweepResults } from './report/files.ts'
+import { listReportedMethods } from './report/page.ts'
 import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
 import { openServer } from './sweep/database.ts'
-import { defaultsIn, planIn } from './sweep/defaults.ts'
-import { dryRunText } from './sweep/estimate.ts'
-import { withUserData } from './sweep/of-user-data.ts'
+import { findDefaultsVersion, planSweepInFolder } from './sweep/defaults.ts'
+import { describeDryRun } from './sweep/estimate.ts'
 import { type Job, SweepQueue } from './sweep/queue.ts'
 import { readSweepFile } from './sweep/read.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
-import { work } from './sweep/work.ts'
+import { attachUserData } from './sweep/user-data.ts'
+import { computeQueuedRuns } from './sweep/work.ts'
 
 interface SweepFlags extends MachineFlags {
   out?: string
@@ -67,31 +72,31 @@ export function sweepCommand(): Command {
     .addCommand(showCommand())
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
-    const written = await readSweepFile(file)
-    if (written.source && flags.queue !== undefined)
+    const sweepFile = await readSweepFile(file)
+    if (sweepFile.source && flags.queue !== undefined)
       throw new ConfigError([
         {
           field: '--queue',
           message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}`,
         },
       ])
-    const folder = flags.out ?? resolveDefaultPath(path.join('results', written.name))
-    const sweep = await withUserData(written, await defaultsIn(folder, written))
-    const plan = await planIn(folder, sweep)
+    const folder = flags.out ?? resolveDefaultPath(path.join('results', sweepFile.name))
+    const sweep = await attachUserData(sweepFile, await findDefaultsVersion(folder, sweepFile))
+    const plan = await planSweepInFolder(folder, sweep)
     for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])]))
       process.stderr.write(`${note}\n`)
-    if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))
+    if (flags.dryRun) process.stdout.write(await describeDryRun(plan, flags.threads))
     else {
-      const again = `${terminalCommand} sweep ${quoteShellWord(file)} --out ${quoteShellWord(folder)}`
+      const resumeCommand = `${terminalCommand} sweep ${quoteShellWord(file)} --out ${quoteShellWord(folder)}`
       const { table, status } = await runSweep({
         ...flags,
         sweep,
         plan,
         folder,
-        again,
+        resumeCommand,
         signal: createInterruptSignal(),
       })
-      process.stdout.write(`${tableText(table)}\n`)
+      process.stdout.write(`${formatSweepTable(table)}\n`)
       if (status === 'stopped') process.exitCode = 130
     }
   })
@@ -153,20 +158,23 @@ function figureCommand(): Command {
             message: `got ${quoteValue(out)}; allowed: files ending in .pdf or .svg`,
           },
         ])
-      const [sweep, second] = await sweepsIn(folder)
-      if (second)
+      const [sweep, secondSweep] = await readSweepResults(folder)
+      if (secondSweep)
         throw new ResultsError(
           `got ${quoteValue(folder)}, which contains several sweeps; expected the folder of one`,
         )
-      const methods = methodsIn(sweep)
+      const methods = listReportedMethods(sweep)
       if (methods.length === 0)
         throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
-      const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)
+      const { figure, caption, note } = buildMethodFigure(methods.slice(0, MAX_FIGURE_LINES), x)
       const drawing = drawFigure(figure, figureWidths[width])
-      await writeFileAtomically(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
-      if (methods.length > MAX_LINES)
+      await writeFileAtomically(
+        out,
+        isPdf ? renderPdf(drawing, await loadFont()) : renderSvg(drawing),
+      )
+      if (methods.length > MAX_FIGURE_LINES)
         process.stderr.write(
-          `drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`,
+          `drawn are the first ${MAX_FIGURE_LINES} of ${methods.length} rows; more lines could not be told apart\n`,
         )
       if (note) process.stderr.write(`${note}\n`)
       process.stderr.write(`${out} has the figure. Its caption:\n`)
@@ -201,19 +209,19 @@ function workCommand(): Command {
       const database = await openServer(url)
       const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: false })
       process.stderr.write(`ready for runs, on ${threads} threads\n`)
-      let busyMs = performance.now()
-      const isOver = () => performance.now() - busyMs >= 60_000 * idle
+      let lastBusyMs = performance.now()
+      const isOver = () => performance.now() - lastBusyMs >= 60_000 * idle
       const onBusy = () => {
-        busyMs = performance.now()
+        lastBusyMs = performance.now()
       }
       const onTake = ({ key, config: { algorithm, model, workers, seed } }: Job) =>
         process.stderr.write(
           `run ${key}: ${algorithm.id}, ${model}, ${workers} workers, seed ${seed}\n`,
         )
       const onRestart = (message: string) => process.stderr.write(`${message}\n`)
-      const artifacts = new ArtifactTransfer(database, queue.me)
+      const artifacts = new ArtifactTransfer(database, queue.machineId)
       try {
-        await work({
+        await computeQueuedRuns({
           threads,
           parallel,
           queue,

@@ -10,7 +10,7 @@ import {
   nameTensorboardFolders,
   TENSORBOARD_EVENT_FILE,
 } from '../../../library/index.ts'
-import { nameOf } from '../figures/methods.ts'
+import { nameMethod } from '../figures/methods.ts'
 import { readSweepSummary } from '../sweep/sweep-summary.ts'
 
 /**
@@ -18,7 +18,7 @@ import { readSweepSummary } from '../sweep/sweep-summary.ts'
  * @throws ConfigError, ResultsError
  */
 export async function writeTensorBoard(source: string, out: string): Promise<void> {
-  const runs = await runsIn(source)
+  const runs = await listMetricFiles(source)
   const folders = nameTensorboardFolders(runs.map(({ name }) => name)).map((name) =>
     path.join(out, name),
   )
@@ -46,7 +46,7 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
   process.stderr.write(`to look at it: tensorboard --logdir ${quoteShellWord(out)}\n`)
 }
 
-async function runsIn(source: string): Promise<{ name: string; file: string }[]> {
+async function listMetricFiles(source: string): Promise<{ name: string; file: string }[]> {
   const [summary, folder] = ['summary.json', 'runs'].map((name) => path.join(source, name))
   if (!existsSync(summary) || !existsSync(folder)) {
     const file = await findMetricsFile(source)
@@ -64,7 +64,7 @@ async function runsIn(source: string): Promise<{ name: string; file: string }[]>
       },
     ])
   return runs.map(({ key, purpose, settings }) => ({
-    name: `${purpose === 'trial' ? 'trial ' : ''}${nameOf(settings)}`,
+    name: `${purpose === 'trial' ? 'trial ' : ''}${nameMethod(settings)}`,
     file: path.join(folder, path.basename(key), 'metrics.jsonl'),
   }))
 }

@@ -21,21 +21,21 @@ export type Shape =
 export type Anchor = 'start' | 'middle' | 'end'
 
 export interface Drawing {
-  /** what it shows, for people who hear it */
+  /** The accessible name, for screen readers. */
   title: string
   width: number
   height: number
   shapes: readonly Shape[]
 }
 
-export const lineOf = (color: string, width: number, ...points: Point[]): Shape => ({
+export const createLine = (color: string, width: number, ...points: Point[]): Shape => ({
   kind: 'line',
   points,
   color,
   width,
 })
 
-export const textAt = (
+export const createText = (
   text: string,
   at: Point,
   size: number,
@@ -49,7 +49,7 @@ export const textAt = (
 })
 
 /** A rectangle between two opposite corners. */
-export function boxOf(color: string, [left, top]: Point, [right, bottom]: Point): Shape {
+export function createRectangle(color: string, [left, top]: Point, [right, bottom]: Point): Shape {
   const corner = (x: number, y: number): Point => [x, y]
   return {
     kind: 'area',
@@ -62,42 +62,42 @@ export function boxOf(color: string, [left, top]: Point, [right, bottom]: Point)
 export const EDGE_WIDTH = 0.7
 
 /** Writes a drawing as SVG. Its texts stay texts, which drawing programs can change. */
-export function svgOf({ title, width, height, shapes }: Drawing): string {
+export function renderSvg({ title, width, height, shapes }: Drawing): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}pt" height="${height}pt" viewBox="0 0 ${width} ${height}" font-family="Helvetica, Arial, sans-serif">
 <title>${escapeText(title)}</title>
 <rect width="100%" height="100%" fill="#fff"/>
-${shapes.map(elementOf).join('\n')}
+${shapes.map(renderShape).join('\n')}
 </svg>
 `
 }
 
-function elementOf(shape: Shape): string {
+function renderShape(shape: Shape): string {
   switch (shape.kind) {
     case 'line': {
       const dash = shape.dash ? ` stroke-dasharray="${shape.dash.join(' ')}"` : ''
-      return `<path d="${pathOf(shape.points)}" fill="none" stroke="${shape.color}" stroke-width="${shape.width}" stroke-linejoin="round"${dash}/>`
+      return `<path d="${formatPath(shape.points)}" fill="none" stroke="${shape.color}" stroke-width="${shape.width}" stroke-linejoin="round"${dash}/>`
     }
     case 'area': {
       const edge = shape.edge ? ` stroke="${shape.edge}" stroke-width="${EDGE_WIDTH}"` : ''
-      return `<path d="${pathOf(shape.points)}Z" fill="${shape.color}"${shape.opacity ? ` fill-opacity="${shape.opacity}"` : ''}${edge}/>`
+      return `<path d="${formatPath(shape.points)}Z" fill="${shape.color}"${shape.opacity ? ` fill-opacity="${shape.opacity}"` : ''}${edge}/>`
     }
     case 'text': {
-      const [x, y] = shape.at.map(rounded)
-      const place = shape.upwards
+      const [x, y] = shape.at.map(roundLength)
+      const position = shape.upwards
         ? `transform="translate(${x} ${y}) rotate(-90)"`
         : `x="${x}" y="${y}"`
-      return `<text ${place} font-size="${shape.size}" text-anchor="${shape.anchor}">${escapeText(shape.text)}</text>`
+      return `<text ${position} font-size="${shape.size}" text-anchor="${shape.anchor}">${escapeText(shape.text)}</text>`
     }
     default:
       return shape satisfies never
   }
 }
 
-const pathOf = (points: readonly Point[]) =>
-  `M${points.map((point) => point.map(rounded).join(' ')).join('L')}`
+const formatPath = (points: readonly Point[]) =>
+  `M${points.map((point) => point.map(roundLength).join(' ')).join('L')}`
 
 /** Hundredths of a point are finer than any printer. */
-export const rounded = (length: number): number => Math.round(100 * length) / 100
+export const roundLength = (length: number): number => Math.round(100 * length) / 100
 
 const entities: Record<string, string> = {
   '&': '&amp;',
@@ -109,11 +109,11 @@ const entities: Record<string, string> = {
 
 /** Characters that XML 1.0 does not allow, not even as entities. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the expression is meant to match control characters
-const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g
+const FORBIDDEN_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g
 
 /**
  * Escapes text for HTML and SVG, between tags or in a quoted attribute. Names and messages may come
  * from anybody.
  */
 export const escapeText = (text: string): string =>
-  text.replace(forbidden, '').replace(/[&<>"']/g, (character) => entities[character])
+  text.replace(FORBIDDEN_CHARACTERS, '').replace(/[&<>"']/g, (character) => entities[character])

@@ -2,12 +2,12 @@ import { unzlibSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { parseRunConfig, toStoredConfig } from '../../../engine/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
-import { svgOf } from './drawing.ts'
+import { renderSvg } from './drawing.ts'
 import { drawFigure, figureWidths } from './figure.ts'
-import { FIRST_CHARACTER, loadFont, printable, WIDTHS } from './font.ts'
-import { figureOf, methodsOf } from './methods.ts'
-import { notebookOfRun, notebookOfSweep } from './notebook.ts'
-import { pdfOf } from './pdf.ts'
+import { FIRST_CHARACTER, GLYPH_WIDTHS, loadFont, toPrintableText } from './font.ts'
+import { buildMethodFigure, listSweepMethods } from './methods.ts'
+import { buildRunNotebook, buildSweepNotebook } from './notebook.ts'
+import { renderPdf } from './pdf.ts'
 
 type Run = SweepSummary['runs'][number]
 
@@ -64,7 +64,7 @@ const sweep: SweepSummary = {
 }
 
 it('a figure has a line for each method, with a band of one standard deviation, and says so in its caption', () => {
-  const { figure, caption } = figureOf(methodsOf(sweep), 'steps')
+  const { figure, caption } = buildMethodFigure(listSweepMethods(sweep), 'steps')
   expect(caption).toBe(
     'Test accuracy of the averaged model on Shapes-10 with 8 workers. Lines are means over 2 seeds, and bands show one standard deviation.',
   )
@@ -81,10 +81,10 @@ it('a figure has a line for each method, with a band of one standard deviation, 
 })
 
 it('bytes are on a logarithmic axis, which leaves out what sent nothing; a single run has no band', () => {
-  const [method] = methodsOf(sweep)
+  const [method] = listSweepMethods(sweep)
   const [run] = method.runs
   const curve = [{ ...run.curve[0], step: 5, sentBytes: 0 }, ...run.curve]
-  const { figure, caption } = figureOf([{ ...method, runs: [{ curve }] }], 'megabytes')
+  const { figure, caption } = buildMethodFigure([{ ...method, runs: [{ curve }] }], 'megabytes')
   expect(figure.lines[0].points).toEqual([
     { x: 1, y: 30 },
     { x: 2, y: 50 },
@@ -93,10 +93,13 @@ it('bytes are on a logarithmic axis, which leaves out what sent nothing; a singl
 })
 
 it('names from anybody stay text in an SVG, within the width of a column', () => {
-  const [method] = methodsOf(sweep)
+  const [method] = listSweepMethods(sweep)
   const name = `<script> & ${'very '.repeat(30)}long`
-  const drawing = drawFigure(figureOf([{ ...method, name }], 'steps').figure, figureWidths.column)
-  const svg = svgOf(drawing)
+  const drawing = drawFigure(
+    buildMethodFigure([{ ...method, name }], 'steps').figure,
+    figureWidths.column,
+  )
+  const svg = renderSvg(drawing)
   expect(svg).toMatch(/^<svg [^>]*width="234pt"/)
   expect(svg).toContain('>&lt;script&gt; &amp; very ')
   const texts = drawing.shapes.flatMap((shape) => (shape.kind === 'text' ? shape.text : []))
@@ -112,7 +115,10 @@ it('names from anybody stay text in an SVG, within the width of a column', () =>
 it('a PDF says where its parts are, and has the font with it', async () => {
   const font = await loadFont()
   const pdf = Buffer.from(
-    pdfOf(drawFigure(figureOf(methodsOf(sweep), 'steps').figure, figureWidths.column), font),
+    renderPdf(
+      drawFigure(buildMethodFigure(listSweepMethods(sweep), 'steps').figure, figureWidths.column),
+      font,
+    ),
   )
   const text = pdf.toString('latin1')
   const [, table] = /startxref\n(\d+)\n%%EOF\n$/.exec(text) ?? []
@@ -154,16 +160,16 @@ it('knows the widths of the letters in the font', async () => {
       ? (code + delta) % 65_536
       : font.readUInt16BE(stretch + 3 * length + 2 + offset + 2 * (code - first))
   }
-  const text = printable('Dirichlet α 0.1 (%), GT-DSUM: “each-round” – é')
+  const text = toPrintableText('Dirichlet α 0.1 (%), GT-DSUM: “each-round” – é')
   expect(text).toBe('Dirichlet alpha 0.1 (%), GT-DSUM: "each-round" - e')
   for (const letter of text) {
     const code = letter.charCodeAt(0)
-    expect([letter, WIDTHS[code - FIRST_CHARACTER]]).toEqual([
+    expect([letter, GLYPH_WIDTHS[code - FIRST_CHARACTER]]).toEqual([
       letter,
       font.readUInt16BE(metrics + 4 * glyphOf(code)),
     ])
   }
-  expect(printable('模型 {x}')).toBe('?? ?x?')
+  expect(toPrintableText('模型 {x}')).toBe('?? ?x?')
 })
 
 interface Cell {
@@ -178,11 +184,11 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
     dataset: 'own',
     classNames: ['"cat"', "Ana's dog"],
   })
-  const single = notebookOfRun(
+  const single = buildRunNotebook(
     { id: 'run/1', method: 'GT-DSUM', config, parametersSha256: null },
     { title: 'My *first* run', start: 'tabswarm' },
   )
-  for (const text of [single, notebookOfSweep(sweep) ?? '']) {
+  for (const text of [single, buildSweepNotebook(sweep) ?? '']) {
     const { cells, ...notebook }: { cells: Cell[] } = JSON.parse(text)
     expect(notebook).toMatchObject({
       nbformat: 4,
@@ -216,7 +222,7 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
   )
   expect(single).toContain('in place of PATH')
   expect(
-    notebookOfSweep({ ...sweep, table: sweep.table.map(({ config: _, ...row }) => row) }),
+    buildSweepNotebook({ ...sweep, table: sweep.table.map(({ config: _, ...row }) => row) }),
   ).toBeNull()
 })
 
@@ -226,7 +232,7 @@ it('names typed rules by what the others do not say, and their numbers as they d
     ...rowOf('own-rule'),
     settings: { 'algorithm.rule': rule, 'algorithm.rule.K': 4 },
   }))
-  expect(methodsOf({ table: rows, runs: [] }).map(({ name }) => name)).toEqual([
+  expect(listSweepMethods({ table: rows, runs: [] }).map(({ name }) => name)).toEqual([
     'm = 0.5 m + g, K 4',
     'm = 0.9 m + g, K 4',
   ])

@@ -1,11 +1,18 @@
 import { chooseAxisTicks, toAxisFraction } from '../../../library/index.ts'
-import { type Drawing, lineOf, type Point, rounded, type Shape, textAt } from './drawing.ts'
-import { widthOf } from './font.ts'
+import {
+  createLine,
+  createText,
+  type Drawing,
+  type Point,
+  roundLength,
+  type Shape,
+} from './drawing.ts'
+import { measureText } from './font.ts'
 
 /*
- * Draws curves for paper: as wide as a column, with letters that can be read at that size, and
- * lines that differ in color, dashes and marks, so that they can be told apart in gray and by
- * people who are color-blind.
+ * Draws a line chart for print. It is as wide as a column, with text that can be read at that size.
+ * Lines differ in color, dashes and markers, so that they can be told apart in gray and by people
+ * who are color-blind. Lengths are in points.
  */
 
 export interface FigurePoint {
@@ -30,7 +37,7 @@ interface FigureAxis {
 }
 
 export interface Figure {
-  /** what it shows, for people who hear it */
+  /** The accessible name, for screen readers. */
   title: string
   x: FigureAxis
   y: FigureAxis
@@ -41,22 +48,22 @@ export interface Figure {
 export const figureWidths = { column: 3.25 * 72, page: 6.75 * 72 }
 
 /** More lines would be impossible to tell apart. */
-export const MAX_LINES = 8
+export const MAX_FIGURE_LINES = 8
 
-const LETTERS = 8
-const SMALL_LETTERS = 7
-const LINE = 1.1
-const GRID = '#dddddd'
-const INK = '#000000'
-const MARK = 2.1
-/** Marks along a line, at most. */
-const MARKS = 7
+const FONT_SIZE = 8
+const SMALL_FONT_SIZE = 7
+const LINE_WIDTH = 1.1
+const GRID_COLOR = '#dddddd'
+const AXIS_COLOR = '#000000'
+const MARKER_RADIUS = 2.1
+/** The most markers along a line. */
+const MAX_MARKERS = 7
 
 /**
  * Okabe and Ito's colors, ordered so that neighbors also differ in gray. Their yellow is too light
  * for white paper.
  */
-export const colors = [
+export const figureColors = [
   '#0072b2',
   '#d55e00',
   '#000000',
@@ -77,24 +84,24 @@ const dashes: readonly (readonly number[] | undefined)[] = [
   [1, 2],
 ]
 
-const polygon = (corners: number, turned = 0): Point[] =>
+const polygon = (corners: number, rotation = 0): Point[] =>
   Array.from({ length: corners }, (_, i) => {
-    const angle = ((i + turned) * 2 * Math.PI) / corners
+    const angle = ((i + rotation) * 2 * Math.PI) / corners
     return [Math.sin(angle), -Math.cos(angle)]
   })
 /** Outlines of the marks: circle, square, triangle, diamond, then the same in white. */
-const marks = [polygon(20), polygon(4, 0.5), polygon(3), polygon(4)].map((outline, i) =>
+const markerOutlines = [polygon(20), polygon(4, 0.5), polygon(3), polygon(4)].map((outline, i) =>
   outline.map(([x, y]): Point => [x * [1, 1.2, 1.3, 1.3][i], y * [1, 1.2, 1.3, 1.3][i]]),
 )
 
-/** How a line looks, by its place in the figure. */
-export function lookOf(line: number) {
-  const color = colors[line % colors.length]
-  const outline = marks[line % marks.length]
-  const isHollow = Math.floor(line / marks.length) % 2 === 1
+/** Returns the style of the line with this index. */
+export function getFigureLineStyle(line: number) {
+  const color = figureColors[line % figureColors.length]
+  const outline = markerOutlines[line % markerOutlines.length]
+  const isHollow = Math.floor(line / markerOutlines.length) % 2 === 1
   const markAt = ([x, y]: Point): Shape => ({
     kind: 'area',
-    points: outline.map(([dx, dy]) => [x + MARK * dx, y + MARK * dy]),
+    points: outline.map(([dx, dy]) => [x + MARKER_RADIUS * dx, y + MARKER_RADIUS * dy]),
     color: isHollow ? '#ffffff' : color,
     edge: color,
   })
@@ -104,90 +111,105 @@ export function lookOf(line: number) {
 /** Draws a figure. @param width in points, such as one of `figureWidths` */
 export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawing {
   const points = lines.flatMap((line) => line.points)
-  const across = axisOf(
+  const xAxis = buildAxis(
     points.map((point) => point.x),
     { log: x.log ?? false, count: width < 300 ? 4 : 8, isTight: true },
   )
-  const up = axisOf(
+  const yAxis = buildAxis(
     points.flatMap((point) => [point.low ?? point.y, point.y, point.high ?? point.y]),
     { log: y.log ?? false, count: 5, isTight: false },
   )
-  const legend = legendOf(lines, width)
+  const legend = layOutLegend(lines, width)
   const left =
-    LETTERS + 6 + Math.max(...up.ticks.map((tick) => widthOf(tickText(tick), SMALL_LETTERS)))
-  const right = width - Math.max(4, widthOf(tickText(across.ticks.at(-1) ?? 0), SMALL_LETTERS) / 2)
+    FONT_SIZE +
+    6 +
+    Math.max(...yAxis.ticks.map((tick) => measureText(formatTick(tick), SMALL_FONT_SIZE)))
+  const right =
+    width - Math.max(4, measureText(formatTick(xAxis.ticks.at(-1) ?? 0), SMALL_FONT_SIZE) / 2)
   const top = legend.height + 4
   const bottom = top + Math.round(width < 300 ? 0.56 * width : 0.36 * width)
-  const placeOf = (at: { x: number }, value: number): Point => [
-    left + across.at(at.x) * (right - left),
-    bottom - up.at(value) * (bottom - top),
+  const toPosition = (at: { x: number }, value: number): Point => [
+    left + xAxis.at(at.x) * (right - left),
+    bottom - yAxis.at(value) * (bottom - top),
   ]
 
-  const grid = up.ticks.flatMap((tick) => {
-    const height = bottom - up.at(tick) * (bottom - top)
+  const grid = yAxis.ticks.flatMap((tick) => {
+    const height = bottom - yAxis.at(tick) * (bottom - top)
     return [
-      lineOf(GRID, 0.5, [left, height], [right, height]),
-      textAt(tickText(tick), [left - 3, height + 0.35 * SMALL_LETTERS], SMALL_LETTERS, 'end'),
+      createLine(GRID_COLOR, 0.5, [left, height], [right, height]),
+      createText(
+        formatTick(tick),
+        [left - 3, height + 0.35 * SMALL_FONT_SIZE],
+        SMALL_FONT_SIZE,
+        'end',
+      ),
     ]
   })
-  const foot = across.ticks.flatMap((tick) => {
-    const place = left + across.at(tick) * (right - left)
+  const xTicks = xAxis.ticks.flatMap((tick) => {
+    const tickX = left + xAxis.at(tick) * (right - left)
     return [
-      lineOf(INK, 0.6, [place, bottom], [place, bottom + 2.5]),
-      textAt(tickText(tick), [place, bottom + 4 + SMALL_LETTERS], SMALL_LETTERS),
+      createLine(AXIS_COLOR, 0.6, [tickX, bottom], [tickX, bottom + 2.5]),
+      createText(formatTick(tick), [tickX, bottom + 4 + SMALL_FONT_SIZE], SMALL_FONT_SIZE),
     ]
   })
   const labels: Shape[] = [
-    lineOf(INK, 0.6, [left, top], [left, bottom], [right, bottom]),
-    textAt(x.label, [(left + right) / 2, bottom + 6 + SMALL_LETTERS + LETTERS], LETTERS),
+    createLine(AXIS_COLOR, 0.6, [left, top], [left, bottom], [right, bottom]),
+    createText(x.label, [(left + right) / 2, bottom + 6 + SMALL_FONT_SIZE + FONT_SIZE], FONT_SIZE),
     {
       kind: 'text',
-      at: [LETTERS - 1, (top + bottom) / 2],
+      at: [FONT_SIZE - 1, (top + bottom) / 2],
       text: y.label,
-      size: LETTERS,
+      size: FONT_SIZE,
       anchor: 'middle',
       upwards: true,
     },
   ]
   const bands = lines.flatMap(({ points }, i): Shape[] => {
-    const around = points.filter(({ low, high }) => low !== undefined && high !== undefined)
-    if (around.length < 2) return []
+    const bandPoints = points.filter(({ low, high }) => low !== undefined && high !== undefined)
+    if (bandPoints.length < 2) return []
     const edge = [
-      ...around.map((point) => placeOf(point, point.high as number)),
-      ...around.toReversed().map((point) => placeOf(point, point.low as number)),
+      ...bandPoints.map((point) => toPosition(point, point.high as number)),
+      ...bandPoints.toReversed().map((point) => toPosition(point, point.low as number)),
     ]
-    return [{ kind: 'area', points: edge, color: lookOf(i).color, opacity: 0.16 }]
+    return [{ kind: 'area', points: edge, color: getFigureLineStyle(i).color, opacity: 0.16 }]
   })
-  const drawn = lines.flatMap(({ points }, i): Shape[] => {
-    const { color, dash, markAt } = lookOf(i)
-    const places = points.map((point) => placeOf(point, point.y))
+  const curves = lines.flatMap(({ points }, i): Shape[] => {
+    const { color, dash, markAt } = getFigureLineStyle(i)
+    const positions = points.map((point) => toPosition(point, point.y))
     const texts = points.flatMap(({ label }, at) =>
-      label ? textAt(label, [places[at][0], places[at][1] + 5 + SMALL_LETTERS], SMALL_LETTERS) : [],
+      label
+        ? createText(
+            label,
+            [positions[at][0], positions[at][1] + 5 + SMALL_FONT_SIZE],
+            SMALL_FONT_SIZE,
+          )
+        : [],
     )
-    // Each line has its marks elsewhere, because those of curves that meet would cover each other.
-    const every = Math.ceil(points.length / MARKS)
-    const marked = places.filter((_, at) => (at + i) % every === 0)
+    // The markers of each line are shifted, because those of overlapping curves would cover each
+    // other.
+    const markerStride = Math.ceil(points.length / MAX_MARKERS)
+    const markerPositions = positions.filter((_, at) => (at + i) % markerStride === 0)
     return [
-      ...(places.length > 1
-        ? [{ kind: 'line', points: places, color, width: LINE, dash } as const]
+      ...(positions.length > 1
+        ? [{ kind: 'line', points: positions, color, width: LINE_WIDTH, dash } as const]
         : []),
-      ...marked.map(markAt),
+      ...markerPositions.map(markAt),
       ...texts,
     ]
   })
   return {
     title,
-    width: rounded(width),
-    height: bottom + 10 + SMALL_LETTERS + LETTERS,
-    shapes: [...legend.shapes, ...grid, ...foot, ...bands, ...labels, ...drawn],
+    width: roundLength(width),
+    height: bottom + 10 + SMALL_FONT_SIZE + FONT_SIZE,
+    shapes: [...legend.shapes, ...grid, ...xTicks, ...bands, ...labels, ...curves],
   }
 }
 
 /**
- * An axis for these values. `at` is the place of a value, from 0 to 1.
- * @param options `isTight`: it ends with the last value
+ * Builds an axis for these values. `at` maps a value to its position, from 0 to 1.
+ * @param options with `isTight`, the axis ends at the largest value
  */
-function axisOf(
+function buildAxis(
   values: readonly number[],
   { log, count, isTight }: { log: boolean; count: number; isTight: boolean },
 ) {
@@ -212,43 +234,58 @@ function logTicks(min: number, max: number): number[] {
     { length: Math.ceil(Math.log10(max)) - Math.floor(Math.log10(min)) + 1 },
     (_, i) => Math.floor(Math.log10(min)) + i,
   )
-  const within = (factors: readonly number[]) =>
+  const listTicks = (factors: readonly number[]) =>
     powers
       .flatMap((power) => factors.map((factor) => Number(`${factor}e${power}`)))
       .filter((tick) => tick >= min && tick <= max)
-  const all = within([1, 2, 5])
-  return all.length > 7 ? within([1]) : all
+  const fineTicks = listTicks([1, 2, 5])
+  return fineTicks.length > 7 ? listTicks([1]) : fineTicks
 }
 
-const tickText = (tick: number) => tick.toLocaleString('en-US', { maximumSignificantDigits: 4 })
+const formatTick = (tick: number) => tick.toLocaleString('en-US', { maximumSignificantDigits: 4 })
 
-const SAMPLE = 20
-const GAP = 10
+const LEGEND_SAMPLE_WIDTH = 20
+const LEGEND_GAP = 10
 /** Viewers may show an SVG in a font with wider letters. */
-const SLACK = 1.1
+const FONT_WIDTH_MARGIN = 1.1
 
-/** The names of the lines with a piece of each, in as many rows as they need. */
-function legendOf(
+/** Lays out the legend: a sample of each line with its name, in as many rows as they need. */
+function layOutLegend(
   lines: readonly FigureLine[],
   width: number,
 ): { shapes: Shape[]; height: number } {
-  const row = LETTERS + 3
-  let [x, y] = [0, row - 3]
+  const rowHeight = FONT_SIZE + 3
+  let x = 0
+  let y = rowHeight - 3
   const shapes = lines.flatMap(({ name }, i): Shape[] => {
-    const texts = wrapped(name, width - SAMPLE - GAP)
-    const space = texts.length > 1 ? width : SAMPLE + 4 + SLACK * widthOf(name, LETTERS)
-    if (x > 0 && x + space > width) [x, y] = [0, y + row]
+    const texts = wrapText(name, width - LEGEND_SAMPLE_WIDTH - LEGEND_GAP)
+    const space =
+      texts.length > 1
+        ? width
+        : LEGEND_SAMPLE_WIDTH + 4 + FONT_WIDTH_MARGIN * measureText(name, FONT_SIZE)
+    if (x > 0 && x + space > width) {
+      x = 0
+      y += rowHeight
+    }
     const [from, top] = [x, y]
-    x += space + GAP
-    y += (texts.length - 1) * row
-    const { color, dash, markAt } = lookOf(i)
-    const middle = top - 0.33 * LETTERS
-    const sample = { ...lineOf(color, LINE, [from, middle], [from + SAMPLE, middle]), dash }
+    x += space + LEGEND_GAP
+    y += (texts.length - 1) * rowHeight
+    const { color, dash, markAt } = getFigureLineStyle(i)
+    const middle = top - 0.33 * FONT_SIZE
+    const sample = {
+      ...createLine(color, LINE_WIDTH, [from, middle], [from + LEGEND_SAMPLE_WIDTH, middle]),
+      dash,
+    }
     return [
       sample,
-      markAt([from + SAMPLE / 2, middle]),
+      markAt([from + LEGEND_SAMPLE_WIDTH / 2, middle]),
       ...texts.map((text, at) =>
-        textAt(text, [from + SAMPLE + 4, top + at * row], LETTERS, 'start'),
+        createText(
+          text,
+          [from + LEGEND_SAMPLE_WIDTH + 4, top + at * rowHeight],
+          FONT_SIZE,
+          'start',
+        ),
       ),
     ]
   })
@@ -256,11 +293,11 @@ function legendOf(
 }
 
 /**
- * A name in as many rows as it needs. It is never shortened, because its end may be all that tells
- * it from another one.
+ * Wraps a name into rows. It is never shortened, because its end may be all that distinguishes it
+ * from another one.
  */
-function wrapped(name: string, space: number): string[] {
-  const fits = (text: string) => SLACK * widthOf(text, LETTERS) <= space
+function wrapText(name: string, space: number): string[] {
+  const fits = (text: string) => FONT_WIDTH_MARGIN * measureText(text, FONT_SIZE) <= space
   const rows = ['']
   for (const piece of name.split(/(?<= )/).flatMap((word) => (fits(word) ? [word] : [...word]))) {
     if (fits((rows[rows.length - 1] + piece).trimEnd())) rows[rows.length - 1] += piece

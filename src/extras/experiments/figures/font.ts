@@ -5,7 +5,7 @@
  */
 
 /** The widths of the characters from the space to the tilde, in thousandths of the font's size. */
-export const WIDTHS: readonly number[] = [
+export const GLYPH_WIDTHS: readonly number[] = [
   ...[
     250, 319, 500, 833, 500, 833, 758, 278, 389, 389, 500, 778, 278, 333, 278, 500, 500, 500, 500,
     500, 500, 500, 500, 500,
@@ -24,18 +24,18 @@ export const WIDTHS: readonly number[] = [
   ],
 ]
 export const FIRST_CHARACTER = 32
-const WIDEST = 1_000
+const FALLBACK_WIDTH = 1_000
 
 /** The width of a text. */
-export const widthOf = (text: string, size: number): number =>
+export const measureText = (text: string, size: number): number =>
   (size / 1_000) *
   [...text].reduce(
-    (sum, letter) => sum + (WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER] ?? WIDEST),
+    (sum, letter) => sum + (GLYPH_WIDTHS[letter.charCodeAt(0) - FIRST_CHARACTER] ?? FALLBACK_WIDTH),
     0,
   )
 
 /** Greek letters that stand in formulas. */
-const greek: Readonly<Record<string, string>> = {
+const greekNames: Readonly<Record<string, string>> = {
   α: 'alpha',
   β: 'beta',
   γ: 'gamma',
@@ -45,20 +45,20 @@ const greek: Readonly<Record<string, string>> = {
   µ: 'mu',
   σ: 'sigma',
 }
-const LACKING = /[^ -~]|[<>\\`{|}]/g
+const UNSUPPORTED = /[^ -~]|[<>\\`{|}]/g
 
-/** A text in the letters that the font has, with a question mark for each other one. */
-export const printable = (text: string): string =>
+/** Converts a text to the characters that the font has, with a question mark for each other one. */
+export const toPrintableText = (text: string): string =>
   text
-    .replace(/[αβγεηλµσ]/g, (letter) => greek[letter])
+    .replace(/[αβγεηλµσ]/g, (letter) => greekNames[letter])
     .replace(/[‘’]/g, "'")
     .replace(/[“”]/g, '"')
     .replace(/[–—−]/g, '-')
     .normalize('NFKD')
     .replace(/\p{M}/gu, '')
-    .replace(LACKING, '?')
+    .replace(UNSUPPORTED, '?')
 
-const place = new URL('./KaTeX_SansSerif-Regular.ttf', import.meta.url)
+const fontUrl = new URL('./KaTeX_SansSerif-Regular.ttf', import.meta.url)
 
 /** The file of the font. */
 export async function loadFont(): Promise<Uint8Array> {
@@ -66,9 +66,9 @@ export async function loadFont(): Promise<Uint8Array> {
     // The name is a variable, so that the bundler of pages ignores it.
     const fileSystem = 'node:fs/promises'
     const { readFile } = await import(/* @vite-ignore */ fileSystem)
-    return readFile(place)
+    return readFile(fontUrl)
   }
-  const response = await fetch(place)
+  const response = await fetch(fontUrl)
   if (!response.ok)
     throw new Error(
       `The font of the figure could not be loaded (${response.status}). SVG needs none.`,

@@ -19,8 +19,8 @@ import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import type { Figure } from './figure.ts'
 
 /*
- * Algorithms that are compared: runs with the same settings and other seeds make one line, with a
- * band around it. They come from a sweep, or from runs that somebody has chosen on the dashboard.
+ * A method is one line of a figure: runs with the same settings and different seeds, drawn as their
+ * mean with a band around it. The runs come from a sweep, or have been chosen on the dashboard.
  */
 
 export type Settings = SweepSummary['table'][number]['settings']
@@ -31,7 +31,7 @@ export interface Method<
   name: string
   /** the settings of one of its runs; null if unknown */
   config: RunConfig | null
-  /** all with another seed */
+  /** Its runs, one for each seed. */
   runs: readonly Run[]
   /** their bytes are those of one worker, not of all */
   isPerWorker?: boolean
@@ -53,12 +53,12 @@ export interface SeedsPoint {
 }
 
 /**
- * Uses only steps at which all seeds were evaluated. Otherwise the mean would jump where a seed is
- * missing.
+ * Averages the curves of a method's seeds. It uses only steps at which all were evaluated, or the
+ * mean would jump where a seed is missing.
  */
-export function overSeeds(
+export function averageOverSeeds(
   runs: Method['runs'],
-  resultOf: (evaluation: Evaluation) => number = ({ accuracy }) => accuracy,
+  getResult: (evaluation: Evaluation) => number = ({ accuracy }) => accuracy,
 ): SeedsPoint[] {
   const bySteps = new Map<number, Evaluation[]>()
   for (const evaluation of runs.flatMap(({ curve }) => curve))
@@ -66,7 +66,7 @@ export function overSeeds(
   return [...bySteps]
     .filter(([, evaluations]) => evaluations.length === runs.length)
     .map(([step, evaluations]) => {
-      const values = evaluations.map(resultOf)
+      const values = evaluations.map(getResult)
       const mean = computeMean(values)
       return {
         step,
@@ -89,13 +89,13 @@ export function overSeeds(
  * The rows of a sweep's table. Trials of the tuning are left out, because they are evaluated on
  * other images.
  */
-export function methodsOf({
+export function listSweepMethods({
   table,
   runs,
 }: Pick<SweepSummary, 'table' | 'runs'>): Method<SweepSummary['runs'][number]>[] {
-  const ofRows = table.map((): SweepSummary['runs'] => [])
-  // A row lacks the settings that it has no use for, so a run belongs to the one that has most of
-  // its own.
+  const runsByRow = table.map((): SweepSummary['runs'] => [])
+  // A row lacks the settings that do not apply to it, so several can match a run. The one with the
+  // most settings wins.
   const rows = table
     .map(({ settings }, index) => ({ index, settings: Object.entries(settings) }))
     .sort((a, b) => b.settings.length - a.settings.length)
@@ -103,21 +103,23 @@ export function methodsOf({
     const row =
       rows.find(({ settings }) => settings.every(([name, value]) => run.settings[name] === value))
         ?.index ?? -1
-    if (row >= 0 && run.purpose === 'result' && run.status === 'finished') ofRows[row].push(run)
+    if (row >= 0 && run.purpose === 'result' && run.status === 'finished') runsByRow[row].push(run)
   }
-  const rules = table.flatMap(({ settings }) => (RULE in settings ? String(settings[RULE]) : []))
+  const rules = table.flatMap(({ settings }) =>
+    RULE_PATH in settings ? String(settings[RULE_PATH]) : [],
+  )
   return table.map((row, i) => {
-    const config = configOf(row)
+    const config = readRowConfig(row)
     // If only seeds vary, there is a single row without settings of its own.
     const name =
-      nameOf(row.settings, rules) ||
-      (config ? nameOf({ algorithm: config.algorithm.id }) : `row ${i + 1}`)
-    return { name, config, runs: ofRows[i] }
+      nameMethod(row.settings, rules) ||
+      (config ? nameMethod({ algorithm: config.algorithm.id }) : `row ${i + 1}`)
+    return { name, config, runs: runsByRow[i] }
   })
 }
 
 /** The settings of a row's first run; null if the file does not have them. */
-export function configOf({ config }: SweepSummary['table'][number]): RunConfig | null {
+export function readRowConfig({ config }: SweepSummary['table'][number]): RunConfig | null {
   try {
     return config ? readPastConfig(config) : null
   } catch {
@@ -126,26 +128,26 @@ export function configOf({ config }: SweepSummary['table'][number]): RunConfig |
   }
 }
 
-const RULE = 'algorithm.rule'
+const RULE_PATH = 'algorithm.rule'
 
 /**
- * The name of an algorithm among others, from the settings in which they differ:
- * `GT-DSUM, alpha 0.1, 4 local steps`.
- * @param rules what others have typed: of a rule, only what these do not say is named
+ * Names a method by the settings in which it differs from the others: `GT-DSUM, alpha 0.1, 4 local
+ * steps`.
+ * @param rules the typed rules of all methods; a rule is named by what distinguishes it from these
  */
-export const nameOf = (settings: Settings, rules: readonly string[] = []): string =>
+export const nameMethod = (settings: Settings, rules: readonly string[] = []): string =>
   Object.entries(settings)
     .map(([name, value]) => {
       if (name === 'algorithm') return findAlgorithm(String(value))?.title ?? String(value)
       if (name === 'control')
         return `Control: ${value === 'iid' ? 'IID' : String(value).replace('-', ' ')}`
-      if (name === RULE)
+      if (name === RULE_PATH)
         return labelRule(String(value), rules) || formatRuleInOneLine(String(value))
-      const last = name.split('.').at(-1) ?? name
-      // The numbers of a rule are called as it calls them.
-      const words = name.startsWith(RULE)
-        ? last
-        : last.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+      const key = name.split('.').at(-1) ?? name
+      // The constants of a typed rule keep their names.
+      const words = name.startsWith(RULE_PATH)
+        ? key
+        : key.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
       return typeof value === 'boolean'
         ? `${value ? 'with' : 'without'} ${words}`
         : `${words} ${value}`
@@ -164,19 +166,21 @@ export const figureAxes = {
   seconds: { label: 'Seconds', of: ({ seconds }: SeedsPoint) => seconds },
 }
 export type FigureAxisName = keyof typeof figureAxes
-/** What they count in runs with clients. */
-const ofClients: { [Axis in FigureAxisName]?: string } = {
+/** The labels of the axes for runs with simulated clients. */
+const clientAxisLabels: { [Axis in FigureAxisName]?: string } = {
   steps: 'Rounds',
   megabytes: 'MB that clients would send',
 }
 
-export const axisLabelOf = (axis: FigureAxisName, methods: readonly Method[]): string =>
-  (countedByAll(methods) === 'round' && ofClients[axis]) ||
-  (axis === 'megabytes' && methods[0]?.isPerWorker && 'MB sent per worker') ||
-  figureAxes[axis].label
+export function getAxisLabel(axis: FigureAxisName, methods: readonly Method[]): string {
+  const clientLabel = clientAxisLabels[axis]
+  if (clientLabel && getCommonProgressUnit(methods) === 'round') return clientLabel
+  if (axis === 'megabytes' && methods[0]?.isPerWorker) return 'MB sent per worker'
+  return figureAxes[axis].label
+}
 
-/** What these algorithms count: rounds if all of them have clients. */
-export const countedByAll = (methods: readonly Method[]): StepOrRound =>
+/** Returns the unit of progress: rounds if all methods have simulated clients. */
+export const getCommonProgressUnit = (methods: readonly Method[]): StepOrRound =>
   methods.length > 0 && methods.every(({ config }) => config && hasClients(config))
     ? 'round'
     : 'step'
@@ -189,20 +193,19 @@ export interface MethodFigure {
   note: string | null
 }
 
-/** The figure of these algorithms. */
-export function figureOf(methods: readonly Method[], axis: FigureAxisName): MethodFigure {
-  const { of, ...chosen } = figureAxes[axis]
-  const x = { ...chosen, label: axisLabelOf(axis, methods) }
+export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisName): MethodFigure {
+  const { of, ...axisOptions } = figureAxes[axis]
+  const x = { ...axisOptions, label: getAxisLabel(axis, methods) }
   const configs = methods.flatMap(({ config }) => config ?? [])
-  const dataset = common(configs.map((config) => titleOf(config.dataset)))
+  const dataset = findCommonValue(configs.map((config) => getDatasetTitle(config.dataset)))
   const score = scores[getTask(configs[0] ?? {})]
-  const on = dataset ? ` on ${dataset}` : ''
-  const label = `${score.title}${on}${score.unit ? ` (${score.unit})` : ''}`
-  const resultOf = (evaluation: Evaluation) =>
+  const datasetPhrase = dataset ? ` on ${dataset}` : ''
+  const label = `${score.title}${datasetPhrase}${score.unit ? ` (${score.unit})` : ''}`
+  const getResult = (evaluation: Evaluation) =>
     score.factor * (evaluation[score.field] ?? Number.NaN)
   const lines = methods.map(({ name, runs }) => ({
     name,
-    points: overSeeds(runs, resultOf)
+    points: averageOverSeeds(runs, getResult)
       // A logarithmic axis cannot show 0, and a model that has diverged has no result.
       .filter((point) => Number.isFinite(point.mean) && (!('log' in x) || of(point) > 0))
       .map((point) => ({
@@ -214,27 +217,29 @@ export function figureOf(methods: readonly Method[], axis: FigureAxisName): Meth
         }),
       })),
   }))
-  const title = `${score.title} of the averaged model${on}`
-  const workers = common(configs.map((config) => config.workers))
-  const caption = `${title}${workers ? ` with ${workers} worker${workers === 1 ? '' : 's'}` : ''}. ${averagedText(methods)}`
+  const title = `${score.title} of the averaged model${datasetPhrase}`
+  const workers = findCommonValue(configs.map((config) => config.workers))
+  const caption = `${title}${workers ? ` with ${workers} worker${workers === 1 ? '' : 's'}` : ''}. ${explainBands(methods)}`
   return {
     figure: { title, x, y: { label }, lines },
     caption,
-    note: methods.some(isSparse) ? SPARSE : null,
+    note: methods.some(isSparse) ? SPARSE_CURVES_NOTE : null,
   }
 }
 
-const SPARSE =
+const SPARSE_CURVES_NOTE =
   'The averaged model was tested at some of the evaluations only. For whole curves, train with “Evaluate averaged model” (--evaluate-averaged) set to always.'
-/** Curves that are thinned, because they are long, keep more points than this. */
-const MANY = 50
+/** Long curves are thinned, but keep more points than this. */
+const MIN_THINNED_POINTS = 50
 
 const isSparse = ({ config, runs }: Method) =>
   config !== null &&
-  runs.some(({ curve }) => curve.length < Math.min(MANY, 0.8 * countEvaluations(config)))
+  runs.some(
+    ({ curve }) => curve.length < Math.min(MIN_THINNED_POINTS, 0.8 * countEvaluations(config)),
+  )
 
-/** What the lines and bands of a figure are. */
-function averagedText(methods: readonly Method[]): string {
+/** Explains the lines and bands, for a caption. */
+function explainBands(methods: readonly Method[]): string {
   const counts = [...new Set(methods.map(({ runs }) => runs.length))].sort((a, b) => a - b)
   const [fewest, most] = [counts[0], counts[counts.length - 1]]
   if (most === 1) return 'Each line is a single run.'
@@ -242,14 +247,14 @@ function averagedText(methods: readonly Method[]): string {
 }
 
 /** The value that all have; undefined if they differ, or if there are none. */
-const common = <Value>(values: readonly Value[]): Value | undefined =>
+const findCommonValue = <Value>(values: readonly Value[]): Value | undefined =>
   new Set(values).size === 1 ? values[0] : undefined
 
-function titleOf(dataset: string): string {
+function getDatasetTitle(dataset: string): string {
   if (findUserData({ dataset })) return `own ${getDataNouns(dataset).data}`
-  const own = { shapes10: 'Shapes-10', speeches: speeches.title }
+  const builtInTitles = { shapes10: 'Shapes-10', speeches: speeches.title }
   return (
-    own[dataset as keyof typeof own] ??
+    builtInTitles[dataset as keyof typeof builtInTitles] ??
     Object.values(datasetFormats).find(({ name }) => name === dataset)?.title ??
     dataset
   )

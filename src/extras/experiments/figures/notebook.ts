@@ -1,8 +1,8 @@
 import { getTask, scores, toStoredConfig } from '../../../engine/index.ts'
 import { buildRepeatCommand, CHECKOUT_COMMAND, type PastRun } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
-import { colors } from './figure.ts'
-import { figureOf, type Method, methodsOf } from './methods.ts'
+import { figureColors } from './figure.ts'
+import { buildMethodFigure, listSweepMethods, type Method } from './methods.ts'
 
 /*
  * Notebooks for Jupyter (nbformat 4.5): the settings, a cell that repeats the runs, one that reads
@@ -18,7 +18,7 @@ export interface NotebookRun extends PastRun {
   parametersSha256: string | null
 }
 
-interface Lab {
+interface LabCommand {
   /** starts the lab's command line; default: in a checkout */
   start?: string
   /** the folder in which this command works; default: that of the notebook */
@@ -26,18 +26,21 @@ interface Lab {
 }
 
 /** The notebook of a single run. */
-export const notebookOfRun = (
+export const buildRunNotebook = (
   run: NotebookRun,
-  { title, ...lab }: Lab & { title: string },
-): string => notebookOf(title, [run], [{ name: run.method, config: run.config, runs: [] }], lab)
+  { title, ...lab }: LabCommand & { title: string },
+): string => buildNotebook(title, [run], [{ name: run.method, config: run.config, runs: [] }], lab)
 
 /**
  * The notebook of a sweep; null if its summary.json, from an earlier release, does not have the
  * settings.
  */
-export function notebookOfSweep({ name, table, runs }: SweepSummary, lab: Lab = {}): string | null {
-  const methods = methodsOf({ table, runs })
-  const all = methods.flatMap(({ name: method, config, runs }) =>
+export function buildSweepNotebook(
+  { name, table, runs }: SweepSummary,
+  lab: LabCommand = {},
+): string | null {
+  const methods = listSweepMethods({ table, runs })
+  const notebookRuns = methods.flatMap(({ name: method, config, runs }) =>
     runs.map(
       ({ key, settings, parametersSha256 }): NotebookRun | null =>
         config && {
@@ -48,16 +51,16 @@ export function notebookOfSweep({ name, table, runs }: SweepSummary, lab: Lab = 
         },
     ),
   )
-  return all.length === 0 || all.includes(null)
+  return notebookRuns.length === 0 || notebookRuns.includes(null)
     ? null
-    : notebookOf(name, all as NotebookRun[], methods, lab)
+    : buildNotebook(name, notebookRuns as NotebookRun[], methods, lab)
 }
 
-function notebookOf(
+function buildNotebook(
   title: string,
   runs: readonly NotebookRun[],
   methods: readonly Method[],
-  { start = CHECKOUT_COMMAND, folder = '.' }: Lab,
+  { start = CHECKOUT_COMMAND, folder = '.' }: LabCommand,
 ): string {
   // Repeated runs test the averaged model each time, for whole curves. The model stays the same.
   const repetitions = runs.map((run) => ({
@@ -69,24 +72,24 @@ function notebookOf(
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
   const { averaged: value, factor } = scores[getTask(runs[0].config)]
-  const { figure } = figureOf(methods, 'steps')
+  const { figure } = buildMethodFigure(methods, 'steps')
   const cells = [
-    markdown(
+    markdownCell(
       'about',
       `# ${title.replace(/([\\`*_[\]<>#])/g, '\\$1')}
 
 Made by Tabswarm, a federated training lab. Run the cells from top to bottom. They need the lab, pandas and matplotlib.`,
     ),
-    code('settings', `settings = ${python(settingsOf(runs))}`),
-    ...(notes.length > 0 ? [markdown('notes', notes.join('\n\n'))] : []),
-    code(
+    codeCell('settings', `settings = ${toPython(findSharedSettings(runs))}`),
+    ...(notes.length > 0 ? [markdownCell('notes', notes.join('\n\n'))] : []),
+    codeCell(
       'repeat',
       `import json, math, shutil, subprocess
 from pathlib import Path
 
-lab = ${python(folder)}  # the folder in which you start the lab; change it if this notebook lies elsewhere
-start = ${python(start.split(' '))}
-runs = ${python(
+lab = ${toPython(folder)}  # the folder in which you start the lab; change it if this notebook lies elsewhere
+start = ${toPython(start.split(' '))}
+runs = ${toPython(
         repetitions.map(({ run, words }) => ({
           method: run.method,
           seed: run.config.seed,
@@ -110,7 +113,7 @@ for run in runs:
     same = summary_of(run)[0]["parametersSha256"] == run["sha256"]
     print(run["method"], "seed", run["seed"], "" if run["sha256"] is None else "has the same model" if same else "has another model")`,
     ),
-    code(
+    codeCell(
       'read',
       `import pandas as pd
 
@@ -125,20 +128,20 @@ def read(run):
 curves = pd.concat([read(run) for run in runs], ignore_index=True)
 curves`,
     ),
-    code(
+    codeCell(
       'figure',
       `import matplotlib.pyplot as plt
 
 plt.rcParams.update({"font.size": 8, "pdf.fonttype": 42})
 figure, axes = plt.subplots(figsize=(3.25, 2.4), layout="constrained")  # inches: the width of a column
-looks = ${python(looks)}
+looks = ${toPython(lineStyles)}
 for i, (method, curve) in enumerate(curves.groupby("method", sort=False)):
     color, line, mark = looks[i % len(looks)]
     seeds = curve.groupby("step")["value"]
     mean, deviation = seeds.mean(), seeds.std().fillna(0)
     axes.plot(mean.index, mean, color=color, linestyle=line, marker=mark, markersize=3, linewidth=1.1, label=method)
     axes.fill_between(mean.index, mean - deviation, mean + deviation, color=color, alpha=0.16, linewidth=0)
-axes.set(xlabel="${figure.x.label}", ylabel=${python(figure.y.label)})
+axes.set(xlabel="${figure.x.label}", ylabel=${toPython(figure.y.label)})
 axes.legend(frameon=False, fontsize=7)
 figure.savefig("figure.pdf")`,
     ),
@@ -151,46 +154,54 @@ figure.savefig("figure.pdf")`,
 }
 
 /** Color, dashes and mark of each line, as matplotlib calls them. */
-const looks = colors.map((color, i) => [color, ['-', '--', ':', '-.'][i % 4], 'os^DvPX*'[i]])
+const lineStyles = figureColors.map((color, i) => [
+  color,
+  ['-', '--', ':', '-.'][i % 4],
+  'os^DvPX*'[i],
+])
 
 /** The settings that all runs share. */
-function settingsOf(runs: readonly NotebookRun[]): object {
+function findSharedSettings(runs: readonly NotebookRun[]): object {
   const [first, ...others] = runs.map(({ config }): [string, unknown][] =>
     Object.entries(toStoredConfig(config)),
   )
-  const written = others.map(
+  const serialized = others.map(
     (settings) => new Map(settings.map(([name, value]) => [name, JSON.stringify(value)])),
   )
   return Object.fromEntries(
     first.filter(([name, value]) =>
-      written.every((other) => other.get(name) === JSON.stringify(value)),
+      serialized.every((other) => other.get(name) === JSON.stringify(value)),
     ),
   )
 }
 
-/** A value as Python writes it, with a line for each entry of the outermost list or object. */
-function python(value: unknown, isInner = false): string {
+/**
+ * Formats a value as a Python literal, with a line for each entry of the outermost list or object.
+ */
+function toPython(value: unknown, isInner = false): string {
   if (value === null || value === undefined) return 'None'
   if (typeof value === 'boolean') return value ? 'True' : 'False'
   if (typeof value !== 'object') return JSON.stringify(value)
   const isList = Array.isArray(value)
   const entries = isList
-    ? value.map((one) => python(one, true))
-    : Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${python(one, true)}`)
+    ? value.map((item) => toPython(item, true))
+    : Object.entries(value).map(
+        ([name, item]) => `${JSON.stringify(name)}: ${toPython(item, true)}`,
+      )
   const [open, close] = isList ? '[]' : '{}'
-  const isShort = isInner || (isList && value.every((one) => typeof one !== 'object'))
+  const isShort = isInner || (isList && value.every((item) => typeof item !== 'object'))
   return isShort
     ? `${open}${entries.join(', ')}${close}`
     : `${open}\n${entries.map((entry) => `    ${entry},\n`).join('')}${close}`
 }
 
-const markdown = (id: string, source: string) => ({
+const markdownCell = (id: string, source: string) => ({
   cell_type: 'markdown',
   id,
   metadata: {},
   source,
 })
-const code = (id: string, source: string) => ({
+const codeCell = (id: string, source: string) => ({
   cell_type: 'code',
   id,
   metadata: {},

@@ -1,6 +1,6 @@
 /*
- * What comes out of a run, counted in one way for everybody, and whether a repetition bears out
- * what a record says.
+ * The outcome of a run for the leaderboard, counted in the same way for everybody, and the verdict
+ * on whether a repetition confirms a record (record.ts).
  */
 
 import { z } from 'zod'
@@ -19,7 +19,6 @@ import {
   type RunConfig,
   readPastConfig,
 } from '../../../engine/index.ts'
-import type { RunRecord } from './record.ts'
 
 const count = z.int().min(0)
 export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, 'allowed: 64 hexadecimal digits')
@@ -40,7 +39,7 @@ export const outcomeSchema = z.object({
 export type Outcome = z.output<typeof outcomeSchema>
 
 /** A run that has ended. */
-export interface Finished {
+export interface FinishedRun {
   summary: RunSummary
   /** name of the file with the trained model from which it began */
   from?: string
@@ -48,36 +47,36 @@ export interface Finished {
 
 export const reproducibleBackends: readonly RunConfig['backend'][] = ['simd', 'int16']
 
-/** The settings with which a run would give other bits on another machine, or the next time. */
-export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
-  const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
+/** Lists the settings with which a run would not be bitwise reproducible. */
+export function listIrreproducibleSettings(config: RunConfig): ConfigIssue[] {
+  const issueIf = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
     isWrong ? [{ field, message: `got ${quoteValue(got)}; allowed in a record: ${allowed}` }] : []
   return [
-    ...unless(
+    ...issueIf(
       findUserData(config) !== undefined,
       'dataset',
       config.dataset,
       'a data set that everybody has',
     ),
-    ...unless(
+    ...issueIf(
       !reproducibleBackends.includes(config.backend),
       'backend',
       config.backend,
       'simd or int16, which give bitwise equal results on every machine',
     ),
-    ...unless(
+    ...issueIf(
       config.maxStaleRounds > 0,
       'maxStaleRounds',
       config.maxStaleRounds,
       '0, because what comes late depends on timing',
     ),
-    ...unless(
+    ...issueIf(
       Boolean(findDifferentialPrivacy(config)),
       'privacy.id',
       config.privacy.id,
       'none or secure-aggregation, because noise is drawn in secret',
     ),
-    ...unless(
+    ...issueIf(
       hasClients(config),
       'clients',
       config.clients,
@@ -87,16 +86,18 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
 }
 
 /** The settings of a run, with the backend that `auto` has chosen. */
-export function settingsOf({ config, workers }: RunSummary): RunConfig {
+export function readEffectiveConfig({ config, workers }: RunSummary): RunConfig {
   const settings = readPastConfig(config)
-  const used = reproducibleBackends.find((name) => workers.every(({ backend }) => backend === name))
-  return settings.backend === 'auto' && used
-    ? { ...settings, backend: used, preferInt16: false }
+  const usedBackend = reproducibleBackends.find((name) =>
+    workers.every(({ backend }) => backend === name),
+  )
+  return settings.backend === 'auto' && usedBackend
+    ? { ...settings, backend: usedBackend, preferInt16: false }
     : settings
 }
 
 /** Why no record can be made of a run; empty if one can. */
-export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
+export function listRecordObstacles({ summary, from }: FinishedRun): ConfigIssue[] {
   if (summary.status !== 'finished')
     return [
       {
@@ -104,7 +105,7 @@ export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
         message: `got ${quoteValue(summary.status)}; allowed in a record: finished, because only a run’s end counts`,
       },
     ]
-  const issues = unrepeatableIn(settingsOf(summary))
+  const issues = listIrreproducibleSettings(readEffectiveConfig(summary))
   if (!summary.simulated)
     issues.push({
       field: 'simulated',
@@ -118,11 +119,12 @@ export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
   return issues
 }
 
-const modelIn = (config: RunConfig) => buildTrainedModel({ ...config, ...dataShapeOf(config) })
+const buildRunModel = (config: RunConfig) =>
+  buildTrainedModel({ ...config, ...dataShapeOf(config) })
 const isCalibrated = (config: RunConfig) =>
-  config.calibrationImages > 0 && modelIn(config).normalizes !== undefined
+  config.calibrationImages > 0 && buildRunModel(config).normalizes !== undefined
 
-function imagesOf(config: RunConfig): number {
+function countRecordImages(config: RunConfig): number {
   const { steps, batchSize, workers } = config
   const calibrations = config.calibrateEvaluations ? countEvaluations(config) : 1
   const calibrated = isCalibrated(config)
@@ -131,19 +133,19 @@ function imagesOf(config: RunConfig): number {
   return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrated
 }
 
-const bytesOfAverage = ({ workers }: RunConfig, values: number) =>
+const countAverageBytes = ({ workers }: RunConfig, values: number) =>
   2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values
 
 /**
- * The bytes of one average of BatchNorm's statistics, which only a calibration makes unnecessary.
- * Records of release 0.1.0 lack them.
+ * Returns the bytes of one average of BatchNorm's statistics, or 0 if a calibration replaces it.
+ * Records of release 0.1.0 do not count them.
  */
-function bytesOfStatistics(config: RunConfig): number {
-  const values = modelIn(config).nodes.reduce(
+function countStatisticsBytes(config: RunConfig): number {
+  const values = buildRunModel(config).nodes.reduce(
     (sum, { layer }) => sum + (layer.op === 'batch-norm' ? 2 * layer.mean.size : 0),
     0,
   )
-  return isCalibrated(config) ? 0 : bytesOfAverage(config, values)
+  return isCalibrated(config) ? 0 : countAverageBytes(config, values)
 }
 
 /**
@@ -151,24 +153,35 @@ function bytesOfStatistics(config: RunConfig): number {
  * But if the workers end with different models, nobody has the averaged one yet. Then the cheapest
  * global average is added: every other worker's model to one of them, and the mean back.
  */
-export function outcomeOf(summary: RunSummary): Outcome {
+export function computeOutcome(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
-  const config = settingsOf(summary)
-  const lastAverage = consensusDistance === 0 ? 0 : bytesOfAverage(config, modelIn(config).size)
-  const bytes = sentBytes.payload + sentBytes.framing + lastAverage + bytesOfStatistics(config)
+  const config = readEffectiveConfig(summary)
+  const lastAverage =
+    consensusDistance === 0 ? 0 : countAverageBytes(config, buildRunModel(config).size)
+  const bytes = sentBytes.payload + sentBytes.framing + lastAverage + countStatisticsBytes(config)
   return outcomeSchema.parse({
     steps,
     bytes,
-    images: imagesOf(config),
+    images: countRecordImages(config),
     accuracy: accuracy?.averaged,
     parametersSha256,
   })
 }
 
+/** A leaderboard entry. Its file is described in record.ts. */
+export interface RunRecord {
+  /** who made it */
+  by: string
+  result: Outcome
+  /** the hash of the images and labels; null for data sets that are part of the lab */
+  dataSha256: string | null
+  config: RunConfig
+}
+
 export interface Verdict {
   /**
-   * `reproduced`: accuracy and bytes were, with another copy of the data set or another backend,
-   * which cannot give the same hash
+   * `reproduced` means that accuracy and bytes match, while another copy of the data set or another
+   * backend has given another hash.
    */
   status: 'holds' | 'fails' | 'reproduced'
   text: string
@@ -176,23 +189,23 @@ export interface Verdict {
   differences: string[]
 }
 
-function differencesOf(claimed: Outcome, found: Partial<Outcome>, source: string): string[] {
-  const names = Object.keys(found) as (keyof Outcome)[]
+function listDifferences(claimed: Outcome, actual: Partial<Outcome>, source: string): string[] {
+  const names = Object.keys(actual) as (keyof Outcome)[]
   return names
-    .filter((name) => found[name] !== claimed[name])
-    .map((name) => `${name}: the record says ${claimed[name]}, ${source} ${found[name]}`)
+    .filter((name) => actual[name] !== claimed[name])
+    .map((name) => `${name}: the record says ${claimed[name]}, ${source} ${actual[name]}`)
 }
 
 const FAILS = 'The record does not hold.'
 
 /**
- * The verdict on a record that its own settings contradict, for which nobody has to train; null for
- * any other.
+ * Fails a record that contradicts its own settings, which needs no training. Returns null for any
+ * other.
  */
-export function verdictOfSettings({ config, result }: RunRecord): Verdict | null {
-  const differences = differencesOf(
+export function checkRecordSettings({ config, result }: RunRecord): Verdict | null {
+  const differences = listDifferences(
     result,
-    { steps: config.steps, images: imagesOf(config) },
+    { steps: config.steps, images: countRecordImages(config) },
     'its settings give',
   )
   return differences.length > 0 ? { status: 'fails', text: FAILS, differences } : null
@@ -205,14 +218,14 @@ export function verdictOfSettings({ config, result }: RunRecord): Verdict | null
 export const TOLERANCE = { accuracy: 0.01, bytes: 0.02 }
 
 /** Compares a record with its repetition. */
-export function verdictOf(
+export function compareWithRecord(
   record: RunRecord,
   repeated: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string },
 ): Verdict {
   const { config, result: claimed } = record
   const { result, backend = config.backend } = repeated
-  const isCountedAsBefore = claimed.bytes === result.bytes - bytesOfStatistics(config)
-  const differences = differencesOf(
+  const isCountedAsBefore = claimed.bytes === result.bytes - countStatisticsBytes(config)
+  const differences = listDifferences(
     claimed,
     isCountedAsBefore ? { ...result, bytes: claimed.bytes } : result,
     'this run',
@@ -223,16 +236,16 @@ export function verdictOf(
       text: 'The record holds: this run gave bitwise the same result.',
       differences,
     }
-  const others = [
+  const changedConditions = [
     ...(repeated.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
     ...(backend === config.backend ? [] : [`the backend ${backend}`]),
   ]
-  if (others.length === 0) return { status: 'fails', text: FAILS, differences }
+  if (changedConditions.length === 0) return { status: 'fails', text: FAILS, differences }
   // Accuracies are counts of images, and rounding must not decide about one at the limit.
   const accuracy = result.accuracy >= claimed.accuracy - TOLERANCE.accuracy - 1e-9
   const bytes = result.bytes <= claimed.bytes * (1 + TOLERANCE.bytes)
-  const said = (isReproduced: boolean) => (isReproduced ? 'reproduced' : 'not reproduced')
-  const hash = said(result.parametersSha256 === claimed.parametersSha256)
-  const text = `Accuracy: ${said(accuracy)}. Bytes: ${said(bytes)}. Hash: ${hash}; this run had ${others.join(' and ')}, which changes the bits.`
+  const describe = (isReproduced: boolean) => (isReproduced ? 'reproduced' : 'not reproduced')
+  const hash = describe(result.parametersSha256 === claimed.parametersSha256)
+  const text = `Accuracy: ${describe(accuracy)}. Bytes: ${describe(bytes)}. Hash: ${hash}; this run had ${changedConditions.join(' and ')}, which changes the bits.`
   return { status: accuracy && bytes ? 'reproduced' : 'fails', text, differences }
 }

@@ -11,41 +11,37 @@ import {
   isPublishedDatasetName,
   type OpenDataset,
   quoteValue,
-  type RunConfig,
   resolveStored,
   toConfigIssue,
   toStoredConfig,
 } from '../../../engine/index.ts'
 import {
-  type Finished,
-  outcomeOf,
+  computeOutcome,
+  type FinishedRun,
+  listIrreproducibleSettings,
+  listRecordObstacles,
   outcomeSchema,
-  settingsOf,
+  type RunRecord,
+  readEffectiveConfig,
   sha256Schema,
-  unrepeatableIn,
-  whyUnrepeatable,
 } from './outcome.ts'
 
 const SCHEMA = 'tabswarm/record/1'
 export const MAX_NAME_LENGTH = 60
 
-const NAMES = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
+const NAME_RULE = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
 const fileSchema = z.object({
   /** who made it */
   by: z
-    .string(NAMES)
+    .string(NAME_RULE)
     .trim()
-    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAMES),
+    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAME_RULE),
   result: outcomeSchema,
   /** of the images and labels; null for data sets that are part of the lab */
   dataSha256: sha256Schema.nullable(),
   /** a typed rule is one of the settings */
   config: z.looseObject({}),
 })
-
-export interface RunRecord extends Omit<z.output<typeof fileSchema>, 'config'> {
-  config: RunConfig
-}
 
 /**
  * Reads the JSON of a record, which anybody may have written.
@@ -67,12 +63,12 @@ export function readRecord(json: unknown): RunRecord {
       error.issues.map((issue) => toConfigIssue(issue.path.join('.') || 'record', issue)),
     )
   const config = resolveStored(data.config).config
-  const issues = unrepeatableIn(config)
+  const issues = listIrreproducibleSettings(config)
   if (issues.length > 0) throw new ConfigError(issues)
   return { ...data, config }
 }
 
-const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({
+const toRecordFile = ({ by, result, dataSha256, config }: RunRecord) => ({
   schema: SCHEMA,
   by,
   result,
@@ -80,32 +76,37 @@ const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({
   config: toStoredConfig(config),
 })
 
-export const recordText = (record: RunRecord): string =>
-  `${JSON.stringify(fileOf(record), null, 2)}\n`
+export const formatRecord = (record: RunRecord): string =>
+  `${JSON.stringify(toRecordFile(record), null, 2)}\n`
 
 /**
  * Makes the record of a run, without running it again.
  * @throws ConfigError if nobody could repeat it, or for a wrong name
  */
-export function recordOf(
-  run: Finished,
+export function createRecord(
+  run: FinishedRun,
   { by, dataSha256 }: Pick<RunRecord, 'by' | 'dataSha256'>,
 ): RunRecord {
-  const issues = whyUnrepeatable(run)
+  const issues = listRecordObstacles(run)
   if (issues.length > 0) throw new ConfigError(issues)
   return readRecord(
-    fileOf({ by, dataSha256, result: outcomeOf(run.summary), config: settingsOf(run.summary) }),
+    toRecordFile({
+      by,
+      dataSha256,
+      result: computeOutcome(run.summary),
+      config: readEffectiveConfig(run.summary),
+    }),
   )
 }
 
-/** So that a page never holds a whole data set. */
+/** Images are hashed in chunks, so that a page never holds a whole data set. */
 const IMAGES_AT_ONCE = 5_000
 
 /**
- * Tells copies of a published data set apart: the lab also takes parts of one, and files that
- * somebody has converted.
+ * Hashes a published data set, to tell its copies apart: the lab also accepts parts of one, and
+ * files that somebody has converted.
  */
-export async function dataSha256Of(name: string, open: OpenDataset): Promise<string | null> {
+export async function hashDataset(name: string, open: OpenDataset): Promise<string | null> {
   if (!isPublishedDatasetName(name)) return null
   const dataset = await open(name)
   const { trainClassCounts, testRecords } = dataset.manifest

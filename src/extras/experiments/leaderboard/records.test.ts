@@ -11,9 +11,15 @@ import {
   shapes10,
   topologyNames,
 } from '../../../engine/index.ts'
-import { outcomeOf, verdictOf, verdictOfSettings, whyUnrepeatable } from './outcome.ts'
-import { dataSha256Of, type RunRecord, readRecord, recordOf, recordText } from './record.ts'
-import { isSparseGossip, TASK, whyNoEntry } from './tables.ts'
+import {
+  checkRecordSettings,
+  compareWithRecord,
+  computeOutcome,
+  listRecordObstacles,
+  type RunRecord,
+} from './outcome.ts'
+import { createRecord, formatRecord, hashDataset, readRecord } from './record.ts'
+import { isSparseGossip, listDisqualifications, TASK } from './tables.ts'
 
 const small = {
   workers: 3,
@@ -44,12 +50,12 @@ beforeAll(async () => {
     ...small,
     algorithm: { id: 'own-rule', rule: 'x = x - eta g\nx = mix(x)' },
   })
-  record = recordOf({ summary }, { by: ' A test ', dataSha256: null })
+  record = createRecord({ summary }, { by: ' A test ', dataSha256: null })
 })
 
 describe('a record', () => {
   it('has the typed rule and the backend that was used, and holds when its file is run again', async () => {
-    const read = readRecord(JSON.parse(recordText(record)))
+    const read = readRecord(JSON.parse(formatRecord(record)))
     expect(read).toMatchObject({
       by: 'A test',
       config: { backend: 'simd', algorithm: { rule: expect.stringContaining('mix(x)') } },
@@ -59,16 +65,17 @@ describe('a record', () => {
       images: 3 * 4 * 4,
       parametersSha256: summary.parametersSha256,
     })
-    expect(verdictOfSettings(read)).toBeNull()
+    expect(checkRecordSettings(read)).toBeNull()
     expect(
-      verdictOf(read, { result: outcomeOf(await run(read.config)), dataSha256: null }).status,
+      compareWithRecord(read, { result: computeOutcome(await run(read.config)), dataSha256: null })
+        .status,
     ).toBe('holds')
   })
 
   it.each([{ bytes: 1 }, { accuracy: 0.999 }, { parametersSha256: '0'.repeat(64) }])(
     'fails with a wrong %o, and names it',
     (wrong) => {
-      const { status, differences } = verdictOf(
+      const { status, differences } = compareWithRecord(
         { ...record, result: { ...record.result, ...wrong } },
         record,
       )
@@ -81,7 +88,7 @@ describe('a record', () => {
   )
 
   it('fails without a run if it claims fewer images than its settings give', () => {
-    const verdict = verdictOfSettings({ ...record, result: { ...record.result, images: 47 } })
+    const verdict = checkRecordSettings({ ...record, result: { ...record.result, images: 47 } })
     expect(verdict).toMatchObject({
       status: 'fails',
       differences: ['images: the record says 47, its settings give 48'],
@@ -94,7 +101,7 @@ describe('a record', () => {
   ])('judges accuracy, bytes and hash separately with %j', (other, reason) => {
     const { accuracy, bytes } = record.result
     const judged = (found: object) =>
-      verdictOf(record, {
+      compareWithRecord(record, {
         ...record,
         ...other,
         result: { ...record.result, parametersSha256: 'b'.repeat(64), ...found },
@@ -115,7 +122,7 @@ describe('a record', () => {
 
   it('counts the images of a calibration', () => {
     const config = { ...record.config, model: 'fast-bn', calibrationImages: 12 } as const
-    expect(verdictOfSettings({ ...record, config })?.differences).toEqual([
+    expect(checkRecordSettings({ ...record, config })?.differences).toEqual([
       'images: the record says 48, its settings give 60',
     ])
   })
@@ -126,7 +133,7 @@ describe('a record', () => {
       config: { ...record.config, model: 'resnet20-bn', workers: 2 },
     } as const
     const statusWith = (more: number) =>
-      verdictOf(older, {
+      compareWithRecord(older, {
         ...record,
         result: { ...record.result, bytes: record.result.bytes + more },
       }).status
@@ -153,12 +160,12 @@ describe('a record', () => {
     [{ config: { backend: 'simd', workers: 0 } }, /^workers: got 0;/],
     [{ config: { backend: 'wgsl' } }, /^backend: got "wgsl"; allowed in a record: simd/],
   ])('is refused with %o', (change, message) => {
-    expect(() => readRecord({ ...JSON.parse(recordText(record)), ...change })).toThrow(message)
+    expect(() => readRecord({ ...JSON.parse(formatRecord(record)), ...change })).toThrow(message)
   })
 
   it('is not made of a run that nobody could repeat', () => {
     const fieldsOf = (changes: Partial<RunSummary>, from?: string) =>
-      whyUnrepeatable({ summary: { ...summary, ...changes }, from }).map(({ field }) => field)
+      listRecordObstacles({ summary: { ...summary, ...changes }, from }).map(({ field }) => field)
     const withSettings = (changes: Partial<RunSummary['config']>) =>
       fieldsOf({ config: { ...summary.config, ...changes } })
     expect(fieldsOf({})).toEqual([])
@@ -179,7 +186,7 @@ describe('a record', () => {
 
 describe('bytes', () => {
   it('include a last average for workers that end with different models, even if they have never sent anything', async () => {
-    expect(outcomeOf(await run({ ...small, algorithm: { id: 'local' } })).bytes).toBe(
+    expect(computeOutcome(await run({ ...small, algorithm: { id: 'local' } })).bytes).toBe(
       2 * 2 * MODEL_BYTES,
     )
   })
@@ -192,16 +199,16 @@ describe('bytes', () => {
     } as const
     const once = await run(exact)
     expect(once.sentBytes.payload).toBe(2 * 2 * 2 * MODEL_BYTES)
-    expect(outcomeOf(once).bytes).toBe(once.sentBytes.payload + once.sentBytes.framing)
+    expect(computeOutcome(once).bytes).toBe(once.sentBytes.payload + once.sentBytes.framing)
     expect(
-      outcomeOf(await run({ ...exact, evaluateEvery: 1, evaluateAveraged: 'always' })),
-    ).toEqual(outcomeOf(once))
+      computeOutcome(await run({ ...exact, evaluateEvery: 1, evaluateAveraged: 'always' })),
+    ).toEqual(computeOutcome(once))
   })
 })
 
 describe('the tables', () => {
   const broken = (changes: object, accuracy = 0.8) =>
-    whyNoEntry({
+    listDisqualifications({
       config: { ...parseRunConfig(TASK), ...changes },
       result: { ...record.result, accuracy },
     })
@@ -261,7 +268,7 @@ it('tells copies of a data set apart by one pixel or label', async () => {
     copy({ testLabels: other }),
   ]
   const [first, ...hashes] = await Promise.all(
-    copies.map((one) => dataSha256Of('cifar10', async () => one)),
+    copies.map((one) => hashDataset('cifar10', async () => one)),
   )
   expect(hashes.map((hash) => hash === first)).toEqual([true, false, false, false])
 })

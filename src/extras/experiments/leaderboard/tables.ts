@@ -1,4 +1,7 @@
-/* The rules of the tables in docs/cifar10.md. */
+/*
+ * The rules of the leaderboard in docs/cifar10.md: its task, the settings that an entry may choose,
+ * and its rankings.
+ */
 
 import { createMixingSchedule } from '../../../cluster/index.ts'
 import {
@@ -10,18 +13,18 @@ import {
   type RunConfig,
   type RunConfigInput,
 } from '../../../engine/index.ts'
+import type { RunRecord } from './outcome.ts'
 import { reproducibleBackends } from './outcome.ts'
-import type { RunRecord } from './record.ts'
 
 /**
  * What the averaged model must reach after the last step. Earlier evaluations do not count: the
  * best of many would be partly luck, and with the length of a run, its schedule changes too.
  */
-export const GOAL = 0.8
+export const TARGET_ACCURACY = 0.8
 
 /**
- * The seed belongs to the task because it deals the shards, and some deals are easier than others.
- * So does the published way to draw them.
+ * The seed belongs to the task because it determines the shards, and some partitions are easier
+ * than others. So does `drawVersion`, the way in which they are drawn.
  */
 export const TASK = {
   dataset: 'cifar10',
@@ -39,7 +42,7 @@ export const TASK = {
  * Dirichlet shards of equal size, no trained network to start from, one view of each test image,
  * everybody in every round. So a new setting opens no loophole before somebody adds it here.
  */
-const FREE: readonly (keyof RunConfig)[] = [
+const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
   ...(['model', 'layers', 'whitening', 'identityStart'] as const),
   ...([
     'algorithm',
@@ -85,7 +88,7 @@ const FREE: readonly (keyof RunConfig)[] = [
 
 const MAX_NEIGHBORS = 4
 /** By then, a time-varying topology has used all of its links, or too many. */
-const ROUNDS_LOOKED_AT = 32
+const CHECKED_ROUNDS = 32
 
 /**
  * Whether a run gossips, and no worker ever sends to or hears from more than four others in doing
@@ -94,7 +97,7 @@ const ROUNDS_LOOKED_AT = 32
 export function isSparseGossip(config: RunConfig): boolean {
   if (findPartnerKind(config) !== 'neighbors') return false
   const matrixAt = createMixingSchedule(config)
-  const matrices = Array.from({ length: ROUNDS_LOOKED_AT }, (_, round) =>
+  const matrices = Array.from({ length: CHECKED_ROUNDS }, (_, round) =>
     matrixAt(config.workers, round),
   )
   const areLinked = (i: number, j: number) =>
@@ -104,8 +107,8 @@ export function isSparseGossip(config: RunConfig): boolean {
   )
 }
 
-/** In each table, the entry with the least of this comes first. */
-export const tables: readonly {
+/** The rankings. In each, the admitted entry with the smallest value of `least` comes first. */
+export const rankingTables: readonly {
   title: string
   least: 'bytes' | 'images'
   admits?(config: RunConfig): boolean
@@ -120,13 +123,15 @@ export const tables: readonly {
 ]
 
 /** Why a record does not qualify for the tables; empty if it does. */
-export function whyNoEntry({
+export function listDisqualifications({
   config,
   result,
 }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
   const task = parseRunConfig({ ...TASK, startFrom: 'scratch' })
-  const fixed = (Object.keys(task) as (keyof RunConfig)[]).filter((field) => !FREE.includes(field))
-  const issues: ConfigIssue[] = fixed
+  const fixedSettings = (Object.keys(task) as (keyof RunConfig)[]).filter(
+    (field) => !FREE_SETTINGS.includes(field),
+  )
+  const issues: ConfigIssue[] = fixedSettings
     .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
     .map((field) => ({
       field,
@@ -142,7 +147,10 @@ export function whyNoEntry({
       field: 'model',
       message: `got ${config.model}; allowed: models that start from scratch`,
     })
-  if (result.accuracy < GOAL)
-    issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
+  if (result.accuracy < TARGET_ACCURACY)
+    issues.push({
+      field: 'accuracy',
+      message: `got ${result.accuracy}; allowed: at least ${TARGET_ACCURACY}`,
+    })
   return issues
 }

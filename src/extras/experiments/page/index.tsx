@@ -1,3 +1,8 @@
+/*
+ * What the extra "experiments" adds to the page: the view "Compare", exports of notebooks and
+ * reports, and the records of the leaderboard.
+ */
+
 import { Menu } from '@mantine/core'
 import { GitCompareArrowsIcon } from 'lucide-react'
 import { lazy } from 'react'
@@ -15,7 +20,7 @@ const words = {
 }
 
 const RecordBar = lazy(() => import('./leaderboard/RecordBar.tsx'))
-const saving = () => import('./report/save.ts')
+const loadSaveModule = () => import('./report/save.ts')
 
 function ShownRecord() {
   const shown = useRecord((state) => state.shown)
@@ -42,7 +47,7 @@ export const experimentsPage: PageExtra = {
     dataExports: {
       Content: ({ save }) => (
         <Menu.Item
-          onClick={() => void save(async (...run) => (await saving()).saveNotebook(...run))}
+          onClick={() => void save(async (...run) => (await loadSaveModule()).saveNotebook(...run))}
         >
           {words.notebook}
         </Menu.Item>
@@ -51,7 +56,9 @@ export const experimentsPage: PageExtra = {
     reportExports: {
       Content: ({ save }) => (
         <>
-          <Menu.Item onClick={() => void save(async (run) => (await saving()).saveReport(run))}>
+          <Menu.Item
+            onClick={() => void save(async (run) => (await loadSaveModule()).saveReport(run))}
+          >
             {words.html}
           </Menu.Item>
           <Menu.Item
@@ -72,7 +79,7 @@ export const experimentsPage: PageExtra = {
   ],
   beforeRoom: watchComparison,
   start({ actions, tab }) {
-    // Whoever opens a link with results does not want to change the run of their other tabs.
+    // A tab that was opened to read shared results must not join the run of the user's other tabs.
     if (useComparison.getState().comparison?.reported)
       tab.coordinator.updateAbout({ onlyReads: true })
     if (useComparison.getState().comparison?.isRunning)

@@ -1,5 +1,5 @@
 /*
- * What people type into the file of a sweep, and YAML reads in another way: `0,05`, `yes`, curly
+ * Handles what people type into a sweep file, and YAML would read differently: `0,05`, `yes`, curly
  * quotes, `steps = 3`.
  */
 
@@ -21,31 +21,31 @@ const NEARLY_YAML = /^\s*(?:- *)?["'“”]?([\w.]+)["'“”]?(\s*=\s*|:(?=[^\s
 const MAX_LINE_LENGTH = 500
 
 /** Says how to write something like `steps = 3` or `steps:3`; null if it is something else. */
-export function adviceOn(text: string, isKnown: (name: string) => boolean): string | null {
+export function adviseYamlSyntax(text: string, isKnown: (name: string) => boolean): string | null {
   const [, name = '', sign = '', value = ''] =
     NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
-  const why = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
-  return `got ${truncateText(text.trim())}; ${why}: ${truncateText(`${name}: ${value.trim()}`)}`
+  const reason = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
+  return `got ${truncateText(text.trim())}; ${reason}: ${truncateText(`${name}: ${value.trim()}`)}`
 }
 
 /** Removes curly quotes, which YAML takes for a part of the text. */
-export const withoutQuotes = (text: string): string =>
+export const stripQuotes = (text: string): string =>
   /^["'“”„‘’](.*)["'“”‘’]$/.exec(text)?.[1] ?? text
 
-const integers = new Set(
+const integerPaths = new Set(
   flattenVariantFields(runFields).flatMap((field) =>
     field.kind === 'number' && field.integer ? [field.path] : [],
   ),
 )
 
 /**
- * The whole numbers that `1-5`, `1..5` or `1, 2, 3` lists; null if it is no list, or one of a
- * setting with other values.
+ * Expands `1-5`, `1..5` or `1, 2, 3` to a list of integers. Returns null if the text is no such
+ * list, or the setting takes no integers.
  */
-export function wholeNumbersIn(name: string, typed: string): number[] | null {
-  if (!integers.has(name) || Number.isInteger(parseFieldNumber(name, typed))) return null
-  const text = withoutQuotes(typed.trim())
+export function expandIntegerList(name: string, typed: string): number[] | null {
+  if (!integerPaths.has(name) || Number.isInteger(parseFieldNumber(name, typed))) return null
+  const text = stripQuotes(typed.trim())
   if (/^\d+(?:\s*,\s*\d+)+$/.test(text)) return text.split(',').map(Number)
   const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u
     .exec(text)
@@ -56,19 +56,19 @@ export function wholeNumbersIn(name: string, typed: string): number[] | null {
     : null
 }
 
-const switches = new Map(
+const switchWords = new Map(
   Object.entries({ true: true, yes: true, on: true, false: false, no: false, off: false }),
 )
 
 /**
- * The value of a setting: a number may have a decimal comma, a switch may be `yes`, and names may
- * be in curly quotes.
+ * Normalizes the value of a setting: a number may have a decimal comma, a switch may be `yes`, and
+ * names may be in curly quotes.
  */
-export function settingOf(name: string, value: unknown): string | boolean {
+export function normalizeTypedValue(name: string, value: unknown): string | boolean {
   if (typeof value === 'boolean') return value
   const kind = isPrivacySwitch(name) ? 'switch' : fieldByPath.get(name)?.kind
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
-  const word = withoutQuotes(String(value))
-  if (kind === 'switch') return switches.get(word.toLowerCase()) ?? word
+  const word = stripQuotes(String(value))
+  if (kind === 'switch') return switchWords.get(word.toLowerCase()) ?? word
   return String(parseFieldNumber(name, word) ?? toStoredValue(name, word))
 }

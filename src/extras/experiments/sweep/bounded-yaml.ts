@@ -1,4 +1,6 @@
-/* Parses YAML in a time that no file can make long. */
+/*
+ * Parses YAML with limits on size, depth and aliases, so that no file can make it take long.
+ */
 
 import {
   CST,
@@ -28,7 +30,7 @@ const MAX_ALIASES = 1_000
 export interface YamlDocument {
   document: Document
   /** the node that each alias stands for */
-  meant: ReadonlyMap<Node, Node | undefined>
+  aliasTargets: ReadonlyMap<Node, Node | undefined>
 }
 
 /**
@@ -36,37 +38,38 @@ export interface YamlDocument {
  * @throws TextError if it is larger or deeper than any sweep needs
  */
 export function parseYaml(text: string, lineCounter: LineCounter): YamlDocument {
-  refuseDeep(text)
+  checkDepth(text)
   // The library's check for duplicate keys takes quadratic time, so `SweepReader` checks them
   // instead.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false })
-  if (document.errors.some(({ message }) => message.includes('call stack'))) throw tooDeep
+  if (document.errors.some(({ message }) => message.includes('call stack'))) throw tooDeepError
   const anchors = new Map<string, Node>()
-  const meant = new Map<Node, Node | undefined>()
+  const aliasTargets = new Map<Node, Node | undefined>()
   visit(document, {
     Node: (_, node) => {
-      if (isAlias(node)) meant.set(node, anchors.get(node.source))
+      if (isAlias(node)) aliasTargets.set(node, anchors.get(node.source))
       else if (node.anchor) anchors.set(node.anchor, node)
     },
   })
-  if (meant.size > MAX_ALIASES)
-    throw new TextError(`has ${meant.size} aliases; at most ${MAX_ALIASES} are allowed`)
-  return { document, meant }
+  if (aliasTargets.size > MAX_ALIASES)
+    throw new TextError(`has ${aliasTargets.size} aliases; at most ${MAX_ALIASES} are allowed`)
+  return { document, aliasTargets }
 }
 
-const tooDeep = new TextError('is nested too deeply')
+const tooDeepError = new TextError('is nested too deeply')
 
 /**
  * Limits the depth without parsing, by counting open brackets and the lists that begin on one line.
  */
-function refuseDeep(text: string): void {
-  let [open, inLine] = [0, 0]
+function checkDepth(text: string): void {
+  let openBrackets = 0
+  let listsInLine = 0
   for (const token of new Lexer().lex(text)) {
     const type = CST.tokenType(token)
-    if (type === 'newline') inLine = 0
-    else if (type === 'flow-seq-start' || type === 'flow-map-start') open++
-    else if (type === 'flow-seq-end' || type === 'flow-map-end') open--
-    else if (type === 'seq-item-ind' || type === 'explicit-key-ind') inLine++
-    if (open + inLine > MAX_DEPTH) throw tooDeep
+    if (type === 'newline') listsInLine = 0
+    else if (type === 'flow-seq-start' || type === 'flow-map-start') openBrackets++
+    else if (type === 'flow-seq-end' || type === 'flow-map-end') openBrackets--
+    else if (type === 'seq-item-ind' || type === 'explicit-key-ind') listsInLine++
+    if (openBrackets + listsInLine > MAX_DEPTH) throw tooDeepError
   }
 }

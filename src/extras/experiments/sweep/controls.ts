@@ -7,10 +7,11 @@ import { getEffectiveOptimizer, getOwnIndices, type RunConfig } from '../../../e
 import { type Draft, toDraft } from '../../../library/index.ts'
 
 /**
- * Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm
- * or its graph has brought them.
+ * Returns the settings for an algorithm without communication. Local optimizer, schedule, frozen
+ * BatchNorm, batch size and workers stay as in the run, even if they were defaults of its algorithm
+ * or graph.
  */
-const alone = (id: string, config: RunConfig): Draft =>
+const withoutCommunication = (id: string, config: RunConfig): Draft =>
   toDraft({
     algorithm: { id },
     schedule: config.schedule,
@@ -22,13 +23,13 @@ const alone = (id: string, config: RunConfig): Draft =>
     valueBits: 32,
   })
 
-export const controls = {
-  // Workers and training set stay, even if the user's own indices have brought them.
+export const controlDrafts = {
+  // Workers and training set stay as in the run, even if they followed from the user's own indices.
   iid: ({ indices, workers, trainImages }) =>
     toDraft({ partition: 'iid', ...(indices && { workers, trainImages }) }),
   // As many examples in a step as all workers had together.
   centralized: (config) => ({
-    ...alone('centralized', config),
+    ...withoutCommunication('centralized', config),
     workers: '1',
     batchSize: String(config.workers * config.batchSize),
     ...(config.indices && {
@@ -39,8 +40,8 @@ export const controls = {
       ]),
     }),
   }),
-  'no-communication': (config) => alone('local', config),
+  'no-communication': (config) => withoutCommunication('local', config),
 } satisfies Record<string, (config: RunConfig) => Draft>
 
-export type ControlId = keyof typeof controls
-export const controlIds = Object.keys(controls) as ControlId[]
+export type ControlId = keyof typeof controlDrafts
+export const controlIds = Object.keys(controlDrafts) as ControlId[]

@@ -3,42 +3,45 @@
  * tried.
  */
 
-import type { Choice } from './plan.ts'
+import type { TuningCandidate } from './plan-types.ts'
 
 const MAX_ADDED_RATES = 6
 
 /**
- * @param sorted the learning rates of the grid
- * @param withRate plans the same choice with another rate; null if that is not allowed
+ * Gives a candidate at an edge of the grid its `beyond`, which plans the next candidates on demand.
+ * @param sortedRates the learning rates of the grid
+ * @param withRate plans the same candidate with another rate; null if that is not allowed
  */
-export function growingBeyond(
-  choice: Choice,
-  sorted: number[],
-  withRate: (rate: number) => Choice | null,
-): Choice {
-  const followedBy = (one: Choice, [rate, ...further]: number[]): Choice => {
-    let next: Choice | null | undefined
+export function extendGrid(
+  candidate: TuningCandidate,
+  sortedRates: number[],
+  withRate: (rate: number) => TuningCandidate | null,
+): TuningCandidate {
+  const chainRates = (current: TuningCandidate, [rate, ...further]: number[]): TuningCandidate => {
+    let next: TuningCandidate | null | undefined
     const beyond = () => {
       if (next !== undefined) return next
-      const found = withRate(rate)
-      next = found && followedBy(found, further)
+      const planned = withRate(rate)
+      next = planned && chainRates(planned, further)
       return next
     }
-    return rate ? { ...one, beyond } : one
+    return rate ? { ...current, beyond } : current
   }
-  return followedBy(choice, ratesBeyond(choice, sorted))
+  return chainRates(candidate, listRatesBeyond(candidate, sortedRates))
 }
 
 /**
- * If a choice has the highest or lowest learning rate of the grid: the rates that continue it,
- * spaced like its last two.
+ * If a candidate has the highest or lowest learning rate of the grid, returns the rates that
+ * continue the grid, spaced like its last two.
  */
-function ratesBeyond({ tuned }: Choice, sorted: number[]): number[] {
+function listRatesBeyond({ tuned }: TuningCandidate, sortedRates: number[]): number[] {
   const rate = Number(tuned.learningRate)
-  const neighbor = rate === sorted[0] ? sorted.at(1) : rate === sorted.at(-1) && sorted.at(-2)
+  const isLowest = rate === sortedRates[0]
+  if (!isLowest && rate !== sortedRates.at(-1)) return []
+  const neighbor = sortedRates.at(isLowest ? 1 : -2)
   if (!neighbor) return []
   const factor = rate / neighbor
   const rates = [rate * factor]
   while (rates.length < MAX_ADDED_RATES) rates.push(rates[rates.length - 1] * factor)
-  return rates.map((one) => Number(one.toPrecision(3)))
+  return rates.map((value) => Number(value.toPrecision(3)))
 }

@@ -1,4 +1,7 @@
-/* Turns the file of a sweep into the rows of its table, each with the runs that it needs. */
+/*
+ * Turns a sweep file into the rows of its table, each with the runs that it needs (plan-types.ts).
+ * An entry is the settings at one place in the file, and a draft is a set of settings as text.
+ */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
@@ -30,60 +33,11 @@ import {
   removeDraftFields,
   toDraft,
 } from '../../../library/index.ts'
-import { controls } from './controls.ts'
-import { growingBeyond } from './growing-grid.ts'
-import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
+import { controlDrafts } from './controls.ts'
+import { extendGrid } from './growing-grid.ts'
+import type { PlannedRow, PlannedRun, Settings, SweepPlan, TuningCandidate } from './plan-types.ts'
+import { applyRuleNumbers, listRuleSettings } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
-
-/** The settings in which runs of a sweep differ: `{ algorithm: 'd-sum', alpha: 0.1 }` */
-export type Settings = Record<string, string | number | boolean>
-
-export interface PlannedRun {
-  /** a hash of the configuration */
-  key: string
-  config: RunConfig
-  settings: Settings
-}
-
-/** A row of the table: one combination of all axes except the seed. */
-export interface PlannedRow {
-  settings: Settings
-  /** If there are several, the one whose trial is best on held-out images is used. */
-  choices: Choice[]
-  /** With it, the best trial is the one that first reaches this loss. */
-  targetLoss?: number
-}
-
-export interface Choice {
-  tuned: Settings
-  trial: PlannedRun
-  /** a run for each seed */
-  runs: PlannedRun[]
-  /**
-   * Workers that never exchange are judged by their local models, because the average of these says
-   * little.
-   */
-  score?: 'mean'
-  /**
-   * At an edge of the grid: the same choice with the next learning rate, which is planned only when
-   * it is needed.
-   */
-  beyond?(): Choice | null
-}
-
-export interface SweepPlan {
-  /** warnings about some of its runs */
-  notes?: string[]
-  name: string
-  rows: PlannedRow[]
-  /** the version whose defaults apply to everything that the file leaves out */
-  defaults: number
-  /**
-   * what the file leaves out although the default has changed since that version, or since the
-   * first one if it is today's
-   */
-  corrected: ChangedDefault[]
-}
 
 const MAX_RUNS = 20_000
 const MAX_ISSUES = 10
@@ -95,7 +49,7 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep(
+export function planSweep(
   file: SweepFile,
   defaults = file.defaults ?? CONFIG_VERSION,
   maxRuns = MAX_RUNS,
@@ -104,10 +58,13 @@ export function planOfSweep(
   const isSeed = ({ options }: Axis) =>
     options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
-  const others = axes.filter((axis) => !isSeed(axis))
-  const sizeOf = (some: Axis[]) =>
-    some.reduce((product, { options }) => product * options.length, 1)
-  const count = (sizeOf(others) + file.controls.length) * sizeOf(tune) * Math.max(1, seeds.length)
+  const otherAxes = axes.filter((axis) => !isSeed(axis))
+  const countCombinations = (someAxes: Axis[]) =>
+    someAxes.reduce((product, { options }) => product * options.length, 1)
+  const count =
+    (countCombinations(otherAxes) + file.controls.length) *
+    countCombinations(tune) *
+    Math.max(1, seeds.length)
   if (count > maxRuns)
     throw new ConfigError([
       { field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` },
@@ -116,43 +73,42 @@ export function planOfSweep(
   const planner = new Planner(file, defaults, seeds)
   const rows = new Map<string, PlannedRow>()
   const keys = new Set<string>()
-  for (const combination of [...product(others), ...planner.controls(others)]) {
+  for (const combination of [...listCombinations(otherAxes), ...planner.planControls(otherAxes)]) {
     const entries = [...base, ...combination]
-    const row = planner.run(entries)
+    const row = planner.planRun(entries)
     // Combinations that only differ in settings that the algorithm does not use are the same run.
-    if (
-      !row ||
-      rows.has(JSON.stringify(row.settings)) ||
-      (row.settings.control && keys.has(row.key))
-    )
-      continue
+    if (!row || rows.has(JSON.stringify(row.settings))) continue
+    if (row.settings.control && keys.has(row.key)) continue
     keys.add(row.key)
     rows.set(JSON.stringify(row.settings), {
       settings: row.settings,
-      choices: planner.choices(row, entries),
+      candidates: planner.planGrid(row, entries),
     })
   }
-  planner.complaints.end()
-  refuseIdle([...axes, ...tune], base, planner.used)
+  planner.issues.throwIfAny()
+  refuseUnusedSettings([...axes, ...tune], base, planner.usedPaths)
   return {
     name,
     rows: [...rows.values()],
     defaults,
-    corrected: [...planner.corrected.values()],
+    changedDefaults: [...planner.changedDefaults.values()],
     notes: [...planner.notes],
   }
 }
 
-/** Makes runs of a file's entries, and collects what is to be said about all of them. */
+/** Turns combinations of entries into runs, and collects the errors and notes of all of them. */
 class Planner {
-  readonly complaints: Complaints
+  readonly issues: IssueCollector
   readonly notes = new Set<string>()
-  readonly corrected = new Map<string, ChangedDefault>()
-  /** the settings that some run has a use for */
-  readonly used = new Set<string>()
+  readonly changedDefaults = new Map<string, ChangedDefault>()
+  /** The settings that apply to at least one run. */
+  readonly usedPaths = new Set<string>()
   private readonly options: ResolveOptions
   private readonly baseline: Draft
-  /** A sweep that an earlier release may have begun tunes as that did. */
+  /**
+   * Whether grids are extended beyond their edges. With the defaults of an earlier release, they
+   * are not.
+   */
   private readonly growsGrids: boolean
 
   constructor(
@@ -162,7 +118,7 @@ class Planner {
   ) {
     const { name, base, axes, data, imported } = file
     const found = imported ? { ...data?.options.found, ...imported.found } : data?.options.found
-    this.complaints = new Complaints(name)
+    this.issues = new IssueCollector(name)
     this.options = {
       ...data?.options,
       found,
@@ -170,181 +126,198 @@ class Planner {
       frontEnd: 'sweep',
       isSimulated: true,
     }
-    this.baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
+    this.baseline = keepBaselinesDense([...base, ...axes.flatMap(({ options }) => options)])
     this.growsGrids = getFrontEndBehavior(defaults).growsGrids || file.trialLength !== undefined
   }
 
   /**
    * Combines entries to a run; null if its configuration is invalid.
-   * @param extra what the lab itself chooses
+   * @param overrides settings that the planner adds, such as the length of a trial
    */
-  run(entries: SweepEntry[], extra: Draft = {}): PlannedRun | null {
+  planRun(entries: SweepEntry[], overrides: Draft = {}): PlannedRun | null {
     const { base, data, imported } = this.file
-    const given =
-      'steps' in extra ? removeDraftFields(draftIn(entries), 'epochs') : draftIn(entries)
-    const resolved = this.complaints.check(
+    const writtenDraft =
+      'steps' in overrides
+        ? removeDraftFields(mergeDrafts(entries), 'epochs')
+        : mergeDrafts(entries)
+    const resolved = this.issues.resolve(
       entries,
-      { ...this.baseline, ...given, ...extra },
+      { ...this.baseline, ...writtenDraft, ...overrides },
       this.options,
     )
     if (!resolved) return null
     const { config } = resolved
     const control = entries.find((entry) => entry.control)?.control
     // Trials and controls differ from the runs only in what the lab itself has chosen.
-    if (!Number(extra.heldOutImages) && !control)
+    if (!Number(overrides.heldOutImages) && !control)
       for (const text of [
         ...listNoteTexts(resolved.notes),
-        ...((isImported(config) && imported?.notesFor(config)) || []),
+        ...((isImported(config) && imported?.listNotes(config)) || []),
       ])
         this.notes.add(text)
-    for (const path of this.activeIn(resolved, entries)) this.used.add(path)
-    const varied = this.activeIn(
+    for (const path of this.listActivePaths(resolved, entries)) this.usedPaths.add(path)
+    const varied = this.listActivePaths(
       resolved,
       entries.slice(base.length).filter((entry) => !entry.control),
     )
-    const settings = withFileNames(settingsAt(resolved, varied), entries)
+    const settings = withFileNames(pickSettings(resolved, varied), entries)
     return {
-      key: (data?.keyOf ?? keyOf)(config),
+      key: (data?.computeKey ?? computeRunKey)(config),
       config,
       settings: { ...(control && { control }), ...settings },
     }
   }
 
   /**
-   * A control changes the run of `base`, with the first value of each axis that this leaves open.
+   * Returns the entries of each control. A control changes the run of `base`, with the first value
+   * of each axis that `base` does not set.
    */
-  controls(axes: readonly Axis[]): SweepEntry[][] {
+  planControls(axes: readonly Axis[]): SweepEntry[][] {
     const { base } = this.file
-    const open = axes
+    const firstOptions = axes
       .map(({ options }) => options[0])
-      .filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
+      .filter(({ draft }) => Object.keys(draft).every((path) => !(path in mergeDrafts(base))))
     return this.file.controls.flatMap(({ id, place }) => {
-      const plain = this.run([...base, ...open])
-      return plain
-        ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]]
+      const baseRun = this.planRun([...base, ...firstOptions])
+      return baseRun
+        ? [
+            [
+              {
+                place,
+                control: id,
+                draft: { ...mergeDrafts(firstOptions), ...controlDrafts[id](baseRun.config) },
+              },
+            ],
+          ]
         : []
     })
   }
 
   /**
-   * The grid of a row: one choice for each combination of the tuned values that gives another
-   * trial.
+   * Returns the grid of a row: one candidate for each combination of tuned values that gives a
+   * different trial.
    */
-  choices(row: PlannedRun, own: SweepEntry[]): Choice[] {
-    const grid = new Map<string, { choice: Choice; entries: SweepEntry[] }>()
-    for (const values of product(this.file.tune)) {
-      const entries = [...own, ...values]
-      const choice = this.choice(row, entries)
-      if (!choice || grid.has(choice.trial.key)) continue
-      if (grid.size === 0) this.findCorrected(entries)
-      grid.set(choice.trial.key, { choice, entries })
+  planGrid(row: PlannedRun, rowEntries: SweepEntry[]): TuningCandidate[] {
+    const grid = new Map<string, { planCandidate: TuningCandidate; entries: SweepEntry[] }>()
+    for (const values of listCombinations(this.file.tune)) {
+      const entries = [...rowEntries, ...values]
+      const candidate = this.planCandidate(row, entries)
+      if (!candidate || grid.has(candidate.trial.key)) continue
+      if (grid.size === 0) this.recordChangedDefaults(entries)
+      grid.set(candidate.trial.key, { planCandidate: candidate, entries })
     }
     const rates = [
-      ...new Set([...grid.values()].map(({ choice }) => Number(choice.tuned.learningRate))),
+      ...new Set(
+        [...grid.values()].map(({ planCandidate: candidate }) =>
+          Number(candidate.tuned.learningRate),
+        ),
+      ),
     ].sort((a, b) => a - b)
-    return [...grid.values()].map(({ choice, entries }) => {
+    return [...grid.values()].map(({ planCandidate: candidate, entries }) => {
       const withRate = (rate: number) =>
-        this.choice(row, [
+        this.planCandidate(row, [
           ...entries,
           { place: this.file.name, draft: { learningRate: String(rate) } },
         ])
-      return this.growsGrids ? growingBeyond(choice, rates, withRate) : choice
+      return this.growsGrids ? extendGrid(candidate, rates, withRate) : candidate
     })
   }
 
-  private choice(row: PlannedRun, entries: SweepEntry[]): Choice | null {
+  private planCandidate(row: PlannedRun, entries: SweepEntry[]): TuningCandidate | null {
     const { seeds } = this
     const { tune, trialLength } = this.file
-    const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
+    const resultOverrides: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
     const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) =>
-      this.run([...entries, ...seed], evaluated),
+      this.planRun([...entries, ...seed], resultOverrides),
     )
-    const length = runs[0] && trialLength && shortened(runs[0].config, trialLength)
-    const trial = this.run(
+    const trialOverrides = runs[0] && trialLength && shortenToTrial(runs[0].config, trialLength)
+    const trial = this.planRun(
       [...entries, ...seeds.slice(0, 1)],
-      tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {},
+      tune.length > 0 ? { heldOutImages: countHeldOut(row.config), ...trialOverrides } : {},
     )
     if (!trial || !runs.every((run) => run !== null)) return null
     // A trial belongs to its row even if that is named by its length.
-    const { settings } = length ? runs[0] : trial
+    const { settings } = trialOverrides ? runs[0] : trial
     const tuned = Object.fromEntries(
       Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)),
     )
-    const areApart = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
+    const neverCommunicate = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
     return {
       tuned,
       trial: { ...trial, settings },
       runs,
-      ...(this.growsGrids && areApart && { score: 'mean' }),
+      ...(this.growsGrids && neverCommunicate && { score: 'mean' }),
     }
   }
 
-  /** The settings of these entries that the run has a use for. */
-  private activeIn(resolved: ResolvedSettings, entries: readonly SweepEntry[]): string[] {
-    const ofRule = ruleSettings(resolved.config)
+  /** Lists the settings of these entries that apply to the run. */
+  private listActivePaths(resolved: ResolvedSettings, entries: readonly SweepEntry[]): string[] {
+    const ruleDraft = listRuleSettings(resolved.config)
     const isDense =
       getFrontEndBehavior(this.defaults).namesDenseRows &&
       resolved.choices.valueBits === 32 &&
       !('compressUpdates' in this.baseline)
-    return Object.keys(draftIn(entries)).filter(
+    return Object.keys(mergeDrafts(entries)).filter(
       (path) =>
         isSettingKept(resolved, path) ||
         (isDense && path === 'valueBits') ||
-        path in ofRule ||
+        path in ruleDraft ||
         path === 'recipe' ||
         isPrivacySwitch(path),
     )
   }
 
-  /** Notes what these entries leave out although its default has changed. */
-  private findCorrected(entries: readonly SweepEntry[]): void {
-    const draft = draftIn(entries)
+  /** Records the settings that these entries leave out, and whose default has changed. */
+  private recordChangedDefaults(entries: readonly SweepEntry[]): void {
+    const draft = mergeDrafts(entries)
     if (this.file.data || 'recipe' in draft) return
     const inVersion = (version: number) =>
-      tryResolveConfig(parseDraftChoices(withRuleNumbers({ ...this.baseline, ...draft })), {
+      tryResolveConfig(parseDraftChoices(applyRuleNumbers({ ...this.baseline, ...draft })), {
         ...this.options,
         version,
       })
     const since = this.defaults === CONFIG_VERSION ? 1 : this.defaults
-    for (const one of listChangedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
-      this.corrected.set(one.path, one)
+    for (const change of listChangedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
+      this.changedDefaults.set(change.path, change)
   }
 }
 
 /**
- * A compressor that a sweep names for algorithms such as GMC is not meant for their dense
- * baselines, and neither are its bits.
+ * If a sweep names a compressor for algorithms such as GMC, the dense baselines beside them must
+ * not get it. Returns the setting that prevents this.
  */
-function denseBaseline(entries: readonly SweepEntry[]): Draft {
-  const hasOwn = entries.some(
+function keepBaselinesDense(entries: readonly SweepEntry[]): Draft {
+  const hasCompressingAlgorithm = entries.some(
     ({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressors,
   )
-  const named = Object.keys(draftIn(entries)).map((path) => path.split('.')[0])
-  return hasOwn && named.includes('compressor') && !named.includes('recipe')
+  const namedSettings = Object.keys(mergeDrafts(entries)).map((path) => path.split('.')[0])
+  return hasCompressingAlgorithm &&
+    namedSettings.includes('compressor') &&
+    !namedSettings.includes('recipe')
     ? { compressUpdates: false }
     : {}
 }
 
-const draftIn = (entries: readonly SweepEntry[]): Draft =>
+const mergeDrafts = (entries: readonly SweepEntry[]): Draft =>
   Object.assign({}, ...entries.map((entry) => entry.draft))
 
 /** The keys of all runs in the plan's grids. */
-export const keysIn = ({ rows }: SweepPlan): string[] =>
-  rows.flatMap(({ choices }) =>
+export const listPlanKeys = ({ rows }: SweepPlan): string[] =>
+  rows.flatMap(({ candidates: choices }) =>
     choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
   )
 
 /** The length of a trial, in place of that of its run. */
-function shortened({ steps, rounds }: RunConfig, share: number): Draft {
+function shortenToTrial({ steps, rounds }: RunConfig, share: number): Draft {
   return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(share * steps)) }
 }
 
 /**
- * A run's key, which does not depend on how the run was written.
- * @param ofRows a hash of the rows of people's own tables
+ * Returns a run's key: a hash of its settings, which does not depend on how they were written.
+ * @param dataHash a hash of the user's own data, if the run has any
  */
-export function keyOf(config: RunConfig, ofRows?: string): string {
-  return bytesToHex(sha256(utf8ToBytes(sortedJson(getRunIdentity(config, ofRows))))).slice(0, 32)
+export function computeRunKey(config: RunConfig, dataHash?: string): string {
+  return bytesToHex(sha256(utf8ToBytes(sortedJson(getRunIdentity(config, dataHash))))).slice(0, 32)
 }
 
 function sortedJson(value: unknown): string {
@@ -353,18 +326,18 @@ function sortedJson(value: unknown): string {
   return `{${entries.map(([name, part]) => `${JSON.stringify(name)}:${sortedJson(part)}`).join()}}`
 }
 
-const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) =>
+const countHeldOut = ({ trainImages, heldOutImages }: RunConfig) =>
   String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
-function settingsAt(
-  { config, values, choices: chosen }: ResolvedSettings,
+function pickSettings(
+  { config, values, choices: userChoices }: ResolvedSettings,
   varied: string[],
 ): Settings {
   const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
   const draft = {
-    ...toDraft(filterValues({ ...chosen, ...values }, (path) => paths.includes(path))),
-    ...ruleSettings(config, paths),
+    ...toDraft(filterValues({ ...userChoices, ...values }, (path) => paths.includes(path))),
+    ...listRuleSettings(config, paths),
   }
   return Object.fromEntries(
     paths.map((path) => {
@@ -375,33 +348,34 @@ function settingsAt(
   )
 }
 
-/** A row is called after the file that it has, and not after its content. */
+/** Replaces a file's content in the settings by its name, after which the row is called. */
 function withFileNames(settings: Settings, entries: readonly SweepEntry[]): Settings {
-  const named = { ...settings }
+  const renamed = { ...settings }
   for (const { draft, written } of entries) {
     if (!written || !Object.keys(draft).every((path) => settings[path] === draft[path])) continue
-    for (const path of Object.keys(draft)) delete named[path]
-    Object.assign(named, written)
+    for (const path of Object.keys(draft)) delete renamed[path]
+    Object.assign(renamed, written)
   }
-  return named
+  return renamed
 }
 
-function product(axes: readonly Axis[]): SweepEntry[][] {
+function listCombinations(axes: readonly Axis[]): SweepEntry[][] {
   return axes.reduce<SweepEntry[][]>(
-    (all, { options }) => all.flatMap((some) => options.map((option) => [...some, option])),
+    (combinations, { options }) =>
+      combinations.flatMap((combination) => options.map((option) => [...combination, option])),
     [[]],
   )
 }
 
 /** Collects errors in the configurations, once for each place in the file. */
-class Complaints {
+class IssueCollector {
   private readonly issues = new Map<string, ConfigIssue>()
 
   constructor(private readonly sweep: string) {}
 
   /** Null if the settings are invalid. */
-  check(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
-    const placeOf = (field: string) =>
+  resolve(entries: SweepEntry[], draft: Draft, options: ResolveOptions): ResolvedSettings | null {
+    const locateField = (field: string) =>
       entries
         .flatMap((entry) => [entry, ...(entry.inner ?? [])])
         .findLast(
@@ -417,18 +391,18 @@ class Complaints {
             message: `got ${draft.epochs}, but steps say already how long runs are`,
           },
         ])
-      return resolveConfig(parseDraftChoices(withRuleNumbers(draft)), options)
+      return resolveConfig(parseDraftChoices(applyRuleNumbers(draft)), options)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {
-        const issue = { field: placeOf(field), message: formatFieldIssue(field, message) }
+        const issue = { field: locateField(field), message: formatFieldIssue(field, message) }
         this.issues.set(JSON.stringify(issue), issue)
       }
       return null
     }
   }
 
-  end(): void {
+  throwIfAny(): void {
     if (this.issues.size > 0) throw new ConfigError([...this.issues.values()].slice(0, MAX_ISSUES))
   }
 }
@@ -437,7 +411,7 @@ class Complaints {
  * Refuses settings that no run uses, because they must be a mistake. In `base`, only
  * hyperparameters are checked.
  */
-function refuseIdle(axes: Axis[], base: SweepEntry[], used: ReadonlySet<string>): void {
+function refuseUnusedSettings(axes: Axis[], base: SweepEntry[], used: ReadonlySet<string>): void {
   const isHyperparameter = (path: string) => path.includes('.') && !path.endsWith('.id')
   const entries = [
     ...axes.flatMap(({ options }) => options),

@@ -13,29 +13,33 @@ import {
   setRuleNumber,
 } from '../../../library/index.ts'
 
-const RULE = 'algorithm.rule'
-const usualRule = String(flattenVariantFields(runFields).find(({ path }) => path === RULE)?.initial)
+const RULE_PATH = 'algorithm.rule'
+const defaultRule = String(
+  flattenVariantFields(runFields).find(({ path }) => path === RULE_PATH)?.initial,
+)
 
-export const isRuleNumber = (path: string): boolean => path.startsWith(`${RULE}.`)
+export const isRuleNumber = (path: string): boolean => path.startsWith(`${RULE_PATH}.`)
 
 /** LaTeX has a backslash before some names. */
-const pathOf = (name: string) => `${RULE}.${name.replace('\\', '')}`
+const toNumberPath = (name: string) => `${RULE_PATH}.${name.replace('\\', '')}`
 
 /**
- * The rule of a run, and each number that it sets; nothing if its algorithm has no rule.
- * @param varied these settings stand in places of their own, so the rule is given without them
+ * Returns the rule of a run and each number that it sets, as settings; nothing if its algorithm has
+ * no rule.
+ * @param varied settings that have their own columns, and so are removed from the rule's text
  */
-export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[] = []): Draft {
+export function listRuleSettings({ algorithm }: RunConfig, varied: readonly string[] = []): Draft {
   if (!('rule' in algorithm)) return {}
   const rule = String(algorithm.rule)
   const numbers = listRuleNumbers(rule)
-  const own = numbers.filter(({ name }) => varied.includes(pathOf(name)))
-  const rest = formatRuleInOneLine(
-    own.reduce((text, { name }) => setRuleNumber(text, name, ''), rule),
+  const variedNumbers = numbers.filter(({ name }) => varied.includes(toNumberPath(name)))
+  const lines = formatRuleInOneLine(
+    variedNumbers.reduce((text, { name }) => setRuleNumber(text, name, ''), rule),
   ).split(', ')
   return {
-    [RULE]: own.length === 0 ? rule : rest.filter((line) => !line.endsWith('=')).join(', '),
-    ...Object.fromEntries(numbers.map(({ name, typed }) => [pathOf(name), typed])),
+    [RULE_PATH]:
+      variedNumbers.length === 0 ? rule : lines.filter((line) => !line.endsWith('=')).join(', '),
+    ...Object.fromEntries(numbers.map(({ name, typed }) => [toNumberPath(name), typed])),
   }
 }
 
@@ -43,20 +47,22 @@ export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[]
  * Writes the numbers of a draft into its rule. Other algorithms have no use for them.
  * @throws ConfigError if the rule does not set such a number
  */
-export function withRuleNumbers(draft: Draft): Draft {
-  const others = Object.fromEntries(Object.entries(draft).filter(([path]) => !isRuleNumber(path)))
+export function applyRuleNumbers(draft: Draft): Draft {
+  const otherSettings = Object.fromEntries(
+    Object.entries(draft).filter(([path]) => !isRuleNumber(path)),
+  )
   const numbers = Object.entries(draft).filter(([path]) => isRuleNumber(path))
-  if (others['algorithm.id'] !== 'own-rule' || numbers.length === 0) return others
-  const rule = String(others[RULE] ?? usualRule)
-  const set = listRuleNumbers(rule).map(({ name }) => name)
-  const written = numbers.reduce((text, [path, typed]) => {
-    const name = set.find((name) => pathOf(name) === path)
+  if (otherSettings['algorithm.id'] !== 'own-rule' || numbers.length === 0) return otherSettings
+  const rule = String(otherSettings[RULE_PATH] ?? defaultRule)
+  const assignedNames = listRuleNumbers(rule).map(({ name }) => name)
+  const newRule = numbers.reduce((text, [path, typed]) => {
+    const name = assignedNames.find((name) => toNumberPath(name) === path)
     const { value, message: said } = readNumberInRange(String(typed), {})
     if (name !== undefined && value !== null) return setRuleNumber(text, name, String(value))
     const allowed =
-      set.length > 0
-        ? set.map(pathOf).join(', ')
-        : `lines such as beta = 0.9 in ${RULE}, whose numbers can be varied`
+      assignedNames.length > 0
+        ? assignedNames.map(toNumberPath).join(', ')
+        : `lines such as beta = 0.9 in ${RULE_PATH}, whose numbers can be varied`
     throw new ConfigError([
       {
         field: path,
@@ -65,5 +71,5 @@ export function withRuleNumbers(draft: Draft): Draft {
       },
     ])
   }, rule)
-  return { ...others, [RULE]: written }
+  return { ...otherSettings, [RULE_PATH]: newRule }
 }

@@ -1,6 +1,6 @@
 /*
- * The results of many runs that belong together, as `lab sweep` writes them and the page for sweeps
- * reads them.
+ * The schema of a sweep's summary.json, which `lab sweep` writes and the page for sweeps reads. A
+ * row is one combination of settings, with a run for each seed.
  */
 
 import { z } from 'zod'
@@ -35,10 +35,16 @@ const row = z.object({
   accuracy: estimate.nullable(),
   /** Mean accuracy of the workers' local models. */
   localAccuracy: estimate.nullable(),
-  /** The same two for a regression, whose accuracies are R², but at least 0. */
+  /**
+   * The R² of the averaged and of the local models, for a regression. Its accuracies are then R²
+   * too, but at least 0.
+   */
   r2: signedEstimate.nullable().optional(),
   localR2: signedEstimate.nullable().optional(),
-  /** Their mean accuracy on their own distributions, if a row of the sweep has personalization. */
+  /**
+   * The local models' mean accuracy on their workers' own distributions, if a row of the sweep has
+   * personalization.
+   */
   personalizedAccuracy: estimate.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
   sentBytes: size.nullable(),

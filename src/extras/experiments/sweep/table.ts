@@ -1,21 +1,28 @@
+/*
+ * The table of a sweep: a row for each combination of settings, with means and confidence intervals
+ * over its seeds. It is written as text and as CSV.
+ */
+
 import { type Evaluation, type RunSummary, withClientBytes } from '../../../cluster/index.ts'
 import { computeMean, isPersonalized, toStoredConfig } from '../../../engine/index.ts'
 import { formatCsv, formatMarkdownTable, formatRuleInOneLine } from '../../../library/index.ts'
-import type { Settings, SweepPlan } from './plan.ts'
+import type { Settings, SweepPlan } from './plan-types.ts'
 import type { SweepSummary } from './sweep-summary.ts'
-import { chosenOf, type Records, type RunRecord } from './tuning.ts'
+import { findBestCandidate, type Records, type RunRecord } from './tuning.ts'
 
 /** A row of the table in a sweep's `summary.json`. */
 export type TableRow = SweepSummary['table'][number]
 
 export type Estimate = NonNullable<TableRow['accuracy']>
 
-export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
-  const isPersonal = rows.some(({ choices }) => isPersonalized(choices[0].runs[0].config))
+export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
+  const isPersonal = rows.some(({ candidates: choices }) =>
+    isPersonalized(choices[0].runs[0].config),
+  )
   return rows.map((row) => {
-    const chosen = chosenOf(row, records)
-    const own = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
-    const finished = own.filter(({ status }) => status === 'finished')
+    const chosen = findBestCandidate(row, records)
+    const rowRecords = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
+    const finished = rowRecords.filter(({ status }) => status === 'finished')
     // A sweep that is only about the averaged model tests each local one on a single image.
     const skipsLocalTests = chosen?.runs[0].config.ownModelTests === 1
     const bytes = finished.flatMap(({ sentBytes }) =>
@@ -23,20 +30,20 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
     )
     return {
       settings: row.settings,
-      tuned: row.choices.length > 1 && chosen ? chosen.tuned : null,
-      planned: row.choices[0].runs.length,
+      tuned: row.candidates.length > 1 && chosen ? chosen.tuned : null,
+      planned: row.candidates[0].runs.length,
       finished: finished.length,
-      failed: own.length - finished.length,
-      accuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
+      failed: rowRecords.length - finished.length,
+      accuracy: estimateAccuracy(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
       localAccuracy: skipsLocalTests
         ? null
-        : accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+        : estimateAccuracy(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
       ...(finished.some(({ r2 }) => r2) && {
-        r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
-        localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
+        r2: estimateMean(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
+        localR2: estimateMean(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
       }),
       ...(isPersonal && {
-        personalizedAccuracy: accuracyOf(
+        personalizedAccuracy: estimateAccuracy(
           finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
         ),
       }),
@@ -47,11 +54,11 @@ export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): Ta
 }
 
 /**
- * Like `estimateOf`, but limits the interval to between 0 and 1. With few values, it can be wider
+ * Like `estimateMean`, but limits the interval to between 0 and 1. With few values, it can be wider
  * than that.
  */
-function accuracyOf(values: number[]): Estimate | null {
-  const estimate = estimateOf(values)
+function estimateAccuracy(values: number[]): Estimate | null {
+  const estimate = estimateMean(values)
   if (!estimate?.interval) return estimate
   const [low, high] = estimate.interval
   return { ...estimate, interval: [Math.max(0, low), Math.min(1, high)] }
@@ -61,7 +68,7 @@ function accuracyOf(values: number[]): Estimate | null {
  * The mean and its 95 % confidence interval: mean +- t s / sqrt(n), with Student's t for n - 1
  * degrees of freedom.
  */
-export function estimateOf(values: number[]): Estimate | null {
+export function estimateMean(values: number[]): Estimate | null {
   const count = values.length
   if (count === 0) return null
   const mean = computeMean(values)
@@ -74,24 +81,24 @@ export function estimateOf(values: number[]): Estimate | null {
 }
 
 /**
- * By how much the first runs beat the others. Runs with the same seed have the same shards, so they
- * are compared in pairs.
+ * Estimates by how much the first runs beat the others. Runs with the same seed have the same
+ * shards, so they are compared in pairs.
  */
-export function pairedDifference(
+export function estimatePairedDifference(
   runs: readonly RunRecord[],
   others: readonly RunRecord[],
 ): (Estimate & { seeds: number }) | null {
-  const scoreOf = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
+  const getScore = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
   const bySeed = new Map(others.map((run) => [run.settings.seed, run]))
   const differences = runs
-    .map((run) => scoreOf(run) - scoreOf(bySeed.get(run.settings.seed)))
+    .map((run) => getScore(run) - getScore(bySeed.get(run.settings.seed)))
     .filter(Number.isFinite)
-  const estimate = estimateOf(differences)
+  const estimate = estimateMean(differences)
   return estimate && { ...estimate, seeds: differences.length }
 }
 
 /** What a sweep keeps of a run, from its summary and the evaluations of its averaged model. */
-export function resultsIn(
+export function toRunResults(
   summary: RunSummary,
   curve: Evaluation[],
 ): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
@@ -143,7 +150,7 @@ const studentT = (degrees: number) =>
   T_975[degrees - 1] ?? 1.95996 + 2.37227 / degrees + 2.8225 / degrees ** 2 + 2.5559 / degrees ** 3
 
 /** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
-export function estimateText(estimate: Estimate | null): string {
+export function formatEstimate(estimate: Estimate | null): string {
   if (!estimate) return '-'
   const percent = (fraction: number) => (100 * fraction).toFixed(1)
   const { mean, interval } = estimate
@@ -151,18 +158,18 @@ export function estimateText(estimate: Estimate | null): string {
 }
 
 /** Settings in a sentence: `algorithm gt-dsum, alpha 0.1` */
-export const settingsText = (settings: Settings) =>
+export const formatRowSettings = (settings: Settings) =>
   Object.entries(settings)
-    .map(([name, value]) => `${name} ${settingText(value)}`)
+    .map(([name, value]) => `${name} ${formatRowValue(value)}`)
     .join(', ')
 
 /** A value in a table or sentence. Only a rule can have several lines. */
-export const settingText = (value: string | number | boolean): string =>
+export const formatRowValue = (value: string | number | boolean): string =>
   typeof value === 'string' && value.includes('\n') ? formatRuleInOneLine(value) : String(value)
 
 /** The table that is printed at the end of a sweep. */
-export function tableText(table: TableRow[]): string {
-  const names = settingNames(table)
+export function formatSweepTable(table: TableRow[]): string {
+  const names = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
   const averaged = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
   const isPersonal = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
@@ -188,25 +195,25 @@ export function tableText(table: TableRow[]): string {
       personalizedAccuracy = null,
       sentBytes,
     }) => [
-      ...names.map((name) => settingText(settings[name] ?? '')),
-      ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
+      ...names.map((name) => formatRowValue(settings[name] ?? '')),
+      ...(isTuned ? [tuned ? formatRowSettings(tuned) : '-'] : []),
       `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
-      estimateText(r2 ?? accuracy),
-      estimateText(localR2 ?? localAccuracy),
-      ...(isPersonal ? [estimateText(personalizedAccuracy)] : []),
+      formatEstimate(r2 ?? accuracy),
+      formatEstimate(localR2 ?? localAccuracy),
+      ...(isPersonal ? [formatEstimate(personalizedAccuracy)] : []),
       sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
     ],
   )
   return formatMarkdownTable(header, cells)
 }
 
-export const settingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
+export const listSettingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
   ...new Set(table.flatMap(({ settings }) => Object.keys(settings))),
 ]
 
 /** The table as CSV, with unrounded numbers and accuracies as fractions. */
-export function tableCsv(table: TableRow[]): string {
-  return csvIn(
+export function formatTableCsv(table: TableRow[]): string {
+  return formatRecordsCsv(
     table.map(
       ({
         settings,
@@ -246,8 +253,8 @@ export function tableCsv(table: TableRow[]): string {
 }
 
 /** All runs as CSV, including trials. */
-export function runsCsv(records: readonly RunRecord[]): string {
-  return csvIn(
+export function formatRunsCsv(records: readonly RunRecord[]): string {
+  return formatRecordsCsv(
     records.map(
       ({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
         key,
@@ -268,7 +275,7 @@ export function runsCsv(records: readonly RunRecord[]): string {
   )
 }
 
-function csvIn(rows: Record<string, unknown>[]): string {
+function formatRecordsCsv(rows: Record<string, unknown>[]): string {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
   return formatCsv([names, ...rows.map((row) => names.map((name) => row[name]))], { lineEnd: '\n' })
 }

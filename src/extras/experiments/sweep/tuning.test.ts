@@ -2,20 +2,26 @@
 
 import { expect, it } from 'vitest'
 import type { RunConfig } from '../../../engine/index.ts'
-import { planOfSweep } from './plan.ts'
+import { planSweep } from './plan.ts'
 import { readSweep } from './read-sweep.ts'
-import { tableOf } from './table.ts'
-import { chosenOf, countRuns, possibleChoices, type RunRecord, wantedRuns } from './tuning.ts'
+import { buildSweepTable } from './table.ts'
+import {
+  countRuns,
+  findBestCandidate,
+  listNeededRuns,
+  listPossibleCandidates,
+  type RunRecord,
+} from './tuning.ts'
 
 const GRID = 'axes: { seed: [1, 2] }\ntune: { learningRate: [0.02, 0.01, 0.04] }'
-const planOf = (text: string) => planOfSweep(readSweep('s.yaml', text))
+const planOf = (text: string) => planSweep(readSweep('s.yaml', text))
 
 /** Plays a whole sweep. @param accuracyOf null for a run that diverges */
 function swept(text: string, accuracyOf: (config: RunConfig) => number | null) {
   const plan = planOf(text)
   const records = new Map<string, RunRecord>()
   const rates: number[] = []
-  const next = () => wantedRuns(plan, records).find(({ key }) => !records.has(key))
+  const next = () => listNeededRuns(plan, records).find(({ key }) => !records.has(key))
   for (let run = next(); run; run = next()) {
     const averaged = accuracyOf(run.config)
     records.set(
@@ -30,11 +36,14 @@ function swept(text: string, accuracyOf: (config: RunConfig) => number | null) {
     if (run.purpose === 'trial') rates.push(run.config.learningRate)
   }
   expect(countRuns(plan, records)).toBe(records.size)
-  const possible = possibleChoices(plan).flatMap(({ trial, runs }) =>
+  const possible = listPossibleCandidates(plan).flatMap(({ trial, runs }) =>
     [trial, ...runs].map(({ key }) => key),
   )
   expect(possible).toEqual(expect.arrayContaining([...records.keys()]))
-  return { added: rates.slice(plan.rows[0].choices.length), tuned: tableOf(plan, records)[0].tuned }
+  return {
+    added: rates.slice(plan.rows[0].candidates.length),
+    tuned: buildSweepTable(plan, records)[0].tuned,
+  }
 }
 
 const bestAt =
@@ -89,7 +98,7 @@ it('controls freeze BatchNorm when their run does', () => {
   const { rows } = planOf(
     'base: { recipe: cifar10-resnet20 }\naxes: { seed: [1] }\ncontrols: [iid, centralized, no-communication]',
   )
-  expect(rows.map(({ choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([
+  expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([
     0.75, 0.75, 0.75, 0.75,
   ])
 })
@@ -107,7 +116,7 @@ it.each([
   ['clients: 20, algorithm: fedavg, rounds: 40', 10, 40],
 ])('trials can be shorter than runs with %s', (base, ...steps) => {
   const [{ trial, runs, tuned }] = planOf(`base: { ${base} }\n${GRID}\ntrialLength: 0.25`).rows[0]
-    .choices
+    .candidates
   expect([trial.config.steps, runs[0].config.steps, tuned]).toEqual([
     ...steps,
     { learningRate: 0.02 },
@@ -127,7 +136,7 @@ it.each([
 it('with a target loss, the trial that reaches it first wins, however accurate the others end', () => {
   const [row] = planOf(GRID).rows
   const records = new Map(
-    row.choices.map(({ trial }) => {
+    row.candidates.map(({ trial }) => {
       const isFastest = trial.config.learningRate === 0.02
       const losses = isFastest ? [2, 1, 1, 1, 1] : [2, 2, 2, 0.1, 0.1]
       const curve = losses.map((loss, step) => ({ step, loss }))
@@ -135,5 +144,7 @@ it('with a target loss, the trial that reaches it first wins, however accurate t
       return [trial.key, record as unknown as RunRecord]
     }),
   )
-  expect(chosenOf({ ...row, targetLoss: 1.3 }, records)?.tuned).toEqual({ learningRate: 0.02 })
+  expect(findBestCandidate({ ...row, targetLoss: 1.3 }, records)?.tuned).toEqual({
+    learningRate: 0.02,
+  })
 })

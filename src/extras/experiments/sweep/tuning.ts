@@ -1,11 +1,11 @@
 /*
- * Which runs a sweep needs, as far as its trials have decided. A row tries its whole grid. While
- * the best learning rate lies at an edge, it then tries the next one beyond it: an optimum at an
- * edge says only that the grid was too small.
+ * Decides which runs a sweep needs, from the trials that have ended. A row first tries all
+ * candidates of its grid. While the best learning rate lies at an edge, it then tries the next one
+ * beyond it, since an optimum at an edge only says that the grid was too small.
  */
 
 import { scoreStepsToLoss } from '../../../cluster/index.ts'
-import type { Choice, PlannedRow, PlannedRun, SweepPlan } from './plan.ts'
+import type { PlannedRow, PlannedRun, SweepPlan, TuningCandidate } from './plan-types.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 
 /** A run in a sweep's `summary.json`. */
@@ -16,48 +16,49 @@ export type Records = ReadonlyMap<string, RunRecord>
 const noRecords: Records = new Map()
 
 /**
- * The choices that get a trial, and the best of them: null before all trials are over, or if all
- * have failed.
+ * Returns the candidates that get a trial, and the best of them: null before all trials are over,
+ * or if all have failed.
  */
-export function tuningOf(
-  { choices, targetLoss }: PlannedRow,
+export function evaluateTuning(
+  { candidates: choices, targetLoss }: PlannedRow,
   records = noRecords,
-): { tried: Choice[]; chosen: Choice | null } {
+): { tried: TuningCandidate[]; chosen: TuningCandidate | null } {
   if (choices.length === 1) return { tried: [], chosen: choices[0] }
-  for (const tried = [...choices]; ; ) {
+  const tried = [...choices]
+  for (;;) {
     const trials = tried.flatMap(({ trial }) => records.get(trial.key) ?? [])
     if (trials.length < tried.length) return { tried, chosen: null }
     const scores = trials.map((trial, i) => scoreTrial(trial, tried[i], targetLoss))
     const best = Math.max(...scores)
     const chosen = Number.isFinite(best) ? tried[scores.indexOf(best)] : null
-    const next = (
-      trials.every(({ diverged }) => diverged) ? withLowestRate(tried) : chosen
-    )?.beyond?.()
+    const haveAllDiverged = trials.every(({ diverged }) => diverged)
+    const edge = haveAllDiverged ? findLowestRate(tried) : chosen
+    const next = edge?.beyond?.()
     if (!next || tried.some(({ trial }) => trial.key === next.trial.key)) return { tried, chosen }
     tried.push(next)
   }
 }
 
 /** Higher is better. */
-function scoreTrial(trial: RunRecord, choice: Choice, targetLoss?: number): number {
+function scoreTrial(trial: RunRecord, candidate: TuningCandidate, targetLoss?: number): number {
   if (targetLoss !== undefined) return scoreStepsToLoss(trial.curve, targetLoss)
-  return (trial.r2 ?? trial.accuracy)?.[choice.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
+  return (trial.r2 ?? trial.accuracy)?.[candidate.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
 }
 
-const withLowestRate = (choices: Choice[]) =>
+const findLowestRate = (choices: TuningCandidate[]) =>
   choices.reduce((a, b) => (b.trial.config.learningRate < a.trial.config.learningRate ? b : a))
 
-export const chosenOf = (row: PlannedRow, records: Records): Choice | null =>
-  tuningOf(row, records).chosen
+export const findBestCandidate = (row: PlannedRow, records: Records): TuningCandidate | null =>
+  evaluateTuning(row, records).chosen
 
-/** All choices that the rows may come to. */
-export function possibleChoices({ rows }: SweepPlan): Choice[] {
-  const from = (choice?: Choice | null): Choice[] =>
-    choice ? [choice, ...from(choice.beyond?.())] : []
-  return rows.flatMap(({ choices }) => choices.flatMap(from))
+/** Lists all candidates that the rows may come to try, including those beyond their grids. */
+export function listPossibleCandidates({ rows }: SweepPlan): TuningCandidate[] {
+  const withSuccessors = (candidate?: TuningCandidate | null): TuningCandidate[] =>
+    candidate ? [candidate, ...withSuccessors(candidate.beyond?.())] : []
+  return rows.flatMap(({ candidates: choices }) => choices.flatMap(withSuccessors))
 }
 
-export interface WantedRun extends PlannedRun {
+export interface NeededRun extends PlannedRun {
   purpose: RunRecord['purpose']
   /**
    * Trials come first, then all rows with the first seed, and so on. So a sweep that is stopped
@@ -66,13 +67,13 @@ export interface WantedRun extends PlannedRun {
   turn: number
 }
 
-export function wantedRuns({ rows }: SweepPlan, records: Records): WantedRun[] {
+export function listNeededRuns({ rows }: SweepPlan, records: Records): NeededRun[] {
   return rows.flatMap((row, i) => {
-    const { tried, chosen } = tuningOf(row, records)
+    const { tried, chosen } = evaluateTuning(row, records)
     return [
-      ...tried.map(({ trial }): WantedRun => ({ ...trial, purpose: 'trial', turn: i })),
+      ...tried.map(({ trial }): NeededRun => ({ ...trial, purpose: 'trial', turn: i })),
       ...(chosen?.runs ?? []).map(
-        (run, seed): WantedRun => ({
+        (run, seed): NeededRun => ({
           ...run,
           purpose: 'result',
           turn: (seed + 1) * rows.length + i,
@@ -82,12 +83,15 @@ export function wantedRuns({ rows }: SweepPlan, records: Records): WantedRun[] {
   })
 }
 
-/** For estimates: before a row's best choice is known, its first one stands in for it. */
-export const expectedRuns = ({ rows }: SweepPlan, records = noRecords): PlannedRun[] =>
+/**
+ * Lists the runs for an estimate. Until a row's best candidate is known, its first one stands in
+ * for it.
+ */
+export const listExpectedRuns = ({ rows }: SweepPlan, records = noRecords): PlannedRun[] =>
   rows.flatMap((row) => {
-    const { tried, chosen } = tuningOf(row, records)
-    return [...tried.map(({ trial }) => trial), ...((chosen ?? row.choices.at(0))?.runs ?? [])]
+    const { tried, chosen } = evaluateTuning(row, records)
+    return [...tried.map(({ trial }) => trial), ...((chosen ?? row.candidates.at(0))?.runs ?? [])]
   })
 
 export const countRuns = (plan: SweepPlan, records?: Records): number =>
-  expectedRuns(plan, records).length
+  listExpectedRuns(plan, records).length

@@ -5,13 +5,19 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { projectFolder } from '../../../../cli/system/paths.ts'
-import { planOfSweep } from '../../sweep/plan.ts'
+import { planSweep } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { runSweep } from '../sweep/run-sweep.ts'
-import { chosenPlan, keepSummary, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+import {
+  parseRowFilter,
+  planSelectedRuns,
+  readKnownRuns,
+  SeedCounts,
+  writeKnownSummary,
+} from './chosen-runs.ts'
+import { pflCifar10 } from './claims/cross-device.ts'
 import { mainModels } from './claims/main-models.ts'
-import { pflCifar10 } from './claims/phones.ts'
 
 let folder: string
 beforeEach(async () => {
@@ -19,7 +25,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(folder, { recursive: true, force: true }))
 
-const plan = planOfSweep(
+const plan = planSweep(
   readSweep(
     'small',
     JSON.stringify({
@@ -28,7 +34,7 @@ const plan = planOfSweep(
     }),
   ),
 )
-const runs = plan.rows[0].choices[0].runs.map(
+const runs = plan.rows[0].candidates[0].runs.map(
   ({ key, settings }, i): SweepSummary['runs'][number] => ({
     key,
     purpose: 'result',
@@ -61,8 +67,8 @@ const summaryOf = (done: typeof runs): SweepSummary => ({
 
 it('keeps what is finished, in a small file without names of machines, and never drops a run', async () => {
   expect(await readKnownRuns(folder, 'small')).toEqual([])
-  await keepSummary(folder, summaryOf(runs))
-  await keepSummary(folder, summaryOf(runs.slice(1)))
+  await writeKnownSummary(folder, summaryOf(runs))
+  await writeKnownSummary(folder, summaryOf(runs.slice(1)))
   const kept = await readKnownRuns(folder, 'small')
   expect(kept.map(({ key }) => key).sort()).toEqual(runs.map(({ key }) => key).sort())
   const text = await readFile(path.join(folder, 'small.json'), 'utf8')
@@ -77,8 +83,8 @@ it('keeps the trials of a row while other rows are computed', async () => {
     purpose: 'trial',
     settings: { algorithm: 'gmc' },
   } as const
-  await keepSummary(folder, summaryOf([trial]))
-  await keepSummary(folder, summaryOf(runs))
+  await writeKnownSummary(folder, summaryOf([trial]))
+  await writeKnownSummary(folder, summaryOf(runs))
   expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([
     ...runs.map(({ key }) => key),
     'trial',
@@ -95,7 +101,7 @@ it('a sweep does not compute again what is known', async () => {
     known: runs,
     threads: 1,
     lease: 60,
-    again: '',
+    resumeCommand: '',
     signal,
   })
   expect(summary).toMatchObject({
@@ -107,12 +113,12 @@ it('a sweep does not compute again what is known', async () => {
 
 it('all rows keep their runs, also with more seeds than the command allows', async () => {
   const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'main-models-full')
-  const { rows } = chosenPlan(mainModels, 'full', {
-    seeds: new Seeds(1, 1),
-    only: parseOnly('algorithm=gt-muon'),
+  const { rows } = planSelectedRuns(mainModels, 'full', {
+    seeds: new SeedCounts(1, 1),
+    only: parseRowFilter('algorithm=gt-muon'),
     known,
   })
-  const counts = rows.map(({ choices }) => choices[0].runs.length)
+  const counts = rows.map(({ candidates: choices }) => choices[0].runs.length)
   expect(Math.max(...counts)).toBe(3)
   expect(counts.reduce((sum, count) => sum + count)).toBe(
     known.filter(({ purpose }) => purpose === 'result').length,
@@ -122,9 +128,9 @@ it('all rows keep their runs, also with more seeds than the command allows', asy
 it('a run counts for its own row alone, not for one with fewer settings', async () => {
   const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'pfl-cifar10-full')
   const known = [{ ...run, settings: { partition: 'dirichlet', clipClients: 10, seed: 1 } }]
-  const { rows } = chosenPlan(pflCifar10, 'full', {
-    seeds: new Seeds(1, 1),
-    only: parseOnly('partition=iid'),
+  const { rows } = planSelectedRuns(pflCifar10, 'full', {
+    seeds: new SeedCounts(1, 1),
+    only: parseRowFilter('partition=iid'),
     known,
   })
   expect(rows.map(({ settings }) => settings)).toEqual([

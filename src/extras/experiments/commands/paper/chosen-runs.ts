@@ -9,19 +9,19 @@ import { InvalidArgumentError } from 'commander'
 import { writeFileAtomically } from '../../../../cli/runs/results.ts'
 import { describeAllowedNames } from '../../../../engine/index.ts'
 import type { Settings } from '../../figures/methods.ts'
-import { isRow, rowOf } from '../../sweep/rows.ts'
+import { findRunRow, matchesRow } from '../../sweep/rows.ts'
 import { readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
-import { settingNames } from '../../sweep/table.ts'
-import { type Claim, planOfClaim, type Scale } from './claim.ts'
-import type { Compared } from './verdict.ts'
+import { listSettingNames } from '../../sweep/table.ts'
+import { type Claim, planClaim, type Scale } from './claim.ts'
+import type { ComparisonResult } from './verdict.ts'
 
 /**
  * The settings that rows must have to be run, as `--only algorithm=fedavg,partition=iid` names
  * them. A name that stands there twice allows either value.
  */
-export type Only = readonly (readonly [name: string, value: string])[]
+export type RowFilter = readonly (readonly [name: string, value: string])[]
 
-export const isWanted = (settings: Settings, only: Only): boolean =>
+export const matchesFilter = (settings: Settings, only: RowFilter): boolean =>
   only.every(([name]) =>
     only.some(
       ([other, value]) =>
@@ -29,7 +29,7 @@ export const isWanted = (settings: Settings, only: Only): boolean =>
     ),
   )
 
-export function parseOnly(text: string): Only {
+export function parseRowFilter(text: string): RowFilter {
   return text.split(',').map((part) => {
     const [name, ...rest] = part.split('=')
     const value = rest.join('=').trim()
@@ -42,83 +42,98 @@ export function parseOnly(text: string): Only {
 }
 
 /**
- * What is wrong with these settings for a sweep with these rows; null if they choose at least one.
+ * Returns an error message if the filter does not fit a sweep with these rows, or null if it
+ * selects at least one.
  */
-export function issueOfOnly(only: Only, rows: readonly { settings: Settings }[]): string | null {
-  const names = settingNames(rows)
+export function findFilterProblem(
+  only: RowFilter,
+  rows: readonly { settings: Settings }[],
+): string | null {
+  const names = listSettingNames(rows)
   for (const [name, value] of only) {
     if (!names.includes(name)) return `got "${name}"; ${describeAllowedNames(name, names)}`
     const values = [...new Set(rows.flatMap(({ settings }) => settings[name] ?? []))].map(String)
     if (!values.includes(value))
       return `got "${name}=${value}"; ${describeAllowedNames(value, values)}`
   }
-  return rows.some(({ settings }) => isWanted(settings, only))
+  return rows.some(({ settings }) => matchesFilter(settings, only))
     ? null
     : 'no row has all of these settings'
 }
 
 /**
- * How many runs each setting gets. Settings whose comparisons are not decided get twice as many,
- * until there are `most`.
+ * The number of seeds of each row. Rows in comparisons that are not decided get twice as many, up
+ * to `maxCount`.
  */
-export class Seeds {
+export class SeedCounts {
   private readonly counts = new Map<string, number>()
 
   constructor(
-    private readonly first: number,
-    readonly most: number,
+    private readonly initialCount: number,
+    readonly maxCount: number,
   ) {}
 
-  of = (settings: Settings): number => this.counts.get(JSON.stringify(settings)) ?? this.first
+  getCount = (settings: Settings): number =>
+    this.counts.get(JSON.stringify(settings)) ?? this.initialCount
 
-  /** Returns whether there is anything left to run. */
-  add(compared: readonly Compared[], table: readonly { settings: Settings }[]): boolean {
-    const open = compared
+  /** Adds seeds to the rows of undecided comparisons. Returns whether it has added any. */
+  addSeeds(
+    compared: readonly ComparisonResult[],
+    table: readonly { settings: Settings }[],
+  ): boolean {
+    const undecidedRows = compared
       .filter(({ verdict }) => verdict === 'not decided')
-      .flatMap(({ comparison: { more, less } }) => [...more, ...less])
-    const short = table.filter(
+      .flatMap(({ comparison: { plus: more, minus: less } }) => [...more, ...less])
+    const rowsToExtend = table.filter(
       ({ settings }) =>
-        this.of(settings) < this.most && open.some((wanted) => isRow(settings, wanted)),
+        this.getCount(settings) < this.maxCount &&
+        undecidedRows.some((wanted) => matchesRow(settings, wanted)),
     )
     // Runs are compared seed by seed, so the settings of a comparison need equally many.
     const count = Math.min(
-      this.most,
-      2 * Math.min(...short.map(({ settings }) => this.of(settings))),
+      this.maxCount,
+      2 * Math.min(...rowsToExtend.map(({ settings }) => this.getCount(settings))),
     )
-    for (const { settings } of short)
-      this.counts.set(JSON.stringify(settings), Math.max(count, this.of(settings)))
-    return short.length > 0
+    for (const { settings } of rowsToExtend)
+      this.counts.set(JSON.stringify(settings), Math.max(count, this.getCount(settings)))
+    return rowsToExtend.length > 0
   }
 }
 
 /**
- * The runs that a command asks for, and all known runs. So asking for fewer seeds never drops a
- * finished run.
+ * Plans the runs that a command asks for, and all known runs. So asking for fewer seeds never drops
+ * a finished run.
  */
-export function chosenPlan(
+export function planSelectedRuns(
   claim: Claim,
   scale: Scale,
-  { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] },
+  {
+    seeds,
+    only,
+    known: knownRuns,
+  }: { seeds: SeedCounts; only: RowFilter; known: SweepSummary['runs'] },
 ) {
-  const results = known.filter(({ purpose }) => purpose === 'result')
+  const results = knownRuns.filter(({ purpose }) => purpose === 'result')
   const knownSeeds = new Set(results.map(({ settings }) => settings.seed))
-  const seedCount = Math.max(seeds.most, knownSeeds.size)
-  const { rows } = planOfClaim(claim, scale, 1)
-  const rowsOfResults = results.map((run) => JSON.stringify(rowOf(run.settings, rows)?.settings))
-  return planOfClaim(claim, scale, seedCount, (settings) => {
+  const seedCount = Math.max(seeds.maxCount, knownSeeds.size)
+  const { rows } = planClaim(claim, scale, 1)
+  const rowsOfResults = results.map((run) =>
+    JSON.stringify(findRunRow(run.settings, rows)?.settings),
+  )
+  return planClaim(claim, scale, seedCount, (settings) => {
     const row = JSON.stringify(settings)
     return Math.max(
-      isWanted(settings, only) ? seeds.of(settings) : 0,
+      matchesFilter(settings, only) ? seeds.getCount(settings) : 0,
       rowsOfResults.filter((other) => other === row).length,
     )
   })
 }
 
-const fileOf = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)
+const getSummaryPath = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)
 
 /** Reads the finished runs of a sweep from a folder of small summaries. */
 export async function readKnownRuns(folder: string, sweep: string): Promise<SweepSummary['runs']> {
-  const text = await readFile(fileOf(folder, sweep), 'utf8').catch(() => null)
+  const text = await readFile(getSummaryPath(folder, sweep), 'utf8').catch(() => null)
   return text === null ? [] : readSweepSummary(text).runs
 }
 
@@ -127,12 +142,12 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
  * It leaves out names of machines, and curves that have only their last point. It never drops a
  * known run.
  */
-export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
-  const known = await readKnownRuns(folder, summary.name)
-  const ended = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
+export async function writeKnownSummary(folder: string, summary: SweepSummary): Promise<void> {
+  const knownRuns = await readKnownRuns(folder, summary.name)
+  const endedRuns = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
   // These are trials of rows that `--only` has left out, and runs of an earlier design.
-  const unplanned = known.filter(({ key }) => !ended.some((run) => run.key === key))
-  const finished = [...ended, ...unplanned]
+  const unplanned = knownRuns.filter(({ key }) => !endedRuns.some((run) => run.key === key))
+  const finished = [...endedRuns, ...unplanned]
   const { runs: _, ...rest } = {
     ...summary,
     runCount: summary.runCount + unplanned.length,
@@ -144,7 +159,7 @@ export async function keepSummary(folder: string, summary: SweepSummary): Promis
   )
   await mkdir(folder, { recursive: true })
   await writeFileAtomically(
-    fileOf(folder, summary.name),
+    getSummaryPath(folder, summary.name),
     `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
   )
 }

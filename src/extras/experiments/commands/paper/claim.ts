@@ -1,10 +1,12 @@
 /*
- * What a claim of a paper consists of, the sizes at which it is tested, and the runs that follow
- * from it.
+ * A claim of a paper: the sweeps that test it at each scale, and the comparisons that decide it. A
+ * sweep is a table of experiments. Each of its rows is one combination of settings, which is run
+ * with several seeds.
  */
 
 import type { Settings } from '../../figures/methods.ts'
-import { type Choice, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
+import { planSweep } from '../../sweep/plan.ts'
+import type { SweepPlan, TuningCandidate } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 
 /**
@@ -54,7 +56,7 @@ export interface Sweep {
 export interface Claim {
   name: string
   paper: string
-  says: string
+  statement: string
   /**
    * whether the paper's formulas were not available, so that the runs test the lab's reconstruction
    * of its algorithms
@@ -80,40 +82,44 @@ export interface Claim {
 interface Benchmark {
   rows: PublishedRow[]
   /** what differs from the published runs, and what that does to the accuracy */
-  differs: string
+  differences: string
 }
 
-/** What others have published of a row. */
+/** A published result for one row. */
 export interface PublishedRow {
-  says: string
+  title: string
   /** enough of the row's settings to identify it */
-  row: WantedSettings
-  /** with whose it is, where several have published one; - if there is none to compare with */
+  row: RowSelector
+  /**
+   * The published accuracy as text, with its source if there are several; "-" if there is none to
+   * compare with.
+   */
   accuracy: string
 }
 
 /** The settings that identify a row. `undefined` means that the row must not have this setting. */
-export type WantedSettings = Record<string, Settings[string] | undefined>
+export type RowSelector = Record<string, Settings[string] | undefined>
 
 /**
- * What the claim expects of one number: the sum of some rows' accuracies minus the sum of others.
+ * An expectation about a difference of accuracies: the sum of the `plus` rows minus the sum of the
+ * `minus` rows.
  */
 export interface Comparison {
-  says: string
+  statement: string
   /** rows that are added, each identified by enough of its settings */
-  more: WantedSettings[]
+  plus: RowSelector[]
   /** rows that are subtracted */
-  less: WantedSettings[]
+  minus: RowSelector[]
   /** compares the local models at this step, and not the averaged model at the end */
   localModelsAt?: number
   /** the smallest and largest number for which the claim holds, in percentage points */
-  from?: number
-  to?: number
+  minPoints?: number
+  maxPoints?: number
   /**
    * accuracies in the paper, in per cent and in the order of the rows above, and the table that has
    * them
    */
-  published?: { more: number[]; less: number[]; place: string }
+  published?: { plus: number[]; minus: number[]; place: string }
 }
 
 /** Expects that several workers reach a loss in proportionally fewer steps than one. */
@@ -130,46 +136,46 @@ export interface SpeedupTest {
    */
   varies: 'workers' | 'interval'
   targetLoss: number
-  row: WantedSettings
-  oneWorker: WantedSettings
+  row: RowSelector
+  oneWorker: RowSelector
 }
 
 export type Verdict = 'holds' | 'does not hold' | 'not decided'
 
 /** The scales at which a claim can be tested. */
-export const scalesOf = ({ sweeps }: Claim): Scale[] => scales.filter((scale) => sweeps[scale])
+export const listClaimScales = ({ sweeps }: Claim): Scale[] =>
+  scales.filter((scale) => sweeps[scale])
 
 /**
- * The version whose defaults the stored results of the claims have. A claim names the better ones
- * that have come since.
+ * The version of the defaults with which the claims' stored results were made. A claim that needs
+ * later ones names them.
  */
-const DEFAULTS = 1
+const DEFAULTS_VERSION = 1
 
 /**
- * All runs that test a claim.
- * @param most the largest number of runs of a setting, each with its own seed
- * @param countOf the number of runs of a setting, if they differ; settings without runs are left
- * out
+ * Plans all runs that test a claim.
+ * @param maxSeeds the largest number of seeds of a row
+ * @param countRowSeeds the number of seeds of a row, if they differ; rows without any are left out
  */
-export function planOfClaim(
+export function planClaim(
   claim: Claim,
   scale: Scale,
-  most: number,
-  countOf = (_: Settings) => most,
+  maxSeeds: number,
+  countRowSeeds = (_: Settings) => maxSeeds,
 ): SweepPlan {
   const { name, sweeps } = claim
-  const seed = listSeeds(claim, scale, most)
+  const seed = listSeeds(claim, scale, maxSeeds)
   const plans = (sweeps[scale] ?? []).map((sweep) => planSweepOfClaim(name, sweep, seed))
   const rows = plans.flatMap(({ rows }) => rows)
   return {
-    defaults: plans.at(0)?.defaults ?? DEFAULTS,
-    corrected: [],
+    defaults: plans.at(0)?.defaults ?? DEFAULTS_VERSION,
+    changedDefaults: [],
     name: `${name}-${scale}`,
     rows: rows
-      .filter(({ settings }) => countOf(settings) > 0)
+      .filter(({ settings }) => countRowSeeds(settings) > 0)
       .map((row) => ({
         ...row,
-        choices: row.choices.map((choice) => withSeeds(choice, countOf(row.settings))),
+        choices: row.candidates.map((choice) => limitSeeds(choice, countRowSeeds(row.settings))),
       })),
   }
 }
@@ -177,24 +183,21 @@ export function planOfClaim(
 function planSweepOfClaim(name: string, sweep: Sweep, seeds: number[]): SweepPlan {
   const { axes, tune = {}, maxSeeds, targetLoss, ...parts } = sweep
   const seed = seeds.slice(0, maxSeeds)
-  const file = { defaults: DEFAULTS, ...parts, axes: { ...axes, seed }, tune }
-  const plan = planOfSweep(readSweep(name, JSON.stringify(file)))
+  const file = { defaults: DEFAULTS_VERSION, ...parts, axes: { ...axes, seed }, tune }
+  const plan = planSweep(readSweep(name, JSON.stringify(file)))
   return { ...plan, rows: plan.rows.map((row) => ({ ...row, targetLoss })) }
 }
 
-function withSeeds({ runs, beyond, ...choice }: Choice, count: number): Choice {
+function limitSeeds({ runs, beyond, ...choice }: TuningCandidate, count: number): TuningCandidate {
   const next = () => {
-    const found = beyond?.()
-    return found ? withSeeds(found, count) : null
+    const nextChoice = beyond?.()
+    return nextChoice ? limitSeeds(nextChoice, count) : null
   }
   return { ...choice, runs: runs.slice(0, count), beyond: beyond && next }
 }
 
-/**
- * What runs on CIFAR-10 have in common: for minutes and for a night on a few cores, and with the
- * papers' own lengths.
- */
-export const minutes = {
+/** The shared settings of runs on CIFAR-10, for each scale. */
+export const minutesBase = {
   dataset: 'cifar10',
   model: 'cnn-tiny',
   trainImages: 50_000,
@@ -202,9 +205,9 @@ export const minutes = {
   evaluateEvery: 0,
   workers: 8,
 }
-export const night = { ...minutes, testImages: 5_000 }
-export const full = {
-  ...minutes,
+export const nightBase = { ...minutesBase, testImages: 5_000 }
+export const fullBase = {
+  ...minutesBase,
   testImages: 10_000,
   evaluateEvery: 3_900,
   batchSize: 16,
@@ -239,12 +242,18 @@ export const tuneRival = (sweep: Sweep): Sweep => ({
  * The networks and the compression of the GMC paper. It gives neither learning rates nor k/d, but
  * its relative communication costs imply a k/d between 0.0023 and 0.0032.
  */
-export const gmcFull = (algorithm: Sweep['axes'][string]): Sweep[] =>
+export const buildFullGmcSweeps = (algorithm: Sweep['axes'][string]): Sweep[] =>
   [
     ['iid', 'resnet20-bn'],
     ['dirichlet', 'resnet20-gn'],
   ].map(([partition, model]) => ({
-    base: { ...full, model, alpha: 0.1, compressor: 'sampled-top-k', 'compressor.ratio': 0.0025 },
+    base: {
+      ...fullBase,
+      model,
+      alpha: 0.1,
+      compressor: 'sampled-top-k',
+      'compressor.ratio': 0.0025,
+    },
     axes: { partition, algorithm },
     tune: { learningRate: [0.02, 0.05, 0.1] },
   }))

@@ -4,14 +4,20 @@ import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFolder } from '../../../../cli/system/paths.ts'
 import { findNextEvaluation, parseRunConfig, stepsPerRound } from '../../../../engine/index.ts'
-import { isRow } from '../../sweep/rows.ts'
+import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { possibleChoices } from '../../sweep/tuning.ts'
-import { issueOfOnly, isWanted, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
-import { getDefaultSeedCounts, planOfClaim, type Scale, scalesOf } from './claim.ts'
+import { listPossibleCandidates } from '../../sweep/tuning.ts'
+import {
+  findFilterProblem,
+  matchesFilter,
+  parseRowFilter,
+  readKnownRuns,
+  SeedCounts,
+} from './chosen-runs.ts'
+import { getDefaultSeedCounts, listClaimScales, planClaim, type Scale } from './claim.ts'
 import { claims } from './index.ts'
-import { besidePublished, besideText } from './published.ts'
-import { evaluateClaim, together } from './verdict.ts'
+import { formatBenchmarkLine, listBenchmarkRows } from './published.ts'
+import { combineVerdicts, evaluateClaim } from './verdict.ts'
 
 /** Enough to plan a claim quickly. */
 const SEEDS = 2
@@ -26,21 +32,21 @@ it('index.ts lists every claim of the folder', () => {
 
 describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, claim) => {
   const make = (scale: Scale) => {
-    const plan = planOfClaim(claim, scale, SEEDS)
+    const plan = planClaim(claim, scale, SEEDS)
     const { rows } = plan
     const { speedups, compared } = evaluateClaim(claim, {
       table: rows as unknown as SweepSummary['table'],
       runs: [],
     })
     return {
-      keys: possibleChoices(plan).flatMap(({ trial, runs }) =>
+      keys: listPossibleCandidates(plan).flatMap(({ trial, runs }) =>
         [trial, ...runs].map(({ key }) => key),
       ),
       rows,
       comparisons: compared.map(({ comparison }) => comparison),
       speedups: speedups.map(({ test }) => test),
-      seeds: rows[0].choices[0].runs.map(({ settings }) => settings.seed),
-      published: besidePublished(claim, {
+      seeds: rows[0].candidates[0].runs.map(({ settings }) => settings.seed),
+      published: listBenchmarkRows(claim, {
         table: rows as unknown as SweepSummary['table'],
         runs: [],
       }).map(({ published }) => published),
@@ -50,7 +56,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const planned: Partial<Record<Scale, ReturnType<typeof make>>> = {}
   const made = (scale: Scale) => (planned[scale] ??= make(scale))
 
-  it.each(scalesOf(claim))(
+  it.each(listClaimScales(claim))(
     'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
     async (scale) => {
       const { keys, rows, comparisons, speedups, published, seeds } = made(scale)
@@ -63,12 +69,12 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
       ).toEqual([])
       expect(comparisons.length + speedups.length + published.length).toBeGreaterThan(0)
       const needed = [
-        ...comparisons.flatMap(({ more, less }) => [...more, ...less]),
+        ...comparisons.flatMap(({ plus: more, minus: less }) => [...more, ...less]),
         ...speedups.flatMap(({ row, oneWorker }) => [row, oneWorker]),
         ...published.map(({ row }) => row),
       ]
       const counts = needed.map(
-        (wanted) => rows.filter(({ settings }) => isRow(settings, wanted)).length,
+        (wanted) => rows.filter(({ settings }) => matchesRow(settings, wanted)).length,
       )
       expect(new Set(counts)).toEqual(new Set([1]))
     },
@@ -76,14 +82,15 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
 
   it('makes every comparison and speedup at one scale at least, and has all that is published', () => {
     const all = new Set(
-      scalesOf(claim).flatMap((scale) =>
-        [...made(scale).comparisons, ...made(scale).published].map(({ says }) => says),
-      ),
+      listClaimScales(claim).flatMap((scale) => [
+        ...made(scale).comparisons,
+        ...made(scale).published,
+      ]),
     )
-    const speedups = scalesOf(claim).flatMap((scale) => made(scale).speedups)
+    const speedups = listClaimScales(claim).flatMap((scale) => made(scale).speedups)
     expect(new Set(speedups)).toEqual(new Set(claim.speedups))
-    for (const { says } of [...claim.comparisons, ...(claim.benchmark?.rows ?? [])])
-      expect(all).toContain(says)
+    for (const expectation of [...claim.comparisons, ...(claim.benchmark?.rows ?? [])])
+      expect(all).toContain(expectation)
   })
 })
 
@@ -104,15 +111,18 @@ const runsOf = (
     curve: [{ step: 10, localAccuracy: Number(averaged) / 2 }],
   })) as unknown as Run[]
 
-function comparing(ours: Run[], range: { from?: number; to?: number; localModelsAt?: number }) {
+function comparing(
+  ours: Run[],
+  range: { minPoints?: number; maxPoints?: number; localModelsAt?: number },
+) {
   const runs = [...ours, ...runsOf('dgc', [0.5, 0.6, 0.4]), ...runsOf('dgc', [0.9], 'trial')]
   const table = ['gmc', 'dgc'].map((algorithm) => ({
     settings: { algorithm },
   })) as unknown as SweepSummary['table']
   const comparison = {
-    says: '',
-    more: [{ algorithm: 'gmc' }],
-    less: [{ algorithm: 'dgc' }],
+    statement: '',
+    plus: [{ algorithm: 'gmc' }],
+    minus: [{ algorithm: 'dgc' }],
     ...range,
   }
   return evaluateClaim({ ...claims[0], comparisons: [comparison] }, { table, runs }).compared[0]
@@ -124,7 +134,7 @@ describe('a comparison', () => {
   const ahead = runsOf('gmc', [0.52, 0.63, 0.44])
 
   it('compares each seed with itself', () => {
-    const { difference, seeds } = comparing(ahead, { from: 0 })
+    const { difference, seeds } = comparing(ahead, { minPoints: 0 })
     expect(seeds).toBe(3)
     expect(difference?.mean).toBeCloseTo(3, 9)
     expect(difference?.interval?.[0]).toBeCloseTo(3 - 2.48414, 4)
@@ -132,23 +142,23 @@ describe('a comparison', () => {
   })
 
   it.each([
-    [{ from: 0 }, 'holds'],
-    [{ from: 1 }, 'not decided'],
-    [{ from: 6 }, 'does not hold'],
-    [{ from: -6, to: 6 }, 'holds'],
-    [{ from: -5, to: 5 }, 'not decided'],
-    [{ from: -0.5, to: 0.5 }, 'does not hold'],
+    [{ minPoints: 0 }, 'holds'],
+    [{ minPoints: 1 }, 'not decided'],
+    [{ minPoints: 6 }, 'does not hold'],
+    [{ minPoints: -6, maxPoints: 6 }, 'holds'],
+    [{ minPoints: -5, maxPoints: 5 }, 'not decided'],
+    [{ minPoints: -0.5, maxPoints: 0.5 }, 'does not hold'],
   ])('expected to be %j: %s', (range, verdict) => {
     expect(comparing(ahead, range).verdict).toBe(verdict)
   })
 
   it('leaves out seeds that one side lacks, and decides nothing with one', () => {
-    expect(comparing(ahead.slice(1), { from: 0 })).toMatchObject({ seeds: 2 })
-    expect(comparing(ahead.slice(2), { from: 0 })).toMatchObject({
+    expect(comparing(ahead.slice(1), { minPoints: 0 })).toMatchObject({ seeds: 2 })
+    expect(comparing(ahead.slice(2), { minPoints: 0 })).toMatchObject({
       seeds: 1,
       verdict: 'not decided',
     })
-    expect(comparing([], { from: 0 })).toMatchObject({
+    expect(comparing([], { minPoints: 0 })).toMatchObject({
       seeds: 0,
       difference: null,
       verdict: 'not decided',
@@ -162,43 +172,44 @@ describe('a comparison', () => {
 
   it('gets more seeds while it is not decided, up to a limit', () => {
     const table = ['gmc', 'dgc', 'cser'].map((algorithm) => ({ settings: { algorithm } }))
-    const seeds = new Seeds(2, 5)
-    const counts = () => table.map(({ settings }) => seeds.of(settings))
-    expect(seeds.add([comparing(ahead, { from: 0 })], table)).toBe(false)
-    const undecided = [comparing(ahead, { from: 1 })]
-    expect(seeds.add(undecided, table)).toBe(true)
+    const seeds = new SeedCounts(2, 5)
+    const counts = () => table.map(({ settings }) => seeds.getCount(settings))
+    expect(seeds.addSeeds([comparing(ahead, { minPoints: 0 })], table)).toBe(false)
+    const undecided = [comparing(ahead, { minPoints: 1 })]
+    expect(seeds.addSeeds(undecided, table)).toBe(true)
     expect(counts()).toEqual([4, 4, 2])
-    expect(seeds.add(undecided, table)).toBe(true)
+    expect(seeds.addSeeds(undecided, table)).toBe(true)
     expect(counts()).toEqual([5, 5, 2])
-    expect(seeds.add(undecided, table)).toBe(false)
+    expect(seeds.addSeeds(undecided, table)).toBe(false)
   })
 
   it('takes a model that diverged for one that guesses', () => {
-    expect(comparing(runsOf('gmc', [null, null, null]), { from: 0 }).difference?.mean).toBeCloseTo(
-      -40,
-      9,
-    )
+    expect(
+      comparing(runsOf('gmc', [null, null, null]), { minPoints: 0 }).difference?.mean,
+    ).toBeCloseTo(-40, 9)
   })
 })
 
 describe('--only', () => {
   const niidBench = claims.find(({ name }) => name === 'niid-bench') ?? expect.fail()
-  const { rows } = planOfClaim(niidBench, 'full', 1)
+  const { rows } = planClaim(niidBench, 'full', 1)
 
   it('chooses rows by their settings, whose runs keep their keys', () => {
-    const only = parseOnly('algorithm=fedavg, classesPerWorker=2')
-    expect(issueOfOnly(only, rows)).toBeNull()
-    const plan = planOfClaim(niidBench, 'full', 1, (settings) => (isWanted(settings, only) ? 1 : 0))
+    const only = parseRowFilter('algorithm=fedavg, classesPerWorker=2')
+    expect(findFilterProblem(only, rows)).toBeNull()
+    const plan = planClaim(niidBench, 'full', 1, (settings) =>
+      matchesFilter(settings, only) ? 1 : 0,
+    )
     expect(plan.rows).toEqual(
       rows.filter(
         ({ settings }) => settings.algorithm === 'fedavg' && settings.classesPerWorker === 2,
       ),
     )
     expect(plan.rows).toHaveLength(1)
-    const either = parseOnly('algorithm=scaffold,partition=iid,algorithm=fednova')
+    const either = parseRowFilter('algorithm=scaffold,partition=iid,algorithm=fednova')
     expect(
       rows
-        .filter(({ settings }) => isWanted(settings, either))
+        .filter(({ settings }) => matchesFilter(settings, either))
         .map(({ settings }) => settings.algorithm),
     ).toEqual(['scaffold', 'fednova'])
   })
@@ -211,50 +222,50 @@ describe('--only', () => {
     ],
     ['partition=iid,classesPerWorker=2', /^no row has all of these settings$/],
   ])('says what is wrong with %s', (text, message) => {
-    expect(issueOfOnly(parseOnly(text), rows)).toMatch(message)
+    expect(findFilterProblem(parseRowFilter(text), rows)).toMatch(message)
   })
 })
 
 it('stands beside what others have published, with its seeds and its time', () => {
   const runs = runsOf('fedavg', [0.7, 0.72, null]).map((run) => ({ ...run, seconds: 1_800 }))
-  const row = { says: 'IID', row: { algorithm: 'fedavg' }, accuracy: '71.7 %' }
+  const row = { title: 'IID', row: { algorithm: 'fedavg' }, accuracy: '71.7 %' }
   const claim = {
     ...claims[0],
-    benchmark: { rows: [row, { ...row, row: { algorithm: 'scaffold' } }], differs: '' },
+    benchmark: { rows: [row, { ...row, row: { algorithm: 'scaffold' } }], differences: '' },
   }
   const results = {
     table: [{ settings: { algorithm: 'fedavg' } }] as unknown as SweepSummary['table'],
     runs,
   }
-  expect(besidePublished(claim, results).map(besideText)).toEqual([
+  expect(listBenchmarkRows(claim, results).map(formatBenchmarkLine)).toEqual([
     'IID: 71.0 % [58.3, 83.7]; 1 diverged (3 seeds) after 30 minutes; published: 71.7 %',
   ])
   const late = { ...runs[2], reached: 0.6 }
-  expect(besidePublished(claim, { ...results, runs: [late] }).map(besideText)).toEqual([
+  expect(listBenchmarkRows(claim, { ...results, runs: [late] }).map(formatBenchmarkLine)).toEqual([
     'IID: 60.0 %, then it diverged (1 seed) after 30 minutes; published: 71.7 %',
   ])
-  expect(besidePublished(claim, { ...results, runs: [] }).map(besideText)).toEqual([
+  expect(listBenchmarkRows(claim, { ...results, runs: [] }).map(formatBenchmarkLine)).toEqual([
     'IID: no runs yet; published: 71.7 %',
   ])
 })
 
 it('a claim holds when all of its comparisons do', () => {
-  expect(together(['holds', 'holds'])).toBe('holds')
-  expect(together(['holds', 'not decided'])).toBe('not decided')
-  expect(together(['holds', 'not decided', 'does not hold'])).toBe('does not hold')
-  expect(together([])).toBe('not decided')
+  expect(combineVerdicts(['holds', 'holds'])).toBe('holds')
+  expect(combineVerdicts(['holds', 'not decided'])).toBe('not decided')
+  expect(combineVerdicts(['holds', 'not decided', 'does not hold'])).toBe('does not hold')
+  expect(combineVerdicts([])).toBe('not decided')
 })
 
 it('a fixed design has its own seeds, and gets further ones only on request', () => {
   const claim = claims.find(({ name }) => name === 'gmc-resnet20') ?? expect.fail()
   expect(getDefaultSeedCounts(claim, 'night')).toEqual({ first: 4, most: 4 })
-  const [{ choices }] = planOfClaim(claim, 'night', 6).rows
+  const [{ candidates: choices }] = planClaim(claim, 'night', 6).rows
   expect(choices[0].runs.map(({ config }) => config.seed)).toEqual([42, 1, 2, 3, 4, 5])
 })
 
 it('the full runs of UMP train as on the start page, and test local models right after gossip', () => {
   const claim = claims.find(({ name }) => name === 'ump') ?? expect.fail()
-  const [{ choices }] = planOfClaim(claim, 'night', 1).rows
+  const [{ candidates: choices }] = planClaim(claim, 'night', 1).rows
   const { config } = choices[0].runs[0]
   const { evaluateEvery, evaluateAveraged, ownModelTests, backend } = config
   const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend }

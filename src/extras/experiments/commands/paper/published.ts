@@ -1,13 +1,16 @@
-/* What others have published beside what the lab reaches with the same settings. */
+/*
+ * Puts the published results of a benchmark beside those that the lab reaches with the same
+ * settings.
+ */
 
-import { isRow } from '../../sweep/rows.ts'
+import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { type Estimate, estimateOf, estimateText } from '../../sweep/table.ts'
-import { durationText } from '../sweep/estimate.ts'
+import { type Estimate, estimateMean, formatEstimate } from '../../sweep/table.ts'
+import { formatRoughDuration } from '../sweep/estimate.ts'
 import type { Claim, PublishedRow } from './claim.ts'
 
 /** A published row, and our runs of the same settings. */
-export interface Beside {
+export interface BenchmarkRow {
   published: PublishedRow
   seeds: number
   /** how many of them diverged */
@@ -18,59 +21,67 @@ export interface Beside {
   seconds: number | null
 }
 
-export function besidePublished(
+export function listBenchmarkRows(
   { benchmark }: Claim,
   { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
-): Beside[] {
+): BenchmarkRow[] {
   const rows =
-    benchmark?.rows.filter(({ row }) => table.some(({ settings }) => isRow(settings, row))) ?? []
+    benchmark?.rows.filter(({ row }) => table.some(({ settings }) => matchesRow(settings, row))) ??
+    []
   return rows.map((published) => {
-    const own = runs.filter(
+    const rowRuns = runs.filter(
       ({ purpose, status, diverged, settings }) =>
         purpose === 'result' &&
         (status === 'finished' || diverged) &&
-        isRow(settings, published.row),
+        matchesRow(settings, published.row),
     )
-    const finished = own.filter(({ diverged }) => !diverged)
-    const seconds = own.reduce((sum, run) => sum + run.seconds, 0) / own.length
+    const finished = rowRuns.filter(({ diverged }) => !diverged)
+    const seconds = rowRuns.reduce((sum, run) => sum + run.seconds, 0) / rowRuns.length
     return {
       published,
-      seeds: own.length,
-      diverged: own.length - finished.length,
-      accuracy: estimateOf(
+      seeds: rowRuns.length,
+      diverged: rowRuns.length - finished.length,
+      accuracy: estimateMean(
         finished.length > 0
           ? finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])
-          : own.flatMap(({ reached }) => reached ?? []),
+          : rowRuns.flatMap(({ reached }) => reached ?? []),
       ),
-      seconds: own.length > 0 ? seconds : null,
+      seconds: rowRuns.length > 0 ? seconds : null,
     }
   })
 }
 
 /**
- * What a table says of a row: its name, what the lab reached and what others did, and how long a
- * run took here.
+ * Returns the cells of a row: its name, the lab's accuracy, the published one, and how long a run
+ * took here.
  */
-export const besideCells = ({
-  published: { says, accuracy },
-  accuracy: own,
+export const formatBenchmarkCells = ({
+  published: { title: says, accuracy },
+  accuracy: measured,
   seeds,
   diverged,
   seconds,
-}: Beside): string[] => [
+}: BenchmarkRow): string[] => [
   says,
-  `${estimateText(own)}${diverged === 0 ? '' : diverged === seeds ? ', then it diverged' : `; ${diverged} diverged`}`,
+  `${formatEstimate(measured)}${describeDivergence(diverged, seeds)}`,
   accuracy,
-  seconds === null ? '-' : durationText(seconds),
+  seconds === null ? '-' : formatRoughDuration(seconds),
 ]
 
-export const besideHeader = ['setting', 'averaged model', 'published', 'time of a run'] as const
+function describeDivergence(diverged: number, seeds: number): string {
+  if (diverged === 0) return ''
+  return diverged === seeds ? ', then it diverged' : `; ${diverged} diverged`
+}
 
-/** The same as a line: `IID, FedAvg: 70.9 % (1 seed) after 31 minutes; published: 71.7 %` */
-export function besideText(beside: Beside): string {
-  const { seeds } = beside
-  const [says, own, theirs, time] = besideCells(beside)
+export const BENCHMARK_HEADER = ['setting', 'averaged model', 'published', 'time of a run'] as const
+
+/** Formats a row as a line: `IID, FedAvg: 70.9 % (1 seed) after 31 minutes; published: 71.7 %` */
+export function formatBenchmarkLine(row: BenchmarkRow): string {
+  const { seeds } = row
+  const [says, measured, published, time] = formatBenchmarkCells(row)
   const ours =
-    seeds === 0 ? 'no runs yet' : `${own} (${seeds} seed${seeds === 1 ? '' : 's'}) after ${time}`
-  return `${says}: ${ours}${theirs === '-' ? '' : `; published: ${theirs}`}`
+    seeds === 0
+      ? 'no runs yet'
+      : `${measured} (${seeds} seed${seeds === 1 ? '' : 's'}) after ${time}`
+  return `${says}: ${ours}${published === '-' ? '' : `; published: ${published}`}`
 }

@@ -4,11 +4,11 @@
  */
 
 import { findStepsToLoss } from '../../../../cluster/index.ts'
-import { isRow } from '../../sweep/rows.ts'
+import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { type Estimate, estimateOf } from '../../sweep/table.ts'
+import { type Estimate, estimateMean } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
-import type { SpeedupTest, Verdict, WantedSettings } from './claim.ts'
+import type { RowSelector, SpeedupTest, Verdict } from './claim.ts'
 
 /** The parallel efficiency, which is speedup divided by workers, from which the claim holds. */
 export const MIN_EFFICIENCY = 0.5
@@ -33,16 +33,17 @@ export function measureSpeedups(
   tests: readonly SpeedupTest[],
   { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
 ): MeasuredSpeedup[] {
-  const hasRow = (wanted: WantedSettings) => table.some(({ settings }) => isRow(settings, wanted))
+  const hasRow = (selector: RowSelector) =>
+    table.some(({ settings }) => matchesRow(settings, selector))
   return tests
     .filter(({ row, oneWorker }) => hasRow(row) && hasRow(oneWorker))
     .map((test) => measureSpeedup(test, runs))
 }
 
 function measureSpeedup(test: SpeedupTest, runs: readonly RunRecord[]): MeasuredSpeedup {
-  const ofOneWorker = findArrivals(runs, test.oneWorker, test.targetLoss)
+  const oneWorkerArrivals = findArrivals(runs, test.oneWorker, test.targetLoss)
   const pairs = findArrivals(runs, test.row, test.targetLoss).flatMap((many) => {
-    const one = ofOneWorker.find(({ seed }) => seed === many.seed)
+    const one = oneWorkerArrivals.find(({ seed }) => seed === many.seed)
     // Without the single worker's steps, not even a bound is known.
     return one && !one.isMiss ? { one, many } : []
   })
@@ -53,10 +54,11 @@ function measureSpeedup(test: SpeedupTest, runs: readonly RunRecord[]): Measured
   return { test, speedup, steps: steps?.mean ?? null, seeds: pairs.length, misses, verdict }
 }
 
-function findArrivals(runs: readonly RunRecord[], row: WantedSettings, targetLoss: number) {
+/** Returns, for each seed of a row, the step at which its run reached the target loss. */
+function findArrivals(runs: readonly RunRecord[], row: RowSelector, targetLoss: number) {
   const results = runs.filter(
     ({ purpose, settings, status, diverged }) =>
-      purpose === 'result' && isRow(settings, row) && (status === 'finished' || diverged),
+      purpose === 'result' && matchesRow(settings, row) && (status === 'finished' || diverged),
   )
   // A run that diverged has fewer steps than the others of its row.
   const lastStep = Math.max(...results.map(({ steps }) => steps))
@@ -68,9 +70,9 @@ function findArrivals(runs: readonly RunRecord[], row: WantedSettings, targetLos
 
 /** Ratios are averaged as logarithms, so that twice as fast and half as fast cancel out. */
 function estimateGeometricMean(values: number[]): Estimate | null {
-  const ofLogarithms = estimateOf(values.map(Math.log))
-  if (!ofLogarithms) return null
-  const { mean, interval } = ofLogarithms
+  const logEstimate = estimateMean(values.map(Math.log))
+  if (!logEstimate) return null
+  const { mean, interval } = logEstimate
   return {
     mean: Math.exp(mean),
     interval: interval && [Math.exp(interval[0]), Math.exp(interval[1])],

@@ -1,41 +1,49 @@
+/*
+ * Formats the results of a claim's comparisons and speedups as text.
+ */
+
 import { sum } from '../../../../engine/index.ts'
 import type { Claim, Comparison, SpeedupTest, Verdict } from './claim.ts'
 import type { MeasuredSpeedup } from './speedup.ts'
-import type { Compared, Difference } from './verdict.ts'
+import type { ComparisonResult, Difference } from './verdict.ts'
 
-const signed = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
+const formatSigned = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
 
-export const publishedPoints = ({ more, less }: NonNullable<Comparison['published']>) =>
-  sum(more) - sum(less)
+export const computePublishedDifference = ({
+  plus: more,
+  minus: less,
+}: NonNullable<Comparison['published']>) => sum(more) - sum(less)
 
 /** The published difference: `+4.6 (86.51 - 81.93, Table 2)` */
-export function publishedText({ published }: Comparison): string {
+export function formatPublishedDifference({ published }: Comparison): string {
   if (!published) return '-'
-  const { more, less, place } = published
-  return `${signed(publishedPoints(published))} (${more.join(' + ')} - ${less.join(' - ')}, ${place})`
+  const { plus: more, minus: less, place } = published
+  return `${formatSigned(computePublishedDifference(published))} (${more.join(' + ')} - ${less.join(' - ')}, ${place})`
 }
 
 /**
  * The measured difference in percentage points, with its confidence interval: `+4.2 [+1.0, +7.4]`
  */
-export function differenceText({ difference }: Difference): string {
+export function formatDifference({ difference }: Difference): string {
   if (!difference) return 'no runs yet'
   const { mean, interval } = difference
-  return `${signed(mean)}${interval ? ` [${interval.map(signed).join(', ')}]` : ''}`
+  return `${formatSigned(mean)}${interval ? ` [${interval.map(formatSigned).join(', ')}]` : ''}`
 }
 
-type Provenance = Pick<Claim, 'isReconstructed'> | null
+type ClaimOrigin = Pick<Claim, 'isReconstructed'> | null
 
 /** Runs of a reconstructed algorithm cannot refute its paper. */
-export const verdictText = (verdict: Verdict, claim?: Provenance): string =>
+export const formatVerdict = (verdict: Verdict, claim?: ClaimOrigin): string =>
   verdict === 'does not hold' && claim?.isReconstructed
     ? 'not reproduced by our reconstruction'
     : verdict
 
-export function comparedText(compared: Compared, claim?: Provenance): string {
+export function describeComparison(compared: ComparisonResult, claim?: ClaimOrigin): string {
   const { comparison, verdict, seeds } = compared
-  const published = comparison.published ? `; published: ${publishedText(comparison)}` : ''
-  return `${comparison.says}: ${verdictText(verdict, claim)}. Points over ${seeds} seed${seeds === 1 ? '' : 's'}: ${differenceText(compared)}${published}`
+  const published = comparison.published
+    ? `; published: ${formatPublishedDifference(comparison)}`
+    : ''
+  return `${comparison.statement}: ${formatVerdict(verdict, claim)}. Points over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatDifference(compared)}${published}`
 }
 
 /** A speedup with its confidence interval: `5.9 [5.1, 6.8]` */

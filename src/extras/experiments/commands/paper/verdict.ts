@@ -1,7 +1,13 @@
-import { isRow } from '../../sweep/rows.ts'
+/*
+ * Decides a paper's claim from the runs of its sweep. Each comparison is a difference of
+ * accuracies, paired by seed, with a confidence interval. A row is one combination of the sweep's
+ * settings.
+ */
+
+import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { type Estimate, estimateOf } from '../../sweep/table.ts'
-import type { Claim, Comparison, Verdict, WantedSettings } from './claim.ts'
+import { type Estimate, estimateMean } from '../../sweep/table.ts'
+import type { Claim, Comparison, RowSelector, Verdict } from './claim.ts'
 import { type MeasuredSpeedup, measureSpeedups } from './speedup.ts'
 
 /**
@@ -13,7 +19,7 @@ export interface Difference {
   seeds: number
 }
 
-export interface Compared extends Difference {
+export interface ComparisonResult extends Difference {
   comparison: Comparison
   verdict: Verdict
 }
@@ -23,69 +29,81 @@ type Run = SweepSummary['runs'][number]
 type Results = Pick<SweepSummary, 'table' | 'runs'>
 
 /** Evaluates comparisons, except those for which the sweep lacks a row. */
-function compare(comparisons: readonly Comparison[], { table, runs }: Results): Compared[] {
-  const isThere = (wanted: WantedSettings) => table.some(({ settings }) => isRow(settings, wanted))
+function evaluateComparisons(
+  comparisons: readonly Comparison[],
+  { table, runs }: Results,
+): ComparisonResult[] {
+  const hasRow = (selector: RowSelector) =>
+    table.some(({ settings }) => matchesRow(settings, selector))
   return comparisons
-    .filter(({ more, less }) => [...more, ...less].every(isThere))
+    .filter(({ plus: more, minus: less }) => [...more, ...less].every(hasRow))
     .map((comparison) => {
-      const difference = pairedDifference(comparison, runs)
-      return { ...difference, comparison, verdict: verdictOf(comparison, difference.difference) }
+      const difference = computePairedDifference(comparison, runs)
+      return {
+        ...difference,
+        comparison,
+        verdict: decideComparison(comparison, difference.difference),
+      }
     })
 }
 
 export interface ClaimResults {
-  compared: Compared[]
+  compared: ComparisonResult[]
   speedups: MeasuredSpeedup[]
   verdict: Verdict
 }
 
 /** Evaluates the comparisons and speedups whose rows the sweep has. */
 export function evaluateClaim(claim: Claim, results: Results): ClaimResults {
-  const compared = compare(claim.comparisons, results)
+  const compared = evaluateComparisons(claim.comparisons, results)
   const speedups = measureSpeedups(claim.speedups ?? [], results)
   const deciding = [...compared, ...speedups.filter(({ test }) => test.varies === 'workers')]
-  // A single seed gives no interval, so such rows only accompany those that have one.
+  // A single seed gives no interval, so such comparisons do not count towards the verdict.
   const repeated = deciding.filter(({ seeds }) => seeds !== 1)
-  return { compared, speedups, verdict: together(repeated.map(({ verdict }) => verdict)) }
+  return { compared, speedups, verdict: combineVerdicts(repeated.map(({ verdict }) => verdict)) }
 }
 
 /**
  * Compares runs with the same seed. They have the same data, shards and starting weights, so much
  * of the randomness cancels out.
  */
-export function pairedDifference(
-  { more, less, localModelsAt }: Pick<Comparison, 'more' | 'less' | 'localModelsAt'>,
+export function computePairedDifference(
+  { plus: more, minus: less, localModelsAt }: Pick<Comparison, 'plus' | 'minus' | 'localModelsAt'>,
   runs: readonly Run[],
 ): Difference {
-  const bySeed = (wanted: WantedSettings) => readAccuracies(runs, wanted, localModelsAt)
-  const [gains, losses] = [more.map(bySeed), less.map(bySeed)]
-  const differences = [...gains[0].keys()].flatMap((seed) => {
-    const parts = [...gains.map((row) => row.get(seed)), ...losses.map((row) => row.get(seed))]
+  const bySeed = (selector: RowSelector) => readAccuracies(runs, selector, localModelsAt)
+  const addedRows = more.map(bySeed)
+  const subtractedRows = less.map(bySeed)
+  const differences = [...addedRows[0].keys()].flatMap((seed) => {
+    const parts = [
+      ...addedRows.map((row) => row.get(seed)),
+      ...subtractedRows.map((row) => row.get(seed)),
+    ]
     if (!parts.every((part) => typeof part === 'number')) return []
-    return parts.reduce((sum, part, i) => (i < gains.length ? sum + part : sum - part), 0)
+    return parts.reduce((sum, part, i) => (i < addedRows.length ? sum + part : sum - part), 0)
   })
-  return { difference: estimateOf(differences), seeds: differences.length }
+  return { difference: estimateMean(differences), seeds: differences.length }
 }
 
 /**
  * Accuracy in per cent that counts for a run that diverged: its model can only guess among 10
  * classes.
  */
-const GUESSING = 10
+const CHANCE_PERCENT = 10
 
 /**
  * Returns the accuracies of a row in per cent, by seed.
  * @param localModelsAt reads the mean of the local models at this step, and not the averaged model
  */
-export function readAccuracies(runs: readonly Run[], row: WantedSettings, localModelsAt?: number) {
+export function readAccuracies(runs: readonly Run[], row: RowSelector, localModelsAt?: number) {
   const accuracies = new Map<unknown, number>()
   for (const { purpose, settings, diverged, accuracy, curve } of runs) {
-    if (purpose !== 'result' || !isRow(settings, row)) continue
+    if (purpose !== 'result' || !matchesRow(settings, row)) continue
     const fraction =
       localModelsAt === undefined
         ? accuracy?.averaged
         : curve.find(({ step }) => step === localModelsAt)?.localAccuracy
-    if (diverged) accuracies.set(settings.seed, GUESSING)
+    if (diverged) accuracies.set(settings.seed, CHANCE_PERCENT)
     else if (typeof fraction === 'number') accuracies.set(settings.seed, 100 * fraction)
   }
   return accuracies
@@ -95,11 +113,11 @@ export function readAccuracies(runs: readonly Run[], row: WantedSettings, localM
  * A comparison is decided once the whole confidence interval lies inside the expected range, or
  * outside of it.
  */
-function verdictOf(
+function decideComparison(
   {
-    from = Number.NEGATIVE_INFINITY,
-    to = Number.POSITIVE_INFINITY,
-  }: Pick<Comparison, 'from' | 'to'>,
+    minPoints: from = Number.NEGATIVE_INFINITY,
+    maxPoints: to = Number.POSITIVE_INFINITY,
+  }: Pick<Comparison, 'minPoints' | 'maxPoints'>,
   difference: Estimate | null,
 ): Verdict {
   if (!difference?.interval) return 'not decided'
@@ -109,7 +127,7 @@ function verdictOf(
 }
 
 /** A claim holds when all of its comparisons do. */
-export function together(verdicts: readonly Verdict[]): Verdict {
+export function combineVerdicts(verdicts: readonly Verdict[]): Verdict {
   if (verdicts.includes('does not hold')) return 'does not hold'
   return verdicts.length > 0 && verdicts.every((verdict) => verdict === 'holds')
     ? 'holds'

@@ -1,60 +1,78 @@
-/* What a report draws besides curves: the comparisons that decide a claim. */
+/*
+ * Draws the comparisons that decide a claim as a forest plot.
+ */
 
 import { chooseAxisTicks, toAxisFraction } from '../../../../library/index.ts'
-import { boxOf, type Drawing, lineOf, textAt } from '../../figures/drawing.ts'
-import { figureWidths, lookOf } from '../../figures/figure.ts'
-import { publishedPoints } from '../paper/text.ts'
-import type { Compared } from '../paper/verdict.ts'
+import { createLine, createRectangle, createText, type Drawing } from '../../figures/drawing.ts'
+import { figureWidths, getFigureLineStyle } from '../../figures/figure.ts'
+import { computePublishedDifference } from '../paper/text.ts'
+import type { ComparisonResult } from '../paper/verdict.ts'
 
 const WIDTH = figureWidths.page
-const LETTERS = 8
-const EDGE = 12
+const FONT_SIZE = 8
+const SIDE_MARGIN = 12
 
 /**
  * Differences of accuracy with their confidence intervals, the expected ranges (shaded) and the
  * published values (diamonds).
  */
-export function drawDifferences(compared: readonly Compared[]): Drawing {
-  const ROW = 30
-  const ends = compared.flatMap(({ difference, comparison: { from, to, published } }) => [
-    ...(difference ? [difference.mean, ...(difference.interval ?? [])] : []),
-    from ?? 0,
-    to ?? 0,
-    ...(published ? [publishedPoints(published)] : []),
-  ])
-  const [min, max] = [Math.min(...ends), Math.max(...ends)]
-  // A range without an end must be seen to go on beyond all values.
+export function drawDifferences(compared: readonly ComparisonResult[]): Drawing {
+  const ROW_HEIGHT = 30
+  const plottedValues = compared.flatMap(
+    ({ difference, comparison: { minPoints: from, maxPoints: to, published } }) => [
+      ...(difference ? [difference.mean, ...(difference.interval ?? [])] : []),
+      from ?? 0,
+      to ?? 0,
+      ...(published ? [computePublishedDifference(published)] : []),
+    ],
+  )
+  const [min, max] = [Math.min(...plottedValues), Math.max(...plottedValues)]
+  // The axis gets a margin, so that an unbounded range visibly extends beyond all values.
   const margin = (max - min) / 20 || 1
   const { domain, ticks } = chooseAxisTicks(
     { min: min - margin, max: max + margin },
     { log: false, count: 10 },
   )
-  const x = (points: number) => EDGE + toAxisFraction(domain, false, points) * (WIDTH - 2 * EDGE)
-  const bottom = compared.length * ROW + 6
+  const toX = (points: number) =>
+    SIDE_MARGIN + toAxisFraction(domain, false, points) * (WIDTH - 2 * SIDE_MARGIN)
+  const bottom = compared.length * ROW_HEIGHT + 6
   const axis = ticks.flatMap((tick) => [
-    lineOf(tick === 0 ? '#777777' : '#e4e4e4', 0.7, [x(tick), 6], [x(tick), bottom]),
-    textAt(String(tick), [x(tick), bottom + 11], LETTERS),
+    createLine(tick === 0 ? '#777777' : '#e4e4e4', 0.7, [toX(tick), 6], [toX(tick), bottom]),
+    createText(String(tick), [toX(tick), bottom + 11], FONT_SIZE),
   ])
   // A full circle, and a hollow diamond.
-  const [ours, theirs] = [lookOf(0), lookOf(7)]
+  const [measuredStyle, publishedStyle] = [getFigureLineStyle(0), getFigureLineStyle(7)]
   const rows = compared.flatMap(
-    ({ comparison: { says, from = domain[0], to = domain[1], published }, difference }, i) => {
-      const y = i * ROW + 25
+    (
+      {
+        comparison: {
+          statement: says,
+          minPoints: from = domain[0],
+          maxPoints: to = domain[1],
+          published,
+        },
+        difference,
+      },
+      i,
+    ) => {
+      const y = i * ROW_HEIGHT + 25
       return [
-        { ...boxOf('#cfe8d5', [x(from), y - 5], [x(to), y + 5]), opacity: 0.7 },
-        textAt(says, [EDGE, y - 10], LETTERS, 'start'),
-        ...(published ? [theirs.markAt([x(publishedPoints(published)), y])] : []),
+        { ...createRectangle('#cfe8d5', [toX(from), y - 5], [toX(to), y + 5]), opacity: 0.7 },
+        createText(says, [SIDE_MARGIN, y - 10], FONT_SIZE, 'start'),
+        ...(published
+          ? [publishedStyle.markAt([toX(computePublishedDifference(published)), y])]
+          : []),
         ...(difference?.interval
           ? [
-              lineOf(
-                ours.color,
+              createLine(
+                measuredStyle.color,
                 1.4,
-                [x(difference.interval[0]), y],
-                [x(difference.interval[1]), y],
+                [toX(difference.interval[0]), y],
+                [toX(difference.interval[1]), y],
               ),
             ]
           : []),
-        ...(difference ? [ours.markAt([x(difference.mean), y])] : []),
+        ...(difference ? [measuredStyle.markAt([toX(difference.mean), y])] : []),
       ]
     },
   )

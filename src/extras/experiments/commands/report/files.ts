@@ -2,25 +2,23 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { type RunConfig, readPastConfig } from '../../../../engine/index.ts'
 import { readSweepSummary, SweepSummaryError } from '../../sweep/sweep-summary.ts'
-import { type ReportedSweep, reportOf } from './page.ts'
+import { buildReport, type ReportedSweep } from './page.ts'
 
 /** Only the text between these two lines is replaced. The rest of the page is written by hand. */
-const [BEGIN, END] = [
-  '<!-- lab report writes what follows -->',
-  '<!-- lab report has written until here -->',
-]
+const BEGIN = '<!-- lab report writes what follows -->'
+const END = '<!-- lab report has written until here -->'
 const FIGURES = 'figures'
 
 /**
  * Reads the sweep in a folder, or else those in its subfolders and small summaries.
  * @throws SweepSummaryError if there is none
  */
-export async function sweepsIn(folder: string): Promise<ReportedSweep[]> {
-  const own = await sweepIn(folder)
-  if (own) return [own]
+export async function readSweepResults(folder: string): Promise<ReportedSweep[]> {
+  const sweepInFolder = await readOneSweep(folder)
+  if (sweepInFolder) return [sweepInFolder]
   const names = await readdir(folder).catch(() => [])
   const sweeps = (
-    await Promise.all(names.sort().map((name) => sweepIn(path.join(folder, name))))
+    await Promise.all(names.sort().map((name) => readOneSweep(path.join(folder, name))))
   ).filter((sweep) => sweep !== null)
   if (sweeps.length > 0) return sweeps
   throw new SweepSummaryError(
@@ -28,11 +26,11 @@ export async function sweepsIn(folder: string): Promise<ReportedSweep[]> {
   )
 }
 
-/** @param place a folder, or a file like those of `lab paper --known` */
-async function sweepIn(place: string): Promise<ReportedSweep | null> {
-  const isFile = place.endsWith('.json')
-  const folder = isFile ? path.dirname(place) : place
-  const text = await readFile(isFile ? place : path.join(folder, 'summary.json'), 'utf8').catch(
+/** @param location a folder, or a file like those of `lab paper --known` */
+async function readOneSweep(location: string): Promise<ReportedSweep | null> {
+  const isFile = location.endsWith('.json')
+  const folder = isFile ? path.dirname(location) : location
+  const text = await readFile(isFile ? location : path.join(folder, 'summary.json'), 'utf8').catch(
     () => null,
   )
   if (text === null) return null
@@ -52,17 +50,17 @@ async function sweepIn(place: string): Promise<ReportedSweep | null> {
 export async function writeReport(
   file: string,
   sweeps: readonly ReportedSweep[],
-  rows = true,
+  withRows = true,
 ): Promise<void> {
-  const { page, figures } = reportOf(sweeps, FIGURES, rows)
+  const { page, figures } = buildReport(sweeps, FIGURES, withRows)
   const folder = path.join(path.dirname(file), FIGURES)
   await mkdir(folder, { recursive: true })
   for (const [name, svg] of figures) await writeFile(path.join(folder, name), svg)
-  const before = await readFile(file, 'utf8').catch(() => `# Results\n\n${BEGIN}\n${END}\n`)
-  const [begin, end] = [before.indexOf(BEGIN), before.indexOf(END)]
+  const oldPage = await readFile(file, 'utf8').catch(() => `# Results\n\n${BEGIN}\n${END}\n`)
+  const [begin, end] = [oldPage.indexOf(BEGIN), oldPage.indexOf(END)]
   const [head, tail] =
     begin < 0 || end < begin
-      ? [`${before.trimEnd()}\n\n`, '\n']
-      : [before.slice(0, begin), before.slice(end + END.length)]
+      ? [`${oldPage.trimEnd()}\n\n`, '\n']
+      : [oldPage.slice(0, begin), oldPage.slice(end + END.length)]
   await writeFile(file, `${head}${BEGIN}\n\n${page}\n\n${END}${tail}`)
 }

@@ -1,3 +1,8 @@
+/*
+ * Writes the page of `lab report` as Markdown: benchmarks, the verdicts on the papers' claims, and
+ * a section for each sweep. A row is one combination of a sweep's settings.
+ */
+
 import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
 import {
   formatMarkdownTable,
@@ -6,38 +11,43 @@ import {
   listActiveFields,
   toDraft,
 } from '../../../../library/index.ts'
-import { svgOf } from '../../figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
-import { figureOf, type Method, type MethodFigure, methodsOf } from '../../figures/methods.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
-import { isRow } from '../../sweep/rows.ts'
+import { renderSvg } from '../../figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../../figures/figure.ts'
+import {
+  buildMethodFigure,
+  listSweepMethods,
+  type Method,
+  type MethodFigure,
+} from '../../figures/methods.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { matchesRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import {
-  estimateText,
-  settingNames,
-  settingsText,
-  settingText,
+  formatEstimate,
+  formatRowSettings,
+  formatRowValue,
+  listSettingNames,
   type TableRow,
 } from '../../sweep/table.ts'
-import { possibleChoices } from '../../sweep/tuning.ts'
+import { listPossibleCandidates } from '../../sweep/tuning.ts'
 import {
   type Claim,
   getDefaultSeedCounts,
-  planOfClaim,
+  planClaim,
+  type RowSelector,
   scales,
-  type WantedSettings,
 } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
-import { besideCells, besideHeader, besidePublished } from '../paper/published.ts'
+import { BENCHMARK_HEADER, formatBenchmarkCells, listBenchmarkRows } from '../paper/published.ts'
 import type { MeasuredSpeedup } from '../paper/speedup.ts'
 import {
-  differenceText,
+  formatDifference,
+  formatPublishedDifference,
   formatSpeedup,
+  formatVerdict,
   nameSpeedupTest,
-  publishedText,
-  verdictText,
 } from '../paper/text.ts'
-import { type ClaimResults, evaluateClaim, pairedDifference } from '../paper/verdict.ts'
+import { type ClaimResults, computePairedDifference, evaluateClaim } from '../paper/verdict.ts'
 import { drawDifferences } from './drawings.ts'
 
 export interface ReportedSweep {
@@ -56,11 +66,11 @@ interface Section extends ClaimResults {
 }
 
 /**
- * The rows that have results, as algorithms. Summaries of earlier releases do not have the
- * settings, but the folders of the runs do.
+ * Lists the rows that have results, as methods for a figure. Summaries of earlier releases lack the
+ * settings, which are then read from the folders of the runs.
  */
-export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
-  methodsOf(summary).flatMap((method) =>
+export const listReportedMethods = ({ summary, configs }: ReportedSweep): Method[] =>
+  listSweepMethods(summary).flatMap((method) =>
     method.runs.length === 0
       ? []
       : { ...method, config: method.config ?? configs.get(method.runs[0].key) ?? null },
@@ -71,60 +81,54 @@ export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
  * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not
  * spell out what its overview shows
  */
-export function reportOf(
+export function buildReport(
   sweeps: readonly ReportedSweep[],
   figuresFolder: string,
   rows = true,
 ): { page: string; figures: Map<string, string> } {
-  const all = sweeps.map(sectionOf)
-  const benchmarks = all.flatMap(({ claim, sweep }) =>
+  const allSections = sweeps.map(buildSection)
+  const benchmarks = allSections.flatMap(({ claim, sweep }) =>
     claim?.benchmark ? [{ claim, ...sweep }] : [],
   )
-  const sections = all.filter(({ claim }) => !claim?.benchmark)
-  const claimed = sections.filter(({ claim }) => claim)
-  const figures = new Map(
-    sections.flatMap(({ compared, curves, sweep: { summary } }) => [
-      ...(compared.length > 0
-        ? [[`${summary.name}.svg`, svgOf(drawDifferences(compared))] as [string, string]]
-        : []),
-      ...(curves
-        ? [
-            [`${summary.name}.svg`, svgOf(drawFigure(curves.figure, figureWidths.page))] as [
-              string,
-              string,
-            ],
-          ]
-        : []),
-    ]),
-  )
+  const sections = allSections.filter(({ claim }) => !claim?.benchmark)
+  const claimSections = sections.filter(({ claim }) => claim)
+  const figures = new Map<string, string>()
+  for (const { compared, curves, sweep } of sections) {
+    const fileName = `${sweep.summary.name}.svg`
+    if (compared.length > 0) figures.set(fileName, renderSvg(drawDifferences(compared)))
+    if (curves) figures.set(fileName, renderSvg(drawFigure(curves.figure, figureWidths.page)))
+  }
   const page = [
-    ...(benchmarks.length > 0 ? [benchmarksText(benchmarks)] : []),
-    ...(claimed.length > 0 ? [claimsText(claimed)] : []),
-    ...sections.map((section) => sectionText(section, figuresFolder, rows)),
+    ...(benchmarks.length > 0 ? [formatBenchmarks(benchmarks)] : []),
+    ...(claimSections.length > 0 ? [formatClaims(claimSections)] : []),
+    ...sections.map((section) => formatSection(section, figuresFolder, rows)),
   ].join('\n\n')
   return { page, figures }
 }
 
-function sectionOf(sweep: ReportedSweep): Section {
+function buildSection(sweep: ReportedSweep): Section {
   const { name } = sweep.summary
   const scale = scales.find((scale) => name.endsWith(`-${scale}`))
   const claim = claims.find((claim) => name === `${claim.name}-${scale}`) ?? null
   if (!claim || !scale) {
-    const methods = methodsIn(sweep).slice(0, MAX_LINES)
+    const methods = listReportedMethods(sweep).slice(0, MAX_FIGURE_LINES)
     return {
       title: name,
       claim: null,
       compared: [],
       speedups: [],
       verdict: 'not decided',
-      curves: methods.length > 0 ? figureOf(methods, 'steps') : null,
+      curves: methods.length > 0 ? buildMethodFigure(methods, 'steps') : null,
       sweep,
     }
   }
   const configs =
     sweep.configs.size > 0
       ? sweep.configs
-      : configsOf(planOfClaim(claim, scale, getDefaultSeedCounts(claim, scale).most), sweep.summary)
+      : findPlannedConfigs(
+          planClaim(claim, scale, getDefaultSeedCounts(claim, scale).most),
+          sweep.summary,
+        )
   return {
     title: `${claim.paper}: \`${scale}\``,
     claim,
@@ -134,10 +138,10 @@ function sectionOf(sweep: ReportedSweep): Section {
   }
 }
 
-/** The configurations of runs whose folders are elsewhere. */
-function configsOf(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
+/** Takes the configurations from the plan, for runs whose folders are missing. */
+function findPlannedConfigs(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
   const results = new Set(runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key))
-  const planned = possibleChoices(plan).flatMap((choice) => choice.runs)
+  const planned = listPossibleCandidates(plan).flatMap((choice) => choice.runs)
   return new Map(
     planned.filter(({ key }) => results.has(key)).map(({ key, config }) => [key, config]),
   )
@@ -147,22 +151,26 @@ function configsOf(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConf
  * The benchmarks that others cite: one table of all results, and then what each of them is, and
  * where it differs.
  */
-function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
+function formatBenchmarks(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
   const rows = benchmarks.flatMap(({ claim, summary }) =>
-    besidePublished(claim, summary)
+    listBenchmarkRows(claim, summary)
       .filter(({ seeds }) => seeds > 0)
-      .map((beside) => [claim.paper, ...besideCells(beside), String(beside.seeds)]),
+      .map((benchmarkRow) => [
+        claim.paper,
+        ...formatBenchmarkCells(benchmarkRow),
+        String(benchmarkRow.seeds),
+      ]),
   )
   const notes = benchmarks.map(({ claim, summary, configs }) => {
     const settings =
       configs.size > 0
-        ? ` All runs: ${commonText([...configs.values()], settingNames(summary.table))}.`
+        ? ` All runs: ${describeSharedSettings([...configs.values()], listSettingNames(summary.table))}.`
         : ''
-    return `**${claim.paper}** (\`lab paper ${claim.name}\`): ${claim.says}. ${claim.benchmark?.differs}${settings}`
+    return `**${claim.paper}** (\`lab paper ${claim.name}\`): ${claim.statement}. ${claim.benchmark?.differences}${settings}`
   })
   return [
     '## Benchmarks',
-    formatMarkdownTable(['benchmark', ...besideHeader, 'seeds'], rows),
+    formatMarkdownTable(['benchmark', ...BENCHMARK_HEADER, 'seeds'], rows),
     ...notes,
   ].join('\n\n')
 }
@@ -173,35 +181,36 @@ It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies i
 A speedup is the ratio of the steps that one worker and N workers need to reach a loss, and is expected to be at least N / 2.
 A claim holds if all of its comparisons with several seeds do. Where a paper's formulas were not available, the runs test the lab's reconstruction of its algorithms and cannot refute the paper, so a comparison that fails is *not reproduced by our reconstruction*. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
 
-function claimsText(sections: readonly Section[]): string {
+function formatClaims(sections: readonly Section[]): string {
   const rows = sections.map(({ title, claim, compared, speedups, verdict }) => {
-    const all = [...compared, ...speedups]
-    const holding = all.filter((one) => one.verdict === 'holds')
-    const share = all.length > 1 ? `: ${holding.length} of ${all.length} comparisons hold` : ''
-    return [title, claim?.says ?? '', `**${verdictText(verdict, claim)}**${share}`]
+    const outcomes = [...compared, ...speedups]
+    const holding = outcomes.filter((outcome) => outcome.verdict === 'holds')
+    const share =
+      outcomes.length > 1 ? `: ${holding.length} of ${outcomes.length} comparisons hold` : ''
+    return [title, claim?.statement ?? '', `**${formatVerdict(verdict, claim)}**${share}`]
   })
   return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
 }
 
 /** Marks accuracies of workers that have trained alone since their last exchange. */
-const ALONE = ' *'
-const ALONE_EXPLANATION =
+const MID_ROUND_MARK = ' *'
+const MID_ROUND_NOTE =
   '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their local models are usually worse than right after one.'
 
-function sectionText(
+function formatSection(
   { title, claim, compared, speedups, curves, sweep }: Section,
   figuresFolder: string,
   rows: boolean,
 ): string {
   const { summary, configs } = sweep
   const { name, status, runs, runCount, table } = summary
-  const [header, cells] = rows ? tableCells(sweep) : [[], []]
-  const comparisons = compared.map((one) => [
-    one.comparison.says,
-    verdictText(one.verdict, claim),
-    differenceText(one),
-    String(one.seeds),
-    publishedText(one.comparison),
+  const [header, cells] = rows ? buildRowTable(sweep) : [[], []]
+  const comparisons = compared.map((outcome) => [
+    outcome.comparison.statement,
+    formatVerdict(outcome.verdict, claim),
+    formatDifference(outcome),
+    String(outcome.seeds),
+    formatPublishedDifference(outcome.comparison),
   ])
   return [
     `## ${title}`,
@@ -209,7 +218,7 @@ function sectionText(
     ...(speedups.length > 0 ? [tabulateSpeedups(speedups)] : []),
     ...(claim && compared.length > 0
       ? [
-          ...(rows ? [`${claim.says}.`] : []),
+          ...(rows ? [`${claim.statement}.`] : []),
           formatMarkdownTable(
             ['comparison', 'verdict', 'difference, points', 'seeds', 'published'],
             comparisons,
@@ -219,9 +228,9 @@ function sectionText(
       : []),
     ...(curves ? [`![${curves.figure.title}](${figuresFolder}/${name}.svg)`, curves.caption] : []),
     ...(rows ? [formatMarkdownTable(header, cells)] : []),
-    ...(cells.flat().some((cell) => cell.endsWith(ALONE)) ? [ALONE_EXPLANATION] : []),
+    ...(cells.flat().some((cell) => cell.endsWith(MID_ROUND_MARK)) ? [MID_ROUND_NOTE] : []),
     ...(configs.size > 0
-      ? [`All runs: ${commonText([...configs.values()], settingNames(table))}.`]
+      ? [`All runs: ${describeSharedSettings([...configs.values()], listSettingNames(table))}.`]
       : []),
   ].join('\n\n')
 }
@@ -239,23 +248,26 @@ function tabulateSpeedups(speedups: readonly MeasuredSpeedup[]): string {
   return formatMarkdownTable(header, rows)
 }
 
-function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [string[], string[][]] {
-  const names = settingNames(table)
+function buildRowTable({
+  summary: { table, runs },
+  configs,
+}: ReportedSweep): [string[], string[][]] {
+  const names = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
   const best = table.reduce((best, row) =>
     (row.accuracy?.mean ?? 0) > (best.accuracy?.mean ?? 0) ? row : best,
   )
-  // Settings that the row lacks become `undefined`, which distinguishes it from rows that have
-  // them. What was tuned for it, its runs have.
-  const wanted = ({ settings, tuned }: TableRow): WantedSettings =>
+  // A setting that the row lacks becomes `undefined`, which distinguishes it from rows that have
+  // it. Tuned settings are left out, since they differ between the row's trials.
+  const selectRow = ({ settings, tuned }: TableRow): RowSelector =>
     Object.fromEntries(
       names
         .filter((name) => !(tuned && Object.hasOwn(tuned, name)))
         .map((name) => [name, settings[name]]),
     )
-  const endsAlone = (row: TableRow) =>
+  const endsMidRound = (row: TableRow) =>
     runs.some(({ key, settings }) => {
-      const config = isRow(settings, wanted(row)) && configs.get(key)
+      const config = matchesRow(settings, selectRow(row)) && configs.get(key)
       return config && config.steps % stepsPerRound(config) !== 0
     })
   const header = [
@@ -268,14 +280,16 @@ function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [stri
     'MB sent',
   ]
   const cells = table.map((row) => [
-    ...names.map((name) => settingText(row.settings[name] ?? '')),
-    ...(isTuned ? [chosenText(row, wanted(row), runs)] : []),
+    ...names.map((name) => formatRowValue(row.settings[name] ?? '')),
+    ...(isTuned ? [describeTuning(row, selectRow(row), runs)] : []),
     `${row.finished}${row.failed > 0 ? `, ${row.failed} failed` : ''}`,
-    estimateText(row.accuracy),
+    formatEstimate(row.accuracy),
     row === best
       ? ''
-      : differenceText(pairedDifference({ more: [wanted(row)], less: [wanted(best)] }, runs)),
-    `${estimateText(row.localAccuracy)}${endsAlone(row) ? ALONE : ''}`,
+      : formatDifference(
+          computePairedDifference({ plus: [selectRow(row)], minus: [selectRow(best)] }, runs),
+        ),
+    `${formatEstimate(row.localAccuracy)}${endsMidRound(row) ? MID_ROUND_MARK : ''}`,
     row.sentBytes === null ? '-' : (row.sentBytes / 1e6).toFixed(1),
   ])
   return [header, cells]
@@ -284,25 +298,26 @@ function tableCells({ summary: { table, runs }, configs }: ReportedSweep): [stri
 /**
  * The tuned settings of a row, and all values that were tried: `learningRate 0.01, of 0.005, 0.01`
  */
-function chosenText(
+function describeTuning(
   { tuned }: TableRow,
-  wanted: WantedSettings,
+  selector: RowSelector,
   runs: SweepSummary['runs'],
 ): string {
   if (!tuned) return '-'
   const trials = runs.filter(
-    ({ purpose, settings: own }) => purpose === 'trial' && isRow(own, wanted),
+    ({ purpose, settings: trialSettings }) =>
+      purpose === 'trial' && matchesRow(trialSettings, selector),
   )
-  const tried = trials.map(({ settings: own }) =>
+  const tried = trials.map(({ settings: trialSettings }) =>
     Object.keys(tuned)
-      .map((name) => settingText(own[name]))
+      .map((name) => formatRowValue(trialSettings[name]))
       .join(' and '),
   )
-  return `${settingsText(tuned)}, of ${tried.join(', ')}`
+  return `${formatRowSettings(tuned)}, of ${tried.join(', ')}`
 }
 
 /** The settings that all runs share, except those with their default value. */
-function commonText(configs: readonly RunConfig[], varied: readonly string[]): string {
+function describeSharedSettings(configs: readonly RunConfig[], varied: readonly string[]): string {
   const drafts = configs.map(toDraft)
   return listActiveFields(drafts[0])
     .map((field) => ({
@@ -317,6 +332,6 @@ function commonText(configs: readonly RunConfig[], varied: readonly string[]): s
         String(value) !== String(getScriptDefault(field)),
     )
     .filter(({ field, value }) => drafts.every((draft) => getFieldValue(draft, field) === value))
-    .map(({ name, value }) => `${name} ${settingText(value)}`)
+    .map(({ name, value }) => `${name} ${formatRowValue(value)}`)
     .join(', ')
 }

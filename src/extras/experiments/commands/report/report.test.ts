@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { projectFolder } from '../../../../cli/system/paths.ts'
-import { estimateOf } from '../../sweep/table.ts'
-import { planOfClaim, scalesOf } from '../paper/claim.ts'
+import { estimateMean } from '../../sweep/table.ts'
+import { listClaimScales, planClaim } from '../paper/claim.ts'
 import { claims } from '../paper/index.ts'
 import { sweepCommand } from '../sweep.ts'
-import { sweepsIn, writeReport } from './files.ts'
-import { reportOf } from './page.ts'
+import { readSweepResults, writeReport } from './files.ts'
+import { buildReport } from './page.ts'
 
 let folder: string
 beforeEach(async () => {
@@ -24,10 +24,10 @@ const SEEDS = 3
 async function writeSweep(name: string): Promise<void> {
   const claim = claims.find((claim) => claim.name === name)
   if (!claim) throw new Error(`there is no claim ${name}`)
-  const plan = planOfClaim(claim, scalesOf(claim)[0], SEEDS)
+  const plan = planClaim(claim, listClaimScales(claim)[0], SEEDS)
   const sentBytes = { payload: 2e6, framing: 0, control: 0 }
   const accuracyAt = (row: number, seed: number) => 0.6 - row / 100 + seed / 50
-  const runs = plan.rows.flatMap(({ choices }, row) =>
+  const runs = plan.rows.flatMap(({ candidates: choices }, row) =>
     choices[0].runs.map(({ key, settings }, seed) => {
       const averaged = accuracyAt(row, seed)
       return {
@@ -49,7 +49,7 @@ async function writeSweep(name: string): Promise<void> {
     }),
   )
   const table = plan.rows.map(({ settings }, row) => {
-    const accuracy = estimateOf([0, 1, 2].map((seed) => accuracyAt(row, seed)))
+    const accuracy = estimateMean([0, 1, 2].map((seed) => accuracyAt(row, seed)))
     return {
       settings,
       tuned: null,
@@ -71,7 +71,7 @@ async function writeSweep(name: string): Promise<void> {
     table,
     runs,
   }
-  for (const { key, config } of plan.rows.flatMap(({ choices }) => choices[0].runs)) {
+  for (const { key, config } of plan.rows.flatMap(({ candidates: choices }) => choices[0].runs)) {
     await mkdir(path.join(folder, plan.name, 'runs', key), { recursive: true })
     await writeFile(
       path.join(folder, plan.name, 'runs', key, 'config.json'),
@@ -84,7 +84,7 @@ async function writeSweep(name: string): Promise<void> {
 it('says what holds, and leaves alone what was written by hand', async () => {
   await writeSweep('ump')
   const page = path.join(folder, 'results.md')
-  await writeReport(page, await sweepsIn(folder))
+  await writeReport(page, await readSweepResults(folder))
   const text = await readFile(page, 'utf8')
   // The rows alternate between GT-DSUM and D-SUM. In every seed, each is a point behind the
   // previous one.
@@ -98,7 +98,7 @@ it('says what holds, and leaves alone what was written by hand', async () => {
   )
 
   await writeFile(page, `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`)
-  await writeReport(page, await sweepsIn(path.join(folder, 'ump-minutes')))
+  await writeReport(page, await readSweepResults(path.join(folder, 'ump-minutes')))
   expect(await readFile(page, 'utf8')).toBe(
     `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`,
   )
@@ -106,18 +106,20 @@ it('says what holds, and leaves alone what was written by hand', async () => {
 
 it('marks the local models of runs that end in the middle of a round', async () => {
   await writeSweep('ump')
-  const [sweep] = await sweepsIn(folder)
+  const [sweep] = await readSweepResults(folder)
   const [[key, config]] = sweep.configs
   const configs = new Map(sweep.configs).set(key, { ...config, steps: config.steps + 1 })
-  expect(reportOf([sweep], 'figures').page).not.toContain('middle of a round')
-  const { page } = reportOf([{ ...sweep, configs }], 'figures')
+  expect(buildReport([sweep], 'figures').page).not.toContain('middle of a round')
+  const { page } = buildReport([{ ...sweep, configs }], 'figures')
   expect(page.match(/^\| ring .* \* +\|/gm)).toHaveLength(1)
   expect(page).toContain('These runs end in the middle of a round.')
 })
 
 it('has a table of speedups for a claim about the steps to a loss', async () => {
-  const sweeps = await sweepsIn(path.join(projectFolder, 'docs/results/pr-sgd-minutes.json'))
-  expect(reportOf(sweeps, 'figures').page).toMatch(
+  const sweeps = await readSweepResults(
+    path.join(projectFolder, 'docs/results/pr-sgd-minutes.json'),
+  )
+  expect(buildReport(sweeps, 'figures').page).toMatch(
     /8 workers that exchange every 4 steps \| [a-z ]+\| \d\.\d \[\d\.\d, \d+\.\d\] +\| 0\.25 +\| 5 /,
   )
 })
@@ -125,7 +127,7 @@ it('has a table of speedups for a claim about the steps to a loss', async () => 
 it('has benchmarks in a table of their own, beside what others have published', async () => {
   await writeSweep('mnist-logistic')
   const page = path.join(folder, 'results.md')
-  await writeReport(page, await sweepsIn(folder))
+  await writeReport(page, await readSweepResults(folder))
   const text = await readFile(page, 'utf8')
   expect(text).toMatch(
     /^\| FLUTE and FedML, MNIST \| 2 classes each \| 62\.0 % \[57\.0, 67\.0\] \| 80 % +\| 1 s +\| 3 +\|$/m,
@@ -149,7 +151,7 @@ it('draws the rows of a sweep that tests no claim, also as a figure of its own',
   for (const run of summary.runs) run.curve = [10, 20].map((step) => ({ ...evaluation, step }))
   await writeFile(file, JSON.stringify({ ...summary, name: 'mine' }))
   const page = path.join(folder, 'results.md')
-  await writeReport(page, await sweepsIn(folder))
+  await writeReport(page, await readSweepResults(folder))
   const caption =
     'Test accuracy of the averaged model on CIFAR-10 with 8 workers. Lines are means over 3 seeds, and bands show one standard deviation.'
   expect(await readFile(page, 'utf8')).toContain(`(figures/mine.svg)\n\n${caption}`)
@@ -169,17 +171,21 @@ it('draws the rows of a sweep that tests no claim, also as a figure of its own',
 })
 
 it('refuses a folder without sweeps', async () => {
-  await expect(sweepsIn(folder)).rejects.toThrow(/^got ".*"; expected the folder of a sweep/)
+  await expect(readSweepResults(folder)).rejects.toThrow(
+    /^got ".*"; expected the folder of a sweep/,
+  )
 })
 
 it('compares rows with different tuned settings, and leaves the rows out on request', {
   tags: 'long',
 }, async () => {
-  const sweeps = await sweepsIn(path.join(projectFolder, 'docs/results/server-steps-night.json'))
-  expect(reportOf(sweeps, 'figures').page).toMatch(
+  const sweeps = await readSweepResults(
+    path.join(projectFolder, 'docs/results/server-steps-night.json'),
+  )
+  expect(buildReport(sweeps, 'figures').page).toMatch(
     /\| fedavgm .*, of 0\.05 and 0\.1, .*\| -6\.6 \[/,
   )
-  const { page } = reportOf(sweeps, 'figures', false)
+  const { page } = buildReport(sweeps, 'figures', false)
   expect(page).toContain('| FedAvgM is ahead of FedAvg | not decided |')
   expect(page).not.toMatch(/\| fedavgm /)
 })

@@ -10,12 +10,19 @@ import { hashWeights } from '../../../../cluster/index.ts'
 import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
 import type { Database, Query } from './database.ts'
 
-const METRICS = 'metrics.jsonl'
+const METRICS_FILE = 'metrics.jsonl'
 /**
  * Only files with these names are written, because others who can write to the database must not
  * choose where files go.
  */
-const FILES = [MODEL_FILE, STATE_DICT_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
+const ALLOWED_FILES = [
+  MODEL_FILE,
+  STATE_DICT_FILE,
+  METRICS_FILE,
+  CHECKPOINT_FILE,
+  'config.json',
+  'summary.json',
+]
 const WEIGHTS = 'imported weights'
 const PART_BYTES = 16 * 2 ** 20
 
@@ -43,7 +50,7 @@ export class ArtifactTransfer {
 
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
-    const metrics = await stat(path.join(folder, METRICS)).catch(() => null)
+    const metrics = await stat(path.join(folder, METRICS_FILE)).catch(() => null)
     const model = [MODEL_FILE, STATE_DICT_FILE].filter((name) =>
       existsSync(path.join(folder, name)),
     )
@@ -58,7 +65,7 @@ export class ArtifactTransfer {
   async fetch(key: string, folder: string): Promise<boolean> {
     const parts = await this.database.query<{ name: string; part: number }>(
       'select name, part from tabswarm.file where run = $1 and name = any($2) order by name, part',
-      [key, FILES],
+      [key, ALLOWED_FILES],
     )
     const names = [...new Set(parts.map(({ name }) => name))]
     for (const name of names) await rm(path.join(folder, `${name}.new`), { force: true })
@@ -69,27 +76,25 @@ export class ArtifactTransfer {
       )
       await appendFile(
         path.join(folder, `${name}.new`),
-        name === METRICS ? await promisify(gunzip)(data) : data,
+        name === METRICS_FILE ? await promisify(gunzip)(data) : data,
       )
     }
     for (const name of names)
       await renameWithRetries(path.join(folder, `${name}.new`), path.join(folder, name))
-    if (names.includes(METRICS)) {
-      const { size } = await stat(path.join(folder, METRICS))
+    if (names.includes(METRICS_FILE)) {
+      const { size } = await stat(path.join(folder, METRICS_FILE))
       this.sent.set(key, {
         bytes: size,
-        parts: parts.filter(({ name }) => name === METRICS).length,
+        parts: parts.filter(({ name }) => name === METRICS_FILE).length,
       })
     } else this.sent.delete(key)
     return names.length > 0
   }
 
-  /** Leaves the weights of an imported model for all machines, under their hash. */
+  /** Stores the weights of an imported model for all machines, under their hash. */
   async sendWeights(values: Float32Array): Promise<void> {
-    const [key, bytes] = [
-      hashWeights(values).slice(0, 32),
-      new Uint8Array(values.buffer, values.byteOffset, values.byteLength),
-    ]
+    const key = hashWeights(values).slice(0, 32)
+    const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
     for (let at = 0; at < bytes.length; at += PART_BYTES)
       await this.database.query(
         'insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing',
@@ -97,7 +102,7 @@ export class ArtifactTransfer {
       )
   }
 
-  /** Null unless the database has exactly these. */
+  /** Returns the weights with this hash, or null if the database does not have them intact. */
   async fetchWeights(sha256: string): Promise<Float32Array | null> {
     const parts = await this.database.query<{ data: Uint8Array }>(
       'select data from tabswarm.file where run = $1 and name = $2 order by part',
@@ -108,37 +113,41 @@ export class ArtifactTransfer {
   }
 
   private async send(key: string, folder: string, bytes: number, names: string[]): Promise<void> {
-    const before = this.sent.get(key) ?? { bytes: 0, parts: 0 }
-    const newParts = await compressedParts(path.join(folder, METRICS), before.bytes, bytes)
+    const alreadySent = this.sent.get(key) ?? { bytes: 0, parts: 0 }
+    const newParts = await readCompressedParts(
+      path.join(folder, METRICS_FILE),
+      alreadySent.bytes,
+      bytes,
+    )
     await this.database.transaction(async (query) => {
       // If this machine was away for longer than its lease, another one has taken over the run.
-      const own = await query(
+      const ownedRuns = await query(
         'select id from tabswarm.run where id = $1 and machine = $2 for update',
         [key, this.machine],
       )
-      if (own.length === 0) return
+      if (ownedRuns.length === 0) return
       // A machine that was lost may have sent more of the metrics than this one has.
       await query('delete from tabswarm.file where run = $1 and (name <> $2 or part >= $3)', [
         key,
-        METRICS,
-        before.parts,
+        METRICS_FILE,
+        alreadySent.parts,
       ])
       for (const [i, part] of newParts.entries())
-        await add(query, key, METRICS, before.parts + i, part)
+        await insertPart(query, key, METRICS_FILE, alreadySent.parts + i, part)
       for (const name of names) {
         let part = 0
         // Sent in parts, because a checkpoint may not fit into memory.
         for await (const data of createReadStream(path.join(folder, name), {
           highWaterMark: PART_BYTES,
         }))
-          await add(query, key, name, part++, data)
+          await insertPart(query, key, name, part++, data)
       }
     })
-    this.sent.set(key, { bytes, parts: before.parts + newParts.length })
+    this.sent.set(key, { bytes, parts: alreadySent.parts + newParts.length })
   }
 }
 
-async function add(
+async function insertPart(
   query: Query,
   key: string,
   name: string,
@@ -153,7 +162,7 @@ async function add(
   ])
 }
 
-async function compressedParts(name: string, from: number, to: number): Promise<Buffer[]> {
+async function readCompressedParts(name: string, from: number, to: number): Promise<Buffer[]> {
   const parts: Buffer[] = []
   const file = await open(name)
   try {

@@ -1,3 +1,8 @@
+/*
+ * The PostgreSQL database that holds a sweep's queue: embedded in this process (PGlite), or on a
+ * server that several machines share.
+ */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
@@ -32,7 +37,7 @@ export class QueueError extends Error {
  * @throws QueueError if another process uses the folder
  */
 export async function openEmbedded(folder: string): Promise<Database> {
-  const release = await holdAlone(`${folder}.lock`)
+  const release = await acquireLockFile(`${folder}.lock`)
   const { PGlite } = await import('@electric-sql/pglite')
   if (!existsSync(folder)) await copyEmptyDatabase(folder)
   // A damaged database is replaced. It only contains the queue, which is filled again; results are
@@ -42,18 +47,20 @@ export async function openEmbedded(folder: string): Promise<Database> {
     await forgetEmptyDatabase()
     return PGlite.create(folder)
   })
-  const queryOf =
+  const toQuery =
     ({ query, exec }: Pick<typeof database, 'query' | 'exec'>): Query =>
     async <Row>(text: string, values?: unknown[]) =>
       (values?.length
         ? (await query<Row>(text, values)).rows
         : ((await exec(text)).at(-1)?.rows ?? [])) as Row[]
-  const bound = (one: Pick<typeof database, 'query' | 'exec'>) =>
-    queryOf({ query: one.query.bind(one), exec: one.exec.bind(one) })
+  const bindQuery = (connection: Pick<typeof database, 'query' | 'exec'>) =>
+    toQuery({ query: connection.query.bind(connection), exec: connection.exec.bind(connection) })
   return {
-    query: bound(database),
+    query: bindQuery(database),
     transaction: (work) =>
-      database.transaction((inside) => work(bound(inside as unknown as typeof database))),
+      database.transaction((transaction) =>
+        work(bindQuery(transaction as unknown as typeof database)),
+      ),
     async close() {
       await database.close()
       await release()
@@ -66,32 +73,27 @@ const TOUCH_MS = 10_000
  * If a lock file has not been touched for this long, its process is gone. This also works for
  * processes on other machines.
  */
-const GONE_MS = 60_000
+const STALE_LOCK_MS = 60_000
 
 /**
  * Takes a lock file, which also works if several machines share the disk. Resolves with a function
  * that releases it.
  */
-async function holdAlone(file: string): Promise<() => Promise<void>> {
-  const own = { host: hostname(), process: process.pid }
-  while (
-    !(await writeFile(file, JSON.stringify(own), { flag: 'wx' }).then(
-      () => true,
-      refuseOther('EEXIST'),
-    ))
-  ) {
-    const other: typeof own | null = await readFile(file, 'utf8')
+async function acquireLockFile(file: string): Promise<() => Promise<void>> {
+  const thisProcess = { host: hostname(), process: process.pid }
+  while (!(await createExclusively(file, JSON.stringify(thisProcess)))) {
+    const holder: typeof thisProcess | null = await readFile(file, 'utf8')
       .then(JSON.parse)
       .catch(() => null)
-    const touched = await stat(file).catch(() => null)
+    const lockStats = await stat(file).catch(() => null)
     if (
-      other &&
-      touched &&
-      Date.now() - touched.mtimeMs < GONE_MS &&
-      (other.host !== own.host || isAlive(other.process))
+      holder &&
+      lockStats &&
+      Date.now() - lockStats.mtimeMs < STALE_LOCK_MS &&
+      (holder.host !== thisProcess.host || isAlive(holder.process))
     )
       throw new QueueError(
-        `${path.dirname(file)} is in use by another sweep: process ${other.process} on ${other.host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server. If that process is gone, try again in a minute`,
+        `${path.dirname(file)} is in use by another sweep: process ${holder.process} on ${holder.host}. One process at a time can work there; for more, on one machine or many, give --queue a PostgreSQL server. If that process is gone, try again in a minute`,
       )
     await rm(file, { force: true })
   }
@@ -109,9 +111,15 @@ async function holdAlone(file: string): Promise<() => Promise<void>> {
   }
 }
 
-const refuseOther = (allowed: string) => (error: NodeJS.ErrnoException) => {
-  if (error.code !== allowed) throw error
-  return false
+/** Returns false if the file exists already. */
+async function createExclusively(file: string, content: string): Promise<boolean> {
+  try {
+    await writeFile(file, content, { flag: 'wx' })
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    return false
+  }
 }
 
 function isAlive(pid: number): boolean {
@@ -127,7 +135,7 @@ function isAlive(pid: number): boolean {
 
 /** The longest pause between two attempts to reach a server again. */
 const MAX_PAUSE_MS = 30_000
-const TRIES = 120
+const MAX_ATTEMPTS = 120
 
 /**
  * Connects to a server. If the connection breaks, it tries for an hour to reconnect, so that a run
@@ -144,7 +152,7 @@ export async function openServer(url: string): Promise<Database> {
   })
   // These are errors of idle connections. The next query opens a new one.
   pool.on('error', logIgnored('sweep', 'an idle database connection'))
-  const queryOf =
+  const toQuery =
     (client: Pick<typeof pool, 'query'>): Query =>
     async (text, values) => {
       const result = await client.query(text, values)
@@ -154,40 +162,40 @@ export async function openServer(url: string): Promise<Database> {
   await pool.query('select 1').catch(async (error) => {
     await pool.end()
     throw new QueueError(
-      `--queue: the database cannot be reached (${reasonOf(error)}); expected postgres://USER:PASSWORD@HOST:PORT/DATABASE`,
+      `--queue: the database cannot be reached (${describeFailure(error)}); expected postgres://USER:PASSWORD@HOST:PORT/DATABASE`,
     )
   })
   return {
-    query: (text, values) => persistently(() => queryOf(pool)(text, values)),
+    query: (text, values) => retryWhileDisconnected(() => toQuery(pool)(text, values)),
     transaction: (work) =>
-      persistently(async () => {
+      retryWhileDisconnected(async () => {
         const client = await pool.connect()
-        let broken: Error | undefined
+        let failure: Error | undefined
         try {
           await client.query('begin')
-          const result = await work(queryOf(client))
+          const result = await work(toQuery(client))
           await client.query('commit')
           return result
         } catch (error) {
-          broken = error as Error
+          failure = error as Error
           throw error
         } finally {
-          client.release(broken)
+          client.release(failure)
         }
       }),
     close: () => pool.end(),
   }
 }
 
-async function persistently<Result>(action: () => Promise<Result>): Promise<Result> {
+async function retryWhileDisconnected<Result>(action: () => Promise<Result>): Promise<Result> {
   for (let tries = 1; ; tries++)
     try {
       return await action()
     } catch (error) {
       if (!isConnectionLost(error)) throw error
-      if (tries === TRIES)
+      if (tries === MAX_ATTEMPTS)
         throw new QueueError(
-          `the database of the queue has been away for an hour (${reasonOf(error)})`,
+          `the database of the queue has been away for an hour (${describeFailure(error)})`,
         )
       await setTimeout(Math.min(MAX_PAUSE_MS, 500 * 2 ** tries))
     }
@@ -205,5 +213,5 @@ function isConnectionLost(error: unknown): boolean {
 /**
  * Uses the code if there is no message, as in the AggregateError for a host with several addresses.
  */
-const reasonOf = (error: unknown) =>
+const describeFailure = (error: unknown) =>
   (error as Error).message || (error as NodeJS.ErrnoException).code || String(error)

@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { CONFIG_VERSION } from '../../../../engine/index.ts'
-import { keysIn, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
+import { listPlanKeys, planSweep } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import type { SweepQueue } from './queue.ts'
@@ -13,26 +14,28 @@ import type { SweepQueue } from './queue.ts'
  */
 
 /** Plans a sweep. If its folder has results of an earlier start, the defaults stay as they were. */
-export const planIn = async (folder: string, sweep: SweepFile): Promise<SweepPlan> =>
-  planOfSweep(sweep, await defaultsIn(folder, sweep))
+export const planSweepInFolder = async (folder: string, sweep: SweepFile): Promise<SweepPlan> =>
+  planSweep(sweep, await findDefaultsVersion(folder, sweep))
 
-/** Undefined stands for today's. */
-export async function defaultsIn(
+/**
+ * Returns the version of the defaults for a sweep in this folder; undefined for the current one.
+ */
+export async function findDefaultsVersion(
   folder: string,
   { defaults }: SweepFile,
 ): Promise<number | undefined> {
+  if (defaults !== undefined) return defaults
   const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
-  return (
-    defaults ??
-    (text === null ? undefined : ((JSON.parse(text) as Partial<SweepSummary>).defaults ?? 1))
-  )
+  if (text === null) return undefined
+  // Summaries from before version 2 do not name theirs.
+  return (JSON.parse(text) as Partial<SweepSummary>).defaults ?? 1
 }
 
 /**
  * Returns the same sweep with the defaults of an earlier version if the queue has its runs, because
  * another machine or an earlier start has put them there; null if it has none.
  */
-export async function begunIn(
+export async function findEarlierPlanInQueue(
   queue: Pick<SweepQueue, 'count'>,
   sweep: SweepFile,
   plan: SweepPlan,
@@ -40,28 +43,34 @@ export async function begunIn(
   if (
     sweep.defaults !== undefined ||
     plan.defaults !== CONFIG_VERSION ||
-    plan.corrected.length === 0
+    plan.changedDefaults.length === 0
   )
     return null
-  const todays = new Set(keysIn(plan))
-  let [begun, most]: [SweepPlan | null, number] = [null, 0]
+  const currentKeys = new Set(listPlanKeys(plan))
+  let bestPlan: SweepPlan | null = null
+  let bestCount = 0
   for (let version = 1; version < CONFIG_VERSION; version++) {
-    const earlier = planOfSweep(sweep, version)
-    const count = await queue.count(keysIn(earlier).filter((key) => !todays.has(key)))
-    if (count > most) [begun, most] = [earlier, count]
+    const earlier = planSweep(sweep, version)
+    const count = await queue.count(listPlanKeys(earlier).filter((key) => !currentKeys.has(key)))
+    if (count <= bestCount) continue
+    bestPlan = earlier
+    bestCount = count
   }
-  return begun
+  return bestPlan
 }
 
 /**
  * Says which defaults the sweep has and how to get the others, if the file leaves that open and it
  * makes a difference.
  */
-export function defaultsNote(sweep: SweepFile, { defaults, corrected }: SweepPlan): string | null {
+export function describeSweepDefaults(
+  sweep: SweepFile,
+  { defaults, changedDefaults: corrected }: SweepPlan,
+): string | null {
   if (sweep.defaults !== undefined || corrected.length === 0) return null
-  const listed = (which: 'before' | 'now') =>
-    corrected.map((one) => `${one.path} ${one[which]}`).join(', ')
+  const listDefaults = (which: 'before' | 'now') =>
+    corrected.map((change) => `${change.path} ${change[which]}`).join(', ')
   return defaults === CONFIG_VERSION
-    ? `This sweep has ${listed('now')}; in earlier releases it was ${listed('before')}, which "defaults: 1" in the file brings back.`
-    : `This sweep began with the defaults of an earlier release, and keeps them: ${listed('before')}. Today's are ${listed('now')}; "defaults: ${CONFIG_VERSION}" in the file takes them.`
+    ? `This sweep has ${listDefaults('now')}; in earlier releases it was ${listDefaults('before')}, which "defaults: 1" in the file brings back.`
+    : `This sweep began with the defaults of an earlier release, and keeps them: ${listDefaults('before')}. Today's are ${listDefaults('now')}; "defaults: ${CONFIG_VERSION}" in the file takes them.`
 }

@@ -1,9 +1,9 @@
 import { nodeBackendOptions } from '../../../../cli/system/tunings.ts'
 import { estimateComputeSeconds } from '../../../../cluster/index.ts'
 import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/index.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
-import { settingsText } from '../../sweep/table.ts'
-import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { formatRowSettings } from '../../sweep/table.ts'
+import { countRuns, listExpectedRuns } from '../../sweep/tuning.ts'
 
 /**
  * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time
@@ -17,7 +17,7 @@ export async function estimateSeconds(
   speeds = new Map<string, RunSpeed>(),
 ): Promise<number> {
   let seconds = 0
-  for (const { config } of expectedRuns(plan)) {
+  for (const { config } of listExpectedRuns(plan)) {
     const key = getSpeedKey(config)
     const speed = speeds.get(key) ?? (await measureRunSpeed(config, nodeBackendOptions))
     speeds.set(key, speed)
@@ -27,28 +27,30 @@ export async function estimateSeconds(
 }
 
 /** Lists the runs of a sweep, and estimates how long they take. */
-export async function dryRunText(plan: SweepPlan, threads: number): Promise<string> {
-  const lines = plan.rows.flatMap(({ choices }) => [
+export async function describeDryRun(plan: SweepPlan, threads: number): Promise<string> {
+  const lines = plan.rows.flatMap(({ candidates: choices }) => [
     ...(choices.length > 1
-      ? choices.map(({ trial }) => `${settingsText(trial.settings)}: a trial, on held-out images`)
+      ? choices.map(
+          ({ trial }) => `${formatRowSettings(trial.settings)}: a trial, on held-out images`,
+        )
       : []),
     ...choices[0].runs.map(({ settings }) =>
       choices.length > 1
-        ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}`
-        : settingsText(settings),
+        ? `${formatRowSettings({ ...settings, ...toPlaceholders(choices[0].tuned) })}`
+        : formatRowSettings(settings),
     ),
   ])
-  if (plan.rows.some(({ choices }) => choices.some(({ beyond }) => beyond)))
+  if (plan.rows.some(({ candidates: choices }) => choices.some(({ beyond }) => beyond)))
     lines.push('more trials where the best learning rate lies at an edge')
   const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
-  return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${durationText(seconds)} on ${threads} threads of this machine\n`
+  return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${formatRoughDuration(seconds)} on ${threads} threads of this machine\n`
 }
 
-const unknownOf = (tuned: object) =>
+const toPlaceholders = (tuned: object) =>
   Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
 
 /** A duration in a suitable unit, such as `14 minutes`. */
-export function durationText(seconds: number): string {
+export function formatRoughDuration(seconds: number): string {
   if (seconds < 120) return `${Math.ceil(seconds)} s`
   if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`
   return seconds < 172_800

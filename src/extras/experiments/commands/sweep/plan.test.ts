@@ -14,12 +14,18 @@ import {
   resolveStored,
 } from '../../../../engine/index.ts'
 import { formatRepeatSweep } from '../../../../library/index.ts'
-import { keyOf, keysIn, planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
+import { computeRunKey, listPlanKeys, planSweep } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
 import { readSweepSummary } from '../../sweep/sweep-summary.ts'
-import { estimateOf, runsCsv, settingsText, tableOf } from '../../sweep/table.ts'
-import { chosenOf, countRuns, type RunRecord } from '../../sweep/tuning.ts'
-import { begunIn, defaultsNote, planIn } from './defaults.ts'
+import {
+  buildSweepTable,
+  estimateMean,
+  formatRowSettings,
+  formatRunsCsv,
+} from '../../sweep/table.ts'
+import { countRuns, findBestCandidate, type RunRecord } from '../../sweep/tuning.ts'
+import { describeSweepDefaults, findEarlierPlanInQueue, planSweepInFolder } from './defaults.ts'
 import { readSweepFile } from './read.ts'
 
 let folder: string
@@ -31,12 +37,12 @@ afterAll(() => rm(folder, { recursive: true, force: true }))
 async function planned(text: string): Promise<SweepPlan> {
   const file = path.join(folder, 'sweep.yaml')
   await writeFile(file, text)
-  return planOfSweep(await readSweepFile(file))
+  return planSweep(await readSweepFile(file))
 }
 
 it('names a typed rule in one line', () => {
   const rule = 'm = g\nevery 4 steps:\n  x = mix(x)\n'
-  expect(settingsText({ 'algorithm.rule': rule, alpha: 1 })).toBe(
+  expect(formatRowSettings({ 'algorithm.rule': rule, alpha: 1 })).toBe(
     'algorithm.rule m = g, every 4 steps: x = mix(x), alpha 1',
   )
 })
@@ -51,7 +57,7 @@ describe('the numbers of a typed rule', () => {
       { 'algorithm.rule.beta': 0.5 },
       { 'algorithm.rule.beta': 0.9 },
     ])
-    const [{ config }] = plan.rows[0].choices[0].runs
+    const [{ config }] = plan.rows[0].candidates[0].runs
     expect(config.algorithm).toEqual({
       id: 'own-rule',
       rule: 'm = beta m + g, x = mix(x - eta m), beta = 0.5',
@@ -70,7 +76,7 @@ describe('the numbers of a typed rule', () => {
     const tuned = await planned(
       'axes: { algorithm: [own-rule, d-psgd] }\ntune: { algorithm.rule.K: [2, 8] }',
     )
-    expect(tuned.rows.map(({ choices }) => choices.map(({ tuned }) => tuned))).toEqual([
+    expect(tuned.rows.map(({ candidates: choices }) => choices.map(({ tuned }) => tuned))).toEqual([
       [{ 'algorithm.rule.K': 2 }, { 'algorithm.rule.K': 8 }],
       [{}],
     ])
@@ -104,7 +110,7 @@ describe('a sweep', () => {
       ),
     )
     expect(countRuns(plan)).toBe(6 * (3 + 5))
-    const [{ choices }] = plan.rows
+    const [{ candidates: choices }] = plan.rows
     expect(choices.map(({ tuned }) => tuned)).toEqual(
       [0.005, 0.01, 0.02].map((learningRate) => ({ learningRate })),
     )
@@ -132,7 +138,7 @@ describe('a sweep', () => {
     const other = await planned(`
       axes: { algorithm: gmc }
       base: { steps: 20, trainImages: 640, workers: 2 }`)
-    expect(other.rows[0].choices[0].runs[0].key).toBe(plan.rows[4].choices[0].runs[0].key)
+    expect(other.rows[0].candidates[0].runs[0].key).toBe(plan.rows[4].candidates[0].runs[0].key)
   })
 
   it('has numbers as people write them, and says what it made of those that can mean two', async () => {
@@ -148,7 +154,7 @@ describe('a sweep', () => {
       'base:\n  learningRate:\u00a00,005\n  trainImages: 10.000\naxes:\n  steps: 1 500',
     )
     const { notes, ...others } = await readSweepFile(file)
-    expect(planOfSweep({ notes, ...others }).rows[0].choices[0].trial.config).toMatchObject({
+    expect(planSweep({ notes, ...others }).rows[0].candidates[0].trial.config).toMatchObject({
       learningRate: 0.005,
       trainImages: 10,
       steps: 1_500,
@@ -162,7 +168,7 @@ describe('a sweep', () => {
     'has five seeds with “seed: %s”',
     async (seeds) => {
       const { rows } = await planned(`axes: { seed: ${seeds} }`)
-      expect(rows[0].choices[0].runs.map(({ config }) => config.seed)).toEqual([1, 2, 3, 4, 5])
+      expect(rows[0].candidates[0].runs.map(({ config }) => config.seed)).toEqual([1, 2, 3, 4, 5])
     },
   )
 
@@ -181,7 +187,7 @@ describe('a sweep', () => {
     ],
     ['base: { “model”: “cnn”, steps:\t3 }', { model: 'cnn', steps: 3 }],
   ])('has settings as people type them: %j', async (text, expected) => {
-    expect((await planned(text)).rows[0].choices[0].trial.config).toMatchObject(expected)
+    expect((await planned(text)).rows[0].candidates[0].trial.config).toMatchObject(expected)
   })
 
   it.each([
@@ -279,47 +285,49 @@ it.each([
 ])(
   '%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise',
   (key, settings) => {
-    expect(keyOf(resolveStored({ version: 3, ...settings }).config)).toBe(key)
-    expect(keyOf(parseRunConfig(settings))).not.toBe(key)
+    expect(computeRunKey(resolveStored({ version: 3, ...settings }).config)).toBe(key)
+    expect(computeRunKey(parseRunConfig(settings))).not.toBe(key)
   },
 )
 
 it('knows the runs of a sweep that version 1 has computed: whatever a run can have since, their keys stay', async () => {
   const stored = (name: string) =>
     fileURLToPath(new URL(`../../../../cluster/results/released/41407ff/${name}`, import.meta.url))
-  const plan = planOfSweep(await readSweepFile(stored('sweep.yaml')))
+  const plan = planSweep(await readSweepFile(stored('sweep.yaml')))
   const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
-  expect(plan.rows.flatMap(({ choices }) => choices[0].runs.map(({ key }) => key)).sort()).toEqual(
-    runs.map(({ key }) => key).sort(),
-  )
+  expect(
+    plan.rows.flatMap(({ candidates: choices }) => choices[0].runs.map(({ key }) => key)).sort(),
+  ).toEqual(runs.map(({ key }) => key).sort())
 })
 
 it('a sweep keeps the defaults with which it has begun, here or on another machine', async () => {
   const text = 'base: { steps: 1 }\naxes: { algorithm: [d-sum, gt-dsum] }'
   const sweep = readSweep('table.yaml', text)
   const out = path.join(folder, 'begun')
-  const today = await planIn(out, sweep)
+  const today = await planSweepInFolder(out, sweep)
   expect(today.defaults).toBe(CONFIG_VERSION)
-  expect(defaultsNote(sweep, today)).toMatch(
+  expect(describeSweepDefaults(sweep, today)).toMatch(
     /^This sweep has algorithm.momentumChanges each-round; .*each-step, which "defaults: 1"/,
   )
   const queueOf = (plan: SweepPlan) => ({
     count: async (keys: readonly string[]) =>
-      keysIn(plan).filter((key) => keys.includes(key)).length,
+      listPlanKeys(plan).filter((key) => keys.includes(key)).length,
   })
-  expect(await begunIn(queueOf(today), sweep, today)).toBeNull()
+  expect(await findEarlierPlanInQueue(queueOf(today), sweep, today)).toBeNull()
 
-  const first = planOfSweep(sweep, 1)
-  expect(await begunIn(queueOf(first), sweep, today)).toEqual(first)
-  expect(defaultsNote(sweep, first)).toContain('keeps them: algorithm.momentumChanges each-step.')
+  const first = planSweep(sweep, 1)
+  expect(await findEarlierPlanInQueue(queueOf(first), sweep, today)).toEqual(first)
+  expect(describeSweepDefaults(sweep, first)).toContain(
+    'keeps them: algorithm.momentumChanges each-step.',
+  )
   // Releases up to 2026-12-21 did not write `defaults` into the summary.
   await mkdir(out)
   await writeFile(path.join(out, 'summary.json'), '{"runs": []}')
-  expect(await planIn(out, sweep)).toEqual(first)
+  expect(await planSweepInFolder(out, sweep)).toEqual(first)
 
   const chosen = readSweep('table.yaml', `defaults: ${CONFIG_VERSION}\n${text}`)
-  expect((await planIn(out, chosen)).defaults).toBe(CONFIG_VERSION)
-  expect(await begunIn(queueOf(first), chosen, today)).toBeNull()
+  expect((await planSweepInFolder(out, chosen)).defaults).toBe(CONFIG_VERSION)
+  expect(await findEarlierPlanInQueue(queueOf(first), chosen, today)).toBeNull()
 })
 
 it.each([
@@ -349,13 +357,13 @@ describe('the table', () => {
         status: averaged === null ? 'failed' : 'finished',
         accuracy: averaged && { averaged, mean: 0.5 },
       } as RunRecord)
-    add(row.choices[0].trial.key, 0.4)
-    add(row.choices[1].trial.key, 0.6)
-    expect(chosenOf(row, records)).toBeNull()
-    add(row.choices[2].trial.key, null)
-    expect(chosenOf(row, records)).toBe(row.choices[1])
-    row.choices[1].runs.forEach(({ key }, i) => add(key, [0.5, 0.6, 0.7][i]))
-    const [{ tuned, finished, accuracy }] = tableOf(plan, records)
+    add(row.candidates[0].trial.key, 0.4)
+    add(row.candidates[1].trial.key, 0.6)
+    expect(findBestCandidate(row, records)).toBeNull()
+    add(row.candidates[2].trial.key, null)
+    expect(findBestCandidate(row, records)).toBe(row.candidates[1])
+    row.candidates[1].runs.forEach(({ key }, i) => add(key, [0.5, 0.6, 0.7][i]))
+    const [{ tuned, finished, accuracy }] = buildSweepTable(plan, records)
     expect({ tuned, finished }).toEqual({ tuned: { learningRate: 0.2 }, finished: 3 })
     // 0.6 +- 4.3027 * 0.1 / sqrt(3)
     expect(accuracy?.mean).toBeCloseTo(0.6, 12)
@@ -368,13 +376,13 @@ describe('the table', () => {
       (rule, i) =>
         ({ key: `run ${i}`, settings: { 'algorithm.rule': rule } }) as unknown as RunRecord,
     )
-    const rows: Record<string, string>[] = parse(runsCsv(records), { columns: true })
+    const rows: Record<string, string>[] = parse(formatRunsCsv(records), { columns: true })
     expect(rows.map((row) => row['algorithm.rule'])).toEqual(rules)
   })
 
   it('knows Student’s t beyond its table: 2.08596 for 20 degrees of freedom', () => {
     const values = Array.from({ length: 21 }, (_, i) => i % 3)
-    const { mean, interval } = estimateOf(values) ?? {}
+    const { mean, interval } = estimateMean(values) ?? {}
     const deviation = Math.sqrt(values.reduce((sum, value) => sum + (value - 1) ** 2, 0) / 20)
     expect(mean).toBe(1)
     expect((((interval?.[1] ?? 0) - 1) * Math.sqrt(21)) / deviation).toBeCloseTo(2.08596, 4)
@@ -425,18 +433,18 @@ it.each([
   { algorithm: { id: 'fedavg' }, clients: 20, clientsPerRound: 4, rounds: 3 },
 ] as const)('a sweep that was copied from a run has that run, and two more seeds: %j', (input) => {
   const config = parseRunConfig(input as RunConfigInput)
-  const plan = planOfSweep(readSweep('copied.yaml', formatRepeatSweep({ config })))
+  const plan = planSweep(readSweep('copied.yaml', formatRepeatSweep({ config })))
   expect(countRuns(plan)).toBe(3)
-  expect(keysIn(plan)).toContain(keyOf(config))
+  expect(listPlanKeys(plan)).toContain(computeRunKey(config))
 })
 
 it('a compressor for GMC leaves its baselines dense, with a note, while bits alone are for all', () => {
   const planned = (base: object) =>
-    planOfSweep(
+    planSweep(
       readSweep('s', JSON.stringify({ base, axes: { algorithm: ['gmc', 'dmsgd', 'fedavg'] } })),
     )
   const bitsIn = ({ rows }: ReturnType<typeof planned>) =>
-    rows.map(({ choices }) => choices[0].runs[0].config.valueBits)
+    rows.map(({ candidates: choices }) => choices[0].runs[0].config.valueBits)
   const named = planned({ compressor: 'block', valueBits: 8 })
   expect(bitsIn(named)).toEqual([8, 32, 32])
   expect(named.notes).toContain(
@@ -446,8 +454,10 @@ it('a compressor for GMC leaves its baselines dense, with a note, while bits alo
 })
 
 it('recipes can be an axis', () => {
-  const { rows } = planOfSweep(readSweep('s', 'axes: { recipe: [cifar10-vit, cifar10-lora] }'))
-  expect(rows.map(({ settings, choices }) => [settings, choices[0].runs[0].config.model])).toEqual([
+  const { rows } = planSweep(readSweep('s', 'axes: { recipe: [cifar10-vit, cifar10-lora] }'))
+  expect(
+    rows.map(({ settings, candidates: choices }) => [settings, choices[0].runs[0].config.model]),
+  ).toEqual([
     [{ recipe: 'cifar10-vit' }, 'vit'],
     [{ recipe: 'cifar10-lora' }, 'dinov2-small'],
   ])

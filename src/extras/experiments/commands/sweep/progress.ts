@@ -1,8 +1,8 @@
 import { createProgressLine } from '../../../../cli/system/progress.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
-import { rowOf } from '../../sweep/rows.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { findRunRow } from '../../sweep/rows.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { estimateText, settingsText } from '../../sweep/table.ts'
+import { formatEstimate, formatRowSettings } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 
 const HOUR_MS = 3_600_000
@@ -20,43 +20,48 @@ export class SweepProgress {
 
   update({ runs, runCount, machines, expectedEnd }: SweepSummary, fraction: number): void {
     const running = machines.reduce((sum, machine) => sum + machine.runs, 0)
-    const places = new Set(machines.map(({ name }) => name)).size
-    const end = expectedEnd ? `, until about ${timeText(new Date(expectedEnd))}` : ''
+    const machineCount = new Set(machines.map(({ name }) => name)).size
+    const end = expectedEnd ? `, until about ${formatEndTime(new Date(expectedEnd))}` : ''
     this.line.update(
       'training',
       fraction,
-      `${runs.length} of ${runCount} runs done, ${running} running on ${places} machine${places === 1 ? '' : 's'}${end}`,
+      `${runs.length} of ${runCount} runs done, ${running} running on ${machineCount} machine${machineCount === 1 ? '' : 's'}${end}`,
     )
   }
 
-  run(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
+  reportRun(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
     const { settings, purpose, seconds, machine } = record
-    const result = resultText(
+    const result = formatResult(
       record,
-      purpose === 'trial' ? rowOf(settings, rows)?.choices.at(0)?.score : undefined,
+      purpose === 'trial' ? findRunRow(settings, rows)?.candidates.at(0)?.score : undefined,
     )
-    this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
-    const row = rowOf(settings, table)
+    this.print(
+      `${formatRowSettings(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`,
+    )
+    const row = findRunRow(settings, table)
     if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
-      this.say(
-        `${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`,
+      this.print(
+        `${formatRowSettings(row.settings)}: ${formatEstimate(row.r2 ?? row.accuracy)} over ${row.finished} runs`,
       )
   }
 
-  say(message: string): void {
+  print(message: string): void {
     this.line.finish(message)
   }
 }
 
 /** @param score what the tuner compares, if that is not the averaged model */
-function resultText({ purpose, status, message, accuracy, r2 }: RunRecord, score?: 'mean'): string {
+function formatResult(
+  { purpose, status, message, accuracy, r2 }: RunRecord,
+  score?: 'mean',
+): string {
   if (status === 'failed') return `FAILED: ${message}`
   const figure = `${r2 ? 'R² ' : ''}${(((r2 ?? accuracy)?.[score ?? 'averaged'] ?? 0) * 100).toFixed(1)} %`
   return `${score ? "workers' local models " : ''}${figure}${purpose === 'trial' ? ' on the validation set' : ''}`
 }
 
 /** A time such as `18:40`, or `Sat 18:40` if it is more than 12 hours away. */
-function timeText(time: Date): string {
+function formatEndTime(time: Date): string {
   const isFar = time.getTime() - Date.now() > 12 * HOUR_MS
   const isVeryFar = time.getTime() - Date.now() > 6 * 24 * HOUR_MS
   return time.toLocaleString('en-GB', {

@@ -28,22 +28,22 @@ it('gives a run up after 21 lost machines, however often it was stopped', async 
   await queue.offer([{ key, config: parseRunConfig({ workers: 1 }), turn: 1 }])
   const stop = async () => {
     expect((await queue.take())?.key).toBe(key)
-    await queue.giveBack(key)
+    await queue.returnToQueue(key)
   }
   const lose = async () => {
     expect((await queue.take())?.key).toBe(key)
-    await database.query('delete from tabswarm.machine where id = $1', [queue.me])
+    await database.query('delete from tabswarm.machine where id = $1', [queue.machineId])
     await other.renew(new Map())
   }
   expect(await queue.count([key, randomBytes(16).toString('hex')])).toBe(1)
   for (let i = 0; i < 2; i++) await stop()
   for (let i = 0; i < 20; i++) await lose()
   await stop()
-  expect(await queue.states()).toEqual(new Map())
-  expect(await queue.waiting()).toBe(1)
+  expect(await queue.readStates()).toEqual(new Map())
+  expect(await queue.countWaiting()).toBe(1)
 
   await lose()
-  expect((await queue.states()).get(key)?.outcome).toEqual({
+  expect((await queue.readStates()).get(key)?.outcome).toEqual({
     status: 'failed',
     message: 'the process that computed it was lost 21 times',
   })

@@ -1,3 +1,9 @@
+/*
+ * The queue of a sweep's runs, in a PostgreSQL database that several machines can share. A machine
+ * holds a lease on the runs that it takes, and renews it while it works. When a lease expires, the
+ * runs return to the queue.
+ */
+
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout } from 'node:timers/promises'
@@ -59,7 +65,7 @@ export interface Machine {
 }
 
 const QUEUE = 'runs'
-const MAX_GOODBYE_MS = 5_000
+const CLOSE_TIMEOUT_MS = 5_000
 /**
  * A run whose machine was lost this often fails, because it is probably what crashes the machines.
  */
@@ -70,7 +76,7 @@ const MAX_LOSSES = 20
  * while it works; the progress of runs; and their files. The lock is for machines that start at the
  * same moment, so that only one creates the tables.
  */
-const tables = `
+const CREATE_TABLES = `
   begin;
   select pg_advisory_xact_lock(7462519);
   create schema if not exists tabswarm;
@@ -84,10 +90,9 @@ const tables = `
     primary key (run, name, part));
   commit;`
 
-/** The queue of runs, in a database that several machines can share. */
 export class SweepQueue {
   /** this machine's id */
-  readonly me = randomUUID()
+  readonly machineId = randomUUID()
 
   private constructor(
     private readonly database: Database,
@@ -107,7 +112,7 @@ export class SweepQueue {
     const { default: Boss } = await import('pg-boss')
     // With `supervise`, pg-boss would treat a run of more than a day as lost.
     const boss = new Boss({
-      db: executing(database.query),
+      db: toBossDatabase(database.query),
       schema: 'tabswarm_queue',
       supervise: false,
       schedule: false,
@@ -115,7 +120,7 @@ export class SweepQueue {
     boss.on('error', logIgnored('sweep', 'the job queue'))
     await boss.start()
     await boss.createQueue(QUEUE)
-    await database.query(tables)
+    await database.query(CREATE_TABLES)
     if (alone) await database.query(`update tabswarm.machine set lease = '-infinity'`)
     const queue = new SweepQueue(database, boss, threads, leaseSeconds)
     await queue.renew(new Map())
@@ -141,8 +146,8 @@ export class SweepQueue {
   }
 
   /**
-   * Removes all other runs that wait. Their progress stays, so they continue if they are offered
-   * again.
+   * Removes the waiting runs that are not among these. Their progress stays, so they continue if
+   * they are offered again.
    */
   async keepOnly(keys: readonly string[]): Promise<void> {
     await this.database.query(
@@ -154,14 +159,14 @@ export class SweepQueue {
   /** Takes the next run from the queue for this machine; null if there is none. */
   take(): Promise<TakenJob | null> {
     return this.database.transaction(async (query) => {
-      const [job] = await this.boss.fetch<{ config: unknown }>(QUEUE, { db: executing(query) })
+      const [job] = await this.boss.fetch<{ config: unknown }>(QUEUE, { db: toBossDatabase(query) })
       if (!job) return null
       const [{ steps }] = await query<{ steps: number }>(
         `insert into tabswarm.run (id, machine, ran_on) values ($1, $2, $3)
          on conflict (id) do update set machine = excluded.machine, ran_on = excluded.ran_on returning steps`,
-        [job.id, this.me, hostname()],
+        [job.id, this.machineId, hostname()],
       )
-      return { key: keyOfId(job.id), config: readPastConfig(job.data.config), steps }
+      return { key: toRunKey(job.id), config: readPastConfig(job.data.config), steps }
     })
   }
 
@@ -177,7 +182,7 @@ export class SweepQueue {
   }
 
   /** The number of runs that no machine is working on. */
-  waiting(): Promise<number> {
+  countWaiting(): Promise<number> {
     return this.boss.getQueueSize(QUEUE)
   }
 
@@ -187,33 +192,36 @@ export class SweepQueue {
    * own lease had expired.
    */
   async renew(running: ReadonlyMap<string, Progress>): Promise<string[]> {
-    const progress = [...running].map(([id, own]) => ({ id, ...own }))
+    const progress = [...running].map(([id, ownedRuns]) => ({ id, ...ownedRuns }))
     return this.database.transaction(async (query) => {
       await query(
         `insert into tabswarm.machine values ($1, $2, $3, now() + $4::float8 * interval '1 second')
          on conflict (id) do update set lease = excluded.lease`,
-        [this.me, hostname(), this.threads, this.leaseSeconds],
+        [this.machineId, hostname(), this.threads, this.leaseSeconds],
       )
-      const own = await query<{ id: string }>(
+      const ownedRuns = await query<{ id: string }>(
         `update tabswarm.run set steps = now.steps, accuracy = now.accuracy, seconds = now.seconds, threads = now.threads
          from json_to_recordset($1) as now (id uuid, steps int, accuracy float8, seconds float8, threads int)
          where run.id = now.id and machine = $2 returning run.id`,
-        [JSON.stringify(progress), this.me],
+        [JSON.stringify(progress), this.machineId],
       )
-      await this.handOn(query)
-      const kept = new Set(own.map(({ id }) => keyOfId(id)))
-      return [...running.keys()].filter((key) => !kept.has(key))
+      await this.requeueExpiredRuns(query)
+      const keptKeys = new Set(ownedRuns.map(({ id }) => toRunKey(id)))
+      return [...running.keys()].filter((key) => !keptKeys.has(key))
     })
   }
 
-  private async handOn(query: Query): Promise<void> {
+  /**
+   * Requeues the runs of machines whose lease has expired, or fails those that were lost too often.
+   */
+  private async requeueExpiredRuns(query: Query): Promise<void> {
     const lost = await query<{ id: string; losses: number }>(
       `update tabswarm.run set machine = null, losses = losses + 1
        where outcome is null and machine is not null and machine not in (select id from tabswarm.machine where lease >= now()) returning id, losses`,
     )
     await query(`delete from tabswarm.machine where lease < now() - interval '1 hour'`)
     for (const { id, losses } of lost)
-      if (losses <= MAX_LOSSES) await this.free(id, query)
+      if (losses <= MAX_LOSSES) await this.requeue(id, query)
       else {
         const outcome: RunOutcome = {
           status: 'failed',
@@ -223,27 +231,27 @@ export class SweepQueue {
           id,
           JSON.stringify(outcome),
         ])
-        await this.boss.complete(QUEUE, id, {}, { db: executing(query) })
+        await this.boss.complete(QUEUE, id, {}, { db: toBossDatabase(query) })
       }
   }
 
   /**
-   * Puts a run back into the queue. Not with pg-boss's retries, because it limits their number, and
-   * a run may be stopped and continued often.
+   * Puts a run back into the queue. This does not use pg-boss's retries, because their number is
+   * limited, and a run may be stopped and continued often.
    */
-  private async free(id: string, query: Query): Promise<void> {
-    await this.boss.cancel(QUEUE, id, { db: executing(query) })
-    await this.boss.resume(QUEUE, id, { db: executing(query) })
+  private async requeue(id: string, query: Query): Promise<void> {
+    await this.boss.cancel(QUEUE, id, { db: toBossDatabase(query) })
+    await this.boss.resume(QUEUE, id, { db: toBossDatabase(query) })
   }
 
   /** Stores how a run ended. Resolves with false if another machine has taken it over. */
   end(key: string, progress: Progress, outcome: RunOutcome): Promise<boolean> {
     return this.database.transaction(async (query) => {
-      const own = await query(
+      const ownedRuns = await query(
         `update tabswarm.run set steps = $3, accuracy = $4, seconds = $5, threads = $6, outcome = $7 where id = $1 and machine = $2 returning id`,
         [
           key,
-          this.me,
+          this.machineId,
           progress.steps,
           progress.accuracy,
           progress.seconds,
@@ -251,43 +259,44 @@ export class SweepQueue {
           JSON.stringify(outcome),
         ],
       )
-      if (own.length > 0) await this.boss.complete(QUEUE, key, {}, { db: executing(query) })
-      return own.length > 0
+      if (ownedRuns.length > 0)
+        await this.boss.complete(QUEUE, key, {}, { db: toBossDatabase(query) })
+      return ownedRuns.length > 0
     })
   }
 
   /** Puts a stopped run back into the queue, so that any machine can continue it. */
-  async giveBack(key: string): Promise<void> {
+  async returnToQueue(key: string): Promise<void> {
     await this.database.transaction(async (query) => {
-      const own = await query(
+      const ownedRuns = await query(
         'update tabswarm.run set machine = null where id = $1 and machine = $2 returning id',
-        [key, this.me],
+        [key, this.machineId],
       )
-      if (own.length > 0) await this.free(key, query)
+      if (ownedRuns.length > 0) await this.requeue(key, query)
     })
   }
 
   /** Removes runs from the queue, with their progress and files. */
-  async forget(keys: readonly string[]): Promise<void> {
+  async removeRuns(keys: readonly string[]): Promise<void> {
     if (keys.length === 0) return
     await this.database.transaction(async (query) => {
-      await this.boss.deleteJob(QUEUE, [...keys], { db: executing(query) })
+      await this.boss.deleteJob(QUEUE, [...keys], { db: toBossDatabase(query) })
       await query('delete from tabswarm.run where id = any($1::uuid[])', [keys])
       await query('delete from tabswarm.file where run = any($1::uuid[])', [keys])
     })
   }
 
   /** The states of all runs that a machine works on or that are over, by key. */
-  async states(): Promise<Map<string, JobState>> {
+  async readStates(): Promise<Map<string, JobState>> {
     const rows = await this.database.query<JobState & { id: string }>(
       `select run.id, ran_on as machine, steps, accuracy, seconds, threads, outcome
        from tabswarm.run where machine is not null or outcome is not null`,
     )
-    return new Map(rows.map(({ id, ...state }) => [keyOfId(id), state]))
+    return new Map(rows.map(({ id, ...state }) => [toRunKey(id), state]))
   }
 
   /** All machines whose lease is valid. */
-  machines(): Promise<Machine[]> {
+  listMachines(): Promise<Machine[]> {
     return this.database.query<Machine>(
       `select name, threads, (select count(*)::int from tabswarm.run where run.machine = machine.id and outcome is null) as runs
        from tabswarm.machine where lease > now() order by name`,
@@ -299,16 +308,18 @@ export class SweepQueue {
    * database.
    */
   async close(): Promise<void> {
-    const leaving = this.database.query('delete from tabswarm.machine where id = $1', [this.me])
+    const deregistration = this.database.query('delete from tabswarm.machine where id = $1', [
+      this.machineId,
+    ])
     // The process must not wait long for a server that cannot be reached.
-    await Promise.race([leaving, setTimeout(MAX_GOODBYE_MS, null, { ref: false })])
+    await Promise.race([deregistration, setTimeout(CLOSE_TIMEOUT_MS, null, { ref: false })])
     await this.boss.stop({ graceful: false })
     await this.database.close()
   }
 }
 
-const keyOfId = (id: string) => id.replaceAll('-', '')
+const toRunKey = (id: string) => id.replaceAll('-', '')
 
-const executing = (query: Query): PgBoss.Db => ({
+const toBossDatabase = (query: Query): PgBoss.Db => ({
   executeSql: async (text, values) => ({ rows: await query(text, values) }),
 })

@@ -1,10 +1,10 @@
 import { readNamedFiles } from '../../../../cli/flags/named-files.ts'
 import { readTextFile } from '../../../../cli/system/read-files.ts'
 import { resolveInputPath } from '../../../../cli/system/user-paths.ts'
-import { readOnnx } from '../../../models/commands/read-onnx.ts'
+import { importOnnxFile } from '../../../models/commands/read-onnx.ts'
 import { MAX_SWEEP_BYTES } from '../../sweep/bounded-yaml.ts'
-import { noSweep, readSweep } from '../../sweep/read-sweep.ts'
-import { type SweepFile, withModel } from '../../sweep/sweep-file.ts'
+import { readSweep, toSweepError } from '../../sweep/read-sweep.ts'
+import { attachImportedModel, type SweepFile } from '../../sweep/sweep-file.ts'
 
 /**
  * Reads a sweep from a file, with the files that it names as settings.
@@ -12,7 +12,7 @@ import { type SweepFile, withModel } from '../../sweep/sweep-file.ts'
  */
 export async function readSweepFile(file: string): Promise<SweepFile> {
   const text = await readTextFile(file, MAX_SWEEP_BYTES).catch((error: unknown) => {
-    throw noSweep(file, error)
+    throw toSweepError(file, error)
   })
   const sweep = readSweep(file, text)
   for (const entry of [
@@ -23,6 +23,9 @@ export async function readSweepFile(file: string): Promise<SweepFile> {
     if (draft !== entry.draft) Object.assign(entry, { draft, written: entry.draft })
   }
   return sweep.onnx
-    ? withModel(sweep, await readOnnx(resolveInputPath(sweep.onnx.file), sweep.onnx.normalization))
+    ? attachImportedModel(
+        sweep,
+        await importOnnxFile(resolveInputPath(sweep.onnx.file), sweep.onnx.normalization),
+      )
     : sweep
 }

@@ -1,5 +1,6 @@
 /*
- * Computes a sweep on this machine, and has the flags that say how much of the machine it may use.
+ * Runs a sweep on this machine: it computes runs from the queue, and collects all results. This
+ * file also defines the flags that say how much of the machine a sweep may use.
  */
 
 import { availableParallelism } from 'node:os'
@@ -11,16 +12,17 @@ import {
 } from '../../../../cli/flags/flag-values.ts'
 import { makeResultsFolder } from '../../../../cli/runs/results.ts'
 import { quoteShellWord, terminalCommand } from '../../../../cli/system/paths.ts'
-import { keysIn, type SweepPlan } from '../../sweep/plan.ts'
+import { listPlanKeys } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { SweepFile } from '../../sweep/sweep-file.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
+import { collectSweep, getRunsFolder } from './collect.ts'
 import { openEmbedded, openServer } from './database.ts'
-import { begunIn, defaultsNote } from './defaults.ts'
+import { describeSweepDefaults, findEarlierPlanInQueue } from './defaults.ts'
 import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
-import { collectSweep, runsFolder } from './sweep.ts'
-import { work } from './work.ts'
+import { computeQueuedRuns } from './work.ts'
 
 /** How this machine takes part in a sweep. */
 export interface MachineFlags {
@@ -68,7 +70,7 @@ export interface RunSweepOptions extends MachineFlags {
   /** runs that are finished elsewhere, and are not computed again */
   known?: SweepSummary['runs']
   /** the command that continues the sweep after an interruption */
-  again: string
+  resumeCommand: string
   /** When it fires, running runs are saved. */
   signal: AbortSignal
 }
@@ -86,35 +88,36 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     parallel = threads,
     lease,
     known = [],
-    again,
+    resumeCommand: again,
     signal: interrupted,
   } = options
-  await makeResultsFolder(runsFolder(folder))
-  const broken = new AbortController()
-  const signal = AbortSignal.any([interrupted, broken.signal])
+  await makeResultsFolder(getRunsFolder(folder))
+  const failure = new AbortController()
+  const signal = AbortSignal.any([interrupted, failure.signal])
   const progress = new SweepProgress()
   progress.prepare()
   const database = await (url ? openServer(url) : openEmbedded(path.join(folder, 'queue')))
   const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !url })
-  const artifacts = url ? new ArtifactTransfer(database, queue.me) : null
+  const artifacts = url ? new ArtifactTransfer(database, queue.machineId) : null
   let isOver = false
   /** Stops both working and collecting if one of them fails. */
-  const together = <Result>(one: Promise<Result>) =>
-    one.catch((error) => {
-      broken.abort(error)
+  const abortOnFailure = <Result>(task: Promise<Result>) =>
+    task.catch((error) => {
+      failure.abort(error)
       throw error
     })
   try {
-    const plan = (sweep && (await begunIn(queue, sweep, options.plan))) ?? options.plan
+    const plan =
+      (sweep && (await findEarlierPlanInQueue(queue, sweep, options.plan))) ?? options.plan
     // An earlier start may have left runs that are no longer wanted. On a server, they could be
     // those of another sweep.
-    if (!url) await queue.keepOnly(keysIn(plan))
+    if (!url) await queue.keepOnly(listPlanKeys(plan))
     if (sweep?.imported) await artifacts?.sendWeights(sweep.imported.values)
-    const note = sweep && defaultsNote(sweep, plan)
-    if (note) progress.say(note)
+    const note = sweep && describeSweepDefaults(sweep, plan)
+    if (note) progress.print(note)
     const [working, collecting] = await Promise.allSettled([
-      together(
-        work({
+      abortOnFailure(
+        computeQueuedRuns({
           queue,
           artifacts,
           signal,
@@ -122,12 +125,12 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           parallel,
           data: sweep?.data,
           imported: sweep?.imported,
-          folder: artifacts ? path.join(folder, 'under-way') : runsFolder(folder),
+          folder: artifacts ? path.join(folder, 'under-way') : getRunsFolder(folder),
           isOver: () => isOver,
-          onRestart: (message) => progress.say(message),
+          onRestart: (message) => progress.print(message),
         }),
       ),
-      together(
+      abortOnFailure(
         collectSweep({
           plan,
           folder,
@@ -135,7 +138,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           artifacts,
           known,
           signal,
-          onRun: (record, summary) => progress.run(record, summary, plan),
+          onRun: (record, summary) => progress.reportRun(record, summary, plan),
           onProgress: (summary, fraction) => progress.update(summary, fraction),
         }),
       ).finally(() => {
@@ -145,11 +148,11 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     if (working.status === 'rejected') throw working.reason
     if (collecting.status === 'rejected') throw collecting.reason
     const summary = collecting.value
-    progress.say(
+    progress.print(
       `results in ${folder}; to see them: ${terminalCommand} sweep show ${quoteShellWord(folder)}`,
     )
     if (summary.status === 'stopped')
-      progress.say(
+      progress.print(
         `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${again}${url ? ' --queue ...' : ''}`,
       )
     return summary

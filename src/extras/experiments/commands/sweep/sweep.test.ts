@@ -10,7 +10,7 @@ import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { labScript } from '../../../../cli/system/paths.ts'
 import { simulate } from '../../../../cluster/index.ts'
 import { chooseBackend, openBackend } from '../../../../engine/index.ts'
-import { planOfSweep } from '../../sweep/plan.ts'
+import { planSweep } from '../../sweep/plan.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { findPostgres, startPostgres } from './postgres.fixture.ts'
 import { readSweepFile } from './read.ts'
@@ -30,7 +30,7 @@ beforeAll(async () => {
   const place = path.join(await mkdtemp(path.join(tmpdir(), 'tabswarm-sweep-')), 'sweep.yaml')
   await writeFile(place, sweep)
   const backend = await openBackend(await chooseBackend('simd'))
-  for (const { choices } of planOfSweep(await readSweepFile(place)).rows)
+  for (const { candidates: choices } of planSweep(await readSweepFile(place)).rows)
     for (const { key, config } of choices[0].runs) {
       const { summary } = await simulate({ run: key, config, backend })
       expected.set(key, summary.parametersSha256)
@@ -192,7 +192,7 @@ it('lets a worker for each thread play the clients of a run, with the same resul
     file,
     `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`,
   )
-  const [{ key, config }] = planOfSweep(await readSweepFile(file)).rows[0].choices[0].runs
+  const [{ key, config }] = planSweep(await readSweepFile(file)).rows[0].candidates[0].runs
   const backend = await openBackend(await chooseBackend('simd'))
   const { summary } = await simulate({ run: key, config, backend })
   await says(lab(file, '--out', path.join(folder, 'out'), '--threads', '3'), /results in/)

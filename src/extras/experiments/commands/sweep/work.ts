@@ -1,3 +1,8 @@
+/*
+ * The part of a sweep that computes: it takes runs from the queue, simulates each on some of this
+ * machine's threads, and reports how they end.
+ */
+
 import { randomUUID } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
@@ -33,8 +38,8 @@ import {
   type RunConfig,
   usesBackbone,
 } from '../../../../engine/index.ts'
-import { stateDictBeside } from '../../../models/export/state-dict.ts'
-import type { DataOfSweep, SweepFile } from '../../sweep/sweep-file.ts'
+import { createStateDictSideFile } from '../../../models/export/state-dict.ts'
+import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { QueueError } from './database.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
@@ -45,8 +50,8 @@ export interface WorkOptions {
   folder: string
   /** null if the results are collected from the same folder */
   artifacts: ArtifactTransfer | null
-  /** those of the sweep, if it learns from people's own */
-  data?: DataOfSweep
+  /** The sweep's data, if it learns from the user's own. */
+  data?: SweepData
   /** the sweep's PyTorch model */
   imported?: SweepFile['imported']
   /** threads for all runs together */
@@ -64,7 +69,7 @@ export interface WorkOptions {
   onRestart(message: string): void
 }
 
-interface Running {
+interface ActiveRun {
   threads: number
   progress: Progress
   ended: Promise<void>
@@ -72,7 +77,7 @@ interface Running {
   lose(): void
 }
 
-const LOOK_MS = 300
+const POLL_INTERVAL_MS = 300
 /** The lease is renewed this often, and at least four times before it expires. */
 const RENEW_MS = 2_000
 /**
@@ -86,14 +91,14 @@ const SEND_SAVED_MS = 60_000
  * it.
  * @throws ResultsError, QueueError
  */
-export async function work(options: WorkOptions): Promise<void> {
+export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
   const { queue, threads, parallel, isOver } = options
-  const broken = new AbortController()
-  const signal = AbortSignal.any([options.signal, broken.signal])
-  const fail = (error: unknown) => broken.abort(error)
-  const running = new Map<string, Running>()
-  const over = new AbortController()
-  const renewing = renewRegularly(queue, running, over.signal).catch(fail)
+  const failure = new AbortController()
+  const signal = AbortSignal.any([options.signal, failure.signal])
+  const fail = (error: unknown) => failure.abort(error)
+  const running = new Map<string, ActiveRun>()
+  const stopRenewing = new AbortController()
+  const renewing = renewRegularly(queue, running, stopRenewing.signal).catch(fail)
   const datasets = new Map<string, Promise<unknown>>()
   const prepare = (name: string) => {
     const preparing =
@@ -108,30 +113,32 @@ export async function work(options: WorkOptions): Promise<void> {
   try {
     while (!signal.aborted) {
       if (running.size > 0) options.onBusy?.()
-      const free = threads - [...running.values()].reduce((sum, run) => sum + run.threads, 0)
-      const slots = Math.min(free, parallel - running.size)
+      const freeThreads = threads - [...running.values()].reduce((sum, run) => sum + run.threads, 0)
+      const slots = Math.min(freeThreads, parallel - running.size)
       const job = slots > 0 ? await queue.take() : null
       if (job) {
         // When few runs are left, each gets more than one thread.
-        const share = Math.floor(free / Math.min(slots, 1 + (await queue.waiting())))
+        const threadsPerRun = Math.floor(
+          freeThreads / Math.min(slots, 1 + (await queue.countWaiting())),
+        )
         const lost = new AbortController()
-        const run: Running = {
-          threads: Math.min(share, maxThreadsOf(job.config)),
+        const run: ActiveRun = {
+          threads: Math.min(threadsPerRun, getMaxThreads(job.config)),
           progress: { steps: 0, accuracy: null, seconds: 0, threads: 1 },
           ended: Promise.resolve(),
           lose: () => lost.abort(),
         }
         running.set(job.key, run)
         options.onTake?.(job)
-        run.ended = carryOut(job, run, {
+        run.ended = executeJob(job, run, {
           ...options,
           prepare,
           signal: AbortSignal.any([signal, lost.signal]),
         })
           .catch(async (error) => {
             // A run that is stopped during its preparation has nothing to save.
-            if (signal.aborted) await queue.giveBack(job.key)
-            else if (isOfMachine(error)) throw error
+            if (signal.aborted) await queue.returnToQueue(job.key)
+            else if (isMachineError(error)) throw error
             else
               await queue.end(job.key, run.progress, { status: 'failed', message: String(error) })
           })
@@ -140,7 +147,7 @@ export async function work(options: WorkOptions): Promise<void> {
       } else if (running.size === 0 && isOver()) break
       else
         await Promise.race([
-          setTimeout(LOOK_MS),
+          setTimeout(POLL_INTERVAL_MS),
           ...[...running.values()].map(({ ended }) => ended),
         ])
     }
@@ -148,18 +155,21 @@ export async function work(options: WorkOptions): Promise<void> {
     fail(error)
   }
   await Promise.all([...running.values()].map(({ ended }) => ended))
-  over.abort()
+  stopRenewing.abort()
   await renewing
-  broken.signal.throwIfAborted()
+  failure.signal.throwIfAborted()
 }
 
-/** Clients give the same model whoever plays them, so there can be a worker for each thread. */
-const maxThreadsOf = (config: RunConfig) =>
+/**
+ * With simulated clients, the result does not depend on the number of workers that play them, so
+ * there can be a worker for each thread.
+ */
+const getMaxThreads = (config: RunConfig) =>
   hasClients(config) ? getMaxWorkersForClients(config) : config.workers
 
 async function renewRegularly(
   queue: SweepQueue,
-  running: ReadonlyMap<string, Running>,
+  running: ReadonlyMap<string, ActiveRun>,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
@@ -177,7 +187,7 @@ async function renewRegularly(
  * The workers with which a run of an imported model begins; undefined for other runs.
  * @throws LabError `model`
  */
-async function importedWorkers(
+async function loadImportedWorkers(
   config: RunConfig,
   { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>,
 ) {
@@ -191,9 +201,9 @@ async function importedWorkers(
   return createWorkersFromModel(buildImportedModel(config, values), config)
 }
 
-async function carryOut(
+async function executeJob(
   job: TakenJob,
-  { threads, progress }: Running,
+  { threads, progress }: ActiveRun,
   {
     queue,
     folder: root,
@@ -227,7 +237,7 @@ async function carryOut(
   const workers =
     hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
-  const user = findUserData(config)
+  const userData = findUserData(config)
   // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
   // fail one run after another.
   const placement = await placeSimulation(
@@ -251,33 +261,33 @@ async function carryOut(
     }))
   if (usesBackbone(config)) await prepare(BACKBONE_NAME)
   const provenance: Provenance = {}
-  const shards = async () => {
+  const loadShards = async () => {
     // The queue may still have runs from before a file was changed.
-    if (data?.keyOf(job.config) !== key)
+    if (data?.computeKey(job.config) !== key)
       throw new LabError('dataset', 'this run is for other data than that of the sweep')
-    const dealt = await data.dealtFor(config)
-    Object.assign(provenance, dealt.provenance)
-    return dealt.shards
+    const partition = await data.partitionFor(config)
+    Object.assign(provenance, partition.provenance)
+    return partition.shards
   }
   progress.threads = placement.threads
-  const outcome = await outcomeOf(signal, () =>
+  const outcome = await captureOutcome(signal, () =>
     recordRun(
       {
         folder,
         provenance,
-        createModelSideFiles: stateDictBeside,
+        createModelSideFiles: createStateDictSideFile,
         from: saved && { folder, saved },
-        progress: quiet,
+        progress: silentProgress,
         signal,
       },
       async (recorder) =>
         placement.simulate({
           ...recorder,
           run: saved?.run ?? randomUUID(),
-          brought: user && (await shards()),
-          saved: saved?.readWorker ?? (await importedWorkers(config, { imported, artifacts })),
+          brought: userData && (await loadShards()),
+          saved: saved?.readWorker ?? (await loadImportedWorkers(config, { imported, artifacts })),
           onEvent(event) {
-            follow(progress, event)
+            updateProgress(progress, event)
             recorder.onEvent(event)
           },
           async onSave(workers) {
@@ -294,7 +304,7 @@ async function carryOut(
         }),
     ),
   )
-  if (!outcome) return queue.giveBack(key)
+  if (!outcome) return queue.returnToQueue(key)
   await artifacts?.sendResults(key, folder)
   await queue.end(key, progress, outcome)
   if (artifacts) await rm(folder, { recursive: true, force: true })
@@ -304,7 +314,7 @@ async function carryOut(
  * How a run ended; null if it was stopped. An error of the run becomes its outcome, but an error of
  * this machine is thrown.
  */
-async function outcomeOf(
+async function captureOutcome(
   signal: AbortSignal,
   run: () => Promise<{ status: string }>,
 ): Promise<RunOutcome | null> {
@@ -327,14 +337,14 @@ async function outcomeOf(
  * Whether an error is the machine's and not the run's. It must stop this machine, but a faulty run
  * must not stop all machines in turn.
  */
-function isOfMachine(error: Error & { kind?: string; code?: string }): boolean {
+function isMachineError(error: Error & { kind?: string; code?: string }): boolean {
   return (
     error.kind !== undefined ||
     ['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EMFILE'].includes(error.code ?? '')
   )
 }
 
-function follow(progress: Progress, event: MetricEvent): void {
+function updateProgress(progress: Progress, event: MetricEvent): void {
   if (event.rank !== 0) return
   if (event.type === 'step') progress.steps = event.step
   if (event.type === 'evaluation') progress.accuracy = event.averagedAccuracy
@@ -342,4 +352,4 @@ function follow(progress: Progress, event: MetricEvent): void {
 }
 
 /** Single runs show no progress, because many of them run at the same time. */
-const quiet = { handleEvent: () => {}, finish: () => {} }
+const silentProgress = { handleEvent: () => {}, finish: () => {} }

@@ -6,15 +6,15 @@ import { Choice } from '../../../../app/api/widgets.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
 import { NewComparison } from './NewComparison.tsx'
 import { OpenComparison } from './OpenComparison.tsx'
-import { curvesOfRuns, useColors } from './results.ts'
+import { buildManualRunCurves, useChartColors } from './results.ts'
 import { useComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 import './comparison.css'
 
 /**
- * The comparison of this tab. Without one: a form for it, and the runs that were started by hand,
- * which in a lesson come first.
+ * The view "Compare". It shows this tab's comparison, or else a form for a new one and a comparison
+ * of the runs that were started by hand. In a lesson, these runs come first.
  */
 export default function CompareView() {
   const { comparison } = useComparison()
@@ -27,35 +27,40 @@ export default function CompareView() {
     )
   return (
     <div className="view">
-      {hasLesson && <RunsByHand />}
+      {hasLesson && <ManualRuns />}
       <NewComparison />
-      {!hasLesson && <RunsByHand />}
+      {!hasLesson && <ManualRuns />}
     </div>
   )
 }
 
-function RunsByHand() {
+function ManualRuns() {
   const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
-  const kept = useStoredRuns(({ runs }) => runs)
-  const drawn = useLab(
+  const storedRuns = useStoredRuns(({ runs }) => runs)
+  const chartedRunIds = useLab(
     useShallow(({ run, earlierRuns: earlier, runIdBeforeLesson, lesson }) =>
-      [run, ...earlier].map((one) => one?.id).filter((id) => !lesson || id !== runIdBeforeLesson),
+      [run, ...earlier]
+        .map((shownRun) => shownRun?.id)
+        .filter((id) => !lesson || id !== runIdBeforeLesson),
     ),
   )
   const curves = useAwaited(
     useMemo(
-      () => curvesOfRuns(kept?.filter(({ id }) => scope === 'all' || drawn.includes(id)) ?? []),
-      [kept, scope, drawn],
+      () =>
+        buildManualRunCurves(
+          storedRuns?.filter(({ id }) => scope === 'all' || chartedRunIds.includes(id)) ?? [],
+        ),
+      [storedRuns, scope, chartedRunIds],
     ),
   )
-  const colored = useColors(curves ?? [])
+  const coloredCurves = useChartColors(curves ?? [])
   return (
     <>
       <Group>
         <Choice label={words.scope} options={words.scopes} value={scope} onChange={setScope} />
       </Group>
       {curves?.length ? (
-        <SweepResults name={words.title} curves={colored} />
+        <SweepResults name={words.title} curves={coloredCurves} />
       ) : (
         <p className="empty">{curves ? words.none : words.reading}</p>
       )}

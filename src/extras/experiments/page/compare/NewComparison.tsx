@@ -10,14 +10,19 @@ import { Card, Choice } from '../../../../app/api/widgets.ts'
 import { findUserData, type RunConfig } from '../../../../engine/index.ts'
 import { toDraft } from '../../../../library/index.ts'
 import { type ControlId, controlIds } from '../../sweep/controls.ts'
-import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
-import { offeredValues, planOfText, sweepTextOf, variableFields } from './definition.ts'
+import { countRuns, listExpectedRuns } from '../../sweep/tuning.ts'
+import {
+  listOfferedValues,
+  listVariableFields,
+  planComparison,
+  writeComparisonSweep,
+} from './definition.ts'
 import { QueueTime } from './QueueTime.tsx'
 import { runComparison } from './queue.ts'
 import { setComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 
-/** Varies the settings of the form. */
+/** Starts from the settings in the dashboard's form. */
 export function NewComparison() {
   const config = useLab((state) => checkRunDraft(state.draft, countTabWorkers(state)).config)
   const refusal = config ? findUserData(config) && words.ownData : headerTexts.controls.invalidHint
@@ -35,16 +40,19 @@ export function NewComparison() {
   )
 }
 
-/** Of the algorithms, these are the papers' and the recommended ones. */
-const FIRST_VALUES = 9
+/**
+ * This many values are listed before "Show all". For algorithms, they are the papers' and the
+ * recommended ones.
+ */
+const INITIALLY_LISTED = 9
 const seedCounts = { 1: '1', 2: '2', 3: '3', 5: '5', 10: '10' }
 
 function Variations({ config }: { config: RunConfig }) {
   const actions = useActions()
   const simulated = useLab((state) => state.simulated)
-  const fields = useMemo(() => variableFields(config, simulated), [config, simulated])
+  const fields = useMemo(() => listVariableFields(config, simulated), [config, simulated])
   const [path, setPath] = useState('algorithm.id')
-  const field = fields.find((one) => one.path === path) ?? fields[0]
+  const field = fields.find((candidate) => candidate.path === path) ?? fields[0]
   const [ticks, setTicks] = useState<Record<string, string[]>>({})
   const [typed, setTyped] = useState('')
   const [seeds, setSeeds] = useState('3')
@@ -52,29 +60,35 @@ function Variations({ config }: { config: RunConfig }) {
 
   const [showsAll, setShowsAll] = useState(false)
 
-  const own = String(toDraft(config)[field.path])
-  // Another value in the form has other values around it, and a tick must never be out of sight.
-  const tickKey = `${field.path} ${own}`
-  const ticked = ticks[tickKey] ?? [own]
-  const others = field.kind === 'number' ? typed.split(/,?\s+|;/).filter(Boolean) : []
-  const values = [...new Set([...ticked, ...others])]
-  const text = sweepTextOf(config, { path: field.path, values, seeds: Number(seeds), controls })
-  const planned = useMemo(() => planOfText(text), [text])
+  const currentValue = String(toDraft(config)[field.path])
+  // Ticks are kept for each value of the form, since the offered values depend on it, and a ticked
+  // one must stay visible.
+  const tickKey = `${field.path} ${currentValue}`
+  const ticked = ticks[tickKey] ?? [currentValue]
+  const typedValues = field.kind === 'number' ? typed.split(/,?\s+|;/).filter(Boolean) : []
+  const values = [...new Set([...ticked, ...typedValues])]
+  const text = writeComparisonSweep(config, {
+    path: field.path,
+    values,
+    seeds: Number(seeds),
+    controls,
+  })
+  const planned = useMemo(() => planComparison(text), [text])
   const problems = values.length === 0 ? [words.noValue] : planned.problems
-  const offered = offeredValues(field, config)
+  const offered = listOfferedValues(field, config)
   const listed = offered.filter(
     (value, i) =>
       showsAll ||
-      offered.length <= FIRST_VALUES + 1 ||
-      i < FIRST_VALUES ||
-      value === own ||
+      offered.length <= INITIALLY_LISTED + 1 ||
+      i < INITIALLY_LISTED ||
+      value === currentValue ||
       ticked.includes(value),
   )
   const start = () => {
     setComparison({ text, simulated, isRunning: false })
     void runComparison(actions)
   }
-  const vary = (path: string) => {
+  const chooseSetting = (path: string) => {
     setPath(path)
     setTyped('')
     setShowsAll(false)
@@ -86,7 +100,7 @@ function Variations({ config }: { config: RunConfig }) {
           label={words.setting}
           value={field.path}
           data={fields.map(({ path }) => ({ value: path, label: getFieldLabel(path) }))}
-          onChange={({ currentTarget }) => vary(currentTarget.value)}
+          onChange={({ currentTarget }) => chooseSetting(currentTarget.value)}
         />
         {field.kind === 'number' && (
           <TextInput
@@ -100,7 +114,7 @@ function Variations({ config }: { config: RunConfig }) {
         size="xs"
         label={words.values}
         value={ticked}
-        onChange={(now) => setTicks({ ...ticks, [tickKey]: now })}
+        onChange={(tickedValues) => setTicks({ ...ticks, [tickKey]: tickedValues })}
       >
         <div className="compared-values">
           {listed.map((value) => (
@@ -132,7 +146,7 @@ function Variations({ config }: { config: RunConfig }) {
         </Checkbox.Group>
         {planned.plan && (
           <QueueTime
-            runs={expectedRuns(planned.plan).map((run) => run.config)}
+            runs={listExpectedRuns(planned.plan).map((run) => run.config)}
             simulated={simulated}
           />
         )}

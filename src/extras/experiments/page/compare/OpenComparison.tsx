@@ -1,4 +1,7 @@
-/* A comparison that has been started or opened: how far it is, its buttons, and its results. */
+/*
+ * A comparison that has been started or opened: its progress, its buttons, and its results. A
+ * shared link can carry reported results, which are shown until this browser has repeated the runs.
+ */
 
 import { Button, Group, Progress } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
@@ -9,22 +12,22 @@ import { copySettingsToForm, useActions, useLab, useStoredRuns } from '../../../
 import { listFreeTabs } from '../../../../app/api/records.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { getErrorMessage, type RunConfig } from '../../../../engine/index.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
-import { countRuns, expectedRuns, type Records, wantedRuns } from '../../sweep/tuning.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { countRuns, listExpectedRuns, listNeededRuns, type Records } from '../../sweep/tuning.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
-import { planOfText, tabsOf } from './definition.ts'
+import { countPlanTabs, planComparison } from './definition.ts'
 import { QueueTime } from './QueueTime.tsx'
 import { cancelComparison, runComparison } from './queue.ts'
-import { agreements, reportedIn } from './reported.ts'
-import { curvesOfPlan, recordsFor, useColors } from './results.ts'
+import { compareWithReported, parseReportedResults } from './reported.ts'
+import { buildPlanCurves, findStoredRecords, useChartColors } from './results.ts'
 import { ShareMenu } from './ShareMenu.tsx'
 import { type Comparison, closeComparison, setComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 
 export function OpenComparison({ comparison }: { comparison: Comparison }) {
-  const { plan, problems } = useMemo(() => planOfText(comparison.text), [comparison.text])
-  if (plan) return <Planned comparison={comparison} plan={plan} />
+  const { plan, problems } = useMemo(() => planComparison(comparison.text), [comparison.text])
+  if (plan) return <PlannedComparison comparison={comparison} plan={plan} />
   return (
     <Card title={words.title} gap={6} legend={<CloseButton />}>
       {problems.map((problem) => (
@@ -36,38 +39,48 @@ export function OpenComparison({ comparison }: { comparison: Comparison }) {
   )
 }
 
-function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan }) {
+function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan: SweepPlan }) {
   const actions = useActions()
   const { simulated, isRunning } = comparison
-  const kept = useStoredRuns(({ runs }) => runs)
-  const tabs = useLab(({ room, run }) => (isActive(run) ? null : listFreeTabs(room).length))
+  const storedRuns = useStoredRuns(({ runs }) => runs)
+  const freeTabCount = useLab(({ room, run }) => (isActive(run) ? null : listFreeTabs(room).length))
   const records = useAwaited(
-    useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]),
+    useMemo(
+      () => findStoredRecords(plan, simulated, storedRuns ?? []),
+      [plan, simulated, storedRuns],
+    ),
   )
-  const all = countRuns(plan, records ?? undefined)
-  const done = records ? wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []) : []
-  const missing = all - done.length
-  const waiting = records ? expectedRuns(plan, records).filter(({ key }) => !records.has(key)) : []
+  const runCount = countRuns(plan, records ?? undefined)
+  const doneRuns = records
+    ? listNeededRuns(plan, records).flatMap(({ key }) => records.get(key) ?? [])
+    : []
+  const missingCount = runCount - doneRuns.length
+  const waitingRuns = records
+    ? listExpectedRuns(plan, records).filter(({ key }) => !records.has(key))
+    : []
   const { reported, problem } = useMemo(
     () => readReported(comparison.reported, plan),
     [comparison.reported, plan],
   )
-  const showsReported = reported !== undefined && missing > 0
-  const agreed = reported ? agreements(reported, done) : []
-  const shown = showsReported ? reported : records
-  const curves = useColors(useMemo(() => curvesOfPlan(plan, shown ?? new Map()), [plan, shown]))
+  const showsReported = reported !== undefined && missingCount > 0
+  const agreementFlags = reported ? compareWithReported(reported, doneRuns) : []
+  const shownRecords = showsReported ? reported : records
+  const curves = useChartColors(
+    useMemo(() => buildPlanCurves(plan, shownRecords ?? new Map()), [plan, shownRecords]),
+  )
+  const startLabel = reported ? words.again : words.start(missingCount)
   const status = useRef<HTMLParagraphElement>(null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: the button that had the focus goes when the runs begin, and when they are over
   useEffect(() => {
     if (document.activeElement === document.body) status.current?.focus({ preventScroll: true })
-  }, [isRunning, missing])
+  }, [isRunning, missingCount])
   return (
     <>
       <section className="card" aria-label={words.title} style={{ gap: 6 }}>
         <Group gap="6px 10px">
           <p ref={status} tabIndex={-1} role="status">
             <strong>
-              {words.done(done.length, all)}
+              {words.done(doneRuns.length, runCount)}
               {reported && words.here}
             </strong>
           </p>
@@ -75,35 +88,37 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
             flex={1}
             miw={60}
             size={5}
-            value={(100 * done.length) / all}
+            value={(100 * doneRuns.length) / runCount}
             aria-label={words.title}
           />
-          {waiting.length > 0 && (!reported || isRunning) && (
-            <QueueTime runs={waiting.map(({ config }) => config)} simulated={simulated} />
+          {waitingRuns.length > 0 && (!reported || isRunning) && (
+            <QueueTime runs={waitingRuns.map(({ config }) => config)} simulated={simulated} />
           )}
-          {!isRunning && missing > 0 && (
+          {!isRunning && missingCount > 0 && (
             <WhereChoice
               simulated={simulated}
               onChange={(simulated) => setComparison({ ...comparison, simulated })}
             />
           )}
-          {(isRunning || missing > 0) && (
+          {(isRunning || missingCount > 0) && (
             <Button
               variant={isRunning ? 'default' : 'filled'}
               leftSection={isRunning ? <SquareIcon /> : <PlayIcon />}
               onClick={isRunning ? cancelComparison : () => void runComparison(actions)}
             >
-              {isRunning ? words.cancel : reported ? words.again : words.start(missing)}
+              {isRunning ? words.cancel : startLabel}
             </Button>
           )}
           <ShareMenu
             comparison={comparison}
             name={plan.name}
             curves={curves}
-            shown={showsReported ? [...reported.values()] : done}
-            own={done}
+            shown={showsReported ? [...reported.values()] : doneRuns}
+            own={doneRuns}
           />
-          {!isRunning && <CloseButton first={reported && plan.rows[0].choices[0].runs[0].config} />}
+          {!isRunning && (
+            <CloseButton firstConfig={reported && plan.rows[0].candidates[0].runs[0].config} />
+          )}
         </Group>
         {problem && (
           <p className="problem" role="alert">
@@ -111,16 +126,20 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
           </p>
         )}
         {reported && (
-          <p className={agreed.includes(false) ? 'note warn' : 'note'} role="status">
+          <p className={agreementFlags.includes(false) ? 'note warn' : 'note'} role="status">
             {showsReported ? words.reported : words.repeated}{' '}
-            {agreed.length > 0 && words.agreed(agreed.filter(Boolean).length, agreed.length)}
+            {agreementFlags.length > 0 &&
+              words.agreed(agreementFlags.filter(Boolean).length, agreementFlags.length)}
           </p>
         )}
-        {!simulated && missing > 0 && tabs !== null && tabs !== tabsOf(plan) && (
-          <p className="note warn" role="alert">
-            {words.needsTabs(tabsOf(plan), tabs)}
-          </p>
-        )}
+        {!simulated &&
+          missingCount > 0 &&
+          freeTabCount !== null &&
+          freeTabCount !== countPlanTabs(plan) && (
+            <p className="note warn" role="alert">
+              {words.needsTabs(countPlanTabs(plan), freeTabCount)}
+            </p>
+          )}
         {plan.notes?.length ? (
           <details className="small dim">
             <summary>{words.notes(plan.notes.length)}</summary>
@@ -140,14 +159,17 @@ function readReported(
   plan: SweepPlan,
 ): { reported?: Records; problem?: string } {
   try {
-    return code === undefined ? {} : { reported: reportedIn(code, plan) }
+    return code === undefined ? {} : { reported: parseReportedResults(code, plan) }
   } catch (error) {
     return { problem: getErrorMessage(error) }
   }
 }
 
-/** @param first settings for the form, which has never had those of a link */
-function CloseButton({ first }: { first?: RunConfig }) {
+/**
+ * @param firstConfig settings to put into the form, since a comparison from a link did not start
+ * there
+ */
+function CloseButton({ firstConfig: first }: { firstConfig?: RunConfig }) {
   const close = () => {
     document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
     closeComparison()

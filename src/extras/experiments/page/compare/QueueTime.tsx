@@ -18,27 +18,24 @@ interface Props {
 }
 
 /**
- * Says how long these runs will take. Each model needs a measurement, and so a component, of its
- * own.
+ * Says how long these runs will take. The speed of each model is measured by a hook, so the
+ * component handles the runs of the first model, and renders itself again for the rest.
  */
 export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
-  const {
-    pace,
-    estimateSeconds: secondsOf,
-    hasOtherDevices,
-  } = useDurationEstimate(runs[0], simulated)
-  const { spent, perStep } = useRunUnderWay()
-  const others = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
+  const { pace, estimateSeconds, hasOtherDevices } = useDurationEstimate(runs[0], simulated)
+  const { spent, perStep } = useCurrentRunPace()
+  const otherModelRuns = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
   const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
-  // Nothing is measured beside a run, so a queue that was started at once has only its own pace.
-  const timeOf = (run: RunConfig) =>
-    (typeof pace === 'object' ? secondsOf(run, pace) : run.steps * perStep) +
+  // No speed is measured while a run trains, so a queue that was started at once uses the pace of
+  // that run.
+  const estimateRunSeconds = (run: RunConfig) =>
+    (typeof pace === 'object' ? estimateSeconds(run, pace) : run.steps * perStep) +
     tabs * BETWEEN_RUNS_SECONDS
   const seconds = runs
-    .filter((run) => !others.includes(run))
-    .reduce((sum, run) => sum + timeOf(run), secondsBefore)
-  if (others.length > 0)
-    return <QueueTime runs={others} simulated={simulated} secondsBefore={seconds} />
+    .filter((run) => !otherModelRuns.includes(run))
+    .reduce((sum, run) => sum + estimateRunSeconds(run), secondsBefore)
+  if (otherModelRuns.length > 0)
+    return <QueueTime runs={otherModelRuns} simulated={simulated} secondsBefore={seconds} />
   return (
     <span className="dim">
       {Number.isNaN(seconds)
@@ -48,8 +45,11 @@ export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
   )
 }
 
-/** The seconds of the queue's current run, and of its latest steps: NaN before the first. */
-function useRunUnderWay(): { spent: number; perStep: number } {
+/**
+ * Returns the seconds that the queue's current run has taken, and the seconds per step: NaN before
+ * the first.
+ */
+function useCurrentRunPace(): { spent: number; perStep: number } {
   const isRunning = useComparison(({ comparison }) => comparison?.isRunning)
   const spent = useLab(({ run, metrics }) =>
     isRunning && isActive(run) ? Math.ceil(metrics.seconds) : 0,

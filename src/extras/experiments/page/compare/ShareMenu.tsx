@@ -1,3 +1,8 @@
+/*
+ * The menu that shares a comparison: as a link, a page, a table, a sweep file or TensorBoard
+ * events.
+ */
+
 import { Button, Menu } from '@mantine/core'
 import { Share2Icon } from 'lucide-react'
 import { buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
@@ -6,24 +11,24 @@ import { addToLog, loadMetrics } from '../../../../app/api/lab.ts'
 import { saveTensorBoard } from '../../../../app/api/records.ts'
 import { CopyButton } from '../../../../app/api/widgets.ts'
 import { getErrorMessage } from '../../../../engine/index.ts'
-import { escapeText, svgOf } from '../../figures/drawing.ts'
+import { escapeText, renderSvg } from '../../figures/drawing.ts'
 import { drawFigure } from '../../figures/figure.ts'
-import { figureOf, nameOf } from '../../figures/methods.ts'
+import { buildMethodFigure, nameMethod } from '../../figures/methods.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
-import { figure, htmlPage, textTable } from '../report/html.ts'
+import { renderFigure, renderPage, renderTextTable } from '../report/html.ts'
 import {
-  commonText,
-  MAX_DRAWN,
+  chooseDefaultTarget,
+  describeSharedConfig,
+  describeWinner,
+  getRowScore,
+  MAX_DRAWN_CURVES,
   type SweepCurve,
-  scoreOf,
-  unlikeText,
-  usualTarget,
-  verdictOn,
+  warnOfUnequalConditions,
 } from '../results/curves.ts'
-import { columnsOf } from '../results/SweepTable.tsx'
-import { CHAT_LINK, linkWith, MAX_LINK } from './reported.ts'
-import type { KeptRecord } from './results.ts'
-import { type Comparison, linkTo } from './store.ts'
+import { listColumns } from '../results/SweepTable.tsx'
+import { buildResultsLink, MAX_CHAT_LINK_LENGTH, MAX_LINK_LENGTH } from './reported.ts'
+import type { StoredRecord } from './results.ts'
+import { buildComparisonLink, type Comparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 
 interface Props {
@@ -32,7 +37,8 @@ interface Props {
   curves: readonly SweepCurve[]
   /** the runs of these curves, which may come from a link */
   shown: readonly RunRecord[]
-  own: readonly KeptRecord[]
+  /** the runs that this browser has computed */
+  own: readonly StoredRecord[]
 }
 
 export function ShareMenu(props: Props) {
@@ -44,19 +50,19 @@ export function ShareMenu(props: Props) {
         </Button>
       </Menu.Target>
       <Menu.Dropdown maw={320}>
-        <Items {...props} />
+        <ShareItems {...props} />
       </Menu.Dropdown>
     </Menu>
   )
 }
 
-function Items({ comparison, name, curves, shown, own }: Props) {
+function ShareItems({ comparison, name, curves, shown, own }: Props) {
   const file = buildRunFileName(name, Date.now())
-  const link = linkWith(comparison, shown)
-  const fits = link.length <= MAX_LINK
+  const link = buildResultsLink(comparison, shown)
+  const fits = link.length <= MAX_LINK_LENGTH
   const saveEvents = () => {
     const runs = own.map(({ run, settings }) => ({
-      name: nameOf(settings),
+      name: nameMethod(settings),
       endedAtMs: run.endedAtMs,
       read: () => loadMetrics(run),
     }))
@@ -65,8 +71,8 @@ function Items({ comparison, name, curves, shown, own }: Props) {
   return (
     <>
       {!fits && <Menu.Label>{words.tooLong}</Menu.Label>}
-      {fits && link.length > CHAT_LINK && <Menu.Label>{words.longForChats}</Menu.Label>}
-      <CopyButton value={fits ? link : linkTo({ text: comparison.text })}>
+      {fits && link.length > MAX_CHAT_LINK_LENGTH && <Menu.Label>{words.longForChats}</Menu.Label>}
+      <CopyButton value={fits ? link : buildComparisonLink({ text: comparison.text })}>
         {({ copied, copy }) => (
           <Menu.Item closeMenuOnClick={false} onClick={copy}>
             {copied ? words.copied : fits ? words.copyLink : words.copySettings}
@@ -75,11 +81,14 @@ function Items({ comparison, name, curves, shown, own }: Props) {
       </CopyButton>
       <Menu.Item
         disabled={shown.length === 0}
-        onClick={() => downloadFile(`${file}.html`, new Blob([pageOf(name, curves, link)]))}
+        onClick={() => downloadFile(`${file}.html`, new Blob([buildSharePage(name, curves, link)]))}
       >
         {words.savePage}
       </Menu.Item>
-      <Menu.Item disabled={shown.length === 0} onClick={() => saveCsvTable(file, sheetOf(curves))}>
+      <Menu.Item
+        disabled={shown.length === 0}
+        onClick={() => saveCsvTable(file, buildCsvRows(curves))}
+      >
         {words.saveTable}
       </Menu.Item>
       <Menu.Item onClick={() => downloadFile(`${file}.yaml`, new Blob([comparison.text]))}>
@@ -92,7 +101,7 @@ function Items({ comparison, name, curves, shown, own }: Props) {
   )
 }
 
-const sheetOf = (curves: readonly SweepCurve[]) => [
+const buildCsvRows = (curves: readonly SweepCurve[]) => [
   [
     'name',
     'seeds',
@@ -103,7 +112,7 @@ const sheetOf = (curves: readonly SweepCurve[]) => [
     curves[0].method.isPerWorker ? 'bytesPerWorker' : 'sentBytes',
   ],
   ...curves.map(({ method, row }) => {
-    const { mean, interval } = scoreOf(row) ?? {}
+    const { mean, interval } = getRowScore(row) ?? {}
     return [
       method.name,
       row.finished,
@@ -116,25 +125,36 @@ const sheetOf = (curves: readonly SweepCurve[]) => [
   }),
 ]
 
-/** One file without scripts, which leads back to the lab. */
-function pageOf(name: string, curves: readonly SweepCurve[], link: string): string {
-  const columns = columnsOf(curves, usualTarget(curves))
+/** Builds a single HTML file without scripts, with a link back to the lab. */
+function buildSharePage(name: string, curves: readonly SweepCurve[], link: string): string {
+  const columns = listColumns(curves, chooseDefaultTarget(curves))
   const methods = curves
     .flatMap(({ method }) => (method.runs.length > 0 ? method : []))
-    .slice(0, MAX_DRAWN)
+    .slice(0, MAX_DRAWN_CURVES)
   const figures = (['steps', 'megabytes'] as const)
-    .map((axis) => figureOf(methods, axis))
-    .filter((one) => one.figure.lines.some(({ points }) => points.length > 0))
-    .map((one) => figure(one.figure.title, svgOf(drawFigure(one.figure, 400)), one.caption))
-  const sentences = [words.reported, commonText(curves), verdictOn(curves), unlikeText(curves)]
+    .map((axis) => buildMethodFigure(methods, axis))
+    .filter((methodFigure) => methodFigure.figure.lines.some(({ points }) => points.length > 0))
+    .map((methodFigure) =>
+      renderFigure(
+        methodFigure.figure.title,
+        renderSvg(drawFigure(methodFigure.figure, 400)),
+        methodFigure.caption,
+      ),
+    )
+  const sentences = [
+    words.reported,
+    describeSharedConfig(curves),
+    describeWinner(curves),
+    warnOfUnequalConditions(curves),
+  ]
   const parts = [
     ...sentences.map((text) => `<p>${escapeText(text ?? '')}</p>`),
     `<p><a href="${escapeText(link)}">${words.again}</a></p>`,
     `<div class="charts">${figures.join('')}</div>`,
-    textTable(
+    renderTextTable(
       columns.map(({ title }) => title),
       curves.map((curve) => columns.map(({ cell }) => cell(curve))),
     ),
   ]
-  return htmlPage(name, parts.join('\n'))
+  return renderPage(name, parts.join('\n'))
 }

@@ -15,23 +15,23 @@ import {
   resolveConfig,
 } from '../../../../engine/index.ts'
 import { controlIds } from '../../sweep/controls.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
-import { sorted, verdictOn } from '../results/curves.ts'
-import { columnsOf } from '../results/SweepTable.tsx'
+import { describeWinner, sortItems } from '../results/curves.ts'
+import { listColumns } from '../results/SweepTable.tsx'
 import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
 import {
-  offeredValues,
-  planOfText,
-  sweepTextOf,
+  listOfferedValues,
+  listVariableFields,
+  planComparison,
   type Variation,
-  variableFields,
+  writeComparisonSweep,
 } from './definition.ts'
-import { curvesOfPlan, curvesOfRuns, recordsFor } from './results.ts'
+import { buildManualRunCurves, buildPlanCurves, findStoredRecords } from './results.ts'
 
 function planFor(config: RunConfig, variation: Partial<Variation>): SweepPlan {
-  const { plan, problems } = planOfText(
-    sweepTextOf(config, {
+  const { plan, problems } = planComparison(
+    writeComparisonSweep(config, {
       path: 'algorithm.id',
       values: [config.algorithm.id],
       seeds: 1,
@@ -42,7 +42,8 @@ function planFor(config: RunConfig, variation: Partial<Variation>): SweepPlan {
   expect(problems).toEqual([])
   return plan as SweepPlan
 }
-const firstRuns = ({ rows }: SweepPlan) => rows.map(({ choices }) => choices[0].runs[0].config)
+const firstRuns = ({ rows }: SweepPlan) =>
+  rows.map(({ candidates: choices }) => choices[0].runs[0].config)
 const mainJob = resolveConfig({ recipe: 'cifar10-resnet20' }).config
 
 it('repeats the run itself, and gives another algorithm its own learning rate', () => {
@@ -91,14 +92,14 @@ it.each([parseRunConfig({}), mainJob])(
   'every main setting of $model can be varied',
   { tags: 'long' },
   (config) => {
-    const fields = variableFields(config, true).filter(({ path }) => isBasicField(path))
+    const fields = listVariableFields(config, true).filter(({ path }) => isBasicField(path))
     expect(fields.map(({ path }) => path)).toEqual(
       expect.arrayContaining(['valueBits', 'alpha', 'topology', 'learningRate', 'model']),
     )
     for (const field of fields) {
       const { rows } = planFor(config, {
         path: field.path,
-        values: offeredValues(field, config).slice(0, 2),
+        values: listOfferedValues(field, config).slice(0, 2),
       })
       expect(
         rows.map(({ settings }) => Object.keys(settings).length),
@@ -114,7 +115,7 @@ it.each([
   ['controls: [none]', /^controls: got none; allowed: iid, centralized, no-communication/],
   ['base: { dataset: "table:a.csv" }', /your own data/],
 ])('refuses %s', (text, message) => {
-  expect(planOfText(text)).toEqual({ plan: null, problems: [expect.stringMatching(message)] })
+  expect(planComparison(text)).toEqual({ plan: null, problems: [expect.stringMatching(message)] })
 })
 
 it('finds the results of a plan among the kept runs, and groups runs that were started by hand', {
@@ -131,7 +132,7 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
   })
   const plan = planFor(config, { path: 'valueBits', values: ['32', '2'], seeds: 2 })
   for (const [i, { key, config }] of plan.rows
-    .flatMap(({ choices }) => choices[0].runs)
+    .flatMap(({ candidates: choices }) => choices[0].runs)
     .entries()) {
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
@@ -148,20 +149,20 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
   const kept = await loadStoredRuns()
   expect(kept.map(({ end }) => end)).toEqual(new Array(4).fill('finished'))
   expect(
-    (await recordsFor(plan, false, kept)).size,
+    (await findStoredRecords(plan, false, kept)).size,
     'times of the simulator are not those of tabs',
   ).toBe(0)
-  const planned = curvesOfPlan(plan, await recordsFor(plan, true, kept))
+  const planned = buildPlanCurves(plan, await findStoredRecords(plan, true, kept))
   expect(planned.map(({ method }) => [method.name, method.runs.length])).toEqual([
     ['Compression 32-bit values', 2],
     ['Compression 2-bit values', 2],
   ])
-  const byHand = await curvesOfRuns(kept)
+  const byHand = await buildManualRunCurves(kept)
   expect(byHand.map(({ row, points }) => [row.accuracy, points])).toEqual(
     planned.map(({ row, points }) => [row.accuracy, points]),
   )
   const bytesTo = (target: number) =>
-    columnsOf(planned, target)
+    listColumns(planned, target)
       .find(({ key }) => key === 'bytes to')
       ?.sortBy(planned[0])
   expect([bytesTo(0), bytesTo(100)]).toEqual([Number(planned[0].row.sentBytes) / 2, undefined])
@@ -176,7 +177,7 @@ it.each([
 ])('compares seed by seed: %j', (accuracies, verdict) => {
   const plan = planFor(parseRunConfig({}), { values: ['d-sum', 'gmc'], seeds: 3 })
   const records = plan.rows
-    .flatMap(({ choices }) => choices[0].runs)
+    .flatMap(({ candidates: choices }) => choices[0].runs)
     .map(({ key, settings }, i): [string, RunRecord] => [
       key,
       {
@@ -186,11 +187,11 @@ it.each([
         accuracy: { mean: 0, worst: 0, averaged: [0.3, 0.5, 0.7, ...accuracies][i] },
       },
     ])
-  expect(verdictOn(curvesOfPlan(plan, new Map(records)))).toMatch(verdict)
-  expect(verdictOn(curvesOfPlan(plan, new Map(records.slice(1))))).toBeNull()
+  expect(describeWinner(buildPlanCurves(plan, new Map(records)))).toMatch(verdict)
+  expect(describeWinner(buildPlanCurves(plan, new Map(records.slice(1))))).toBeNull()
 })
 
 it('sorts numbers that are written as text by their size, and names in their natural order', () => {
-  expect(sorted(['0.01', '0.002', '0.1'], String, false)).toEqual(['0.002', '0.01', '0.1'])
-  expect(sorted(['base 10', 'base 2'], String, false)).toEqual(['base 2', 'base 10'])
+  expect(sortItems(['0.01', '0.002', '0.1'], String, false)).toEqual(['0.002', '0.01', '0.1'])
+  expect(sortItems(['base 10', 'base 2'], String, false)).toEqual(['base 2', 'base 10'])
 })

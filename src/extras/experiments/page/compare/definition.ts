@@ -1,4 +1,7 @@
-/* From what somebody has ticked to the file of a sweep, and from that file to its plan. */
+/*
+ * A comparison is defined by the text of a sweep file. This file writes that text from the choices
+ * in the form, and plans its runs. A draft is a set of settings as text.
+ */
 
 import { algorithmChoices, isBasicField } from '../../../../app/api/lab.ts'
 import {
@@ -20,11 +23,12 @@ import {
   resolveDraft,
   toDraft,
 } from '../../../../library/index.ts'
-import { openedAs } from '../../../models/page/imported-model.ts'
+import { findOpenedModel } from '../../../models/page/imported-model.ts'
 import type { ControlId } from '../../sweep/controls.ts'
-import { planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
+import { planSweep } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
-import { withModel } from '../../sweep/sweep-file.ts'
+import { attachImportedModel } from '../../sweep/sweep-file.ts'
 import { comparisonTexts } from './texts.ts'
 
 /** The browser keeps all of their results. */
@@ -40,51 +44,53 @@ export interface Variation {
 }
 
 /**
- * What the run did not choose follows each value: another algorithm or model brings its own
+ * Writes the sweep file that varies one setting of a run. It names only the settings that the user
+ * has chosen, so that defaults follow each value: another algorithm or model brings its own
  * learning rate.
  */
-export function sweepTextOf(
+export function writeComparisonSweep(
   config: RunConfig,
   { path, values, seeds, controls }: Variation,
 ): string {
-  const drawn =
+  const withFullCurves =
     config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0
       ? { ...config, evaluateAveraged: 'always' }
       : config
-  const all = removeDraftFields(
-    findMinimalDraft(drawn, { frontEnd: 'sweep' }),
+  const chosenDraft = removeDraftFields(
+    findMinimalDraft(withFullCurves, { frontEnd: 'sweep' }),
     'seed',
     ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []),
   )
   // A control repeats the run's own value, even if that is a default or is not ticked.
   const base = {
-    ...all,
+    ...chosenDraft,
     ...(controls.length > 0 && path !== 'epochs' && { [path]: toDraft(config)[path] }),
   }
   const resolved = values.map((value) => resolveDraft({ ...base, [path]: value }))
-  const idle = Object.keys(base).filter(
+  // Hyperparameters that apply to none of the values would be refused.
+  const unusedPaths = Object.keys(base).filter(
     (other) =>
       /\.(?!id$)/.test(other) &&
       !controls.includes('iid') &&
-      !resolved.some((one) => isSettingKept(one, other)),
+      !resolved.some((resolution) => isSettingKept(resolution, other)),
   )
   return formatSweepFile(
-    replaceGraphWithOnnxFile(removeDraftFields(base, ...idle), { config }),
+    replaceGraphWithOnnxFile(removeDraftFields(base, ...unusedPaths), { config }),
     { [path]: values, seed: Array.from({ length: seeds }, (_, i) => (config.seed + i) % 2 ** 32) },
     controls,
   )
 }
 
 /** Returns the plan, or what is wrong with the file, which may come from anybody. */
-export function planOfText(text: string): { plan: SweepPlan | null; problems: string[] } {
+export function planComparison(text: string): { plan: SweepPlan | null; problems: string[] } {
   try {
     const sweep = readSweep(comparisonTexts.title, text)
     if (sweep.source) return { plan: null, problems: [comparisonTexts.ownData] }
-    const imported = sweep.onnx && openedAs(sweep.onnx.file, sweep.onnx.normalization)
+    const imported = sweep.onnx && findOpenedModel(sweep.onnx.file, sweep.onnx.normalization)
     if (sweep.onnx && !imported)
       return { plan: null, problems: [comparisonTexts.needsModel(sweep.onnx.file)] }
-    const plan = planOfSweep(
-      imported ? withModel(sweep, imported) : sweep,
+    const plan = planSweep(
+      imported ? attachImportedModel(sweep, imported) : sweep,
       undefined,
       MAX_COMPARED_RUNS,
     )
@@ -92,7 +98,7 @@ export function planOfText(text: string): { plan: SweepPlan | null; problems: st
   } catch (error) {
     if (error instanceof LabError) return { plan: null, problems: [error.message] }
     if (!(error instanceof ConfigError)) throw error
-    // Nobody sees the lines of the file.
+    // The line numbers are removed, since the user does not see the file.
     return {
       plan: null,
       problems: [
@@ -108,10 +114,11 @@ export function planOfText(text: string): { plan: SweepPlan | null; problems: st
  * The number of tabs in which a plan trains. Rows with another number of workers, such as
  * centralized training, are simulated.
  */
-export const tabsOf = ({ rows }: SweepPlan): number => rows[0].choices[0].trial.config.workers
+export const countPlanTabs = ({ rows }: SweepPlan): number =>
+  rows[0].candidates[0].trial.config.workers
 
 /** The settings that can be varied, the usual ones first. */
-export function variableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
+export function listVariableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
   const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
   return listShownFields(toDraft(config), simulated)
     .filter(
@@ -123,16 +130,18 @@ export function variableFields(config: RunConfig, simulated: boolean): FieldSpec
 }
 
 /** The values to tick, the run's own among them. */
-export function offeredValues(field: FieldSpec, config: RunConfig): string[] {
+export function listOfferedValues(field: FieldSpec, config: RunConfig): string[] {
   if (field.path === 'algorithm.id')
     return algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))
   if ('options' in field)
     return field.options.filter((dataset) => field.path !== 'dataset' || !findUserData({ dataset }))
   if (field.kind !== 'number') return ['false', 'true']
-  const own = Number(toDraft(config)[field.path])
-  const around = [0.25, 0.5, 2, 4].map((factor) => factor * (own || (field.integer ? 4 : 0.2)))
-  const others = (field.path === 'alpha' ? [0.05, 0.1, 0.5, 1, 100] : around).filter(
+  const currentValue = Number(toDraft(config)[field.path])
+  const nearbyValues = [0.25, 0.5, 2, 4].map(
+    (factor) => factor * (currentValue || (field.integer ? 4 : 0.2)),
+  )
+  const validValues = (field.path === 'alpha' ? [0.05, 0.1, 0.5, 1, 100] : nearbyValues).filter(
     (value) => readNumberInRange(String(value), field).value !== null,
   )
-  return [...new Set([own, ...others])].sort((a, b) => a - b).map(String)
+  return [...new Set([currentValue, ...validValues])].sort((a, b) => a - b).map(String)
 }

@@ -3,26 +3,33 @@
 import { afterAll, expect, it, vi } from 'vitest'
 import { encodeLinkCode } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
-import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
-import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
-import { commonText, unlikeText, verdictOn } from '../results/curves.ts'
+import { computeRunKey } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
+import { describeSharedConfig, describeWinner, warnOfUnequalConditions } from '../results/curves.ts'
 import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
-import { planOfText, sweepTextOf } from './definition.ts'
-import { agreements, CHAT_LINK, linkWith, MAX_LINK, reportedIn } from './reported.ts'
-import { curvesOfPlan } from './results.ts'
+import { planComparison, writeComparisonSweep } from './definition.ts'
+import {
+  buildResultsLink,
+  compareWithReported,
+  MAX_CHAT_LINK_LENGTH,
+  MAX_LINK_LENGTH,
+  parseReportedResults,
+} from './reported.ts'
+import { buildPlanCurves } from './results.ts'
 
 vi.stubGlobal('location', new URL('https://lab.example/'))
 afterAll(() => vi.unstubAllGlobals())
 
 /** Runs with long curves, whose digits do not compress. */
 function comparisonOf(seeds: number, path = 'alpha') {
-  const text = sweepTextOf(parseRunConfig({}), {
+  const text = writeComparisonSweep(parseRunConfig({}), {
     path,
     values: ['0.1', '0.2', '0.3', '0.4'],
     seeds,
     controls: [],
   })
-  const plan = planOfText(text).plan as SweepPlan
+  const plan = planComparison(text).plan as SweepPlan
   let drawn = 0
   const noise = () => Math.abs(1e4 * Math.sin(++drawn)) % 1
   const point = (step: number) => ({
@@ -34,46 +41,50 @@ function comparisonOf(seeds: number, path = 'alpha') {
     sentBytes: 1e9 * noise(),
     seconds: noise(),
   })
-  const runs = wantedRuns(plan, new Map()).map(
+  const runs = listNeededRuns(plan, new Map()).map(
     ({ key, settings, config }): RunRecord => ({
       ...sweepUnderWay.runs[0],
       ...{
         key,
         settings,
         purpose: 'result',
-        parametersSha256: keyOf({ ...config, steps: 1 }) + keyOf({ ...config, steps: 2 }),
+        parametersSha256:
+          computeRunKey({ ...config, steps: 1 }) + computeRunKey({ ...config, steps: 2 }),
       },
       accuracy: { averaged: noise(), mean: noise(), worst: noise() },
       curve: Array.from({ length: 1_000 }, (_, i) => point(i + 1)),
     }),
   )
-  const link = linkWith({ text }, runs)
+  const link = buildResultsLink({ text }, runs)
   return { plan, runs, link, code: new URLSearchParams(new URL(link).hash).get('results') ?? '' }
 }
 
 const { plan, runs, link, code } = comparisonOf(3)
 
 it('twelve long runs fit into a link, with their table, their verdict and the end of their curves', () => {
-  expect(link.length).toBeLessThanOrEqual(MAX_LINK)
-  const [sent, got] = [new Map(runs.map((run) => [run.key, run])), reportedIn(code, plan)].map(
-    (records) => curvesOfPlan(plan, records),
-  )
+  expect(link.length).toBeLessThanOrEqual(MAX_LINK_LENGTH)
+  const [sent, got] = [
+    new Map(runs.map((run) => [run.key, run])),
+    parseReportedResults(code, plan),
+  ].map((records) => buildPlanCurves(plan, records))
   expect(got.map(({ row }) => row)).toEqual(sent.map(({ row }) => row))
-  expect(verdictOn(got)).toBe(String(verdictOn(sent)))
+  expect(describeWinner(got)).toBe(String(describeWinner(sent)))
   expect(got[0].points.at(-1)?.step).toBe(1_000)
 })
 
 it('two long runs fit into a chat', () => {
   const text = new URLSearchParams(new URL(link).hash.slice(1)).values().next().value ?? ''
-  expect(linkWith({ text }, runs.slice(0, 2)).length).toBeLessThanOrEqual(CHAT_LINK)
+  expect(buildResultsLink({ text }, runs.slice(0, 2)).length).toBeLessThanOrEqual(
+    MAX_CHAT_LINK_LENGTH,
+  )
 })
 
 it('the largest comparison is too long for a link, but opens from its page', {
   tags: 'long',
 }, () => {
   const large = comparisonOf(50)
-  expect(large.link.length).toBeGreaterThan(MAX_LINK)
-  expect(reportedIn(large.code, large.plan).size).toBe(200)
+  expect(large.link.length).toBeGreaterThan(MAX_LINK_LENGTH)
+  expect(parseReportedResults(large.code, large.plan).size).toBe(200)
 })
 
 it.each([
@@ -82,7 +93,7 @@ it.each([
   [/2 for version/, encodeLinkCode({ version: 2, runs: [] })],
   [/other settings/, comparisonOf(1, 'learningRate').code],
 ])('a link is refused with %s', (message, other) => {
-  expect(() => reportedIn(other, plan)).toThrow(message)
+  expect(() => parseReportedResults(other, plan)).toThrow(message)
 })
 
 it('a repeated run agrees only in both hash and accuracy', () => {
@@ -91,18 +102,18 @@ it('a repeated run agrees only in both hash and accuracy', () => {
     { ...runs[1], parametersSha256: '0' },
     { ...runs[2], accuracy: runs[0].accuracy },
   ]
-  expect(agreements(reportedIn(code, plan), own)).toEqual([true, false, false])
+  expect(compareWithReported(parseReportedResults(code, plan), own)).toEqual([true, false, false])
 })
 
 it('says what the rows have in common, and warns if their shards differ', () => {
   const [alphas, rates] = [plan, comparisonOf(1, 'learningRate').plan].map((one) =>
-    curvesOfPlan(one, new Map()),
+    buildPlanCurves(one, new Map()),
   )
-  expect([alphas, rates].map(unlikeText)).toEqual([
+  expect([alphas, rates].map(warnOfUnequalConditions)).toEqual([
     expect.stringContaining('differ in their shards,'),
     null,
   ])
-  expect([alphas, rates].map((curves) => commonText(curves)?.includes('Dirichlet α: 0.5'))).toEqual(
-    [false, true],
-  )
+  expect(
+    [alphas, rates].map((curves) => describeSharedConfig(curves)?.includes('Dirichlet α: 0.5')),
+  ).toEqual([false, true])
 })

@@ -1,4 +1,8 @@
-/* The runs that the browser has kept, as the rows of a sweep's table. */
+/*
+ * Turns the runs that the browser has stored into the rows and curves of a sweep's table. A run is
+ * disturbed if a worker joined or left during it, so that its settings alone do not determine its
+ * result.
+ */
 
 import { loadResults, useLab } from '../../../../app/api/lab.ts'
 import type { ArchivedRun } from '../../../../app/api/records.ts'
@@ -11,34 +15,35 @@ import {
 } from '../../../../app/api/records.ts'
 import { buildAveragedCurve, summarizeRun } from '../../../../cluster/index.ts'
 import { findUserData, hasClients, type RunConfig } from '../../../../engine/index.ts'
-import { overSeeds } from '../../figures/methods.ts'
-import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
-import { resultsIn, tableOf } from '../../sweep/table.ts'
-import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
-import { curvesOf, type SweepCurve } from '../results/curves.ts'
-import { tabsOf } from './definition.ts'
-import { plannedByKey } from './reported.ts'
+import { averageOverSeeds } from '../../figures/methods.ts'
+import { computeRunKey } from '../../sweep/plan.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { buildSweepTable, toRunResults } from '../../sweep/table.ts'
+import { listNeededRuns, type RunRecord } from '../../sweep/tuning.ts'
+import { buildSweepCurves, type SweepCurve } from '../results/curves.ts'
+import { countPlanTabs } from './definition.ts'
+import { indexPlannedRuns } from './reported.ts'
 
 interface Outcome {
-  results: ReturnType<typeof resultsIn>
+  results: ReturnType<typeof toRunResults>
   /** a worker came or left, so the same settings would give another model */
   isDisturbed: boolean
 }
 
-const outcomes = new Map<string, Promise<Outcome | null>>()
+const outcomeCache = new Map<string, Promise<Outcome | null>>()
 
-/** Null if another tab has just deleted the run. */
-function outcomeOf(run: ArchivedRun): Promise<Outcome | null> {
+/** Returns a run's results from a cache, or null if another tab has just deleted the run. */
+function loadOutcome(run: ArchivedRun): Promise<Outcome | null> {
   const key = `${run.id} ${run.packedBytes}`
-  const outcome = outcomes.get(key) ?? readOutcome(run).catch(() => null)
-  outcomes.set(key, outcome)
+  const outcome = outcomeCache.get(key) ?? readOutcome(run).catch(() => null)
+  outcomeCache.set(key, outcome)
   return outcome
 }
 
 async function readOutcome(run: ArchivedRun): Promise<Outcome> {
   const metrics = await loadResults(run)
   const summary = summarizeRun({ ...run, run: run.id }, run.end, metrics.lastEvents())
-  const results = resultsIn(
+  const results = toRunResults(
     summary,
     buildAveragedCurve(metrics.evaluationEvents(), (seconds) => Math.max(...seconds)),
   )
@@ -65,43 +70,46 @@ export const isSimulatedIn = (
   plan: SweepPlan,
   simulated: boolean,
   { workers }: RunConfig,
-): boolean => simulated || workers !== tabsOf(plan)
+): boolean => simulated || workers !== countPlanTabs(plan)
 
-export type KeptRecord = RunRecord & { run: ArchivedRun }
+export type StoredRecord = RunRecord & { run: ArchivedRun }
 
 /**
  * The newest undisturbed result of each run that a plan may need. Times in tabs and in the
  * simulator are never mixed.
  */
-export async function recordsFor(
+export async function findStoredRecords(
   plan: SweepPlan,
   simulated: boolean,
-  kept: readonly ArchivedRun[],
-): Promise<Map<string, KeptRecord>> {
-  const planned = plannedByKey(plan)
-  const records = new Map<string, KeptRecord>()
-  for (const run of kept.filter(
+  storedRuns: readonly ArchivedRun[],
+): Promise<Map<string, StoredRecord>> {
+  const planned = indexPlannedRuns(plan)
+  const records = new Map<string, StoredRecord>()
+  for (const run of storedRuns.filter(
     (run) => hasResult(run) && run.simulated === isSimulatedIn(plan, simulated, run.config),
   )) {
-    const key = keyOf(run.config)
-    const part = planned.get(key)
-    const outcome = part && !records.has(key) && (await outcomeOf(run))
-    if (outcome && !outcome.isDisturbed) records.set(key, { ...outcome.results, ...part, run })
+    const key = computeRunKey(run.config)
+    const plannedRun = planned.get(key)
+    const outcome = plannedRun && !records.has(key) && (await loadOutcome(run))
+    if (outcome && !outcome.isDisturbed)
+      records.set(key, { ...outcome.results, ...plannedRun, run })
   }
   return records
 }
 
-export function curvesOfPlan(
+export function buildPlanCurves(
   plan: SweepPlan,
   records: ReadonlyMap<string, RunRecord>,
 ): SweepCurve[] {
-  const curves = curvesOf({
-    table: tableOf(plan, records),
-    runs: wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []),
+  const curves = buildSweepCurves({
+    table: buildSweepTable(plan, records),
+    runs: listNeededRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []),
   })
   const varied = plan.rows.filter(({ settings }) => !settings.control)
-  const names = nameByDifferences(varied.map(({ choices }) => choices[0].runs[0].config))
-  return perWorker(
+  const names = nameByDifferences(
+    varied.map(({ candidates: choices }) => choices[0].runs[0].config),
+  )
+  return toBytesPerWorker(
     curves.map((curve, i) => ({
       ...curve,
       method: { ...curve.method, name: names[varied.indexOf(plan.rows[i])] ?? curve.method.name },
@@ -113,7 +121,7 @@ export function curvesOfPlan(
  * Like the charts and the list of runs, a comparison counts the bytes of one worker. With clients,
  * it counts what all would send to a server.
  */
-function perWorker(curves: SweepCurve[]): SweepCurve[] {
+function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
   if (curves.some(({ method: { config } }) => config && hasClients(config))) return curves
   return curves.map(({ rank, row, method }) => {
     const workers = method.config?.workers ?? 1
@@ -125,7 +133,7 @@ function perWorker(curves: SweepCurve[]): SweepCurve[] {
       rank,
       row: { ...row, sentBytes: row.sentBytes && row.sentBytes / workers },
       method: { ...method, runs, isPerWorker: true },
-      points: overSeeds(runs),
+      points: averageOverSeeds(runs),
     }
   })
 }
@@ -133,35 +141,41 @@ function perWorker(curves: SweepCurve[]): SweepCurve[] {
 /**
  * Gives each row the color that its runs have in the charts, as long as there are enough of those.
  */
-export function useColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
-  const earlier = useLab((state) => state.earlierRuns)
+export function useChartColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
+  const earlierRuns = useLab((state) => state.earlierRuns)
   if (curves.length > runLineStyles.length) return curves
-  const known = curves.map(
+  const chartColors = curves.map(
     ({ method }) =>
-      earlier.find(({ id }) =>
-        method.runs.some((record) => (record as Partial<KeptRecord>).run?.id === id),
+      earlierRuns.find(({ id }) =>
+        method.runs.some((record) => (record as Partial<StoredRecord>).run?.id === id),
       )?.lineStyle.color,
   )
-  const free = runLineStyles.map(({ color }) => color).filter((color) => !known.includes(color))
-  return curves.map((curve, i) => ({ ...curve, color: known[i] ?? free.shift() }))
+  const freeColors = runLineStyles
+    .map(({ color }) => color)
+    .filter((color) => !chartColors.includes(color))
+  return curves.map((curve, i) => ({ ...curve, color: chartColors[i] ?? freeColors.shift() }))
 }
 
 /**
- * Runs that were started by hand, the oldest first. Those that differ only in their seeds are one
- * row, and a repeated seed counts once.
- * @param kept newest first
+ * Returns the curves of runs that were started by hand, the oldest first. Those that differ only in
+ * their seeds are one row, and a repeated seed counts once.
+ * @param storedRuns newest first
  */
-export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepCurve[]> {
-  const groups = new Map<string, Map<number, KeptRecord & { isDisturbed: boolean }>>()
-  const oldestFirst = kept.filter(hasResult).toReversed()
-  for (const [i, outcome] of (await Promise.all(oldestFirst.map(outcomeOf))).entries()) {
+export async function buildManualRunCurves(
+  storedRuns: readonly ArchivedRun[],
+): Promise<SweepCurve[]> {
+  const groups = new Map<string, Map<number, StoredRecord & { isDisturbed: boolean }>>()
+  const oldestFirst = storedRuns.filter(hasResult).toReversed()
+  for (const [i, outcome] of (await Promise.all(oldestFirst.map(loadOutcome))).entries()) {
     const run = oldestFirst[i]
     if (!outcome) continue
     const { id: key, config, simulated } = run
     const { isDisturbed } = outcome
-    // Own data may have changed in between.
+    // Runs on the user's own data are never grouped, since the data may have changed in between.
     const group =
-      isDisturbed || findUserData(config) ? key : `${keyOf({ ...config, seed: 0 })} ${simulated}`
+      isDisturbed || findUserData(config)
+        ? key
+        : `${computeRunKey({ ...config, seed: 0 })} ${simulated}`
     const record = {
       ...outcome.results,
       key,
@@ -191,17 +205,17 @@ export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepC
     const settings = Object.fromEntries(
       fields.map(({ label, values }) => [label, values[rank] ?? '–']),
     )
-    const [row] = tableOf(
-      { rows: [{ settings, choices: [{ tuned: {}, trial: runs[0], runs }] }] },
-      new Map(records.map((one) => [one.key, one])),
+    const [row] = buildSweepTable(
+      { rows: [{ settings, candidates: [{ tuned: {}, trial: runs[0], runs }] }] },
+      new Map(records.map((record) => [record.key, record])),
     )
     const finished = records.filter(({ status }) => status === 'finished')
     return {
       rank,
       row,
       method: { name: names[rank], config: run.config, runs: finished },
-      points: overSeeds(finished),
+      points: averageOverSeeds(finished),
     }
   })
-  return perWorker(curves)
+  return toBytesPerWorker(curves)
 }

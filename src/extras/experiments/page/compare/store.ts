@@ -29,9 +29,9 @@ const comparisonSchema = z.object({
 })
 export type Comparison = z.output<typeof comparisonSchema>
 
-const KEY = 'tabswarm-comparison'
-const PARAMETER = 'sweep'
-const RESULTS = 'results'
+const STORAGE_KEY = 'tabswarm-comparison'
+const SWEEP_PARAMETER = 'sweep'
+const RESULTS_PARAMETER = 'results'
 const MAX_FILE_BYTES = 250_000
 
 export const useComparison = create<{ comparison: Comparison | null }>()(() => ({
@@ -39,15 +39,15 @@ export const useComparison = create<{ comparison: Comparison | null }>()(() => (
 }))
 
 /**
- * A page that closes leaves its room, which ends its run and so its queue. The next page must not
- * take that for a wish.
+ * A page that closes leaves its room, which ends its run and so its queue. That must not be stored,
+ * or the reloaded page would treat it as a cancellation.
  */
 let isClosing = false
 
 export function setComparison(comparison: Comparison | null): void {
   if (isClosing) return
-  if (comparison) tabStorage.setItem(KEY, JSON.stringify({ version: 1, ...comparison }))
-  else tabStorage.removeItem(KEY)
+  if (comparison) tabStorage.setItem(STORAGE_KEY, JSON.stringify({ version: 1, ...comparison }))
+  else tabStorage.removeItem(STORAGE_KEY)
   useComparison.setState({ comparison })
 }
 
@@ -71,7 +71,10 @@ export function varyRun(run: StoredRun): void {
 }
 
 /** The sweep is in the fragment, which no server gets to see. */
-export function linkTo({ text, reported }: Pick<Comparison, 'text' | 'reported'>): string {
+export function buildComparisonLink({
+  text,
+  reported,
+}: Pick<Comparison, 'text' | 'reported'>): string {
   const url = writeUrl(new URL(location.href), {
     draft: {},
     simulated: false,
@@ -80,8 +83,8 @@ export function linkTo({ text, reported }: Pick<Comparison, 'text' | 'reported'>
     secret: '',
   })
   url.hash = new URLSearchParams({
-    [PARAMETER]: text,
-    ...(reported && { [RESULTS]: reported }),
+    [SWEEP_PARAMETER]: text,
+    ...(reported && { [RESULTS_PARAMETER]: reported }),
   }).toString()
   return url.href
 }
@@ -109,18 +112,18 @@ export async function openSweepFile(file: File): Promise<void> {
 /** Brings back the comparison of a reloaded tab, and opens those of links. */
 export function watchComparison(): void {
   const stored =
-    comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(KEY) ?? 'null')).data ?? null
+    comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(STORAGE_KEY) ?? 'null')).data ?? null
   useComparison.setState({ comparison: stored })
   if (stored?.isRunning || stored?.reported) showView('compare')
   const openLink = () => {
     const url = new URL(location.href)
     const fragment = new URLSearchParams(url.hash.slice(1))
-    const text = fragment.get(PARAMETER)
+    const text = fragment.get(SWEEP_PARAMETER)
     if (text === null) return
     // Punctuation after a link often becomes part of it. The code itself is base64url.
-    const reported = fragment.get(RESULTS)?.replace(/[^\w-]{1,10}$/, '')
+    const reported = fragment.get(RESULTS_PARAMETER)?.replace(/[^\w-]{1,10}$/, '')
     // A reload must not replace what has been begun since.
-    for (const name of [PARAMETER, RESULTS]) fragment.delete(name)
+    for (const name of [SWEEP_PARAMETER, RESULTS_PARAMETER]) fragment.delete(name)
     url.hash = fragment.toString()
     history.replaceState(history.state, '', url)
     openSweep(text, reported)

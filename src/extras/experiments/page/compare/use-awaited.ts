@@ -5,7 +5,7 @@ export function useAwaited<Value>(promise: Promise<Value>): Value | null {
   const [value, setValue] = useState<Value | null>(null)
   useEffect(() => {
     let isCurrent = true
-    void promise.then((now) => isCurrent && setValue(now))
+    void promise.then((resolved) => isCurrent && setValue(resolved))
     return () => {
       isCurrent = false
     }

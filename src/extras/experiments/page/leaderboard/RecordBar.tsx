@@ -4,19 +4,27 @@ import { isActive } from '../../../../app/api/base.ts'
 import { addToLog, useActions, useLab } from '../../../../app/api/lab.ts'
 import { formatRunTitle } from '../../../../app/api/records.ts'
 import { type ConfigIssue, getErrorMessage } from '../../../../engine/index.ts'
-import { outcomeOf, settingsOf, whyUnrepeatable } from '../../leaderboard/outcome.ts'
-import { MAX_NAME_LENGTH, type RunRecord } from '../../leaderboard/record.ts'
-import { whyNoEntry } from '../../leaderboard/tables.ts'
+import {
+  computeOutcome,
+  listRecordObstacles,
+  type RunRecord,
+  readEffectiveConfig,
+} from '../../leaderboard/outcome.ts'
+import { MAX_NAME_LENGTH } from '../../leaderboard/record.ts'
+import { listDisqualifications } from '../../leaderboard/tables.ts'
 import { checkRecord, saveRecord } from './actions.ts'
-import { closeRecord, type OpenedRecord, type WantedRecord } from './shown-record.ts'
+import { closeRecord, type OpenedRecord, type RecordInProgress } from './shown-record.ts'
 import { recordTexts as words } from './texts.ts'
 import './record-bar.css'
 
-/** The record that somebody has opened, with its check, or the one that somebody is making. */
-export default function RecordBar({ shown }: { shown: OpenedRecord | WantedRecord }) {
+/**
+ * The bar for a record, which is an entry of the leaderboard: one that the user has opened and can
+ * check, or one that they are making.
+ */
+export default function RecordBar({ shown }: { shown: OpenedRecord | RecordInProgress }) {
   const bar = useRef<HTMLElement>(null)
   const subject = shown.kind === 'opened' ? shown.record : shown
-  // It is asked for from a menu or a list that may be far away.
+  // The bar takes the focus, since the menu or list that opens it may be far away.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run for each record
   useEffect(() => bar.current?.focus(), [subject])
   const close = () => {
@@ -32,20 +40,20 @@ export default function RecordBar({ shown }: { shown: OpenedRecord | WantedRecor
         <CloseButton aria-label={words.close} onClick={close} />
       </header>
       {shown.kind === 'opened' ? (
-        <Check opened={shown} />
+        <RecordCheck opened={shown} />
       ) : (
-        <Making key={shown.summary.run} run={shown} />
+        <RecordForm key={shown.summary.run} run={shown} />
       )}
     </section>
   )
 }
 
-function Check({ opened }: { opened: OpenedRecord }) {
+function RecordCheck({ opened }: { opened: OpenedRecord }) {
   const actions = useActions()
   const isBusy = useLab(({ run }) => isActive(run))
   const { record, check } = opened
   return (
-    <Claim {...record}>
+    <RecordSummary {...record}>
       <div role="status">
         {typeof check === 'object' ? (
           <div className={`note ${check.status === 'fails' ? 'warn' : 'good'}`}>
@@ -75,14 +83,14 @@ function Check({ opened }: { opened: OpenedRecord }) {
           {isBusy && <span className="dim">{words.busy}</span>}
         </Group>
       )}
-    </Claim>
+    </RecordSummary>
   )
 }
 
-function Making({ run }: { run: WantedRecord }) {
+function RecordForm({ run }: { run: RecordInProgress }) {
   const [name, setName] = useState('')
   const [isSaving, setIsSaving] = useState(false)
-  const issues = whyUnrepeatable(run)
+  const issues = listRecordObstacles(run)
   if (issues.length > 0)
     return (
       <div className="note warn">
@@ -98,7 +106,7 @@ function Making({ run }: { run: WantedRecord }) {
       .finally(() => setIsSaving(false))
   }
   return (
-    <Claim config={settingsOf(run.summary)} result={outcomeOf(run.summary)}>
+    <RecordSummary config={readEffectiveConfig(run.summary)} result={computeOutcome(run.summary)}>
       <Group component="form" align="end" gap={10} onSubmit={save}>
         <TextInput
           label={words.name}
@@ -110,16 +118,16 @@ function Making({ run }: { run: WantedRecord }) {
           {words.save}
         </Button>
       </Group>
-    </Claim>
+    </RecordSummary>
   )
 }
 
-function Claim({
+function RecordSummary({
   config,
   result,
   children,
 }: Pick<RunRecord, 'config' | 'result'> & { children: ReactNode }) {
-  const issues = whyNoEntry({ config, result })
+  const issues = listDisqualifications({ config, result })
   return (
     <>
       <p>

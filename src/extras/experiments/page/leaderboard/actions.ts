@@ -6,20 +6,23 @@ import { addToLog, showView, useLab } from '../../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../../app/api/threads.ts'
 import { type RunSummary, summarizeRun } from '../../../../cluster/index.ts'
 import { getErrorMessage } from '../../../../engine/index.ts'
-import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'
-import { recordOf, recordText } from '../../leaderboard/record.ts'
+import { compareWithRecord, computeOutcome } from '../../leaderboard/outcome.ts'
+import { createRecord, formatRecord } from '../../leaderboard/record.ts'
 import type { jobs } from './jobs.ts'
-import { closeRecord, type OpenedRecord, useRecord, type WantedRecord } from './shown-record.ts'
+import { closeRecord, type OpenedRecord, type RecordInProgress, useRecord } from './shown-record.ts'
 
-const dataOf = (dataset: string) =>
+const hashDatasetInThread = (dataset: string) =>
   connectJobGroup<typeof jobs>('experiments').inThread((jobs) =>
     jobs.dataSha256(dataset, new URL('datasets/', location.href).href),
   )
 
 /** Downloads the record of a run. Rejects with a message for the user. */
-export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
-  const made = recordOf(run, { by, dataSha256: null })
-  const text = recordText({ ...made, dataSha256: await dataOf(made.config.dataset) })
+export async function saveRecord(run: RecordInProgress, by: string): Promise<void> {
+  const unhashedRecord = createRecord(run, { by, dataSha256: null })
+  const text = formatRecord({
+    ...unhashedRecord,
+    dataSha256: await hashDatasetInThread(unhashedRecord.config.dataset),
+  })
   downloadFile(`${run.name} record.json`, new Blob([text], { type: 'application/json' }))
   closeRecord()
 }
@@ -41,16 +44,16 @@ export async function checkRecord(
     isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
   show('running')
   try {
-    const dataSha256 = await dataOf(record.config.dataset)
+    const dataSha256 = await hashDatasetInThread(record.config.dataset)
     if (!isShown()) return
     await start({ ...record.config, backend }, true)
     showView('charts')
-    const summary = await endOfRun()
+    const summary = await waitForRunSummary()
     show(
       summary
-        ? verdictOf(record, {
+        ? compareWithRecord(record, {
             dataSha256,
-            result: outcomeOf(summary),
+            result: computeOutcome(summary),
             backend: summary.workers[0].backend ?? backend,
           })
         : 'stopped',
@@ -62,15 +65,15 @@ export async function checkRecord(
 }
 
 /** Resolves with the summary of the run that has just begun, or with null if it does not finish. */
-function endOfRun(): Promise<RunSummary | null> {
+function waitForRunSummary(): Promise<RunSummary | null> {
   const id = useLab.getState().run?.id
   return new Promise((resolve) => {
-    const stop = useLab.subscribe((state) => {
+    const unsubscribe = useLab.subscribe((state) => {
       // A recording may be on screen in its place.
       const { run, metrics } = state.replay?.previousView ?? state
       const isUnderWay: boolean = isActive(run)
       if (run?.id === id && isUnderWay) return
-      stop()
+      unsubscribe()
       if (!run || run.id !== id || run.phase !== 'finished') return resolve(null)
       const backends = run.workers.map(() => run.simulation?.backend ?? null)
       resolve(

@@ -1,6 +1,7 @@
 /*
- * Which record the dashboard shows above its views. The first visit loads only this; what reads and
- * judges records comes when one is shown.
+ * The state of the record that the dashboard shows above its views. A record is an entry of the
+ * leaderboard. The first visit loads only this file; the code that reads and checks records is
+ * loaded when one is shown.
  */
 
 import { create } from 'zustand'
@@ -8,8 +9,7 @@ import { leaveStartPage, revealViews } from '../../../../app/api/lab.ts'
 import type { MetricsStore, StoredRun } from '../../../../app/api/records.ts'
 import { summarizeRun } from '../../../../cluster/index.ts'
 import { quoteValue } from '../../../../engine/index.ts'
-import type { Finished, Verdict } from '../../leaderboard/outcome.ts'
-import type { RunRecord } from '../../leaderboard/record.ts'
+import type { FinishedRun, RunRecord, Verdict } from '../../leaderboard/outcome.ts'
 
 /** A record that somebody has opened, and how its check goes. */
 export interface OpenedRecord {
@@ -20,13 +20,13 @@ export interface OpenedRecord {
 }
 
 /** A run of which somebody wants a record. */
-export interface WantedRecord extends Finished {
+export interface RecordInProgress extends FinishedRun {
   kind: 'wanted'
   /** of the file, without its ending */
   name: string
 }
 
-export const useRecord = create<{ shown: OpenedRecord | WantedRecord | null }>()(() => ({
+export const useRecord = create<{ shown: OpenedRecord | RecordInProgress | null }>()(() => ({
   shown: null,
 }))
 
@@ -48,10 +48,11 @@ export const isRecord = (json: unknown): boolean =>
   /^"tabswarm\/record\//.test(quoteValue(Object(json).schema))
 
 /**
- * Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError
+ * Shows a record. Nothing is trained before the user asks for it.
+ * @throws ConfigError
  */
 export async function openRecord(json: unknown): Promise<void> {
-  const [{ readRecord }, { verdictOfSettings }] = await Promise.all([
+  const [{ readRecord }, { checkRecordSettings: verdictOfSettings }] = await Promise.all([
     import('../../leaderboard/record.ts'),
     import('../../leaderboard/outcome.ts'),
   ])

@@ -34,12 +34,12 @@ figure svg { width: 100%; height: auto; }
 `
 
 /*
- * Parts of the pages that people take along: a single file, which needs no script, no other file
- * and no network.
+ * The parts of exported pages. Each is a single file, which needs no script, no other file and no
+ * network.
  */
 
-/** @param end follows what is shown */
-export const htmlPage = (title: string, content: string, end = ''): string => `<!doctype html>
+/** @param end HTML after the visible content */
+export const renderPage = (title: string, content: string, end = ''): string => `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -57,20 +57,23 @@ ${end}</body>
 </html>
 `
 
-export const section = (title: string, content: string): string =>
+export const renderSection = (title: string, content: string): string =>
   `<section>\n<h2>${escapeText(title)}</h2>\n${content}\n</section>`
 
-/** A drawing with its name for people who hear it, and what stands below it. */
-export const figure = (title: string, svg: string, caption = ''): string =>
+/** A drawing with its accessible name and its caption. */
+export const renderFigure = (title: string, svg: string, caption = ''): string =>
   `<figure role="img" aria-label="${escapeText(title)}">${svg}${caption && `<figcaption class="dim">${escapeText(caption)}</figcaption>`}</figure>`
 
 export type Facts = [name: string, value: string][]
 
-export const keyTable = (facts: Facts): string =>
+export const renderFactsTable = (facts: Facts): string =>
   `<table class="facts">${facts.map(([name, value]) => `<tr><th scope="row">${escapeText(name)}</th><td>${escapeText(value)}</td></tr>`).join('')}</table>`
 
 /** A table whose first column names the rows. */
-export function textTable(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function renderTextTable(
+  heads: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
   const head = heads.map((name) => `<th scope="col">${escapeText(name)}</th>`).join('')
   const body = rows.map(
     ([name, ...cells]) =>
@@ -83,15 +86,15 @@ export function textTable(heads: readonly string[], rows: readonly (readonly str
  * A table whose cells are darker the larger their values are. Black text stays readable on all of
  * them.
  */
-export function heatTable(
+export function renderHeatTable(
   rows: readonly string[],
   columns: readonly { name: string; values: readonly number[] }[],
-  textOf: (value: number) => string,
-  most: number,
+  formatValue: (value: number) => string,
+  maxValue: number,
 ): string {
   const heads = columns.map(({ name }) => `<th scope="col">${escapeText(name)}</th>`).join('')
   const cell = (value: number) =>
-    `<td class="figure" style="background:rgba(66,99,235,${(0.5 * Math.sqrt(Math.max(0, value) / most || 0)).toFixed(2)})">${escapeText(textOf(value))}</td>`
+    `<td class="figure" style="background:rgba(66,99,235,${(0.5 * Math.sqrt(Math.max(0, value) / maxValue || 0)).toFixed(2)})">${escapeText(formatValue(value))}</td>`
   const body = rows.map(
     (name, i) =>
       `<tr><th scope="row">${escapeText(name)}</th>${columns.map(({ values }) => cell(values[i] ?? Number.NaN)).join('')}</tr>`,

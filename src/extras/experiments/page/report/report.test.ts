@@ -15,7 +15,7 @@ import {
 } from '../../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
-import { reportHtml } from './report.ts'
+import { renderRunReport } from './report.ts'
 
 const EVIL = `</script><img src=x onerror="alert('1')"> & co`
 const events: MetricEvent[] = [1, 2, 3].flatMap((step) => [
@@ -53,7 +53,7 @@ const pictures = buildExportedCharts(run, metrics, {
   smoothing: 'strong',
   earlier: [],
 })
-const html = reportHtml(
+const html = renderRunReport(
   run,
   metrics,
   pictures.map(({ title }) => ({ title, svg: `<svg><text>${escapeText(title)}</text></svg>` })),

@@ -40,7 +40,14 @@ import {
   type RunConfig,
 } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
-import { type Facts, figure, heatTable, htmlPage, keyTable, section } from './html.ts'
+import {
+  type Facts,
+  renderFactsTable,
+  renderFigure,
+  renderHeatTable,
+  renderPage,
+  renderSection,
+} from './html.ts'
 import { reportTexts } from './texts.ts'
 
 interface DrawnChart {
@@ -51,7 +58,7 @@ interface DrawnChart {
 /**
  * Writes a run's report as a single HTML file, which needs no script, no other file and no network.
  */
-export function reportHtml(
+export function renderRunReport(
   run: StoredRun,
   metrics: MetricsStore,
   charts: readonly DrawnChart[],
@@ -65,21 +72,21 @@ export function reportHtml(
     run.end,
     new Date(run.endedAtMs).toISOString().slice(0, 16).replace('T', ' '),
   )
-  return htmlPage(
+  return renderPage(
     run.name,
     `<p class="dim">${escapeText(subtitle)}</p>
 ${run.message ? `<p class="message">${escapeText(run.message)}</p>` : ''}
-${section(reportTexts.result, keyTable(resultOf(run, metrics)))}
-${section(reportTexts.changed, changed.length > 0 ? settingsTable(changed) : `<p>${escapeText(reportTexts.nothingChanged)}</p>`)}
-${section(reportTexts.charts, `<div class="charts">${charts.map(({ title, svg }) => figure(title, svg)).join('')}</div>`)}
-${classSection(run.config, metrics, run.seats)}
-${shardSection(run)}
-${section(reportTexts.settings, settingsTable(listFormattedSettings(run.config)))}
-${section(reportTexts.metrics, `<p><a download="${escapeText(`${buildRunFileName(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${base64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
+${renderSection(reportTexts.result, renderFactsTable(listResultFacts(run, metrics)))}
+${renderSection(reportTexts.changed, changed.length > 0 ? renderSettingsTable(changed) : `<p>${escapeText(reportTexts.nothingChanged)}</p>`)}
+${renderSection(reportTexts.charts, `<div class="charts">${charts.map(({ title, svg }) => renderFigure(title, svg)).join('')}</div>`)}
+${renderClassSection(run.config, metrics, run.seats)}
+${renderShardSection(run)}
+${renderSection(reportTexts.settings, renderSettingsTable(listFormattedSettings(run.config)))}
+${renderSection(reportTexts.metrics, `<p><a download="${escapeText(`${buildRunFileName(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${encodeBase64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
   )
 }
 
-function settingsTable(settings: ReturnType<typeof listFormattedSettings>): string {
+function renderSettingsTable(settings: ReturnType<typeof listFormattedSettings>): string {
   const rows = settings.map(
     ({ label, value, defaultValue }) =>
       `<tr${value === defaultValue ? '' : ' class="changed"'}><th scope="row">${escapeText(label)}</th><td>${escapeText(value)}</td><td class="dim">${escapeText(defaultValue)}</td></tr>`,
@@ -90,7 +97,7 @@ function settingsTable(settings: ReturnType<typeof listFormattedSettings>): stri
   return `<table><thead><tr>${heads}</tr></thead><tbody>${rows.join('')}</tbody></table>`
 }
 
-function resultOf(
+function listResultFacts(
   { id, end, config, backends, simulated, parameters, seats }: StoredRun,
   metrics: MetricsStore,
 ): Facts {
@@ -109,53 +116,66 @@ function resultOf(
     regression,
     classification,
   } = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
-  const names = reportTexts.facts
+  const labels = reportTexts.facts
   const results = chartTexts.results[getTask(config)]
   const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
   const kinds = payloadKinds
     .filter((kind) => sentBytes.byKind[kind] > 0)
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
-  const many = hasClients(config)
+  const isWithClients = hasClients(config)
   const facts: (readonly [string, string | null])[] = [
     [results.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
-    [results.mean, many ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean')],
-    [results.worst, many ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst')],
-    ['Averaged model tested on', describeTestSets(tested, config).averaged],
-    ['Workers tested on', many ? null : describeTestSets(tested, config).own],
-    ...listSecondaryMetrics({ regression, classification }),
-    [names.consensus, many || consensusDistance === null ? null : formatNumber(consensusDistance)],
-    [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
-    [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
-    [names.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
     [
-      names.rcc,
+      results.mean,
+      isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean'),
+    ],
+    [
+      results.worst,
+      isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst'),
+    ],
+    ['Averaged model tested on', describeTestSets(tested, config).averaged],
+    ['Workers tested on', isWithClients ? null : describeTestSets(tested, config).own],
+    ...listSecondaryMetrics({ regression, classification }),
+    [
+      labels.consensus,
+      isWithClients || consensusDistance === null ? null : formatNumber(consensusDistance),
+    ],
+    [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
+    [labels.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
+    [labels.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
+    [
+      labels.rcc,
       relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
     ],
-    [names.epsilon(getPrivacyUnit(config)), formatRunEpsilon(config, simulated, metrics)],
-    [many ? names.rounds : names.steps, formatCount(steps)],
-    [names.seconds, formatDuration(wallSeconds)],
+    [labels.epsilon(getPrivacyUnit(config)), formatRunEpsilon(config, simulated, metrics)],
+    [isWithClients ? labels.rounds : labels.steps, formatCount(steps)],
+    [labels.seconds, formatDuration(wallSeconds)],
     [
-      names.rate(getDataNouns(config.dataset)),
+      labels.rate(getDataNouns(config.dataset)),
       imagesPerSecond === null ? null : formatNumber(imagesPerSecond),
     ],
     [
-      names.workers,
+      labels.workers,
       `${seats.map(({ name }) => name).join(', ')}${simulated ? ` (${pageTexts.simulated})` : ''}`,
     ],
-    [names.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
-    [names.parameters, parameters === null ? null : formatCount(parameters)],
+    [labels.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
+    [labels.parameters, parameters === null ? null : formatCount(parameters)],
     [
-      isTimeVarying(config.topology) ? names.meanGap : names.gap,
+      isTimeVarying(config.topology) ? labels.meanGap : labels.gap,
       gap === null ? null : formatNumber(gap),
     ],
-    [names.sha256, parametersSha256],
-    [names.run, id],
+    [labels.sha256, parametersSha256],
+    [labels.run, id],
   ]
   return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[name, value]]))
 }
 
-function classSection(config: RunConfig, metrics: MetricsStore, seats: StoredRun['seats']): string {
+function renderClassSection(
+  config: RunConfig,
+  metrics: MetricsStore,
+  seats: StoredRun['seats'],
+): string {
   const latest = findLatestClassAccuracies(metrics)
   if (!latest || latest.workers[0].accuracies.length === 0 || getTask(config) !== 'classification')
     return ''
@@ -169,27 +189,27 @@ function classSection(config: RunConfig, metrics: MetricsStore, seats: StoredRun
         }))),
     ...(averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []),
   ]
-  const table = heatTable(
+  const table = renderHeatTable(
     listClassNames(config, workers[0].accuracies.length),
     columns,
     (value) => String(Math.round(100 * value)),
     1,
   )
-  return section(
+  return renderSection(
     `${shardTexts.accuracyTitle} (${getShardTexts(config).accuracyUnit(formatStep(config, step))})`,
     table,
   )
 }
 
-function shardSection({ shards, seats, config }: StoredRun): string {
+function renderShardSection({ shards, seats, config }: StoredRun): string {
   if (!shards || shards.length === 0 || hasClients(config)) return ''
   const columns = shards.map((values, rank) => ({
     name: seats[rank]?.name ?? String(rank),
     values,
   }))
-  return section(
+  return renderSection(
     getShardTexts(config).label,
-    heatTable(
+    renderHeatTable(
       listClassNames(config, shards[0].length),
       columns,
       formatCount,
@@ -199,9 +219,10 @@ function shardSection({ shards, seats, config }: StoredRun): string {
 }
 
 /**
- * `btoa` needs bytes as characters, and a function call can only take so many arguments at once.
+ * Encodes text as base64. `btoa` needs bytes as characters, and these are converted in chunks,
+ * since a call takes only so many arguments.
  */
-function base64(text: string): string {
+function encodeBase64(text: string): string {
   const bytes = new TextEncoder().encode(text)
   const parts: string[] = []
   for (let from = 0; from < bytes.length; from += 0x8000)

@@ -4,12 +4,12 @@ import { buildChartsAsShown, toStableFileName } from '../../../../app/api/dashbo
 import type { Exportable } from '../../../../app/api/lab.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { getAlgorithmTitle } from '../../../../app/api/records.ts'
-import { notebookOfRun } from '../../figures/notebook.ts'
-import { reportHtml } from './report.ts'
+import { buildRunNotebook } from '../../figures/notebook.ts'
+import { renderRunReport } from './report.ts'
 export function saveNotebook({ run, metrics }: Exportable, name: string): void {
   const parametersSha256 =
     metrics.listWorkers().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
-  const notebook = notebookOfRun(
+  const notebook = buildRunNotebook(
     { ...run, method: getAlgorithmTitle(run.config.algorithm), parametersSha256 },
     { title: run.name, start: useLab.getState().signaling.command },
   )
@@ -25,6 +25,6 @@ export async function saveReport(exported: Exportable): Promise<void> {
   }))
   downloadFile(
     `${toStableFileName(run)}.html`,
-    new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }),
+    new Blob([renderRunReport(run, metrics, charts)], { type: 'text/html' }),
   )
 }

@@ -12,10 +12,10 @@ import { resultTexts as texts } from './texts.ts'
 
 /** A button that copies the command with which `lab simulate` repeats the first run of a row. */
 export function CopyCommand({ method: { name, config } }: { method: Method }) {
-  const start = useLabCommand()
+  const labCommand = useLabCommand()
   return (
     <CopyButton
-      value={() => (config ? formatRepeatCommand(buildRepeatCommand({ config }), start) : '')}
+      value={() => (config ? formatRepeatCommand(buildRepeatCommand({ config }), labCommand) : '')}
     >
       {({ copied, copy }) => (
         <Tooltip
@@ -23,7 +23,7 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
             copied ? (
               texts.command.copied
             ) : config ? (
-              <Hint config={config} start={start} />
+              <CommandHint config={config} start={labCommand} />
             ) : (
               texts.command.unknown
             )
@@ -52,26 +52,26 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
  * Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only
  * while a tooltip is open.
  */
-function Hint({ config, start }: { config: RunConfig; start?: string }) {
+function CommandHint({ config, start: labCommand }: { config: RunConfig; start?: string }) {
   const repetition = buildRepeatCommand({ config })
-  return repetition.note ?? formatRepeatCommand(repetition, start)
+  return repetition.note ?? formatRepeatCommand(repetition, labCommand)
 }
 
-let asked: Promise<string | undefined> | undefined
+let commandRequest: Promise<string | undefined> | undefined
 
 /**
- * The command that starts the lab that serves this page, as it says in its settings; undefined for
- * a checkout.
+ * Returns the command that starts the lab which serves this page, from the server's settings;
+ * undefined for a checkout.
  */
 export function useLabCommand(): string | undefined {
   const [command, setCommand] = useState<string>()
   useEffect(() => {
-    asked ??= fetch(LAB_SETTINGS_FILE)
+    commandRequest ??= fetch(LAB_SETTINGS_FILE)
       .then(readSettingsResponse)
       .then(({ settings }) => settings.command)
       // Without a server, the page belongs to a checkout.
       .catch(logIgnored('page', 'reading the server’s settings'))
-    void asked.then(setCommand)
+    void commandRequest.then(setCommand)
   }, [])
   return command
 }

@@ -5,17 +5,17 @@ import { useState } from 'react'
 import { adaptAxisNames, buildRunFileName, downloadFile } from '../../../../app/api/base.ts'
 import { CopyButton, Dialog } from '../../../../app/api/widgets.ts'
 import { getErrorMessage } from '../../../../engine/index.ts'
-import { svgOf } from '../../figures/drawing.ts'
-import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
-import { loadFont, printable } from '../../figures/font.ts'
+import { renderSvg } from '../../figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../../figures/figure.ts'
+import { loadFont, toPrintableText } from '../../figures/font.ts'
 import {
-  countedByAll,
+  buildMethodFigure,
   type FigureAxisName,
   figureAxes,
-  figureOf,
+  getCommonProgressUnit,
   type Method,
 } from '../../figures/methods.ts'
-import { pdfOf } from '../../figures/pdf.ts'
+import { renderPdf } from '../../figures/pdf.ts'
 
 /** Texts about figures for papers. */
 const texts = {
@@ -34,8 +34,8 @@ const texts = {
     keyof typeof figureWidths,
     string
   >,
-  first: (drawn: number, all: number) =>
-    `The first ${drawn} of ${all} lines, because more could not be told apart.`,
+  first: (drawnMethods: number, all: number) =>
+    `The first ${drawnMethods} of ${all} lines, because more could not be told apart.`,
   lacking: 'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
   caption: 'Caption',
   copy: 'Copy caption',
@@ -47,13 +47,13 @@ interface Props {
   /** for the names of the files */
   name: string
   /** Returns what to draw, a line for each algorithm. It is called when the button is pressed. */
-  find(): readonly Method[]
+  getMethods(): readonly Method[]
   /** default: that of all buttons */
   size?: ButtonProps['size']
 }
 
 /** A button that shows a figure for a paper, with its caption, and saves it as SVG or PDF. */
-export function FigureButton({ name, find, size }: Props) {
+export function FigureButton({ name, getMethods: find, size }: Props) {
   const [opened, setOpened] = useState(false)
   const [methods, setMethods] = useState<readonly Method[]>([])
   const open = () => {
@@ -88,17 +88,20 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
   const [axis, setAxis] = useState<FigureAxisName>('steps')
   const [width, setWidth] = useState<Width>('column')
   const [problem, setProblem] = useState<string | null>(null)
-  const drawn = methods.slice(0, MAX_LINES)
-  const axes = adaptAxisNames(texts.axes, countedByAll(drawn))
-  const { figure, caption, note } = figureOf(drawn, axis)
+  const drawnMethods = methods.slice(0, MAX_FIGURE_LINES)
+  const axes = adaptAxisNames(texts.axes, getCommonProgressUnit(drawnMethods))
+  const { figure, caption, note } = buildMethodFigure(drawnMethods, axis)
   const drawing = drawFigure(figure, figureWidths[width])
-  const svg = svgOf(drawing)
-  const save = (ending: string, content: BlobPart, type: string) =>
-    downloadFile(`${buildRunFileName(name, Date.now())}.${ending}`, new Blob([content], { type }))
+  const svg = renderSvg(drawing)
+  const save = (extension: string, content: BlobPart, type: string) =>
+    downloadFile(
+      `${buildRunFileName(name, Date.now())}.${extension}`,
+      new Blob([content], { type }),
+    )
   const savePdf = async () => {
     setProblem(null)
     try {
-      save('pdf', pdfOf(drawing, await loadFont()), 'application/pdf')
+      save('pdf', renderPdf(drawing, await loadFont()), 'application/pdf')
     } catch (error) {
       setProblem(texts.failed(getErrorMessage(error)))
     }
@@ -133,11 +136,11 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
       />
       <p>{caption}</p>
       {note && <p className="dim small">{note}</p>}
-      {drawn.length < methods.length && (
-        <p className="dim small">{texts.first(drawn.length, methods.length)}</p>
+      {drawnMethods.length < methods.length && (
+        <p className="dim small">{texts.first(drawnMethods.length, methods.length)}</p>
       )}
-      {drawn.some(
-        (method) => printable(method.name).includes('?') && !method.name.includes('?'),
+      {drawnMethods.some(
+        (method) => toPrintableText(method.name).includes('?') && !method.name.includes('?'),
       ) && <p className="dim small">{texts.lacking}</p>}
       {problem && (
         <p className="problem" role="alert">

@@ -3,8 +3,8 @@ import { useEffect, useState } from 'react'
 import { adaptAxisNames, pageTexts } from '../../../../app/api/base.ts'
 import { accuracyChart, chartTexts, LineChartCard, resetAxes } from '../../../../app/api/charts.ts'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
-import { axisLabelOf, countedByAll } from '../../figures/methods.ts'
-import { chartOf, MAX_DRAWN, type PlottedCurve } from './curves.ts'
+import { getAxisLabel, getCommonProgressUnit } from '../../figures/methods.ts'
+import { buildSweepChart, MAX_DRAWN_CURVES, type PlottedCurve } from './curves.ts'
 import { FigureButton } from './FigureButton.tsx'
 import { resultTexts as texts } from './texts.ts'
 
@@ -23,15 +23,15 @@ export function SweepPlots({
   curves: readonly PlottedCurve[]
   isRegression?: boolean
 }) {
-  const [chosen, setChosen] = useState<keyof typeof axes>('steps')
+  const [xAxis, setXAxis] = useState<keyof typeof axes>('steps')
   useEffect(() => resetAxes, [])
-  const drawn = curves.slice(0, MAX_DRAWN)
-  const methods = drawn.map(({ method }) => method)
-  const counted = countedByAll(methods)
+  const drawnCurves = curves.slice(0, MAX_DRAWN_CURVES)
+  const methods = drawnCurves.map(({ method }) => method)
+  const progressUnit = getCommonProgressUnit(methods)
   const { format, formatTick } = accuracyChart
-  const common = {
-    unit: texts.firstRows(drawn.length, curves.length),
-    stepOrRound: counted,
+  const sharedProps = {
+    unit: texts.firstRows(drawnCurves.length, curves.length),
+    stepOrRound: progressUnit,
     format,
     formatTick,
     emptyText: texts.empty,
@@ -41,37 +41,37 @@ export function SweepPlots({
     <>
       <div className="plots">
         <LineChartCard
-          {...common}
-          {...chartOf(drawn, chosen)}
+          {...sharedProps}
+          {...buildSweepChart(drawnCurves, xAxis)}
           title={isRegression ? texts.r2Curves : texts.curves}
           help={texts.curvesHelp}
-          xUnit={axisLabelOf(chosen, methods).toLowerCase()}
+          xUnit={getAxisLabel(xAxis, methods).toLowerCase()}
         />
         <LineChartCard
-          {...common}
-          {...chartOf(drawn, 'megabytes')}
+          {...sharedProps}
+          {...buildSweepChart(drawnCurves, 'megabytes')}
           title={isRegression ? texts.r2Bytes : texts.bytes}
           help={texts.bytesHelp}
-          xUnit={axisLabelOf('megabytes', methods)}
+          xUnit={getAxisLabel('megabytes', methods)}
           logX
         />
       </div>
       <Group gap={8} justify="space-between">
         <Choice
           label={pageTexts.regions.xAxis}
-          options={adaptAxisNames(axes, counted)}
-          value={chosen}
-          onChange={setChosen}
+          options={adaptAxisNames(axes, progressUnit)}
+          value={xAxis}
+          onChange={setXAxis}
         />
         <span className="line-legend">
-          {drawn.map(({ rank, method, color }) => (
+          {drawnCurves.map(({ rank, method, color }) => (
             <span key={rank}>
               <Marker rank={rank} color={color} size={9} />
               <bdi>{method.name}</bdi>
             </span>
           ))}
         </span>
-        <FigureButton name={name} find={() => methods} />
+        <FigureButton name={name} getMethods={() => methods} />
       </Group>
     </>
   )

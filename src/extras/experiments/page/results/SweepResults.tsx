@@ -4,15 +4,15 @@ import { matchesSearch } from '../../../../app/api/base.ts'
 import { Card } from '../../../../app/api/widgets.ts'
 import { readNumberInRange } from '../../../../engine/index.ts'
 import {
-  commonText,
+  chooseDefaultTarget,
+  describeSharedConfig,
+  describeWinner,
   type SweepCurve,
-  sorted,
-  unlikeText,
-  usualTarget,
-  verdictOn,
+  sortItems,
+  warnOfUnequalConditions,
 } from './curves.ts'
 import { SweepPlots } from './SweepPlots.tsx'
-import { columnsOf, SweepTable } from './SweepTable.tsx'
+import { listColumns, SweepTable } from './SweepTable.tsx'
 import { resultTexts as texts } from './texts.ts'
 
 /**
@@ -31,23 +31,25 @@ export function SweepResults({
   const [showsTools, setShowsTools] = useState(hasTools)
   const [order, setOrder] = useState({ column: 'row', descending: false })
   const [filter, setFilter] = useState('')
-  const [typed, setTyped] = useState('')
-  const { value: target } = readNumberInRange(typed, { min: 0, max: 100 })
-  const usual = usualTarget(curves)
-  const columns = columnsOf(curves, target ?? usual)
+  const [targetText, setTargetText] = useState('')
+  const { value: target } = readNumberInRange(targetText, { min: 0, max: 100 })
+  const defaultTarget = chooseDefaultTarget(curves)
+  const columns = listColumns(curves, target ?? defaultTarget)
   // Other results may not have the column by which the table was sorted.
   const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
-  const found = curves.filter(({ method, row }) =>
+  const matchingCurves = curves.filter(({ method, row }) =>
     matchesSearch(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
   )
-  const shown = sorted(found, sortBy, order.descending)
-  const verdict = [verdictOn(found), unlikeText(found)].filter(Boolean).join(' ')
-  const opener = (
+  const sortedCurves = sortItems(matchingCurves, sortBy, order.descending)
+  const verdict = [describeWinner(matchingCurves), warnOfUnequalConditions(matchingCurves)]
+    .filter(Boolean)
+    .join(' ')
+  const toolsButton = (
     <button type="button" className="plain run-buttons" onClick={() => setShowsTools(true)}>
       {texts.tools}
     </button>
   )
-  const fields = (
+  const toolFields = (
     <Group gap={8} align="start" className="run-buttons">
       <TextInput
         type="search"
@@ -62,29 +64,33 @@ export function SweepResults({
         w={130}
         inputMode="decimal"
         aria-label={texts.target}
-        placeholder={`${texts.target}: ${usual}`}
-        value={typed}
-        error={typed !== '' && target === null && texts.wrongTarget(typed)}
-        onChange={({ currentTarget }) => setTyped(currentTarget.value)}
+        placeholder={`${texts.target}: ${defaultTarget}`}
+        value={targetText}
+        error={targetText !== '' && target === null && texts.wrongTarget(targetText)}
+        onChange={({ currentTarget }) => setTargetText(currentTarget.value)}
       />
     </Group>
   )
   return (
     <>
-      <p className="common-settings">{commonText(curves)}</p>
+      <p className="common-settings">{describeSharedConfig(curves)}</p>
       <p className="note" aria-live="polite">
         {verdict}
       </p>
-      <SweepPlots name={name} curves={shown} isRegression={curves.some(({ row }) => row.r2)} />
+      <SweepPlots
+        name={name}
+        curves={sortedCurves}
+        isRegression={curves.some(({ row }) => row.r2)}
+      />
       <Card
         title={texts.table}
         help={texts.tableHelp}
-        legend={showsTools ? fields : opener}
-        empty={shown.length === 0 && texts.noRows}
+        legend={showsTools ? toolFields : toolsButton}
+        empty={sortedCurves.length === 0 && texts.noRows}
       >
         <SweepTable
           columns={columns}
-          curves={shown}
+          curves={sortedCurves}
           order={order}
           onOrder={showsTools ? setOrder : null}
         />

@@ -6,11 +6,11 @@
 import { formatBits, formatDuration, formatPercent } from '../../../../app/api/base.ts'
 import { Marker } from '../../../../app/api/widgets.ts'
 import { bitsPerCharacter, computeMean, isText } from '../../../../engine/index.ts'
-import { axisLabelOf } from '../../figures/methods.ts'
-import { settingNames, settingsText } from '../../sweep/table.ts'
+import { getAxisLabel } from '../../figures/methods.ts'
+import { formatRowSettings, listSettingNames } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 import { CopyCommand } from './CopyCommand.tsx'
-import { type SortValue, type SweepCurve, scoreOf } from './curves.ts'
+import { getRowScore, type SortValue, type SweepCurve } from './curves.ts'
 import { resultTexts as texts } from './texts.ts'
 import './sweep-table.css'
 
@@ -21,7 +21,7 @@ interface Column {
   cell(curve: SweepCurve): string
 }
 
-function column<Value extends SortValue>(
+function defineColumn<Value extends SortValue>(
   key: string,
   title: string,
   sortBy: (curve: SweepCurve) => Value,
@@ -30,95 +30,105 @@ function column<Value extends SortValue>(
 ): Column {
   const cell = (curve: SweepCurve) => {
     const value = sortBy(curve)
-    return value == null ? (curve.row.finished > 0 ? missing : '–') : format(value)
+    if (value !== null && value !== undefined) return format(value)
+    return curve.row.finished > 0 ? missing : '–'
   }
   return { key, title, sortBy, cell }
 }
 
-const megabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
+const formatMegabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
 
-/** The name, the results, and the settings that differ. @param target an accuracy in percent */
-export function columnsOf(curves: readonly SweepCurve[], target: number): Column[] {
+/**
+ * Lists the columns: the row's name, its results, and the settings that differ.
+ * @param target an accuracy in percent; columns say what it took to reach it
+ */
+export function listColumns(curves: readonly SweepCurve[], target: number): Column[] {
   const { columns } = texts
   const table = curves.map(({ row }) => row)
-  const differing = settingNames(table).filter((name) => name !== 'control')
+  const differingSettings = listSettingNames(table).filter((name) => name !== 'control')
   const hasResults = table.some(({ finished }) => finished > 0)
-  const reached = ({ points }: SweepCurve) => points.find(({ mean }) => 100 * mean >= target - 1e-9)
-  const isOfText = ({ method: { config } }: SweepCurve) => config !== null && isText(config.dataset)
-  const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) =>
-    runs.length > 0 ? computeMean(runs.map(of)) : null
-  const bitsOf = ({ curve }: RunRecord) =>
+  const findTargetPoint = ({ points }: SweepCurve) =>
+    points.find(({ mean }) => 100 * mean >= target - 1e-9)
+  const learnsText = ({ method: { config } }: SweepCurve) =>
+    config !== null && isText(config.dataset)
+  const averageOverRuns = (
+    { method: { runs } }: SweepCurve,
+    getValue: (run: RunRecord) => number,
+  ) => (runs.length > 0 ? computeMean(runs.map(getValue)) : null)
+  const getFinalBits = ({ curve }: RunRecord) =>
     bitsPerCharacter(curve.at(-1)?.loss ?? Number.POSITIVE_INFINITY)
   return [
     {
-      ...column('row', columns.row, ({ rank }) => rank),
+      ...defineColumn('row', columns.row, ({ rank }) => rank),
       cell: ({ method }: SweepCurve) => method.name,
     },
-    column(
+    defineColumn(
       'accuracy',
       table.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
-      ({ row }) => scoreOf(row)?.mean,
+      ({ row }) => getRowScore(row)?.mean,
       formatPercent,
     ),
     {
-      ...column('interval', columns.interval, ({ row }) => scoreOf(row)?.interval?.[0]),
+      ...defineColumn('interval', columns.interval, ({ row }) => getRowScore(row)?.interval?.[0]),
       cell: ({ row }: SweepCurve) =>
-        scoreOf(row)
+        getRowScore(row)
           ?.interval?.map((end) => (100 * end).toFixed(1))
           .join(' to ') ?? '–',
     },
-    column(
+    defineColumn(
       'local',
       columns.local,
       ({ row }) => (row.localR2 ?? row.localAccuracy)?.mean,
       formatPercent,
     ),
-    curves.some(isOfText) &&
-      column(
+    curves.some(learnsText) &&
+      defineColumn(
         'bits',
         columns.bits,
-        (curve) => (isOfText(curve) ? overRuns(curve, bitsOf) : null),
+        (curve) => (learnsText(curve) ? averageOverRuns(curve, getFinalBits) : null),
         formatBits,
       ),
-    column(
+    defineColumn(
       'sent',
-      axisLabelOf(
+      getAxisLabel(
         'megabytes',
         curves.map(({ method }) => method),
       ),
       ({ row }) => row.sentBytes,
-      megabytes,
+      formatMegabytes,
     ),
-    column(
+    defineColumn(
       'time',
       columns.time,
-      (curve) => overRuns(curve, ({ seconds }) => seconds),
+      (curve) => averageOverRuns(curve, ({ seconds }) => seconds),
       formatDuration,
     ),
     hasResults &&
-      column(
+      defineColumn(
         'bytes to',
         columns.bytesTo(target),
-        (curve) => reached(curve)?.sentBytes,
-        megabytes,
+        (curve) => findTargetPoint(curve)?.sentBytes,
+        formatMegabytes,
         texts.notReached,
       ),
     hasResults &&
-      column(
+      defineColumn(
         'time to',
         columns.timeTo(target),
-        (curve) => reached(curve)?.seconds,
+        (curve) => findTargetPoint(curve)?.seconds,
         formatDuration,
         texts.notReached,
       ),
     {
-      ...column('runs', columns.runs, ({ row }) => row.finished),
+      ...defineColumn('runs', columns.runs, ({ row }) => row.finished),
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
     },
     table.some(({ tuned }) => tuned) &&
-      column('tuned', columns.tuned, ({ row }) => row.tuned && settingsText(row.tuned)),
-    ...differing.map((name) => column(`setting ${name}`, name, ({ row }) => row.settings[name])),
-  ].filter((one) => one !== false)
+      defineColumn('tuned', columns.tuned, ({ row }) => row.tuned && formatRowSettings(row.tuned)),
+    ...differingSettings.map((name) =>
+      defineColumn(`setting ${name}`, name, ({ row }) => row.settings[name]),
+    ),
+  ].filter((candidate) => candidate !== false)
 }
 
 /** For these columns, higher is better, so they are sorted in descending order first. */
@@ -147,15 +157,14 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
             {columns.map(({ key, title }) => {
               const isSorted = key === order.column
               const direction = order.descending ? 'descending' : 'ascending'
+              const arrow = order.descending ? ' ▼' : ' ▲'
               const descending = isSorted ? !order.descending : highestFirst.has(key)
               return (
                 <th key={key} scope="col" aria-sort={isSorted ? direction : undefined}>
                   {onOrder ? (
                     <button type="button" onClick={() => onOrder({ column: key, descending })}>
                       {title}
-                      <span aria-hidden="true">
-                        {isSorted ? (order.descending ? ' ▼' : ' ▲') : ''}
-                      </span>
+                      <span aria-hidden="true">{isSorted ? arrow : ''}</span>
                     </button>
                   ) : (
                     title

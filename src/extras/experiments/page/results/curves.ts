@@ -1,18 +1,23 @@
+/*
+ * The curves of a sweep or a comparison: one for each row of its table, averaged over the seeds.
+ * This file turns them into chart data, and into the sentences that compare the rows.
+ */
+
 import type { ChartLine, FreezeMark } from '../../../../app/api/charts.ts'
 import { type ChartRow, highKey, lowKey } from '../../../../app/api/charts.ts'
 import { describeCommonSettings } from '../../../../app/api/records.ts'
 import { getWorkerColor } from '../../../../app/api/widgets.ts'
 import { findFreezeStep, type RunConfig } from '../../../../engine/index.ts'
 import {
+  averageOverSeeds,
   type FigureAxisName,
   figureAxes,
+  listSweepMethods,
   type Method,
-  methodsOf,
-  overSeeds,
   type SeedsPoint,
 } from '../../figures/methods.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
-import { pairedDifference } from '../../sweep/table.ts'
+import { estimatePairedDifference } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 
 export type SweepRow = SweepSummary['table'][number]
@@ -31,20 +36,23 @@ export interface SweepCurve {
 }
 
 /** More lines would be impossible to tell apart. */
-export const MAX_DRAWN = 12
+export const MAX_DRAWN_CURVES = 12
 
 export type PlottedCurve = Pick<SweepCurve, 'rank' | 'points' | 'color'> & { method: Method }
 
-export const curvesOf = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCurve[] =>
-  methodsOf(summary).map((method, rank) => ({
+export const buildSweepCurves = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCurve[] =>
+  listSweepMethods(summary).map((method, rank) => ({
     rank,
     row: summary.table[rank],
     method,
-    points: overSeeds(method.runs),
+    points: averageOverSeeds(method.runs),
   }))
 
-/** The curves in percent. Rows of the table may have been evaluated at different steps. */
-export function chartOf(
+/**
+ * Returns chart data with the curves in percent. Rows of the table may have been evaluated at
+ * different steps.
+ */
+export function buildSweepChart(
   curves: readonly PlottedCurve[],
   axis: FigureAxisName = 'steps',
 ): { rows: ChartRow[]; lines: ChartLine[]; freezes: FreezeMark[] } {
@@ -53,7 +61,7 @@ export function chartOf(
     for (const point of points) {
       const { step, mean, low, high } = point
       const x = figureAxes[axis].of(point)
-      // A logarithmic axis has no place for those who send nothing.
+      // A logarithmic axis cannot show runs that send nothing.
       if (axis === 'megabytes' && x === 0) continue
       const row = rows.get(x) ?? { x, step }
       const key = String(rank)
@@ -80,7 +88,10 @@ export function chartOf(
   return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines, freezes }
 }
 
-/** Every axis grows evenly with the steps, so the last point gives the scale. */
+/**
+ * Finds where on the axis a run freezes BatchNorm. Every axis grows evenly with the steps, so the
+ * last point gives the scale.
+ */
 function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark | null {
   const { rank, method, points, color = getWorkerColor(rank) } = curve
   const step = method.config && findFreezeStep(method.config)
@@ -90,22 +101,22 @@ function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark |
   return x > 0 ? { x, color } : null
 }
 
-export const scoreOf = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
+export const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
 
 /** Rows with results, without the controls, the best first. */
-const ranking = (curves: readonly SweepCurve[]) =>
-  sorted(
-    curves.filter(({ row }) => scoreOf(row) && !row.settings.control),
-    ({ row }) => scoreOf(row)?.mean,
+const rankCurves = (curves: readonly SweepCurve[]) =>
+  sortItems(
+    curves.filter(({ row }) => getRowScore(row) && !row.settings.control),
+    ({ row }) => getRowScore(row)?.mean,
     true,
   )
 
 /**
- * In whole percent: what the better half of the rows have reached at their end, but at least two of
- * them.
+ * Returns the default target in whole percent: the final accuracy that the better half of the rows
+ * reach, and at least two of them.
  */
-export function usualTarget(curves: readonly SweepCurve[]): number {
-  const rows = ranking(curves)
+export function chooseDefaultTarget(curves: readonly SweepCurve[]): number {
+  const rows = rankCurves(curves)
   return Math.floor(100 * (rows.at(Math.floor(rows.length / 2))?.row.accuracy?.mean ?? 0))
 }
 
@@ -113,8 +124,8 @@ export function usualTarget(curves: readonly SweepCurve[]): number {
  * Says whether the seeds decide between the two best rows. Null while either waits for runs, or if
  * they have learned different data.
  */
-export function verdictOn(curves: readonly SweepCurve[]): string | null {
-  const [best, next] = ranking(curves)
+export function describeWinner(curves: readonly SweepCurve[]): string | null {
+  const [best, next] = rankCurves(curves)
   if (
     !next ||
     [best, next].some(({ row }) => row.finished < row.planned) ||
@@ -122,7 +133,7 @@ export function verdictOn(curves: readonly SweepCurve[]): string | null {
   )
     return null
   const [first, second] = [best, next].map(({ method }) => `“${method.name}”`)
-  const difference = pairedDifference(best.method.runs, next.method.runs)
+  const difference = estimatePairedDifference(best.method.runs, next.method.runs)
   if (!difference?.interval)
     return `To tell ${first} and ${second} apart, run both with several seeds.`
   const [mean, low, high] = [difference.mean, ...difference.interval].map((value) =>
@@ -134,28 +145,29 @@ export function verdictOn(curves: readonly SweepCurve[]): string | null {
     : `The seeds do not decide between ${first} and ${second}: the difference is ${figures}.`
 }
 
-const variedIn = (curves: readonly SweepCurve[]) =>
+const listVariedConfigs = (curves: readonly SweepCurve[]) =>
   curves.flatMap(({ row, method }) => (row.settings.control ? [] : (method.config ?? [])))
 
 /** The settings that all rows have, except for the controls. */
-export function commonText(curves: readonly SweepCurve[]): string | null {
-  const common = describeCommonSettings(variedIn(curves))
-  return common.length > 0 ? `In common: ${common.join(' · ')}` : null
+export function describeSharedConfig(curves: readonly SweepCurve[]): string | null {
+  const sharedSettings = describeCommonSettings(listVariedConfigs(curves))
+  return sharedSettings.length > 0 ? `In common: ${sharedSettings.join(' · ')}` : null
 }
 
-/** What must be the same for a ranking to be one of methods. */
+/** The conditions that must be equal for the order of the rows to rank their methods. */
 const conditions: Record<string, (config: RunConfig) => unknown[]> = {
   data: (run) => [run.dataset, run.trainImages, run.testImages, run.heldOutImages],
   shards: (run) => [run.partition, run.alpha, run.classesPerWorker, run.clients || run.workers],
   length: (run) => (run.epochs > 0 ? [run.epochs] : [run.steps, run.batchSize]),
 }
 
-export function unlikeText(curves: readonly SweepCurve[]): string | null {
-  const unlike = Object.keys(conditions).filter(
-    (name) => new Set(variedIn(curves).map((run) => conditions[name](run).join())).size > 1,
+export function warnOfUnequalConditions(curves: readonly SweepCurve[]): string | null {
+  const differingConditions = Object.keys(conditions).filter(
+    (name) =>
+      new Set(listVariedConfigs(curves).map((run) => conditions[name](run).join())).size > 1,
   )
-  return unlike.length > 0
-    ? `The rows differ in their ${new Intl.ListFormat('en-GB').format(unlike)}, so their order is no ranking of methods.`
+  return differingConditions.length > 0
+    ? `The rows differ in their ${new Intl.ListFormat('en-GB').format(differingConditions)}, so their order is no ranking of methods.`
     : null
 }
 
@@ -165,13 +177,13 @@ export type SortValue = string | number | boolean | null | undefined
  * Sorts numbers by size and everything else by name. Items without a value come last in both
  * directions.
  */
-export function sorted<T>(
+export function sortItems<T>(
   items: readonly T[],
   sortBy: (item: T) => SortValue,
   descending: boolean,
 ): T[] {
-  return items.toSorted((one, other) => {
-    const [a, b] = [sortBy(one) ?? null, sortBy(other) ?? null]
+  return items.toSorted((first, other) => {
+    const [a, b] = [sortBy(first) ?? null, sortBy(other) ?? null]
     if (a === null || b === null) return Number(a === null) - Number(b === null)
     // Runs that were started by hand have their settings as text, in whose order 0.01 would come
     // before 0.002.

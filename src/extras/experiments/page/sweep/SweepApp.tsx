@@ -1,10 +1,10 @@
 import { buildRunFileName, downloadFile, formatDateTime } from '../../../../app/api/base.ts'
 import { Page } from '../../../../app/api/side-page.ts'
 import { Card, SectionBoundary } from '../../../../app/api/widgets.ts'
-import { notebookOfSweep } from '../../figures/notebook.ts'
+import { buildSweepNotebook } from '../../figures/notebook.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { useLabCommand } from '../results/CopyCommand.tsx'
-import { curvesOf } from '../results/curves.ts'
+import { buildSweepCurves } from '../results/curves.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
 import { resultTexts } from '../results/texts.ts'
 import { texts } from './texts.ts'
@@ -17,12 +17,12 @@ import { useMemo, useRef } from 'react'
 /** The page with the results of a sweep, from its summary.json. */
 export function SweepApp() {
   const { opened, problem, open } = useSweepFile()
-  const curves = useMemo(() => (opened ? curvesOf(opened.summary) : []), [opened])
-  const forget = useRef<() => void>(null)
+  const curves = useMemo(() => (opened ? buildSweepCurves(opened.summary) : []), [opened])
+  const resetInput = useRef<() => void>(null)
   const choose = (file: File | null) => {
     if (file) void open(file)
     // Browsers do not report a file that is chosen twice in a row, unless the input has been reset.
-    forget.current?.()
+    resetInput.current?.()
   }
   return (
     <Page
@@ -32,7 +32,7 @@ export function SweepApp() {
       wide
     >
       <Group className="sweep-open" gap="8px 14px">
-        <FileButton onChange={choose} resetRef={forget} accept=".json">
+        <FileButton onChange={choose} resetRef={resetInput} accept=".json">
           {(props) => (
             <Button leftSection={<FileUpIcon size={14} />} {...props}>
               {texts.open}
@@ -62,8 +62,11 @@ export function SweepApp() {
 }
 
 function NotebookButton({ summary }: { summary: SweepSummary }) {
-  const start = useLabCommand()
-  const notebook = useMemo(() => notebookOfSweep(summary, { start }), [summary, start])
+  const labCommand = useLabCommand()
+  const notebook = useMemo(
+    () => buildSweepNotebook(summary, { start: labCommand }),
+    [summary, labCommand],
+  )
   return (
     <Button
       variant="default"

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { readSweepSummary } from '../../sweep/sweep-summary.ts'
-import { chartOf, curvesOf, sorted } from '../results/curves.ts'
+import { buildSweepChart, buildSweepCurves, sortItems } from '../results/curves.ts'
 import { sweepUnderWay } from './sweep.fixture.ts'
 
 it('a curve is the mean over the seeds, with a band from the worst to the best; trials do not count', () => {
-  const [dSum, gtDsum, cser] = curvesOf(readSweepSummary(JSON.stringify(sweepUnderWay)))
+  const [dSum, gtDsum, cser] = buildSweepCurves(readSweepSummary(JSON.stringify(sweepUnderWay)))
   expect(dSum.points).toMatchObject([
     { step: 10, sentBytes: 1e6, mean: 0.4, low: 0.3, high: 0.5 },
     { step: 20, sentBytes: 2e6, mean: 0.6, low: 0.5, high: 0.7 },
@@ -20,7 +20,7 @@ it('leaves out steps at which a seed was not evaluated, and draws rows with step
       ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) }
       : run
   })
-  const { rows, lines } = chartOf(curvesOf({ ...sweepUnderWay, runs }))
+  const { rows, lines } = buildSweepChart(buildSweepCurves({ ...sweepUnderWay, runs }))
   expect(rows.map(({ step, 0: first, 1: second }) => [step, first, second])).toEqual([
     [15, undefined, expect.closeTo(30)],
     [20, 60, undefined],
@@ -31,8 +31,8 @@ it('leaves out steps at which a seed was not evaluated, and draws rows with step
 
 it('sorts numbers by size, and what is missing last in both directions', () => {
   const values = [10, null, 9, 100]
-  expect(sorted(values, (value) => value, false)).toEqual([9, 10, 100, null])
-  expect(sorted(values, (value) => value, true)).toEqual([100, 10, 9, null])
+  expect(sortItems(values, (value) => value, false)).toEqual([9, 10, 100, null])
+  expect(sortItems(values, (value) => value, true)).toEqual([100, 10, 9, null])
 })
 
 it.each([

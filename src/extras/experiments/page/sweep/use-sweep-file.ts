@@ -4,7 +4,7 @@ import { decodeText, getErrorMessage } from '../../../../engine/index.ts'
 import { FOLLOWED_SWEEP, readSweepSummary, type SweepSummary } from '../../sweep/sweep-summary.ts'
 import { texts } from './texts.ts'
 
-interface Opened {
+interface OpenedSweep {
   summary: SweepSummary
   writtenMs: number
 }
@@ -13,22 +13,22 @@ interface Opened {
  * Key of the opened file in the tab's storage, so that a reload shows it again. Files that are too
  * large are not stored.
  */
-const KEPT = 'tabswarm-sweep'
+const STORAGE_KEY = 'tabswarm-sweep'
 
 /** `lab sweep show` opens the page with this parameter. */
 const isFollowing = new URLSearchParams(location.search).has('follow')
 /** Time between two requests, equal to that between two updates of the file. */
-const FOLLOW_MS = 5_000
+const POLL_INTERVAL_MS = 5_000
 
-const read = (text: string, writtenMs: number): Opened => ({
+const parseSweep = (text: string, writtenMs: number): OpenedSweep => ({
   summary: readSweepSummary(text),
   writtenMs,
 })
 
-function kept(): Opened | null {
+function restoreSweep(): OpenedSweep | null {
   try {
-    const { text, writtenMs } = JSON.parse(tabStorage.getItem(KEPT) ?? '')
-    return read(text, writtenMs)
+    const { text, writtenMs } = JSON.parse(tabStorage.getItem(STORAGE_KEY) ?? '')
+    return parseSweep(text, writtenMs)
   } catch {
     // No file has been opened yet, or a different version of the lab has stored it.
     return null
@@ -36,23 +36,26 @@ function kept(): Opened | null {
 }
 
 /**
- * The summary that was opened last, with `open` or by dropping it onto the page, and why the last
- * file was rejected.
+ * Returns the summary that was opened last, with `open` or by dropping it onto the page, and why
+ * the last file was rejected.
  */
 export function useSweepFile() {
-  const [opened, setOpened] = useState(isFollowing ? null : kept)
+  const [opened, setOpened] = useState(isFollowing ? null : restoreSweep)
   const [problem, setProblem] = useState<string | null>(null)
-  const [{ open, drop, follow }] = useState(() => {
+  const [{ open, drop, follow: pollServer }] = useState(() => {
     let shownVersion: string | null = null
     /** Loads the sweep that `lab sweep show` serves, if it has changed. */
-    const follow = async () => {
+    const pollServer = async () => {
       try {
         const response = await fetch(FOLLOWED_SWEEP, { cache: 'no-cache' })
         const version = response.headers.get('etag')
         if (response.ok && version === shownVersion) return
         if (!response.ok) throw new Error(texts.notYet)
         setOpened(
-          read(await response.text(), Date.parse(response.headers.get('last-modified') ?? '')),
+          parseSweep(
+            await response.text(),
+            Date.parse(response.headers.get('last-modified') ?? ''),
+          ),
         )
         setProblem(null)
         shownVersion = version
@@ -62,13 +65,11 @@ export function useSweepFile() {
     }
     const open = async (file: File) => {
       try {
-        const [text, writtenMs] = [
-          decodeText(new Uint8Array(await file.arrayBuffer())),
-          file.lastModified,
-        ]
-        setOpened(read(text, writtenMs))
+        const text = decodeText(new Uint8Array(await file.arrayBuffer()))
+        const writtenMs = file.lastModified
+        setOpened(parseSweep(text, writtenMs))
         setProblem(null)
-        tabStorage.setItem(KEPT, JSON.stringify({ text, writtenMs }))
+        tabStorage.setItem(STORAGE_KEY, JSON.stringify({ text, writtenMs }))
       } catch (error) {
         setProblem(texts.refused(file.name, getErrorMessage(error)))
       }
@@ -86,7 +87,7 @@ export function useSweepFile() {
         )
       else if (file) void open(file)
     }
-    return { open, drop, follow }
+    return { open, drop, follow: pollServer }
   })
   useEffect(() => {
     const listening = new AbortController()
@@ -97,9 +98,9 @@ export function useSweepFile() {
   }, [drop])
   useEffect(() => {
     if (!isFollowing) return
-    void follow()
-    const timer = setInterval(() => void follow(), FOLLOW_MS)
+    void pollServer()
+    const timer = setInterval(() => void pollServer(), POLL_INTERVAL_MS)
     return () => clearInterval(timer)
-  }, [follow])
+  }, [pollServer])
   return { opened, problem, open }
 }

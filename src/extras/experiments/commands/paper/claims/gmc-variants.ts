@@ -1,5 +1,5 @@
 import type { Claim } from '../claim.ts'
-import { gmcFull, minutes } from '../claim.ts'
+import { buildFullGmcSweeps, minutesBase } from '../claim.ts'
 
 const methods = ['gmc', 'gmc-server-momentum', 'gmc-lr-residual']
 
@@ -7,14 +7,15 @@ export const gmcVariants: Claim = {
   name: 'gmc-variants',
   paper: 'GMC, Appendix A and Figure 7',
   isReconstructed: true,
-  says: 'Momentum inside what is compressed, without the learning rate, is ahead of the two other ways to combine them',
+  statement:
+    'Momentum inside what is compressed, without the learning rate, is ahead of the two other ways to combine them',
   sweeps: {
     // All algorithms use one learning rate, as in the figure. Algorithm 4 differs from GMC only
     // while the rate falls.
     minutes: [
       {
         base: {
-          ...minutes,
+          ...minutesBase,
           batchSize: 4,
           steps: 700,
           schedule: 'cosine',
@@ -28,7 +29,7 @@ export const gmcVariants: Claim = {
     night: [
       {
         base: {
-          ...minutes,
+          ...minutesBase,
           model: 'resnet20-gn',
           trainImages: 10_000,
           batchSize: 4,
@@ -41,23 +42,23 @@ export const gmcVariants: Claim = {
         tune: { learningRate: [0.01, 0.02] },
       },
     ],
-    full: gmcFull(methods),
+    full: buildFullGmcSweeps(methods),
   },
   comparisons: [
     ['iid', 'IID'],
     ['dirichlet', 'skewed'],
   ].flatMap(([partition, data]) => [
     {
-      says: `GMC is ahead of Algorithm 3, with momentum on the server, on ${data} data`,
-      more: [{ partition, algorithm: 'gmc' }],
-      less: [{ partition, algorithm: 'gmc-server-momentum' }],
-      from: 0,
+      statement: `GMC is ahead of Algorithm 3, with momentum on the server, on ${data} data`,
+      plus: [{ partition, algorithm: 'gmc' }],
+      minus: [{ partition, algorithm: 'gmc-server-momentum' }],
+      minPoints: 0,
     },
     {
-      says: `GMC is ahead of Algorithm 4, with the learning rate in the residual, on ${data} data`,
-      more: [{ partition, algorithm: 'gmc' }],
-      less: [{ partition, algorithm: 'gmc-lr-residual' }],
-      from: 0,
+      statement: `GMC is ahead of Algorithm 4, with the learning rate in the residual, on ${data} data`,
+      plus: [{ partition, algorithm: 'gmc' }],
+      minus: [{ partition, algorithm: 'gmc-lr-residual' }],
+      minPoints: 0,
     },
   ]),
 }

@@ -1,4 +1,9 @@
-import type { Claim, Sweep, WantedSettings } from '../claim.ts'
+/*
+ * A benchmark of six gossip algorithms under label skew, beside the results in the papers of GUT
+ * and DPA.
+ */
+
+import type { Claim, RowSelector, Sweep } from '../claim.ts'
 
 /** The settings of test.sh in github.com/Diyako754/DPA. */
 const base: Sweep['base'] = {
@@ -23,7 +28,7 @@ const baselines = [
   { id: 'qg-gutm', mu: 0.06 },
 ]
 
-const lasting = (epochs: number): Sweep[] => [
+const buildSweeps = (epochs: number): Sweep[] => [
   {
     base: { ...base, epochs, learningRate: 0.1, schedule: 'step' },
     axes: { algorithm: baselines },
@@ -38,7 +43,7 @@ const lasting = (epochs: number): Sweep[] => [
  * Accuracies after 200 epochs in the DPA paper: of the averaged model, and the mean of the workers'
  * own.
  */
-const published: [says: string, row: WantedSettings, accuracy: string][] = [
+const published: [title: string, row: RowSelector, accuracy: string][] = [
   ['DSGD', { algorithm: 'd-psgd' }, '70.0 %, own 57.7 %'],
   ['gradient tracking', { algorithm: 'gt-dsgd' }, '71.9 %, own 69.9 %'],
   ['momentum tracking', { algorithm: 'momentum-tracking' }, '81.5 %, own 79.8 %'],
@@ -50,16 +55,17 @@ const published: [says: string, row: WantedSettings, accuracy: string][] = [
 export const gossipUnderSkew: Claim = {
   name: 'gossip-under-skew',
   paper: 'GUT and DPA, CIFAR-10',
-  says: 'Six gossip algorithms train ResNet20 with EvoNorm on a ring of 16 workers with Dirichlet 0.1',
-  sweeps: { night: lasting(10), full: lasting(200) },
+  statement:
+    'Six gossip algorithms train ResNet20 with EvoNorm on a ring of 16 workers with Dirichlet 0.1',
+  sweeps: { night: buildSweeps(10), full: buildSweeps(200) },
   comparisons: [],
   benchmark: {
-    rows: published.map(([says, row, accuracy]) => ({
-      says,
+    rows: published.map(([title, row, accuracy]) => ({
+      title,
       row,
       accuracy: `${accuracy} (200 epochs)`,
     })),
-    differs:
+    differences:
       'The scale night has 10 epochs with the same rates, so only its order can be compared. QG-DSGDm is QG-GUTm with mu 0, as in the authors’ scripts. Their averaged model comes from further rounds of gossip, and the lab’s is the exact mean. The lab draws its own shards, all of the same size.',
   },
 }

@@ -1,6 +1,6 @@
-import type { Claim, Comparison, Sweep, WantedSettings } from '../claim.ts'
+import type { Claim, Comparison, RowSelector, Sweep } from '../claim.ts'
 
-const common = {
+const sharedSettings = {
   dataset: 'cifar10',
   testImages: 10_000,
   alpha: 0.1,
@@ -52,11 +52,11 @@ const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' |
 ]
 
 const skewed = { model: 'resnet20-bn', partition: 'dirichlet' }
-const ahead = (says: string, more: WantedSettings, less: WantedSettings): Comparison => ({
-  says,
-  more: [{ ...skewed, ...more }],
-  less: [{ ...skewed, ...less }],
-  from: 0,
+const expectAhead = (statement: string, plus: RowSelector, minus: RowSelector): Comparison => ({
+  statement,
+  plus: [{ ...skewed, ...plus }],
+  minus: [{ ...skewed, ...minus }],
+  minPoints: 0,
 })
 const gtDsum = (strength: number) => ({
   algorithm: 'gt-dsum',
@@ -71,12 +71,12 @@ export const mainModels: Claim = {
   name: 'main-models',
   paper: 'UMP, with ResNet20 and the ViT',
   isReconstructed: true,
-  says: 'Gradient tracking gains accuracy under strong label skew',
+  statement: 'Gradient tracking gains accuracy under strong label skew',
   sweeps: {
     full: tasks.flatMap(({ model, partition, base, maxSeeds, rates }) =>
       rows.map((row) => ({
         defaults: 7,
-        base: { ...common, ...base, evaluateEvery: evaluateEvery(row.family), ...row.base },
+        base: { ...sharedSettings, ...base, evaluateEvery: evaluateEvery(row.family), ...row.base },
         axes: { model, partition, ...row.axes },
         tune: { learningRate: [0.5, 1, 2].map((factor) => factor * rates[row.family]) },
         trialLength: 0.125,
@@ -85,9 +85,9 @@ export const mainModels: Claim = {
     ),
   },
   comparisons: [
-    ahead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
-    ahead('GT-DSUM is ahead of its control without tracking', gtDsum(1), gtDsum(0)),
-    ahead(
+    expectAhead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
+    expectAhead('GT-DSUM is ahead of its control without tracking', gtDsum(1), gtDsum(0)),
+    expectAhead(
       'GT-Muon is ahead of Muon with gossip alone',
       { algorithm: 'gt-muon' },
       { algorithm: 'd-psgd' },

@@ -1,3 +1,8 @@
+/*
+ * NIID-Bench (Li et al. 2022) on CIFAR-10: ten clients under five partitions, with four federated
+ * algorithms.
+ */
+
 import type { Claim, Sweep } from '../claim.ts'
 
 const base: Sweep['base'] = {
@@ -20,7 +25,7 @@ const momentum = { optimizer: { id: 'momentum', beta1: 0.9 } }
 /** These have no momentum here. Without one, steps of the same length need ten times the rate. */
 const withoutMomentum: Sweep['base'] = { ...base, learningRate: 0.1 }
 
-const shards: Sweep['axes'][] = [
+const partitionAxes: Sweep['axes'][] = [
   { partition: ['dirichlet-uneven', 'iid'] },
   { partition: 'classes', classesPerWorker: [3, 2, 1] },
 ]
@@ -30,7 +35,7 @@ const shards: Sweep['axes'][] = [
  * repetition (baselines/niid_bench in adap/flower).
  */
 const published: [
-  says: string,
+  title: string,
   row: Record<string, string | number>,
   paper: number,
   repeated: Record<string, number>,
@@ -71,18 +76,18 @@ const titles = { fedavg: 'FedAvg', fedprox: 'FedProx', scaffold: 'SCAFFOLD', fed
 export const niidBench: Claim = {
   name: 'niid-bench',
   paper: 'NIID-Bench, CIFAR-10',
-  says: 'Ten clients with different classes, a small network, and four algorithms',
+  statement: 'Ten clients with different classes, a small network, and four algorithms',
   sweeps: {
     full: [
-      ...shards.map((axes) => ({
+      ...partitionAxes.map((axes) => ({
         base: withMomentum,
         axes: { ...axes, algorithm: 'fedavg', ...momentum },
       })),
-      ...shards.map((axes) => ({
+      ...partitionAxes.map((axes) => ({
         base: withMomentum,
         axes: { ...axes, algorithm: { id: 'fedprox', proximalMu: 0.01 }, ...momentum },
       })),
-      ...shards.map((axes) => ({
+      ...partitionAxes.map((axes) => ({
         base: withoutMomentum,
         axes: { ...axes, algorithm: ['scaffold', 'fednova'] },
       })),
@@ -91,13 +96,13 @@ export const niidBench: Claim = {
   comparisons: [],
   benchmark: {
     rows: Object.entries(titles).flatMap(([algorithm, title]) =>
-      published.map(([says, row, paper, repeated]) => ({
-        says: `${title}, ${says}`,
+      published.map(([partitionTitle, row, paper, flower]) => ({
+        title: `${title}, ${partitionTitle}`,
         row: { ...row, algorithm },
-        accuracy: `${algorithm === 'fedavg' ? `${paper} %, ` : ''}Flower ${repeated[algorithm]} %`,
+        accuracy: `${algorithm === 'fedavg' ? `${paper} %, ` : ''}Flower ${flower[algorithm]} %`,
       })),
     ),
-    differs:
+    differences:
       'Flower has repeated the paper’s table. Both leave the colors of images as they are, and the lab normalizes them. Where images are shifted, NIID-Bench continues them with their reflection, and the lab with black. SCAFFOLD and FedNova have no momentum here, but ten times the learning rate, for steps of the same length.',
   },
 }

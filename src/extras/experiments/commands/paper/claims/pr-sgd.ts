@@ -172,7 +172,8 @@ function toSpeedupTest(row: Row): SpeedupTest {
 export const prSgd: Claim = {
   name: 'pr-sgd',
   paper: 'PR-SGD-Momentum',
-  says: 'N workers reach a given loss in about an N-th of the steps, although they communicate rarely',
+  statement:
+    'N workers reach a given loss in about an N-th of the steps, although they communicate rarely',
   sweeps: {
     minutes: rowsByScale.minutes.map(toSweep),
     night: rowsByScale.night.map(toSweep),

@@ -20,22 +20,22 @@ const base: Sweep['base'] = {
 }
 
 const published = (accuracy: number) => ({
-  more: [accuracy],
-  less: [72.8],
+  plus: [accuracy],
+  minus: [72.8],
   place: 'Reddi et al. 2021, CIFAR-10',
 })
 const aheadOfFedAvg = (algorithm: string, title: string, accuracy: number) => ({
-  says: `${title} is ahead of FedAvg`,
-  more: [{ algorithm }],
-  less: [{ algorithm: 'fedavg' }],
-  from: 0,
+  statement: `${title} is ahead of FedAvg`,
+  plus: [{ algorithm }],
+  minus: [{ algorithm: 'fedavg' }],
+  minPoints: 0,
   published: published(accuracy),
 })
 
 export const serverSteps: Claim = {
   name: 'server-steps',
   paper: 'Adaptive federated optimization, 500 clients',
-  says: 'FedAvgM, FedAdam and FedYogi beat FedAvg on non-IID data',
+  statement: 'FedAvgM, FedAdam and FedYogi beat FedAvg on non-IID data',
   sweeps: {
     night: [
       {

@@ -2,7 +2,7 @@
 
 import type { Claim, Sweep } from '../claim.ts'
 
-const common: Sweep['base'] = {
+const sharedSettings: Sweep['base'] = {
   algorithm: 'fedavg',
   localEpochs: 1,
   weightDecay: 0,
@@ -12,7 +12,7 @@ const common: Sweep['base'] = {
 
 /** benchmarks/image_classification/configs/baseline.yaml in apple/pfl-research. */
 const pflBase: Sweep['base'] = {
-  ...common,
+  ...sharedSettings,
   dataset: 'cifar10',
   trainImages: 50_000,
   model: 'cnn-dropout',
@@ -26,7 +26,7 @@ const pflBase: Sweep['base'] = {
 export const pflCifar10: Claim = {
   name: 'pfl-cifar10',
   paper: 'pfl-research, CIFAR-10',
-  says: 'A thousand clients with 50 images each, of which 50 learn in each round',
+  statement: 'A thousand clients with 50 images each, of which 50 learn in each round',
   sweeps: {
     full: [
       { base: { ...pflBase, rounds: 1_500 }, axes: { partition: 'iid' } },
@@ -40,19 +40,19 @@ export const pflCifar10: Claim = {
   comparisons: [],
   benchmark: {
     rows: [
-      { says: 'IID', row: { partition: 'iid' }, accuracy: '-' },
+      { title: 'IID', row: { partition: 'iid' }, accuracy: '-' },
       {
-        says: 'Dirichlet 0.1',
+        title: 'Dirichlet 0.1',
         row: { partition: 'dirichlet', clipClients: undefined },
         accuracy: '-',
       },
       {
-        says: 'Dirichlet 0.1, clients clipped at 10',
+        title: 'Dirichlet 0.1, clients clipped at 10',
         row: { partition: 'dirichlet', clipClients: 10 },
         accuracy: '-',
       },
     ],
-    differs:
+    differences:
       'pfl-research reads CIFAR’s images with their colors and pixels in the wrong order, so its accuracies are those of scrambled images, and do not stand here. With Dirichlet 0.1, accuracy stays near 70 % from round 1,900 on. In round 2,915, the steps of a single client grow without limit and spoil the common model, also when TensorFlow.js computes them. With gradients clipped at 10 (`clipNorm`), training goes on.',
   },
 }
@@ -61,12 +61,12 @@ export const pflCifar10: Claim = {
 export const mnistLogistic: Claim = {
   name: 'mnist-logistic',
   paper: 'FLUTE and FedML, MNIST',
-  says: 'Logistic regression with a thousand clients, of which ten learn in each round',
+  statement: 'Logistic regression with a thousand clients, of which ten learn in each round',
   sweeps: {
     full: [
       {
         base: {
-          ...common,
+          ...sharedSettings,
           dataset: 'mnist',
           trainImages: 60_000,
           model: 'logistic',
@@ -85,12 +85,12 @@ export const mnistLogistic: Claim = {
   benchmark: {
     rows: [
       {
-        says: '2 classes each',
+        title: '2 classes each',
         row: { partition: 'classes' },
         accuracy: '80 %',
       },
     ],
-    differs:
+    differences:
       'FLUTE and FedML send the outputs through a sigmoid before the softmax, which keeps the model from ever being sure, and their clients have very different numbers of images. With both, the same rounds reach 74 to 80 % in NumPy (three seeds); without the sigmoid, 84 to 88 %.',
   },
 }
@@ -99,12 +99,12 @@ export const mnistLogistic: Claim = {
 export const femnist: Claim = {
   name: 'femnist',
   paper: 'FLUTE and FedML, FEMNIST',
-  says: 'Characters of 3,400 people, of whom ten learn in each round',
+  statement: 'Characters of 3,400 people, of whom ten learn in each round',
   sweeps: {
     full: [
       {
         base: {
-          ...common,
+          ...sharedSettings,
           dataset: 'emnist-byclass',
           trainImages: 697_932,
           model: 'cnn-dropout',
@@ -121,8 +121,8 @@ export const femnist: Claim = {
   },
   comparisons: [],
   benchmark: {
-    rows: [{ says: 'by writer', row: { partition: 'owners' }, accuracy: '83 %' }],
-    differs:
+    rows: [{ title: 'by writer', row: { partition: 'owners' }, accuracy: '83 %' }],
+    differences:
       'The characters are those of EMNIST ByClass, from the file for MATLAB, which says who wrote what. FEMNIST was made from the same pages in another way.',
   },
 }
@@ -131,12 +131,12 @@ export const femnist: Claim = {
 export const fedavgCifar10: Claim = {
   name: 'fedavg-cifar10',
   paper: 'FedAvg, CIFAR-10',
-  says: 'A hundred clients, of which ten learn in each round, five times from each image',
+  statement: 'A hundred clients, of which ten learn in each round, five times from each image',
   sweeps: {
     full: [
       {
         base: {
-          ...common,
+          ...sharedSettings,
           dataset: 'cifar10',
           trainImages: 50_000,
           augment: true,
@@ -155,8 +155,8 @@ export const fedavgCifar10: Claim = {
   },
   comparisons: [],
   benchmark: {
-    rows: [{ says: 'IID, 280 rounds', row: { partition: 'iid' }, accuracy: '80 %' }],
-    differs:
+    rows: [{ title: 'IID, 280 rounds', row: { partition: 'iid' }, accuracy: '80 %' }],
+    differences:
       'The paper cuts images to 24 x 24 pixels, changes their contrast, and chose its learning rate among many, which it does not name. It reaches 82 % after 630 rounds and 85 % after 2,000.',
   },
 }

@@ -1,3 +1,9 @@
+/*
+ * Collects the results of a sweep. It puts the missing runs into the queue, polls for those that
+ * have ended, and writes the summary files. The runs are computed by work.ts, on this machine or on
+ * others.
+ */
+
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -11,13 +17,13 @@ import {
 import { projectCommand, projectFolder } from '../../../../cli/system/paths.ts'
 import { buildAveragedCurve } from '../../../../cluster/index.ts'
 import { logIgnored, sum } from '../../../../engine/index.ts'
-import { notebookOfSweep } from '../../figures/notebook.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
+import { buildSweepNotebook } from '../../figures/notebook.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
 import type { CurvePoint, SweepSummary } from '../../sweep/sweep-summary.ts'
-import { resultsIn, runsCsv, tableCsv, tableOf } from '../../sweep/table.ts'
-import { countRuns, type RunRecord, type WantedRun, wantedRuns } from '../../sweep/tuning.ts'
+import { buildSweepTable, formatRunsCsv, formatTableCsv, toRunResults } from '../../sweep/table.ts'
+import { countRuns, listNeededRuns, type NeededRun, type RunRecord } from '../../sweep/tuning.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
-import { Outlook } from './outlook.ts'
+import { SweepForecast } from './forecast.ts'
 import type { JobState, Machine, SweepQueue } from './queue.ts'
 
 export interface SweepOptions {
@@ -30,13 +36,16 @@ export interface SweepOptions {
   known: readonly RunRecord[]
   signal: AbortSignal
   onRun(record: RunRecord, summary: SweepSummary): void
-  /** Called every `LOOK_MS`. @param fraction share of the work that is done */
+  /**
+   * Called at every poll.
+   * @param fraction share of the work that is done
+   */
   onProgress(summary: SweepSummary, fraction: number): void
 }
 
-const LOOK_MS = 500
+const POLL_INTERVAL_MS = 500
 /** The largest share of the time for writing results, which takes a while for thousands of runs. */
-const WRITING_SHARE = 0.05
+const MAX_WRITING_SHARE = 0.05
 /** Results are written at least this often, for a page that follows the sweep. */
 const MAX_SAVE_MS = 60_000
 /**
@@ -45,7 +54,7 @@ const MAX_SAVE_MS = 60_000
  */
 const OFFER_AGAIN_MS = 60_000
 
-export const runsFolder = (folder: string) => path.join(folder, 'runs')
+export const getRunsFolder = (folder: string) => path.join(folder, 'runs')
 
 /**
  * Puts the runs of a sweep into the queue, collects and writes their results, and resolves when all
@@ -57,90 +66,93 @@ export async function collectSweep(options: SweepOptions): Promise<SweepSummary>
 
 class Collector {
   private readonly records = new Map<string, RunRecord>()
-  private readonly earlier = new Map<string, RunRecord>()
+  private readonly earlierRecords = new Map<string, RunRecord>()
   private readonly known: ReadonlyMap<string, RunRecord>
   private readonly offered = new Set<string>()
-  private readonly outlook: Outlook
+  private readonly forecast: SweepForecast
   private writtenMs = Number.NEGATIVE_INFINITY
   /** how long writing took */
   private writingMs = 0
   private offeredMs = performance.now()
 
   constructor(private readonly options: SweepOptions) {
-    this.outlook = new Outlook(options.plan)
+    this.forecast = new SweepForecast(options.plan)
     this.known = new Map(options.known.map((run) => [run.key, run]))
   }
 
   async collect(): Promise<SweepSummary> {
     const { folder, queue, signal, onProgress } = this.options
-    await mkdir(runsFolder(folder), { recursive: true })
+    await mkdir(getRunsFolder(folder), { recursive: true })
     const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => '{}')
     for (const record of (JSON.parse(text) as Partial<SweepSummary>).runs ?? [])
-      this.earlier.set(record.key, record)
+      this.earlierRecords.set(record.key, record)
 
     let summary: SweepSummary
     for (;;) {
-      await this.offer()
-      const states = await queue.states()
-      for (const run of this.open()) {
+      await this.queueMissingRuns()
+      const states = await queue.readStates()
+      for (const run of this.listMissingRuns()) {
         const state = states.get(run.key)
-        if (state?.outcome) await this.settle(run, state)
+        if (state?.outcome) await this.recordEndedRun(run, state)
       }
-      const machines = await queue.machines()
-      const { fraction, end } = this.outlook.look(this.records, states, machines)
-      const isOver = this.open().length === 0
-      summary = this.summary(
-        isOver ? 'finished' : signal.aborted ? 'stopped' : 'unfinished',
-        machines,
-        isOver ? null : end,
-      )
+      const machines = await queue.listMachines()
+      const { fraction, end } = this.forecast.predict(this.records, states, machines)
+      const isOver = this.listMissingRuns().length === 0
+      summary = isOver
+        ? this.buildSummary('finished', machines, null)
+        : this.buildSummary(signal.aborted ? 'stopped' : 'unfinished', machines, end)
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
       const pauseMs = Math.min(
-        Math.max(SUMMARY_INTERVAL_MS, this.writingMs / WRITING_SHARE),
+        Math.max(SUMMARY_INTERVAL_MS, this.writingMs / MAX_WRITING_SHARE),
         MAX_SAVE_MS,
       )
       if (performance.now() - this.writtenMs >= pauseMs) await this.write(summary)
-      await setTimeout(LOOK_MS, null, { signal }).catch(logIgnored('sweep', 'waiting'))
+      await setTimeout(POLL_INTERVAL_MS, null, { signal }).catch(logIgnored('sweep', 'waiting'))
     }
     await this.write(summary)
     return summary
   }
 
-  /** Runs that are needed, as far as is known now, and have no results yet. */
-  private open(): WantedRun[] {
-    return wantedRuns(this.options.plan, this.records).filter(({ key }) => !this.records.has(key))
+  /**
+   * Lists the runs that are needed, as far as tuning has decided that, and that have no results
+   * yet.
+   */
+  private listMissingRuns(): NeededRun[] {
+    return listNeededRuns(this.options.plan, this.records).filter(
+      ({ key }) => !this.records.has(key),
+    )
   }
 
   /** Takes results of an earlier sweep from the folder, and puts the other runs into the queue. */
-  private async offer(): Promise<void> {
+  private async queueMissingRuns(): Promise<void> {
     const { queue } = this.options
-    const added = this.open().filter(({ key }) => !this.offered.has(key))
-    for (const run of added) await this.takeEarlier(run)
-    const missing = added.filter(({ key }) => !this.records.has(key))
-    if (added.length > 0) {
-      const states = await queue.states()
+    const newRuns = this.listMissingRuns().filter(({ key }) => !this.offered.has(key))
+    for (const run of newRuns) await this.reuseEarlierResult(run)
+    const missing = newRuns.filter(({ key }) => !this.records.has(key))
+    if (newRuns.length > 0) {
+      const states = await queue.readStates()
       // Runs that failed in an earlier sweep are tried again, and those that were already collected
       // are no longer needed in the queue.
-      const isDone = ({ key }: WantedRun) =>
+      const isDone = ({ key }: NeededRun) =>
         this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
-      await queue.forget(
-        added.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key),
+      await queue.removeRuns(
+        newRuns.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key),
       )
     }
     const isLate = performance.now() - this.offeredMs > OFFER_AGAIN_MS
-    await queue.offer(isLate ? this.open() : missing)
+    await queue.offer(isLate ? this.listMissingRuns() : missing)
     if (isLate) this.offeredMs = performance.now()
     for (const { key } of missing) this.offered.add(key)
   }
 
-  private async takeEarlier({ key, purpose, settings }: WantedRun): Promise<void> {
-    const earlier = this.earlier.get(key)
-    const folder = path.join(runsFolder(this.options.folder), key)
-    const own = earlier?.diverged
-      ? { ...earlier, reached: earlier.reached ?? (await reachedIn(folder)) }
+  private async reuseEarlierResult({ key, purpose, settings }: NeededRun): Promise<void> {
+    const earlier = this.earlierRecords.get(key)
+    const folder = path.join(getRunsFolder(this.options.folder), key)
+    const localResults = earlier?.diverged
+      ? { ...earlier, reached: earlier.reached ?? (await readLastAccuracy(folder)) }
       : await readFinished(folder, earlier?.curve)
-    const results = own ?? this.known.get(key)
+    const results = localResults ?? this.known.get(key)
     if (results)
       this.records.set(key, {
         ...results,
@@ -152,16 +164,16 @@ class Collector {
   }
 
   /** Records a run that is over. If its results are missing, it is put into the queue again. */
-  private async settle(
-    { key, purpose, settings }: WantedRun,
+  private async recordEndedRun(
+    { key, purpose, settings }: NeededRun,
     { machine, steps, seconds, outcome }: JobState,
   ): Promise<void> {
     const { queue, artifacts, folder, onRun } = this.options
-    const own = path.join(runsFolder(folder), key)
+    const runFolder = path.join(getRunsFolder(folder), key)
     if (artifacts) {
-      await rm(own, { recursive: true, force: true })
-      await mkdir(own)
-      await artifacts.fetch(key, own)
+      await rm(runFolder, { recursive: true, force: true })
+      await mkdir(runFolder)
+      await artifacts.fetch(key, runFolder)
     }
     const isFailed = outcome?.status === 'failed'
     const failed = {
@@ -169,8 +181,8 @@ class Collector {
       message: outcome?.message ?? null,
       diverged: outcome?.diverged ?? false,
     } as const
-    const reached = failed.diverged ? await reachedIn(own) : null
-    const nothing = {
+    const reached = failed.diverged ? await readLastAccuracy(runFolder) : null
+    const noResults = {
       accuracy: null,
       consensusDistance: null,
       sentBytes: null,
@@ -178,9 +190,9 @@ class Collector {
       curve: [],
     }
     const results = isFailed
-      ? { ...failed, ...nothing, reached, steps, seconds }
-      : await readFinished(own)
-    await queue.forget([key])
+      ? { ...failed, ...noResults, reached, steps, seconds }
+      : await readFinished(runFolder)
+    await queue.removeRuns([key])
     if (!results) {
       this.offered.delete(key)
       return
@@ -189,10 +201,10 @@ class Collector {
     if (isFailed) this.writtenMs = Number.NEGATIVE_INFINITY
     const record = { key, purpose, settings, machine, ...results }
     this.records.set(key, record)
-    onRun(record, this.summary('unfinished', [], null))
+    onRun(record, this.buildSummary('unfinished', [], null))
   }
 
-  private summary(
+  private buildSummary(
     status: SweepSummary['status'],
     machines: Machine[],
     end: Date | null,
@@ -207,8 +219,8 @@ class Collector {
       runCount: countRuns(plan, this.records),
       expectedEnd: end?.toISOString() ?? null,
       machines,
-      table: tableOf(plan, this.records),
-      runs: wantedRuns(this.options.plan, this.records).flatMap(
+      table: buildSweepTable(plan, this.records),
+      runs: listNeededRuns(this.options.plan, this.records).flatMap(
         ({ key }) => this.records.get(key) ?? [],
       ),
     }
@@ -218,11 +230,11 @@ class Collector {
     const { folder } = this.options
     const startMs = performance.now()
     await writeFileAtomically(path.join(folder, 'summary.json'), formatJsonFile(summary))
-    await writeFileAtomically(path.join(folder, 'summary.csv'), tableCsv(summary.table))
-    await writeFileAtomically(path.join(folder, 'runs.csv'), runsCsv(summary.runs))
+    await writeFileAtomically(path.join(folder, 'summary.csv'), formatTableCsv(summary.table))
+    await writeFileAtomically(path.join(folder, 'runs.csv'), formatRunsCsv(summary.runs))
     const notebook =
       summary.status === 'finished' &&
-      notebookOfSweep(summary, { folder: projectFolder, start: projectCommand })
+      buildSweepNotebook(summary, { folder: projectFolder, start: projectCommand })
     if (notebook) await writeFileAtomically(path.join(folder, 'notebook.ipynb'), notebook)
     this.writtenMs = performance.now()
     this.writingMs = this.writtenMs - startMs
@@ -245,7 +257,7 @@ async function readFinished(
 ): Promise<Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> | null> {
   const summary = await readRunSummary(folder)
   if (summary?.status !== 'finished') return null
-  return resultsIn(summary, curve ?? (await readCurve(folder)))
+  return toRunResults(summary, curve ?? (await readCurve(folder)))
 }
 
 async function readCurve(folder: string): Promise<CurvePoint[]> {
@@ -262,5 +274,5 @@ async function readCurve(folder: string): Promise<CurvePoint[]> {
  * Accuracy of the averaged model at the last evaluation before a run diverged; null if there was
  * none.
  */
-const reachedIn = async (folder: string): Promise<number | null> =>
+const readLastAccuracy = async (folder: string): Promise<number | null> =>
   (await readRunSummary(folder))?.accuracy?.averaged ?? null

@@ -1,27 +1,32 @@
 import { countTrainedExamples } from '../../../../cluster/index.ts'
-import type { SweepPlan } from '../../sweep/plan.ts'
-import { expectedRuns, type Records } from '../../sweep/tuning.ts'
+import type { SweepPlan } from '../../sweep/plan-types.ts'
+import { listExpectedRuns, type Records } from '../../sweep/tuning.ts'
 import type { JobState, Machine } from './queue.ts'
 
 /** Predicts when a sweep will end, from the time that each model has taken per image so far. */
-export class Outlook {
+export class SweepForecast {
   /** time and images of each run so far, by its key */
-  private readonly seen = new Map<string, { model: string; coreSeconds: number; images: number }>()
+  private readonly measurements = new Map<
+    string,
+    { model: string; coreSeconds: number; images: number }
+  >()
 
   constructor(private readonly plan: SweepPlan) {}
 
-  look(
+  predict(
     records: Records,
     states: ReadonlyMap<string, JobState>,
     machines: readonly Machine[],
   ): { fraction: number; end: Date | null } {
-    const runs = expectedRuns(this.plan, records)
-    let [done, all, coreSeconds] = [0, 0, 0]
+    const runs = listExpectedRuns(this.plan, records)
+    let doneImages = 0
+    let totalImages = 0
+    let coreSeconds = 0
     for (const { key, config } of runs) {
       const state = states.get(key)
       if (state && state.steps > 0) {
         const images = (countTrainedExamples(config) * state.steps) / config.steps
-        this.seen.set(key, {
+        this.measurements.set(key, {
           model: config.model,
           coreSeconds: state.seconds * state.threads,
           images,
@@ -30,17 +35,17 @@ export class Outlook {
     }
     for (const { key, config } of runs) {
       const images = countTrainedExamples(config)
-      const ready = records.has(key)
+      const trainedImages = records.has(key)
         ? images
         : (images * (states.get(key)?.steps ?? 0)) / config.steps
-      all += images
-      done += ready
-      coreSeconds += (images - ready) * this.secondsPerImage(config.model)
+      totalImages += images
+      doneImages += trainedImages
+      coreSeconds += (images - trainedImages) * this.secondsPerImage(config.model)
     }
     const threads = machines.reduce((sum, machine) => sum + machine.threads, 0)
     const leftMs = (1000 * coreSeconds) / threads
     return {
-      fraction: all > 0 ? done / all : 1,
+      fraction: totalImages > 0 ? doneImages / totalImages : 1,
       end: Number.isFinite(leftMs) ? new Date(Date.now() + leftMs) : null,
     }
   }
@@ -50,12 +55,14 @@ export class Outlook {
    * the first measurement.
    */
   private secondsPerImage(model: string): number {
-    const all = [...this.seen.values()]
-    const same = all.filter((one) => one.model === model)
-    const [seconds, images] = (same.length > 0 ? same : all).reduce(
-      (sum, one) => [sum[0] + one.coreSeconds, sum[1] + one.images],
-      [0, 0],
-    )
+    const allMeasurements = [...this.measurements.values()]
+    const sameModel = allMeasurements.filter((measurement) => measurement.model === model)
+    let seconds = 0
+    let images = 0
+    for (const measurement of sameModel.length > 0 ? sameModel : allMeasurements) {
+      seconds += measurement.coreSeconds
+      images += measurement.images
+    }
     return seconds / images
   }
 }
