@@ -15,7 +15,7 @@ import {
 import {
   estimateStep,
   estimateVectorKernel,
-  gpus,
+  referenceGpus,
 } from '../../src/extras/measure/bench/gpu-estimate.ts'
 import { beginTable, machine, openLab, readFlags } from '../support/harness.mts'
 import { pretendGpu } from './support/pretend-gpu.mjs'
@@ -26,9 +26,11 @@ const [{ tabs, steps, gpu: name, recipe }, variants] = readFlags({
   gpu: 'Radeon 780M',
   recipe: 'cifar10-resnet20',
 })
-const gpu = gpus.find((known) => known.name === name)
+const gpu = referenceGpus.find((known) => known.name === name)
 if (!gpu)
-  throw new Error(`--gpu: got "${name}"; allowed: ${gpus.map((known) => known.name).join(', ')}`)
+  throw new Error(
+    `--gpu: got "${name}"; allowed: ${referenceGpus.map((known) => known.name).join(', ')}`,
+  )
 type Step = Extract<MetricEvent, { type: 'step' }>
 const WARMUP = 20
 const phases = ['computeMs', 'encodeMs', 'sendMs', 'waitMs', 'decodeMs', 'mixMs'] as const
@@ -67,7 +69,7 @@ for (const variant of variants.length > 0 ? variants : ['{}']) {
     workers: 1,
   })
   const times = {
-    stepMs: estimates[gpus.indexOf(gpu)].ms,
+    stepMs: estimates[referenceGpus.indexOf(gpu)].ms,
     vectorMs: estimateVectorKernel(gpu, countSharedParameters(config)),
   }
   const cluster = await openCluster(lab.browser, { tabs })

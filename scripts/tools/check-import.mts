@@ -15,10 +15,10 @@ import {
   openBackend,
   resolveConfig,
 } from '../../src/engine/index.ts'
-import { registersOfStep } from '../../src/extras/measure/bench/registers.ts'
-import { registerTable } from '../../src/extras/measure/bench/tables.ts'
-import { readOnnx } from '../../src/extras/models/commands/read-onnx.ts'
-import { errorsAgainstPytorch } from '../../src/extras/models/import/cases.fixture.ts'
+import { measureStepRegisters } from '../../src/extras/measure/bench/registers.ts'
+import { formatRegisterTable } from '../../src/extras/measure/bench/tables.ts'
+import { importOnnxFile } from '../../src/extras/models/commands/read-onnx.ts'
+import { measureErrorsAgainstPytorch } from '../../src/extras/models/import/cases.fixture.ts'
 import { beginTable, machine, readFlags } from '../support/harness.mts'
 
 const [{ backend: name, spills, 'self-test': batches }, [folder]] = readFlags({
@@ -31,8 +31,8 @@ const files = (await readdir(folder)).filter((file) => file.endsWith('.onnx')).s
 if (spills) {
   for (const file of files)
     console.log(
-      registerTable(
-        await registersOfStep({
+      formatRegisterTable(
+        await measureStepRegisters({
           backend: 'wgsl',
           model: path.join(folder, file),
           batch: 32,
@@ -48,7 +48,9 @@ if (batches) {
   for (const file of files)
     for (const batch of batches.split(',').map(Number)) {
       const runner = gpu.runner(
-        buildBaseModel(resolveConfig((await readOnnx(path.join(folder, file))).settings).config),
+        buildBaseModel(
+          resolveConfig((await importOnnxFile(path.join(folder, file))).settings).config,
+        ),
         2,
       )
       console.log(file, batch, await runner.prepare(batch).then(JSON.stringify, getErrorMessage))
@@ -72,7 +74,7 @@ for (const file of files) {
     const [onnx, computed] = await Promise.all(
       [file, `${file.split('.')[0]}.safetensors`].map((one) => readFile(path.join(folder, one))),
     )
-    const errors = await errorsAgainstPytorch(onnx, computed, backend)
+    const errors = await measureErrorsAgainstPytorch(onnx, computed, backend)
     printRow(file, ...Object.values(errors).map((error) => error.toExponential(0)))
   } catch (error) {
     printRow(file, getErrorMessage(error))

@@ -77,9 +77,9 @@ export interface ImportedModelFile {
   /** The settings that record from which file the run begins, for the resolver's option `found`. */
   found: SettingValues
   /** Returns the model, with its weights, from which a run with this configuration begins. */
-  startOf(config: RunConfig): TrainedModel
+  buildInitialModel(config: RunConfig): TrainedModel
   /** Returns notes for the user on training this model with this configuration. */
-  notesFor(config: RunConfig): string[]
+  listNotes(config: RunConfig): string[]
 }
 
 /** Asks each extra in turn, and returns the first result. */

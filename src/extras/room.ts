@@ -2,7 +2,7 @@
 
 import type { RoomExtra } from '../cluster/index.ts'
 import { classroomRoomExtra } from './classroom/room.ts'
-import { modelsInRoom } from './models/room/weights-relay.ts'
+import { modelsRoomExtra } from './models/room/weights-relay.ts'
 import { ownDataInRoom } from './own-data/room/index.ts'
 
-export const roomExtras: readonly RoomExtra[] = [ownDataInRoom, modelsInRoom, classroomRoomExtra]
+export const roomExtras: readonly RoomExtra[] = [ownDataInRoom, modelsRoomExtra, classroomRoomExtra]

@@ -23,7 +23,7 @@ import {
   sum,
 } from '../../engine/index.ts'
 import { writeOnnx } from '../../extras/models/export/onnx.ts'
-import { peftFiles } from '../../extras/models/export/peft.ts'
+import { createPeftFiles } from '../../extras/models/export/peft.ts'
 import { openBackbone } from '../../extras/own-data/embeddings/embed.ts'
 import { classify } from '../../extras/own-data/inference/classify.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
@@ -113,7 +113,7 @@ describe.skipIf(!packed)('with the published weights', () => {
 })
 
 it('PEFT gets transposed factors, and a head that ignores the patch tokens', () => {
-  const files = peftFiles(madeUp(cases[1].settings).trained)
+  const files = createPeftFiles(madeUp(cases[1].settings).trained)
   expect(JSON.parse(Buffer.from(files['adapter_config.json']).toString())).toMatchObject({
     r: 3,
     lora_alpha: 6,
@@ -141,7 +141,7 @@ it('PEFT gets transposed factors, and a head that ignores the patch tokens', () 
 it('says what does not go with a fine-tuned model', () => {
   const { trained, config } = madeUp(cases[1].settings)
   expect(() => writeOnnx(trained)).toThrow('needs the pretrained backbone')
-  expect(() => peftFiles({ ...trained, loraRank: 0 })).toThrow('has no adapters')
+  expect(() => createPeftFiles({ ...trained, loraRank: 0 })).toThrow('has no adapters')
   expect(() => createWorkersFromModel(trained, { ...config, loraRank: 8 })).toThrow(
     'loraRank: got 8; allowed: that of the file, 3',
   )

@@ -108,9 +108,10 @@ export async function planRun(
     completedFlags,
     { isSimulated, found: parentSettings },
     { run: resumed, trained: parentModel },
-    resumed ? undefined : importedModel?.notesFor,
+    resumed ? undefined : importedModel?.listNotes,
   )
-  const initialModel = parentModel ?? (resumed ? undefined : importedModel?.startOf(run.config))
+  const initialModel =
+    parentModel ?? (resumed ? undefined : importedModel?.buildInitialModel(run.config))
   const isLonger = run.config.steps !== resumed?.saved.config.steps
   const hasOutFlag = command.getOptionValueSource('out') === 'cli'
   if (resumed?.folder && hasOutFlag && !isLonger)

@@ -20,7 +20,7 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../engine/index.ts'
-import { relativeError } from '../../extras/measure/verify/case-result.ts'
+import { computeRelativeL2Error } from '../../extras/measure/verify/case-result.ts'
 import { runQuadratic } from './quadratic-run.ts'
 
 // Settings with which two methods are the same, and invariants.
@@ -124,11 +124,11 @@ async function run(
 const decaying = (step: number) => 0.05 / (1 + step / 10)
 
 async function expectEqual(a: Promise<number[]>, b: Promise<number[]>): Promise<void> {
-  expect(relativeError(await a, await b)).toBeLessThan(EQUAL)
+  expect(computeRelativeL2Error(await a, await b)).toBeLessThan(EQUAL)
 }
 
 async function expectDifferent(a: Promise<number[]>, b: Promise<number[]>): Promise<void> {
-  expect(relativeError(await a, await b)).toBeGreaterThan(DIFFERENT)
+  expect(computeRelativeL2Error(await a, await b)).toBeGreaterThan(DIFFERENT)
 }
 
 /** Returns the mean model after every step of a trace. */
@@ -378,7 +378,7 @@ describe('CSER', () => {
       ),
     )
     expect(
-      relativeError(
+      computeRelativeL2Error(
         mean,
         meanOf(await run('dmsgd', { beta: 0.9, nesterov: true }, { problem: equal })),
       ),
@@ -411,7 +411,7 @@ describe('MoTEF', () => {
       ),
     )
     expect(
-      relativeError(mean, meanOf(await run('dmsgd', { beta: 0.9 }, { problem: equal }))),
+      computeRelativeL2Error(mean, meanOf(await run('dmsgd', { beta: 0.9 }, { problem: equal }))),
     ).toBeLessThan(EQUAL)
   })
 })
@@ -460,7 +460,7 @@ it('FedAdagrad divides the first step by the root of tau^2 and its own square', 
     const d = averaged[averaged.length - DIMENSION + j] - x
     return x + (0.02 * d) / (Math.sqrt(1e-6 + d * d) + 1e-3)
   })
-  expect(relativeError(stepped.slice(-DIMENSION), expected)).toBeLessThan(EQUAL)
+  expect(computeRelativeL2Error(stepped.slice(-DIMENSION), expected)).toBeLessThan(EQUAL)
 })
 
 describe('workers of different speed', () => {
@@ -493,15 +493,17 @@ describe('workers of different speed', () => {
       })
     const fair = optimum(ownSteps.map(() => 1))
     const biased = optimum(ownSteps)
-    expect(relativeError(biased, fair)).toBeGreaterThan(0.2)
+    expect(computeRelativeL2Error(biased, fair)).toBeGreaterThan(0.2)
     const end = async (id: string, more = {}) =>
       (
         await run(id, { localSteps: 4, ...more }, { ownSteps, steps, learningRate: () => 0.02 })
       ).slice(-DIMENSION)
-    expect(relativeError(await end('fedavg'), biased)).toBeLessThan(0.02)
-    expect(relativeError(await end('fednova'), fair)).toBeLessThan(0.02)
-    expect(relativeError(await end('scaffold'), fair)).toBeLessThan(0.02)
-    expect(relativeError(await end('feddyn', { dynamicAlpha: 1 }), fair)).toBeLessThan(0.02)
+    expect(computeRelativeL2Error(await end('fedavg'), biased)).toBeLessThan(0.02)
+    expect(computeRelativeL2Error(await end('fednova'), fair)).toBeLessThan(0.02)
+    expect(computeRelativeL2Error(await end('scaffold'), fair)).toBeLessThan(0.02)
+    expect(computeRelativeL2Error(await end('feddyn', { dynamicAlpha: 1 }), fair)).toBeLessThan(
+      0.02,
+    )
   })
 })
 
@@ -639,7 +641,7 @@ describe('decentralized baselines', () => {
         await run(id, hasMomentum ? { beta } : {}, { topology: 'chain', problem: equal }),
       )
       expect(
-        relativeError(mean, meanOf(await run('dmsgd', { beta }, { problem: equal }))),
+        computeRelativeL2Error(mean, meanOf(await run('dmsgd', { beta }, { problem: equal }))),
       ).toBeLessThan(EQUAL)
     },
   )
@@ -653,7 +655,7 @@ describe('decentralized baselines', () => {
       )
     })
     const distance = async (id: string) =>
-      relativeError(
+      computeRelativeL2Error(
         meanOf(await run(id, {}, { topology: 'chain', learningRate: () => 0.3 })).slice(-DIMENSION),
         optimum,
       )

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { expect, it, onTestFinished } from 'vitest'
-import { batchOf } from '../../extras/measure/device/device-speed.ts'
+import { createBenchBatch } from '../../extras/measure/device/device-speed.ts'
 import { openSimdBackend } from '../backends/simd/backend.ts'
 import { sum } from '../base/sums.ts'
 import { shapes10 } from '../data/shapes10.ts'
@@ -31,7 +31,7 @@ it.each([3, 70, 300])(
     onTestFinished(() => runner.dispose())
     const x = runner.space.zeros()
     x.write(initialParameters(model, 1))
-    const { labels, images: stored } = await batchOf(count, model)
+    const { labels, images: stored } = await createBenchBatch(count, model)
     const images = { ...(stored as StoredImages), crops: new Int8Array(3 * count) }
     const found = await evaluateViews(runner, x, { images, labels }, { count: 6, canFlip: true })
 

@@ -19,7 +19,7 @@ import {
   type SettingValues,
   toSettingPath,
 } from '../../engine/index.ts'
-import type { Imported } from '../../extras/models/import/index.ts'
+import type { OnnxImport } from '../../extras/models/import/index.ts'
 import { createArgumentError } from '../argument-error.ts'
 import type { Settings } from '../tabswarm.d.ts'
 
@@ -49,8 +49,8 @@ export async function planWithSettings<
     const { config, notes } = runPlan
     return {
       ...runPlan,
-      notes: [...notes, ...importedModel.notesFor(config)],
-      saved: createWorkersFromModel(importedModel.startOf(config), config),
+      notes: [...notes, ...importedModel.listNotes(config)],
+      saved: createWorkersFromModel(importedModel.buildInitialModel(config), config),
     }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
@@ -72,7 +72,7 @@ export async function planWithSettings<
 }
 
 /** Imports the setting `model` if it holds the bytes of an ONNX file. */
-async function importOnnxModel(settings?: Settings): Promise<Imported | undefined> {
+async function importOnnxModel(settings?: Settings): Promise<OnnxImport | undefined> {
   const { model, normalization, layers }: Record<string, unknown> = settings ?? {}
   if (isOnnxFile(model))
     throw createArgumentError('model', model, 'the bytes of that file, as a Uint8Array')

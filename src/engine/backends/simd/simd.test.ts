@@ -3,7 +3,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { expose } from 'comlink'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { batchOf as storedBatchOf } from '../../../extras/measure/device/device-speed.ts'
+import { createBenchBatch as storedBatchOf } from '../../../extras/measure/device/device-speed.ts'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, type ModelName } from '../../models/index.ts'
 import { initialParameters } from '../../models/initialize.ts'

@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { batchOf } from '../../../extras/measure/device/device-speed.ts'
+import { createBenchBatch } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
 import { countImageBytes, type ImageShape } from '../../data/dataset.ts'
 import { idxFormats } from '../../data/sets/index.ts'
@@ -145,7 +145,7 @@ describe('training on wgsl', () => {
     ['gpt-tiny', 1],
   ])('computes %s for several workers at once as for each alone', async (name, size) => {
     const model = buildModel(name, shapes10.manifest)
-    const { images, labels } = await batchOf(size, model)
+    const { images, labels } = await createBenchBatch(size, model)
     const batches = [0, 1, 2].map((i) => ({
       images: { ...images, bytes: images.bytes.map((byte) => (byte + 40 * i) % 256) },
       labels: labels.map((label) => (label + i) % model.classes),
@@ -298,7 +298,7 @@ describe.runIf(await hasFloat16Shaders())('training on wgsl-f16', () => {
     const runner = on.runner(buildModel(name, shapes10.manifest))
     const [x, m, g] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
     x.write(initialParameters(runner.model, 1))
-    const few = await batchOf(4)
+    const few = await createBenchBatch(4)
     const losses: number[] = []
     for (let step = 0; step < 24; step++) {
       await runner.gradient(x, few, g)

@@ -1,21 +1,22 @@
+/*
+ * The child process that gpu-estimate.ts starts to compile the shaders of one training step. The
+ * GPU driver writes its statistics about each shader to stderr, after a line with SHADER_MARKER.
+ */
+
 import { writeSync } from 'node:fs'
 import { loadGpuEstimator, type WgslName } from '../../../engine/index.ts'
-import { MARK, modelNamed } from './gpu-estimate.ts'
+import { loadBenchModel, SHADER_MARKER } from './gpu-estimate.ts'
 
-/**
- * Compiles the shaders of a training step. The driver writes its statistics about each to stderr,
- * after MARK.
- */
-const [backend, name, batch, workers, size] = process.argv.slice(2)
-const model = await modelNamed(name)
+const [backend, modelName, batch, workers, tileSize] = process.argv.slice(2)
+const model = await loadBenchModel(modelName)
 const { compileStep, largeVariants, smallVariants } = await loadGpuEstimator()
 const step = {
   backend: backend as WgslName,
   model,
   batch: Number(batch),
   workers: Number(workers),
-  kernels: size === 'small' ? smallVariants : largeVariants,
+  kernels: tileSize === 'small' ? smallVariants : largeVariants,
 }
-await compileStep(step, () => writeSync(2, `\n${MARK}\n`))
+await compileStep(step, () => writeSync(2, `\n${SHADER_MARKER}\n`))
 // The package `webgpu` would keep the process running.
 process.exit(0)

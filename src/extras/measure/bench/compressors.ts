@@ -1,3 +1,8 @@
+/*
+ * `lab bench compressors`: times each gradient compressor on a vector with as many values as
+ * ResNet20 has parameters.
+ */
+
 import {
   type Backend,
   compressorSchema,
@@ -7,71 +12,71 @@ import {
   forEachValue,
 } from '../../../engine/index.ts'
 
-/** Measurements of one compressor on a vector as long as ResNet20's. */
+/** The measurements of one compressor. */
 export interface CompressorRow {
   compressor: string
   size: number
   ratio: number | null
-  /** time of one compression, including the read from the device */
+  /** The time of one compression, including the read from the device. */
   medianMs: number
   p95Ms: number
-  /** by how much the memory of the process grows in one compression */
+  /** How much the memory of the process grows in one compression. */
   allocatedKiB: number
-  /** number of entries sent */
+  /** The number of vector entries that the compressor sends. */
   entries: number
 }
 
-const SIZE = 272_474
-const RATIO = 0.01
-const WARM_UP = 5
+const VECTOR_SIZE = 272_474
+const KEPT_RATIO = 0.01
+const WARM_UP_STEPS = 5
+
+const countUsedBytes = ({ heapUsed, arrayBuffers }: NodeJS.MemoryUsage) => heapUsed + arrayBuffers
 
 /** Measures every compressor, each for about `seconds`. */
 export async function benchCompressors(
   backend: Backend,
   seconds: number,
 ): Promise<CompressorRow[]> {
-  const v = backend.vectors(SIZE).zeros()
-  v.write(Float32Array.from({ length: SIZE }, (_, i) => Math.sin(i * 12.9898) * Math.cos(i * 0.37)))
+  const vector = backend.vectors(VECTOR_SIZE).zeros()
+  vector.write(
+    Float32Array.from(
+      { length: VECTOR_SIZE },
+      (_, i) => Math.sin(i * 12.9898) * Math.cos(i * 0.37),
+    ),
+  )
   const rows: CompressorRow[] = []
   for (const { id, hyperparameters } of compressors) {
-    const ratio = 'ratio' in hyperparameters.shape ? RATIO : null
+    const ratio = 'ratio' in hyperparameters.shape ? KEPT_RATIO : null
     const compressor = createCompressor(compressorSchema.parse({ id, ...(ratio && { ratio }) }), {
-      size: SIZE,
+      size: VECTOR_SIZE,
       seed: 1,
       worker: 0,
     })
-    const times: number[] = []
+    const timesMs: number[] = []
     let step = 0
-    for (; step < WARM_UP; step++) await compressor.compress(v, step)
+    for (; step < WARM_UP_STEPS; step++) await compressor.compress(vector, step)
     const heapBefore = process.memoryUsage()
-    await compressor.compress(v, step++)
+    await compressor.compress(vector, step++)
     const heapAfter = process.memoryUsage()
-    const end = performance.now() + seconds * 1000
-    while (performance.now() < end) {
-      const start = performance.now()
-      await compressor.compress(v, step++)
-      times.push(performance.now() - start)
+    const endMs = performance.now() + seconds * 1000
+    while (performance.now() < endMs) {
+      const startMs = performance.now()
+      await compressor.compress(vector, step++)
+      timesMs.push(performance.now() - startMs)
     }
     let entries = 0
-    forEachValue(await compressor.compress(v, step), () => entries++)
-    times.sort((a, b) => a - b)
+    forEachValue(await compressor.compress(vector, step), () => entries++)
+    timesMs.sort((a, b) => a - b)
     rows.push({
       compressor: id,
-      size: SIZE,
+      size: VECTOR_SIZE,
       ratio,
-      medianMs: computeMedian(times),
-      p95Ms: times[Math.floor(times.length * 0.95)],
-      allocatedKiB:
-        Math.max(
-          0,
-          heapAfter.heapUsed +
-            heapAfter.arrayBuffers -
-            heapBefore.heapUsed -
-            heapBefore.arrayBuffers,
-        ) / 1024,
+      medianMs: computeMedian(timesMs),
+      p95Ms: timesMs[Math.floor(timesMs.length * 0.95)],
+      allocatedKiB: Math.max(0, countUsedBytes(heapAfter) - countUsedBytes(heapBefore)) / 1024,
       entries,
     })
   }
-  v.dispose()
+  vector.dispose()
   return rows
 }

@@ -18,7 +18,7 @@ function fakeHost(change: (engine: EngineName) => Partial<BenchPort> = () => ({}
   const asked: string[] = []
   let closed = 0
   const host: BenchHost = {
-    where: 'a test',
+    description: 'a test',
     close: async () => {},
     async open() {
       let own: EngineName
@@ -63,7 +63,7 @@ function fakeHost(change: (engine: EngineName) => Partial<BenchPort> = () => ({}
 }
 
 describe('lab bench engine', () => {
-  it('lets the engines take turns, and reports the middle round', async () => {
+  it('lets the engines take turns, and reports the median round', async () => {
     const { host, asked, closed } = fakeHost()
     const { adapter, rows, failures } = await benchEngines(options, host, () => {})
     // First come the warm-ups, then three rounds.
@@ -95,7 +95,7 @@ describe('lab bench engine', () => {
     ])
   })
 
-  it('leaves out an engine that fails, or trains something else, and says so', async () => {
+  it('leaves out and reports an engine that fails or whose losses differ', async () => {
     const lines: string[] = []
     const { host, closed } = fakeHost((engine) => {
       if (engine === 'wgsl') return {}

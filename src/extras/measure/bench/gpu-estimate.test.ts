@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { estimateOn, MARK, shaderCostsIn } from './gpu-estimate.ts'
-import { registersIn } from './registers.ts'
+import { estimateStepOnGpu, parseShaderCosts, SHADER_MARKER } from './gpu-estimate.ts'
+import { summarizeRegisters } from './registers.ts'
 
-const statistics = (latency: number, interval: number, spilled: number) => `${MARK}
+const statistics = (latency: number, interval: number, spilled: number) => `${SHADER_MARKER}
 *** SHADER STATS ***
 SGPRS: 128
 VGPRS: 72
@@ -16,22 +16,24 @@ Inverse Throughput: ${interval}
 describe('the estimate of a training step', () => {
   it('reads what the compiler says about each shader', () => {
     expect(
-      shaderCostsIn(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`),
+      parseShaderCosts(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`),
     ).toEqual([
       { latency: 2400, interval: 240, spilled: 0 },
       { latency: 800, interval: 16, spilled: 7 },
     ])
-    expect(() => shaderCostsIn(`${MARK}\nnothing`)).toThrow('does not tell "Spilled VGPRs"')
+    expect(() => parseShaderCosts(`${SHADER_MARKER}\nnothing`)).toThrow(
+      'does not tell "Spilled VGPRs"',
+    )
   })
 
   it('says which kernels spill on another vendor’s GPU, and how much of the work they do', () => {
-    const printed = `${MARK}\nGPRs: 255\nSpills: 30\n${MARK}\nGPRs: 40\nSpills: 0\n`
+    const printed = `${SHADER_MARKER}\nGPRs: 255\nSpills: 30\n${SHADER_MARKER}\nGPRs: 40\nSpills: 0\n`
     const work = [0, 1, 1, 0].map((shader) => ({
       kernel: `kernel ${shader}`,
       shader,
       flops: 1 + 2 * shader,
     }))
-    expect(registersIn(printed, 'apple', work)).toEqual({
+    expect(summarizeRegisters(printed, 'apple', work)).toEqual({
       gpu: 'Apple M1',
       registers: 128,
       spills: 30,
@@ -40,14 +42,21 @@ describe('the estimate of a training step', () => {
     })
   })
 
-  it('takes the longest of waiting, computing and moving memory, with the real rounds of loops, and the start of each dispatch', () => {
-    const gpu = { name: 'a card', units: 10, ghz: 1, memory: 100, cache: 1000, cacheMiB: 1 }
+  it('takes the maximum of latency, compute and memory time with the real loop counts, and adds the dispatch overhead', () => {
+    const gpu = {
+      name: 'a card',
+      computeUnits: 10,
+      ghz: 1,
+      memoryGBs: 100,
+      cacheGBs: 1000,
+      cacheMiB: 1,
+    }
     const shaders = [
       { latency: 8_000, interval: 100, spilled: 0 },
       { latency: 1_000, interval: 10, spilled: 3 },
     ]
     const common = { threads: 64, workgroup: 64, loops: [], bytes: 0 }
-    const { ms, dispatches, spilledRegisters, kernels } = estimateOn(
+    const { ms, dispatches, spilledRegisters, kernels } = estimateStepOnGpu(
       gpu,
       [
         { ...common, kernel: 'waits', shader: 0 },

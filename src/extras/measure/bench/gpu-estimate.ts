@@ -1,3 +1,9 @@
+/*
+ * `lab bench gpu-estimate`: estimates the time of a training step on GPUs that this machine lacks.
+ * Mesa's shader compilers run without the hardware and report statistics for each shader, which a
+ * roofline model turns into times.
+ */
+
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { nodeCompilingFor } from '../../../../setup/gpu-drivers.mjs'
@@ -13,21 +19,21 @@ import {
   shapes10,
   type WgslName,
 } from '../../../engine/index.ts'
-import { readOnnx } from '../../models/commands/read-onnx.ts'
+import { importOnnxFile } from '../../models/commands/read-onnx.ts'
 import { BenchError } from './hosts.ts'
 
-/** A training step: of one worker, or of several at once with such a batch each. */
+/** Describes a training step of `workers` simulated workers at once, each with `batch` examples. */
 export interface StepSettings {
   backend: WgslName
-  /** a name, or the path of an ONNX file */
+  /** A model's name, or the path of an ONNX file. */
   model: string
   batch: number
   workers: number
 }
 
-export const modelNamed = async (model: string): Promise<Model> =>
+export const loadBenchModel = async (model: string): Promise<Model> =>
   isOnnxFile(model)
-    ? buildBaseModel(resolveConfig((await readOnnx(model)).settings).config)
+    ? buildBaseModel(resolveConfig((await importOnnxFile(model)).settings).config)
     : buildModel(model as ModelName, shapes10.manifest)
 
 /** The estimated time of a training step on one GPU. */
@@ -35,9 +41,9 @@ export interface EstimateRow extends StepSettings {
   gpu: string
   ms: number
   dispatches: number
-  /** registers that the worst kernel spills into memory */
+  /** The most registers that any kernel spills into memory. */
   spilledRegisters: number
-  /** the dispatches of each kernel added up, longest first */
+  /** The totals of each kernel over its dispatches, slowest kernel first. */
   kernels: { kernel: string; dispatches: number; ms: number }[]
 }
 
@@ -53,32 +59,32 @@ export interface ShaderCost {
 
 interface Gpu {
   name: string
-  /** compute units */
-  units: number
+  computeUnits: number
   ghz: number
-  /** bandwidth in GB/s */
-  memory: number
-  /** bandwidth in GB/s */
-  cache: number
-  /** size of the last-level cache */
+  /** The memory bandwidth in GB/s. */
+  memoryGBs: number
+  /** The cache bandwidth in GB/s. */
+  cacheGBs: number
+  /** The size of the last-level cache. */
   cacheMiB: number
 }
 
 /** A large GPU, and a small one that is part of a CPU. */
-export const gpus: Gpu[] = [
-  { name: 'RX 7900 XTX', units: 96, ghz: 2.4, memory: 960, cache: 2500, cacheMiB: 64 },
-  { name: 'Radeon 780M', units: 12, ghz: 2.6, memory: 90, cache: 300, cacheMiB: 1.5 },
+export const referenceGpus: Gpu[] = [
+  { name: 'RX 7900 XTX', computeUnits: 96, ghz: 2.4, memoryGBs: 960, cacheGBs: 2500, cacheMiB: 64 },
+  { name: 'Radeon 780M', computeUnits: 12, ghz: 2.6, memoryGBs: 90, cacheGBs: 300, cacheMiB: 1.5 },
 ]
 /** Time to start a dispatch, including the wait for the previous one. */
-const START_US = 4
-const WAVE = 64
+const DISPATCH_START_US = 4
+const WAVE_SIZE = 64
 /**
- * How many rounds of a loop the compiler assumes: for the outermost loop, the next one, and all
+ * How many iterations the compiler assumes for a loop: for the outermost one, the next one, and all
  * further inside (aco_statistics.cpp in Mesa).
  */
-const ASSUMED_LOOPS = [8, 4]
-const ASSUMED_INNER_LOOP = 2
-export const MARK = '@@ shader'
+const ASSUMED_ITERATIONS = [8, 4]
+const ASSUMED_INNER_ITERATIONS = 2
+/** The line that compile-step.ts prints before the statistics of each shader. */
+export const SHADER_MARKER = '@@ shader'
 
 /**
  * Estimates the time of a training step on AMD's GPUs without having one. A kernel takes as long as
@@ -89,45 +95,56 @@ export const MARK = '@@ shader'
  */
 export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
   const { listDispatchWork } = await loadGpuEstimator()
-  const shaders = shaderCostsIn(compile(step, 'amd', 'large') ?? '')
-  const work = listDispatchWork({ ...step, model: await modelNamed(step.model) })
-  return gpus.map((gpu) => ({ ...step, gpu: gpu.name, ...estimateOn(gpu, work, shaders) }))
+  const shaders = parseShaderCosts(compileStepShaders(step, 'amd', 'large') ?? '')
+  const dispatchWork = listDispatchWork({ ...step, model: await loadBenchModel(step.model) })
+  return referenceGpus.map((gpu) => ({
+    ...step,
+    gpu: gpu.name,
+    ...estimateStepOnGpu(gpu, dispatchWork, shaders),
+  }))
 }
 
-/** The milliseconds of a kernel that reads two vectors of this size, and writes one. */
+/**
+ * Estimates the milliseconds of a kernel that reads two float32 vectors of this size and writes
+ * one.
+ */
 export const estimateVectorKernel = (gpu: Gpu, size: number): number =>
-  START_US / 1e3 + (12 * size) / gpu.memory / 1e6
+  DISPATCH_START_US / 1e3 + (12 * size) / gpu.memoryGBs / 1e6
 
-/** @param shaders statistics of each shader, by its number in `work` */
-export function estimateOn(
+/**
+ * Estimates a step on one GPU from the work of its dispatches.
+ * @param shaders the statistics of each shader, indexed by the `shader` of a dispatch
+ */
+export function estimateStepOnGpu(
   gpu: Gpu,
-  work: Omit<DispatchWork, 'flops'>[],
+  dispatchWork: Omit<DispatchWork, 'flops'>[],
   shaders: ShaderCost[],
 ): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
   const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
-  for (const { kernel, shader, threads, workgroup, loops, bytes } of work) {
+  for (const { kernel, shader, threads, workgroup, loops, bytes } of dispatchWork) {
     const { latency, interval } = shaders[shader]
-    const rounds = loops.reduce(
-      (product, count, depth) => (product * count) / (ASSUMED_LOOPS[depth] ?? ASSUMED_INNER_LOOP),
+    const loopFactor = loops.reduce(
+      (product, count, depth) =>
+        (product * count) / (ASSUMED_ITERATIONS[depth] ?? ASSUMED_INNER_ITERATIONS),
       1,
     )
     const cyclesPerUs = gpu.ghz * 1e3
-    const waiting = (latency * rounds) / cyclesPerUs
-    const computing =
-      (Math.ceil(threads / workgroup / gpu.units) * (workgroup / WAVE) * interval * rounds) /
-      cyclesPerUs
-    const moving = bytes / ((bytes / 2 ** 20 < gpu.cacheMiB ? gpu.cache : gpu.memory) * 1e3)
-    const sum = byKernel.get(kernel) ?? { kernel, dispatches: 0, ms: 0 }
+    const latencyUs = (latency * loopFactor) / cyclesPerUs
+    const wavesPerUnit = Math.ceil(threads / workgroup / gpu.computeUnits) * (workgroup / WAVE_SIZE)
+    const computeUs = (wavesPerUnit * interval * loopFactor) / cyclesPerUs
+    const bandwidthGBs = bytes / 2 ** 20 < gpu.cacheMiB ? gpu.cacheGBs : gpu.memoryGBs
+    const memoryUs = bytes / (bandwidthGBs * 1e3)
+    const total = byKernel.get(kernel) ?? { kernel, dispatches: 0, ms: 0 }
     byKernel.set(kernel, {
       kernel,
-      dispatches: sum.dispatches + 1,
-      ms: sum.ms + (Math.max(waiting, computing, moving) + START_US) / 1e3,
+      dispatches: total.dispatches + 1,
+      ms: total.ms + (Math.max(latencyUs, computeUs, memoryUs) + DISPATCH_START_US) / 1e3,
     })
   }
   const kernels = [...byKernel.values()].sort((a, b) => b.ms - a.ms)
   return {
-    ms: kernels.reduce((sum, { ms }) => sum + ms, 0),
-    dispatches: work.length,
+    ms: kernels.reduce((total, { ms }) => total + ms, 0),
+    dispatches: dispatchWork.length,
     spilledRegisters: Math.max(...shaders.map(({ spilled }) => spilled)),
     kernels,
   }
@@ -136,11 +153,11 @@ export function estimateOn(
 export type Vendor = Parameters<typeof nodeCompilingFor>[0]
 
 /**
- * Compiles in another process, because a process chooses its driver when it starts. Returns what
- * the compiler has printed, or null if it is not here.
- * @param tiles which variant of every kernel
+ * Compiles a step's shaders in a child process, because a process chooses its driver when it
+ * starts. Returns what the compiler has printed, or null if the vendor's compiler is not installed.
+ * @param tiles whether every kernel uses its variant with large or with small tiles
  */
-export function compile(
+export function compileStepShaders(
   { backend, model, batch, workers }: StepSettings,
   vendor: Vendor,
   tiles: 'large' | 'small',
@@ -171,9 +188,9 @@ export function compile(
  * Splits what a compiler has printed by shader. Each function returns one of that shader's
  * statistics by its name.
  */
-export const statisticsIn = (text: string) =>
+export const parseShaderStatistics = (text: string) =>
   text
-    .split(`${MARK}\n`)
+    .split(`${SHADER_MARKER}\n`)
     .slice(1)
     .map((block) => (name: string) => {
       const match = new RegExp(`^${name}: (\\d+)`, 'm').exec(block)
@@ -185,10 +202,10 @@ export const statisticsIn = (text: string) =>
     })
 
 /** Reads the statistics that Mesa prints with RADV_DEBUG=shaderstats. */
-export function shaderCostsIn(text: string): ShaderCost[] {
-  return statisticsIn(text).map((statistic) => ({
-    spilled: statistic('Spilled VGPRs') + statistic('Spilled SGPRs'),
-    latency: statistic('Latency'),
-    interval: statistic('Inverse Throughput'),
+export function parseShaderCosts(text: string): ShaderCost[] {
+  return parseShaderStatistics(text).map((getStatistic) => ({
+    spilled: getStatistic('Spilled VGPRs') + getStatistic('Spilled SGPRs'),
+    latency: getStatistic('Latency'),
+    interval: getStatistic('Inverse Throughput'),
   }))
 }

@@ -1,3 +1,8 @@
+/*
+ * The two places where `lab bench` can measure an engine: this Node process, or a page in headless
+ * Chromium. Both offer the same remote interface, the `BenchPort` of page/port.ts.
+ */
+
 import { rmSync } from 'node:fs'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,8 +15,8 @@ import { type BenchPort, createBenchPort } from './page/port.ts'
 
 /** The place where engines are measured: this process or Chromium. */
 export interface BenchHost {
-  /** Names the place for the user. */
-  where: string
+  /** The runtime and its version, for the user. */
+  description: string
   /** Opens a new port. In Chromium each port is a page with an empty cache. */
   open(): Promise<OpenPort>
   close(): Promise<void>
@@ -28,16 +33,16 @@ export interface OpenPort {
 }
 
 /** Measures in this process. */
-export function nodeHost(): BenchHost {
+export function createNodeHost(): BenchHost {
   return {
-    where: `Node ${process.versions.node}`,
+    description: `Node ${process.versions.node}`,
     open: async () => ({ port: createBenchPort(), close: async () => {} }),
     close: async () => {},
   }
 }
 
 /** Builds a page in the same way as the lab's own pages, and opens it in headless Chromium. */
-export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchHost> {
+export async function startChromiumHost({ softwareGpu = false } = {}): Promise<BenchHost> {
   // The server is slow to load, and not needed to measure in Node.
   const { startServer } = await import('../../../cli/server/server.ts')
   // The lab need not be built, because this function builds its own page.
@@ -46,18 +51,18 @@ export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchH
   // After Ctrl-C, Playwright closes the browser and ends the process, so nothing but an `exit`
   // listener still runs.
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-  const closing: (() => Promise<void>)[] = []
+  const cleanups: (() => Promise<void>)[] = []
   const close = async () => {
-    for (const step of closing.splice(0).reverse()) await step()
+    for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
   }
   try {
     await buildPage(folder)
     const server = await startServer({ built: folder })
-    closing.push(() => server.close())
+    cleanups.push(() => server.close())
     const browser = await launchChromium({ softwareGpu })
-    closing.push(() => browser.close())
+    cleanups.push(() => browser.close())
     return {
-      where: `headless Chromium ${browser.version()}`,
+      description: `headless Chromium ${browser.version()}`,
       open: () => openPage(browser, server.url),
       close,
     }
@@ -85,25 +90,25 @@ async function openPage(browser: Browser, url: string): Promise<OpenPort> {
   const page = await context.newPage()
   await page.goto(url)
   await page.waitForFunction(() => 'bench' in globalThis)
-  return { port: portOf(page), close: () => context.close() }
+  return { port: createPagePort(page), close: () => context.close() }
 }
 
 interface BenchPage {
   bench: BenchPort
 }
 
-function portOf(page: Page): BenchPort {
+function createPagePort(page: Page): BenchPort {
   return {
     open: (...args) =>
-      inPage(
+      convertPageErrors(
         page.evaluate((args) => (globalThis as unknown as BenchPage).bench.open(...args), args),
       ),
     train: (...args) =>
-      inPage(
+      convertPageErrors(
         page.evaluate((args) => (globalThis as unknown as BenchPage).bench.train(...args), args),
       ),
     profile: (...args) =>
-      inPage(
+      convertPageErrors(
         page.evaluate((args) => (globalThis as unknown as BenchPage).bench.profile(...args), args),
       ),
   }
@@ -112,9 +117,9 @@ function portOf(page: Page): BenchPort {
 /**
  * Turns an error of the page into a BenchError, without Playwright's prefix and the page's stack.
  */
-async function inPage<T>(work: Promise<T>): Promise<T> {
+async function convertPageErrors<T>(pageCall: Promise<T>): Promise<T> {
   try {
-    return await work
+    return await pageCall
   } catch (cause) {
     const [line] = String(cause instanceof Error ? cause.message : cause).split('\n')
     throw new BenchError(line.replace(/^page\.evaluate: (\w*Error: )?/, ''), { cause })

@@ -1,3 +1,8 @@
+/*
+ * `lab bench kernels`: times each kernel of a training step, and compares it with the device's
+ * peak.
+ */
+
 import type { CompiledBackendName, KernelTime, ModelName } from '../../../engine/index.ts'
 import type { BenchHost } from './hosts.ts'
 
@@ -5,15 +10,15 @@ import type { BenchHost } from './hosts.ts'
 export interface KernelRow extends KernelTime {
   model: ModelName
   batch: number
-  /** gflops divided by the peak; null if gflops is null */
+  /** `gflops` divided by the device's peak, or null if `gflops` is null. */
   shareOfPeak: number | null
 }
 
 export interface KernelResult {
   adapter: string | null
-  /** what the device reaches with multiply-adds alone, in GFLOP/s: the best result of all models */
+  /** The device's GFLOP/s with multiply-adds alone: the best result over all models. */
   peakGflops: number
-  /** the whole step of each model */
+  /** The totals for the whole training step of each model. */
   steps: { model: ModelName; batch: number; stepMs: number; gflops: number; shareOfPeak: number }[]
   rows: KernelRow[]
 }
@@ -27,11 +32,11 @@ export async function benchKernels(
     seconds,
   }: { engine: CompiledBackendName; models: ModelName[]; batch: number; seconds: number },
   host: BenchHost,
-  say: (line: string) => void,
+  reportProgress: (line: string) => void,
 ): Promise<KernelResult> {
   const profiles = []
   for (const model of models) {
-    say(`${model}: timing its kernels`)
+    reportProgress(`${model}: timing its kernels`)
     const { port, close } = await host.open()
     try {
       profiles.push({ model, batch, ...(await port.profile(engine, model, batch, seconds)) })

@@ -1,83 +1,103 @@
 /*
- * How many registers the kernels need on the GPUs of four vendors, by Mesa's compilers. What does
- * not fit is spilled to memory, which is slow.
+ * Counts the registers that the kernels need on the GPUs of four vendors, according to Mesa's
+ * shader compilers. Values that do not fit are spilled to memory, which is slow.
  */
 
 import { type DispatchWork, loadGpuEstimator, sum } from '../../../engine/index.ts'
 import {
-  compile,
-  modelNamed,
+  compileStepShaders,
+  loadBenchModel,
+  parseShaderStatistics,
   type StepSettings,
-  statisticsIn,
   type Vendor,
 } from './gpu-estimate.ts'
 
 export interface RegisterRow extends StepSettings {
   gpu: string
-  /** which variant of every kernel */
+  /** Whether every kernel uses its variant with large or with small tiles. */
   tiles: 'large' | 'small'
-  /** 32-bit registers of the kernel that needs most */
+  /** The largest number of 32-bit registers of any kernel. */
   registers: number
-  /** of the kernel that spills most: registers on AMD, and stores to memory on the others */
+  /** The most spills of any kernel: registers on AMD, and stores to memory on the others. */
   spills: number
-  /** the share of a step's FLOPs that is in kernels with spills */
+  /** The share of a step's FLOPs that is in kernels with spills. */
   spillingShare: number
   spillingKernels: string[]
 }
 
-type Reader = (statistic: (name: string) => number) => { registers: number; spills: number }
+type RegisterReader = (getStatistic: (name: string) => number) => {
+  registers: number
+  spills: number
+}
 
-const vendors: Readonly<Record<Vendor, { gpu: string; read: Reader }>> = {
+const vendors: Readonly<Record<Vendor, { gpu: string; read: RegisterReader }>> = {
   amd: {
     gpu: 'RX 7900 XTX',
-    read: (of) => ({ registers: of('VGPRs'), spills: of('Spilled VGPRs') + of('Spilled SGPRs') }),
+    read: (getStatistic) => ({
+      registers: getStatistic('VGPRs'),
+      spills: getStatistic('Spilled VGPRs') + getStatistic('Spilled SGPRs'),
+    }),
   },
   // Apple's registers are counted in halves, and Adreno's in vectors of four.
   apple: {
     gpu: 'Apple M1',
-    read: (of) => ({ registers: Math.ceil(of('GPRs') / 2), spills: of('Spills') }),
+    read: (getStatistic) => ({
+      registers: Math.ceil(getStatistic('GPRs') / 2),
+      spills: getStatistic('Spills'),
+    }),
   },
   adreno: {
     gpu: 'Adreno 740',
-    read: (of) => ({ registers: 4 * of('Registers used'), spills: of('STP Count') }),
+    read: (getStatistic) => ({
+      registers: 4 * getStatistic('Registers used'),
+      spills: getStatistic('STP Count'),
+    }),
   },
   nvidia: {
     gpu: 'NVIDIA GA104',
-    read: (of) => ({ registers: of('Number of GPRs'), spills: of('Spills to memory') }),
+    read: (getStatistic) => ({
+      registers: getStatistic('Number of GPRs'),
+      spills: getStatistic('Spills to memory'),
+    }),
   },
 }
 
-/** Leaves out vendors whose compiler is not here. */
-export async function registersOfStep(step: StepSettings): Promise<RegisterRow[]> {
+/**
+ * Returns a row for each vendor and tile size. Vendors whose compiler is not installed are left
+ * out.
+ */
+export async function measureStepRegisters(step: StepSettings): Promise<RegisterRow[]> {
   const { listDispatchWork, largeVariants, smallVariants } = await loadGpuEstimator()
-  const model = await modelNamed(step.model)
+  const model = await loadBenchModel(step.model)
   return (Object.keys(vendors) as Vendor[]).flatMap((vendor) =>
     (['large', 'small'] as const).flatMap((tiles) => {
-      const printed = compile(step, vendor, tiles)
-      const work = listDispatchWork({
+      const compilerOutput = compileStepShaders(step, vendor, tiles)
+      const dispatches = listDispatchWork({
         ...step,
         model,
         kernels: tiles === 'large' ? largeVariants : smallVariants,
       })
-      return printed === null ? [] : { ...step, tiles, ...registersIn(printed, vendor, work) }
+      return compilerOutput === null
+        ? []
+        : { ...step, tiles, ...summarizeRegisters(compilerOutput, vendor, dispatches) }
     }),
   )
 }
 
-export function registersIn(
-  printed: string,
+export function summarizeRegisters(
+  compilerOutput: string,
   vendor: Vendor,
-  work: Pick<DispatchWork, 'kernel' | 'shader' | 'flops'>[],
+  dispatches: Pick<DispatchWork, 'kernel' | 'shader' | 'flops'>[],
 ) {
   const { gpu, read } = vendors[vendor]
-  const shaders = statisticsIn(printed).map(read)
-  const spilling = work.filter(({ shader }) => shaders[shader].spills > 0)
-  const flopsOf = (some: typeof work) => sum(some.map(({ flops }) => flops))
+  const shaders = parseShaderStatistics(compilerOutput).map(read)
+  const spillingDispatches = dispatches.filter(({ shader }) => shaders[shader].spills > 0)
+  const sumFlops = (subset: typeof dispatches) => sum(subset.map(({ flops }) => flops))
   return {
     gpu,
     registers: Math.max(...shaders.map(({ registers }) => registers)),
     spills: Math.max(...shaders.map(({ spills }) => spills)),
-    spillingShare: flopsOf(spilling) / flopsOf(work),
-    spillingKernels: [...new Set(spilling.map(({ kernel }) => kernel))],
+    spillingShare: sumFlops(spillingDispatches) / sumFlops(dispatches),
+    spillingKernels: [...new Set(spillingDispatches.map(({ kernel }) => kernel))],
   }
 }

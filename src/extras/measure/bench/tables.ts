@@ -1,16 +1,22 @@
+/*
+ * Formats the results of the `lab bench` suites as text tables for the terminal.
+ */
+
 import type { DeviceSpeed } from '../device/device-speed.ts'
-import { rateText } from '../device/report.ts'
+import { formatSpeed } from '../device/report.ts'
 import type { EngineRow } from './engine-suite.ts'
 import type { EstimateRow } from './gpu-estimate.ts'
 import type { KernelResult } from './kernel-suite.ts'
 import type { RegisterRow } from './registers.ts'
 
 /**
- * One line for each model, with images a second on each engine, and what limits the first of them.
+ * Formats one line for each model, with its images per second on each engine and the first engine's
+ * bottlenecks.
  */
-export function deviceTable({ models }: DeviceSpeed): string {
-  const percent = (share?: number | null) => (share == null ? '-' : `${(100 * share).toFixed(0)} %`)
-  const head = [
+export function formatDeviceTable({ models }: DeviceSpeed): string {
+  const formatPercent = (share?: number | null) =>
+    share == null ? '-' : `${(100 * share).toFixed(0)} %`
+  const header = [
     'model',
     ...models[0].engines.map(({ engine }) => `${engine}, images/s`),
     'of peak',
@@ -20,31 +26,31 @@ export function deviceTable({ models }: DeviceSpeed): string {
   const lines = models.map(({ model, engines, limits }) => [
     model,
     ...engines.map(({ imagesPerSecond }) =>
-      imagesPerSecond === null ? '-' : rateText(imagesPerSecond),
+      imagesPerSecond === null ? '-' : formatSpeed(imagesPerSecond),
     ),
-    percent(limits?.shareOfPeak),
-    percent(limits?.shareOfMemory),
+    formatPercent(limits?.shareOfPeak),
+    formatPercent(limits?.shareOfMemory),
     limits?.slowest
-      .map(({ kernel, size, share }) => `${kernel} (${size}) ${percent(share)}`)
+      .map(({ kernel, size, share }) => `${kernel} (${size}) ${formatPercent(share)}`)
       .join('; ') ?? '-',
   ])
-  return tableOf([head, ...lines], 1, head.length - 1)
+  return alignTable([header, ...lines], 1, header.length - 1)
 }
 
-/** One line for each model and engine. */
-export function engineTable(rows: EngineRow[]): string {
-  const counted = ['JS ms/step', 'submits/step', 'buffers/step', 'GPU MiB', 'grown']
-  const head = [
+/** Formats one line for each model and engine. */
+export function formatEngineTable(rows: EngineRow[]): string {
+  const gpuColumns = ['JS ms/step', 'submits/step', 'buffers/step', 'GPU MiB', 'grown']
+  const header = [
     'model',
     'batch',
     'engine',
     'images/s',
     'the first is',
-    ...counted,
+    ...gpuColumns,
     'boot s',
     'steps',
   ]
-  const shown = (value: number | null, digits: number) =>
+  const formatFixed = (value: number | null, digits: number) =>
     value === null ? '-' : value.toFixed(digits)
   const lines = rows.map((row) => [
     row.model,
@@ -52,22 +58,22 @@ export function engineTable(rows: EngineRow[]): string {
     row.engine,
     row.imagesPerSecond.toPrecision(3),
     `${row.firstSpeedup.toPrecision(3)}x`,
-    shown(row.jsMsPerStep, 2),
-    shown(row.submitsPerStep, 1),
-    shown(row.buffersPerStep, 1),
-    shown(row.gpuMiB, 1),
-    shown(row.gpuMiBGrowth, 1),
+    formatFixed(row.jsMsPerStep, 2),
+    formatFixed(row.submitsPerStep, 1),
+    formatFixed(row.buffersPerStep, 1),
+    formatFixed(row.gpuMiB, 1),
+    formatFixed(row.gpuMiBGrowth, 1),
     (row.bootMs / 1000).toFixed(1),
     String(row.steps),
   ])
-  return tableOf([head, ...lines], 3)
+  return alignTable([header, ...lines], 3)
 }
 
-const MAX_KERNELS = 5
+const MAX_LISTED_KERNELS = 5
 
-/** One line for each model, batch size and GPU. */
-export function estimateTable(rows: EstimateRow[]): string {
-  const head = [
+/** Formats one line for each model, batch size and GPU. */
+export function formatEstimateTable(rows: EstimateRow[]): string {
+  const header = [
     'model',
     'gpu',
     'workers',
@@ -79,8 +85,8 @@ export function estimateTable(rows: EstimateRow[]): string {
   ]
   const lines = rows.map(
     ({ model, gpu, workers, batch, ms, dispatches, spilledRegisters, kernels }) => {
-      const longest = kernels
-        .slice(0, MAX_KERNELS)
+      const slowestKernels = kernels
+        .slice(0, MAX_LISTED_KERNELS)
         .map(({ kernel, ms }) => `${kernel} ${ms.toFixed(2)}`)
       return [
         model,
@@ -90,15 +96,15 @@ export function estimateTable(rows: EstimateRow[]): string {
         ms.toFixed(2),
         String(dispatches),
         String(spilledRegisters),
-        longest.join(', '),
+        slowestKernels.join(', '),
       ]
     },
   )
-  return tableOf([head, ...lines], 2, head.length - 1)
+  return alignTable([header, ...lines], 2, header.length - 1)
 }
 
-export function registerTable(rows: RegisterRow[]): string {
-  const head = [
+export function formatRegisterTable(rows: RegisterRow[]): string {
+  const header = [
     'model',
     'gpu',
     'tiles',
@@ -115,12 +121,12 @@ export function registerTable(rows: RegisterRow[]): string {
       spillingKernels.join('; '),
     ],
   )
-  return tableOf([head, ...lines], 3, head.length - 1)
+  return alignTable([header, ...lines], 3, header.length - 1)
 }
 
-/** One line for each model's whole step, followed by one for each of its kernels. */
-export function kernelTable({ steps, rows }: KernelResult): string {
-  const head = [
+/** Formats one line for each model's whole step, followed by one for each of its kernels. */
+export function formatKernelTable({ steps, rows }: KernelResult): string {
+  const header = [
     'model',
     'kernel',
     'size',
@@ -130,11 +136,12 @@ export function kernelTable({ steps, rows }: KernelResult): string {
     'GFLOP/s',
     'of peak',
   ]
-  const percent = (share: number | null) => (share === null ? '-' : `${(share * 100).toFixed(1)} %`)
+  const formatPercent = (share: number | null) =>
+    share === null ? '-' : `${(share * 100).toFixed(1)} %`
   const lines = steps.flatMap(({ model, stepMs, gflops, shareOfPeak }) => {
-    const own = rows.filter((row) => row.model === model)
-    const total = own.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
-    const dispatches = own.reduce((sum, row) => sum + row.dispatches, 0)
+    const modelRows = rows.filter((row) => row.model === model)
+    const totalMs = modelRows.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
+    const dispatches = modelRows.reduce((sum, row) => sum + row.dispatches, 0)
     return [
       [
         model,
@@ -144,34 +151,38 @@ export function kernelTable({ steps, rows }: KernelResult): string {
         stepMs.toFixed(2),
         '',
         gflops.toPrecision(3),
-        percent(shareOfPeak),
+        formatPercent(shareOfPeak),
       ],
-      ...own.map((row) => [
+      ...modelRows.map((row) => [
         model,
         row.kernel,
         row.size,
         String(row.dispatches),
         row.msPerStep.toFixed(2),
-        percent(row.msPerStep / total),
+        formatPercent(row.msPerStep / totalMs),
         row.gflops?.toPrecision(3) ?? '-',
-        percent(row.shareOfPeak),
+        formatPercent(row.shareOfPeak),
       ]),
     ]
   })
-  return tableOf([head, ...lines], 3)
+  return alignTable([header, ...lines], 3)
 }
 
 /**
- * Aligns columns: the first `left` ones, and those from `rest` on, to the left, and all others to
- * the right.
+ * Aligns cells to the right, except in the first `labelColumns` columns and from `firstTextColumn`
+ * on.
  */
-function tableOf(rows: string[][], left: number, rest = Number.POSITIVE_INFINITY): string {
+function alignTable(
+  rows: string[][],
+  labelColumns: number,
+  firstTextColumn = Number.POSITIVE_INFINITY,
+): string {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
   return rows
     .map((row) =>
       row
         .map((cell, column) =>
-          column < left || column >= rest
+          column < labelColumns || column >= firstTextColumn
             ? cell.padEnd(widths[column])
             : cell.padStart(widths[column]),
         )

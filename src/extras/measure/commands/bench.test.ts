@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { applyHelpStyle } from '../../../cli/help/help-style.ts'
-import { benchCommand } from './bench.ts'
+import { createBenchCommand } from './bench.ts'
 
 it.each([
   [
@@ -23,7 +23,7 @@ it.each([
   ],
   [['speed'], 'commands: device, compressors, engine, kernels'],
 ])('lab bench %j names what is allowed', async (args, allowed) => {
-  const bench = applyHelpStyle(benchCommand())
+  const bench = applyHelpStyle(createBenchCommand())
   let errors = ''
   for (const command of [bench, ...bench.commands])
     command.exitOverride().configureOutput({
@@ -40,5 +40,5 @@ it.each([
   [['kernels', '--batch', '1.5'], '--batch: got "1.5"; allowed: whole numbers, 1 to 1,024'],
   [['gpu-estimate', '--batches', '16;x'], '--batches: got "x"; allowed: whole numbers, 1 to 1,024'],
 ])('lab bench %j names what is allowed', async (args, message) => {
-  await expect(benchCommand().parseAsync(args, { from: 'user' })).rejects.toThrow(message)
+  await expect(createBenchCommand().parseAsync(args, { from: 'user' })).rejects.toThrow(message)
 })

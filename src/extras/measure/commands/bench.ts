@@ -1,3 +1,9 @@
+/*
+ * `lab bench SUITE`: the flags and output of the speed benchmarks, which are in ../bench and
+ * ../device. An engine is a backend of the lab or another library. Only numbers from the same run
+ * on the same machine can be compared.
+ */
+
 import { cpus } from 'node:os'
 import { Command, Option } from 'commander'
 import {
@@ -18,19 +24,19 @@ import {
 import { benchCompressors } from '../bench/compressors.ts'
 import { benchEngines } from '../bench/engine-suite.ts'
 import { type EstimateRow, estimateStep, type StepSettings } from '../bench/gpu-estimate.ts'
-import { type BenchHost, chromiumHost, nodeHost } from '../bench/hosts.ts'
+import { type BenchHost, createNodeHost, startChromiumHost } from '../bench/hosts.ts'
 import { benchKernels } from '../bench/kernel-suite.ts'
 import { type EngineName, engineNames } from '../bench/page/port.ts'
-import { type RegisterRow, registersOfStep } from '../bench/registers.ts'
+import { measureStepRegisters, type RegisterRow } from '../bench/registers.ts'
 import {
-  deviceTable,
-  engineTable,
-  estimateTable,
-  kernelTable,
-  registerTable,
+  formatDeviceTable,
+  formatEngineTable,
+  formatEstimateTable,
+  formatKernelTable,
+  formatRegisterTable,
 } from '../bench/tables.ts'
-import { type DeviceSpeed, enginesHere, measureDevice } from '../device/device-speed.ts'
-import { rateText, speedReport } from '../device/report.ts'
+import { type DeviceSpeed, listAvailableEngines, measureDevice } from '../device/device-speed.ts'
+import { formatSpeed, formatSpeedReport } from '../device/report.ts'
 
 interface Flags {
   seconds: number
@@ -46,62 +52,60 @@ interface ModelFlags extends Flags {
 
 const JSON_HELP = 'print one line of JSON, the last of the output'
 
-/**
- * `lab bench SUITE`: measures speed. Only numbers from the same run on the same machine can be
- * compared.
- */
-export function benchCommand(): Command {
+export function createBenchCommand(): Command {
   return new Command('bench')
     .description('Measure speed. Only compare figures from the same run on the same machine')
-    .addCommand(deviceSuite())
-    .addCommand(compressorSuite())
-    .addCommand(engineSuite())
-    .addCommand(kernelSuite())
-    .addCommand(estimateSuite())
+    .addCommand(createDeviceSuite())
+    .addCommand(createCompressorSuite())
+    .addCommand(createEngineSuite())
+    .addCommand(createKernelSuite())
+    .addCommand(createEstimateSuite())
 }
 
-function deviceSuite(): Command {
-  return modelSuite(
+function createDeviceSuite(): Command {
+  return createModelSuite(
     'device',
     'how fast this device trains on each engine that works here, and what limits it',
     3,
     ['cnn', 'resnet20-gn', 'vit'],
     32,
   ).action(async ({ models, batch, seconds, json }: ModelFlags) => {
-    const engines = await enginesHere()
-    say(`${models.length * engines.length} measurements of ${seconds} s each`)
+    const engines = await listAvailableEngines()
+    reportProgress(`${models.length * engines.length} measurements of ${seconds} s each`)
     let speed: DeviceSpeed | null = null
-    let known = 0
+    let reportedLineCount = 0
     for await (speed of measureDevice({ models, engines, batch, seconds })) {
-      const lines = speedLines(speed)
-      for (const line of lines.slice(known)) say(line)
-      known = lines.length
+      const lines = listSpeedLines(speed)
+      for (const line of lines.slice(reportedLineCount)) reportProgress(line)
+      reportedLineCount = lines.length
     }
     if (!speed) throw new Error('nothing was measured')
     if (speed.models.some((model) => model.engines.some(({ problem }) => problem !== null)))
       process.exitCode = 1
     if (json) return printJson('device', speed)
-    process.stdout.write(`${deviceTable(speed)}\n\n${speedReport(speed, machine())}\n`)
+    process.stdout.write(
+      `${formatDeviceTable(speed)}\n\n${formatSpeedReport(speed, describeMachine())}\n`,
+    )
   })
 }
 
-/** What is known so far, in the order in which it is measured. */
-const speedLines = ({ models }: DeviceSpeed): string[] =>
+/** Returns a line for each finished measurement, in the order of measuring. */
+const listSpeedLines = ({ models }: DeviceSpeed): string[] =>
   models.flatMap(({ model, engines }) =>
     engines.flatMap(({ engine, imagesPerSecond, problem }) => {
       if (problem !== null) return [`${model} on ${engine}: ${problem}`]
       return imagesPerSecond === null
         ? []
-        : [`${model} on ${engine}: ${rateText(imagesPerSecond)} images a second`]
+        : [`${model} on ${engine}: ${formatSpeed(imagesPerSecond)} images a second`]
     }),
   )
 
-function compressorSuite(): Command {
-  return suite('compressors', 'every compressor on a vector of ResNet20', 2).action(
+function createCompressorSuite(): Command {
+  return createSuite('compressors', 'every compressor on a vector of ResNet20', 2).action(
     async ({ seconds, json }: Flags) => {
       const rows = await benchCompressors(await openBackend(await chooseBackend('simd')), seconds)
       if (json) return printJson('compressors', { adapter: null, rows })
-      process.stdout.write(`${machine()}\n`)
+      process.stdout.write(`${describeMachine()}\n`)
       for (const { compressor, medianMs, p95Ms, allocatedKiB, entries } of rows)
         process.stdout.write(
           `${compressor.padEnd(14)} median ${medianMs.toFixed(2)} ms, p95 ${p95Ms.toFixed(2)} ms, ${allocatedKiB.toFixed(0)} KiB allocated, ${entries} entries\n`,
@@ -110,9 +114,9 @@ function compressorSuite(): Command {
   )
 }
 
-function engineSuite(): Command {
-  const names: EngineName[] = ['wgsl', 'simd', 'tfjs-webgpu', 'jax-js-webgpu', 'tfjs-wasm']
-  return modelSuite(
+function createEngineSuite(): Command {
+  const defaultEngines: EngineName[] = ['wgsl', 'simd', 'tfjs-webgpu', 'jax-js-webgpu', 'tfjs-wasm']
+  return createModelSuite(
     'engine',
     'training steps of wgsl, simd and their peers, in turns in one Chromium',
     6,
@@ -120,7 +124,7 @@ function engineSuite(): Command {
   )
     .addOption(
       acceptListOf(new Option('--engines <list>', 'which, with commas'), engineNames)
-        .default(names, names.join(','))
+        .default(defaultEngines, defaultEngines.join(','))
         .conflicts('backend'),
     )
     .addOption(
@@ -129,7 +133,7 @@ function engineSuite(): Command {
         'wasm',
       ]),
     )
-    .addOption(softwareGpuFlag())
+    .addOption(createSoftwareGpuOption())
     .action(
       async ({
         models,
@@ -142,20 +146,22 @@ function engineSuite(): Command {
         const engines: EngineName[] = backend
           ? [backend === 'wasm' ? 'tfjs-wasm' : backend]
           : flags.engines
-        const { adapter, rows, failures } = await onHost(backend, flags.softwareGpu, (host) =>
-          benchEngines({ models, engines, batch, seconds }, host, say),
+        const { adapter, rows, failures } = await withBenchHost(
+          backend,
+          flags.softwareGpu,
+          (host) => benchEngines({ models, engines, batch, seconds }, host, reportProgress),
         )
         if (failures.length > 0) process.exitCode = 1
         if (json) return printJson('engine', { adapter, failures, rows })
         process.stdout.write(
-          `${machine()}\nadapter: ${adapter ?? 'none'}\n\n${engineTable(rows)}\n`,
+          `${describeMachine()}\nadapter: ${adapter ?? 'none'}\n\n${formatEngineTable(rows)}\n`,
         )
       },
     )
 }
 
-function kernelSuite(): Command {
-  return modelSuite(
+function createKernelSuite(): Command {
+  return createModelSuite(
     'kernels',
     "the kernels of a training step, and their share of the device's peak",
     0.1,
@@ -172,7 +178,7 @@ function kernelSuite(): Command {
         compiledBackendNames,
       ),
     )
-    .addOption(softwareGpuFlag())
+    .addOption(createSoftwareGpuOption())
     .action(
       async ({
         models,
@@ -183,13 +189,13 @@ function kernelSuite(): Command {
         ...flags
       }: ModelFlags & { engine: CompiledBackendName }) => {
         const engine = backend && backend !== 'wasm' ? backend : flags.engine
-        const result = await onHost(backend, flags.softwareGpu, (host) =>
-          benchKernels({ engine, models, batch, seconds }, host, say),
+        const result = await withBenchHost(backend, flags.softwareGpu, (host) =>
+          benchKernels({ engine, models, batch, seconds }, host, reportProgress),
         )
         if (json) return printJson('kernels', result)
         const { adapter, peakGflops } = result
         process.stdout.write(
-          `${machine()}\nadapter: ${adapter ?? 'none'}, ${peakGflops.toPrecision(3)} GFLOP/s of multiply-adds\n\n${kernelTable(result)}\n`,
+          `${describeMachine()}\nadapter: ${adapter ?? 'none'}, ${peakGflops.toPrecision(3)} GFLOP/s of multiply-adds\n\n${formatKernelTable(result)}\n`,
         )
       },
     )
@@ -201,16 +207,16 @@ interface EstimateFlags extends Pick<StepSettings, 'backend' | 'workers'> {
   json?: boolean
 }
 
-function estimateSuite(): Command {
+function createEstimateSuite(): Command {
   return new Command('gpu-estimate')
     .description(
       "estimate a training step of wgsl on GPUs that are not here, and count its registers and spills on AMD, Apple, Adreno and NVIDIA, with Mesa's compilers (first: npm run gpu-drivers)",
     )
-    .addOption(modelList(['resnet20-gn', 'vit']))
+    .addOption(createModelsOption(['resnet20-gn', 'vit']))
     .option(
       '--batches <list>',
       'images per step, separated by commas',
-      (text) => text.split(/[,;]/).map(parseBatch('--batches')),
+      (text) => text.split(/[,;]/).map(createBatchParser('--batches')),
       [16, 128],
     )
     .option(
@@ -230,18 +236,20 @@ function estimateSuite(): Command {
       const registers: RegisterRow[] = []
       for (const model of models)
         for (const batch of batches) {
-          say(`compiling ${model} with batches of ${batch}`)
+          reportProgress(`compiling ${model} with batches of ${batch}`)
           rows.push(...(await estimateStep({ ...step, model, batch })))
-          registers.push(...(await registersOfStep({ ...step, model, batch })))
+          registers.push(...(await measureStepRegisters({ ...step, model, batch })))
         }
       if (new Set(registers.map(({ gpu }) => gpu)).size === 1)
-        say('Only AMD’s compiler is here; on Debian, npm run gpu-drivers unpacks the others.')
+        reportProgress(
+          'Only AMD’s compiler is here; on Debian, npm run gpu-drivers unpacks the others.',
+        )
       if (json) return printJson('gpu-estimate', { rows, registers })
-      process.stdout.write(`${estimateTable(rows)}\n\n${registerTable(registers)}\n`)
+      process.stdout.write(`${formatEstimateTable(rows)}\n\n${formatRegisterTable(registers)}\n`)
     })
 }
 
-function suite(name: string, description: string, seconds: number): Command {
+function createSuite(name: string, description: string, seconds: number): Command {
   return new Command(name)
     .description(description)
     .option(
@@ -253,39 +261,41 @@ function suite(name: string, description: string, seconds: number): Command {
     .option('--json', JSON_HELP)
 }
 
-function modelSuite(
+function createModelSuite(
   name: string,
   description: string,
   seconds: number,
   models: ModelName[],
   batch = 16,
 ): Command {
-  return suite(name, description, seconds)
-    .addOption(modelList(models))
+  return createSuite(name, description, seconds)
+    .addOption(createModelsOption(models))
     .option(
       '--batch <number>',
       'images per step, or stretches of text',
-      parseBatch('--batch'),
+      createBatchParser('--batch'),
       batch,
     )
 }
 
-const modelList = (models: ModelName[]) =>
+const createModelsOption = (models: ModelName[]) =>
   acceptListOf(new Option('--models <list>', 'which, with commas'), modelNames).default(
     models,
     models.join(','),
   )
 
-const softwareGpuFlag = () => new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('backend')
+const createSoftwareGpuOption = () =>
+  new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('backend')
 
-async function onHost<T>(
+/** Runs `work` in this Node process if --backend is given, and otherwise in headless Chromium. */
+async function withBenchHost<T>(
   backend: ModelFlags['backend'],
   softwareGpu: boolean | undefined,
   work: (host: BenchHost) => Promise<T>,
 ): Promise<T> {
-  if (!backend) say('building the page')
-  const host = backend ? nodeHost() : await chromiumHost({ softwareGpu })
-  say(`in ${host.where}`)
+  if (!backend) reportProgress('building the page')
+  const host = backend ? createNodeHost() : await startChromiumHost({ softwareGpu })
+  reportProgress(`in ${host.description}`)
   try {
     return await work(host)
   } finally {
@@ -293,19 +303,20 @@ async function onHost<T>(
   }
 }
 
-function say(line: string): void {
+function reportProgress(line: string): void {
   process.stderr.write(`bench: ${line}\n`)
 }
 
 function printJson(suite: string, result: object): void {
   process.stdout.write(
-    `${JSON.stringify({ schema: 'tabswarm/bench/1', suite, machine: machine(), ...result })}\n`,
+    `${JSON.stringify({ schema: 'tabswarm/bench/1', suite, machine: describeMachine(), ...result })}\n`,
   )
 }
 
-function machine(): string {
-  const [first, ...others] = cpus()
-  return `${first?.model.trim() ?? 'unknown CPU'}, ${others.length + 1} cores, Node ${process.versions.node}`
+function describeMachine(): string {
+  const [firstCpu, ...otherCpus] = cpus()
+  return `${firstCpu?.model.trim() ?? 'unknown CPU'}, ${otherCpus.length + 1} cores, Node ${process.versions.node}`
 }
 
-const parseBatch = (flag: string) => createNumberParser(flag, { integer: true, min: 1, max: 1_024 })
+const createBatchParser = (flag: string) =>
+  createNumberParser(flag, { integer: true, min: 1, max: 1_024 })

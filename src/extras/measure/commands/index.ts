@@ -1,12 +1,16 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
 import { isPackage } from '../../../cli/system/paths.ts'
-import { benchCommand } from './bench.ts'
-import { quadraticCommand } from './quadratic.ts'
-import { verifyCommand } from './verify.ts'
+import { createBenchCommand } from './bench.ts'
+import { createQuadraticCommand } from './quadratic.ts'
+import { createVerifyCommand } from './verify.ts'
 
 export const measureCommands: CommandExtra = {
   // `bench` builds a page from the sources, which the npm package does not contain.
-  commands: () => [verifyCommand(), quadraticCommand(), ...(isPackage ? [] : [benchCommand()])],
+  commands: () => [
+    createVerifyCommand(),
+    createQuadraticCommand(),
+    ...(isPackage ? [] : [createBenchCommand()]),
+  ],
   examples: [
     [
       'verify src/cluster/reference/cases/CASE.json',

@@ -1,3 +1,9 @@
+/*
+ * `lab quadratic`: repeats the toy experiment of section 3.2 of the GMC paper (global momentum
+ * compression). It runs algorithms with top-k sparsification on a quadratic, and prints their
+ * distances to the optimum.
+ */
+
 import { Command, Option } from 'commander'
 import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
 import { suggestNames } from '../../../cli/flags/flag-values.ts'
@@ -5,32 +11,32 @@ import { ConfigError } from '../../../engine/index.ts'
 import { getFieldFlag } from '../../../library/index.ts'
 import {
   type Curve,
-  curvesOf,
+  computeMilestones,
+  listExperimentCurves,
   type Milestones,
-  milestonesOf,
   runCurve,
 } from '../quadratic/curve.ts'
 import {
   checkExperiment,
-  defaultTexts,
   type Experiment,
   type ExperimentText,
   experimentFields,
-  experimentNote,
+  explainAmbiguousNumber,
+  getDefaultExperimentTexts,
   quadraticMethodIds,
   quadraticMethods,
 } from '../quadratic/experiment.ts'
 import {
-  optimum,
-  quadraticDistance,
+  computeEuclideanDistance,
+  computeOptimum,
+  createQuadraticProblem,
   quadraticPresets,
-  quadraticProblem,
 } from '../quadratic/problem.ts'
 
 /** The results of one algorithm with one k. */
 type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & Milestones
 
-/** What `--json` prints; format: docs/reference/files.md. */
+/** The result that `--json` prints. docs/reference/files.md describes its format. */
 interface QuadraticResult {
   schema: 'tabswarm/quadratic/1'
   experiment: Experiment
@@ -40,9 +46,9 @@ interface QuadraticResult {
   curves: MethodRow[]
 }
 
-/** `lab quadratic`: repeats the small experiment of the GMC paper, section 3.2. */
-export function quadraticCommand(): Command {
-  const [plane, large] = [defaultTexts('plane'), defaultTexts('large')]
+export function createQuadraticCommand(): Command {
+  const planeDefaults = getDefaultExperimentTexts('plane')
+  const largeDefaults = getDefaultExperimentTexts('large')
   return new Command('quadratic')
     .description(
       "Gradient sparsification on small quadratics, as in the GMC paper's section 3.2; its constants were not available, so these are the lab's own",
@@ -60,65 +66,71 @@ export function quadraticCommand(): Command {
       suggestNames(
         new AliasedOption('methods', '--algorithms <list>', 'which, with commas'),
         quadraticMethodIds,
-      ).default(undefined, plane.methods),
+      ).default(undefined, planeDefaults.methods),
     )
     .option(
       '--k <list>',
-      `entries that top-k keeps; separate several by commas (default ${plane.k}; large ${large.k})`,
+      `entries that top-k keeps; separate several by commas (default ${planeDefaults.k}; large ${largeDefaults.k})`,
     )
-    .option('--beta <number>', `momentum coefficient (default ${plane.beta})`)
-    .option('--learning-rate <number>', `learning rate (default ${plane.learningRate})`)
+    .option('--beta <number>', `momentum coefficient (default ${planeDefaults.beta})`)
+    .option('--learning-rate <number>', `learning rate (default ${planeDefaults.learningRate})`)
     .option(
       '--steps <number>',
-      `steps of every algorithm (default ${plane.steps}; large ${large.steps})`,
+      `steps of every algorithm (default ${planeDefaults.steps}; large ${largeDefaults.steps})`,
     )
-    .option('--seed <number>', `seed for the large problem (default ${plane.seed})`)
+    .option('--seed <number>', `seed for the large problem (default ${planeDefaults.seed})`)
     .option('--json', 'print the results as JSON on the last line')
     .action(async ({ json, ...texts }: ExperimentText & { json?: boolean }) => {
-      const result = await resultOf(experimentOf(texts))
-      process.stdout.write(`${json ? JSON.stringify(result) : tableOf(result)}\n`)
+      const result = await runExperiment(parseExperimentFlags(texts))
+      process.stdout.write(`${json ? JSON.stringify(result) : formatResultTable(result)}\n`)
     })
 }
 
 /** @throws ConfigError naming flag, value and what is allowed */
-function experimentOf(texts: ExperimentText): Experiment {
+function parseExperimentFlags(texts: ExperimentText): Experiment {
   const { experiment, issues } = checkExperiment(texts)
-  for (const field of experiment ? experimentFields : []) {
-    const note = experimentNote(field, texts[field])
+  if (!experiment)
+    throw new ConfigError(
+      issues.map(({ field, message }) => ({ field: getFieldFlag({ path: field }), message })),
+    )
+  for (const field of experimentFields) {
+    const note = explainAmbiguousNumber(field, texts[field])
     if (note) process.stderr.write(`${getFieldFlag({ path: field })}: ${note}\n`)
   }
-  if (experiment) return experiment
-  throw new ConfigError(
-    issues.map(({ field, message }) => ({ field: getFieldFlag({ path: field }), message })),
-  )
+  return experiment
 }
 
-async function resultOf(experiment: Experiment): Promise<QuadraticResult> {
-  const problem = quadraticProblem(experiment.preset, experiment.seed)
+async function runExperiment(experiment: Experiment): Promise<QuadraticResult> {
+  const problem = createQuadraticProblem(experiment.preset, experiment.seed)
   const curves: MethodRow[] = []
-  for (const { method, k } of curvesOf(experiment)) {
+  for (const { method, k } of listExperimentCurves(experiment)) {
     const curve = await runCurve(experiment, { method, k })
-    curves.push({ method, k, diverged: curve.diverged, ...milestonesOf(curve, experiment.steps) })
+    curves.push({
+      method,
+      k,
+      diverged: curve.diverged,
+      ...computeMilestones(curve, experiment.steps),
+    })
   }
   return {
     schema: 'tabswarm/quadratic/1',
     experiment,
     workers: problem.minimizer.length,
     dimension: problem.start.length,
-    startDistance: quadraticDistance(problem.start, optimum(problem)),
+    startDistance: computeEuclideanDistance(problem.start, computeOptimum(problem)),
     curves,
   }
 }
 
-function tableOf({
+function formatResultTable({
   experiment,
   workers,
   dimension,
   startDistance,
   curves,
 }: QuadraticResult): string {
-  const shown = (distance: number | null) => distance?.toPrecision(3) ?? 'diverged'
-  const head = [
+  const formatDistance = (distance: number | null) => distance?.toPrecision(3) ?? 'diverged'
+  const header = [
     'method',
     'k',
     ...curves[0].distances.map(({ step }) => `step ${step}`),
@@ -128,19 +140,19 @@ function tableOf({
   const rows = curves.map(({ method, k, distances, tailDistance, firstWithinFifth }) => [
     quadraticMethods[method].title,
     k === null ? 'all' : String(k),
-    ...distances.map(({ distance }) => shown(distance)),
-    shown(tailDistance),
+    ...distances.map(({ distance }) => formatDistance(distance)),
+    formatDistance(tailDistance),
     firstWithinFifth === null ? 'never' : `step ${firstWithinFifth}`,
   ])
-  const widths = head.map((_, column) =>
-    Math.max(...[head, ...rows].map((row) => row[column].length)),
+  const widths = header.map((_, column) =>
+    Math.max(...[header, ...rows].map((row) => row[column].length)),
   )
-  const line = (row: string[]) =>
+  const formatRow = (row: string[]) =>
     row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]) : cell.padStart(widths[i]))).join('  ')
   return [
     `distance to the optimum: ${workers} workers, ${dimension} dimensions, beta ${experiment.beta}, learning rate ${experiment.learningRate}; ${startDistance.toPrecision(3)} at the start`,
     '',
-    ...[head, ...rows].map(line),
+    ...[header, ...rows].map(formatRow),
     '',
     'tail mean: over the last 10 % of the steps; within 20 %: first step that ends within a fifth of the distance at the start.',
     "The constants are chosen: those of the GMC paper's section 3.2 are lost.",

@@ -1,3 +1,9 @@
+/*
+ * `lab verify FILE...`: recomputes reference cases on a backend, and prints a line for each. A case
+ * is either the trajectory of an algorithm on a small quadratic, or a model case: the logits and
+ * gradients that PyTorch has computed for a model.
+ */
+
 import path from 'node:path'
 import { Command, Option } from 'commander'
 import { acceptOneOf } from '../../../cli/flags/flag-values.ts'
@@ -10,13 +16,12 @@ import {
   openBackend,
   type RunConfig,
 } from '../../../engine/index.ts'
-import type { CaseResult, HandedCase, VerifyPort } from '../verify/case-result.ts'
+import type { CaseResult, PageCase, VerifyPort } from '../verify/case-result.ts'
 import { type CaseFile, readCase, readModelCase } from '../verify/cases.ts'
 import { verifyModelCase } from '../verify/model-case.ts'
 import { verifyTrajectory } from '../verify/trajectory.ts'
 
-/** `lab verify FILE...`: computes reference cases on a backend, and prints a line for each. */
-export function verifyCommand(): Command {
+export function createVerifyCommand(): Command {
   return new Command('verify')
     .description(
       'Check algorithms and models against reference cases (trajectories, and model cases by manifest or folder)',
@@ -42,28 +47,31 @@ export function verifyCommand(): Command {
       ) => {
         // All files are read first, so that a mistyped name is reported before a browser starts.
         const cases = await Promise.all(files.map(readCase))
-        const runner = await (isOnGpu(backend) ? inChromium(backend, softwareGpu) : inNode(backend))
-        const count = { passed: 0, failed: 0, 'not-implemented': 0 }
+        const runner = await (isOnGpu(backend)
+          ? openChromiumRunner(backend, softwareGpu)
+          : openNodeRunner(backend))
+        const countByStatus = { passed: 0, failed: 0, 'not-implemented': 0 }
         try {
           process.stderr.write(`backend: ${runner.reason}\n`)
           for (const file of cases) {
             const result = await runner.run(file)
-            count[result.status]++
-            process.stdout.write(`${lineOf(result)}\n`)
+            countByStatus[result.status]++
+            process.stdout.write(`${formatCaseResult(result)}\n`)
           }
         } finally {
           await runner.close()
         }
-        const failed = count.failed + count['not-implemented']
-        process.stdout.write(
-          `${count.passed} passed, ${failed} failed${count['not-implemented'] > 0 ? ` (${count['not-implemented']} of them not implemented)` : ''}\n`,
-        )
-        if (failed > 0) process.exitCode = 1
+        const unimplementedCount = countByStatus['not-implemented']
+        const failedCount = countByStatus.failed + unimplementedCount
+        const remark =
+          unimplementedCount > 0 ? ` (${unimplementedCount} of them not implemented)` : ''
+        process.stdout.write(`${countByStatus.passed} passed, ${failedCount} failed${remark}\n`)
+        if (failedCount > 0) process.exitCode = 1
       },
     )
 }
 
-function lineOf(result: CaseResult): string {
+function formatCaseResult(result: CaseResult): string {
   if (result.status === 'not-implemented') return `not implemented  ${result.id}: ${result.detail}`
   const { status, id, error, tolerance, detail } = result
   return `${status}  ${id}: largest relative error ${error.toExponential(1)} of ${tolerance.toExponential(0)} allowed (${detail})`
@@ -71,13 +79,13 @@ function lineOf(result: CaseResult): string {
 
 /** Runs cases on one backend. */
 interface CaseRunner {
-  /** tells the user which backend computes, and why */
+  /** Tells the user which backend computes, and why. */
   reason: string
   run(file: CaseFile): Promise<CaseResult>
   close(): Promise<void>
 }
 
-async function inNode(name: RunConfig['backend']): Promise<CaseRunner> {
+async function openNodeRunner(name: RunConfig['backend']): Promise<CaseRunner> {
   const backend = await openBackend(await chooseBackend(name))
   return {
     reason: backend.choice.reason,
@@ -89,8 +97,11 @@ async function inNode(name: RunConfig['backend']): Promise<CaseRunner> {
   }
 }
 
-/** For the backends that need WebGPU or WebGL. */
-async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Promise<CaseRunner> {
+/** Runs cases in headless Chromium, for the backends that need WebGPU or WebGL. */
+async function openChromiumRunner(
+  name: RunConfig['backend'],
+  softwareGpu?: boolean,
+): Promise<CaseRunner> {
   // The server is slow to load, and the backends of Node do without it.
   const { startServer } = await import('../../../cli/server/server.ts')
   await ensurePrerequisites({ chromium: true, build: true })
@@ -108,10 +119,11 @@ async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Pr
       (backend) => (globalThis as unknown as { verify: VerifyPort }).verify.open(backend),
       name,
     )
-    let cases = 0
-    const hand = async (file: CaseFile): Promise<HandedCase> => {
+    let routeCount = 0
+    // The page fetches the files of a model case, so they are served under a route of their own.
+    const toPageCase = async (file: CaseFile): Promise<PageCase> => {
       if (file.kind === 'trajectory') return { kind: 'trajectory', json: file.json }
-      const folder = `${server.url}case-${cases++}`
+      const folder = `${server.url}case-${routeCount++}`
       await page.route(`${folder}/*`, (route) =>
         route.fulfill({
           path: path.join(file.folder, path.basename(new URL(route.request().url()).pathname)),
@@ -122,10 +134,10 @@ async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Pr
     return {
       reason: `${reason}, in headless Chromium`,
       run: async (file) => {
-        const handed = await hand(file)
+        const pageCase = await toPageCase(file)
         return page.evaluate(
-          (handed) => (globalThis as unknown as { verify: VerifyPort }).verify.run(handed),
-          handed,
+          (pageCase) => (globalThis as unknown as { verify: VerifyPort }).verify.run(pageCase),
+          pageCase,
         )
       },
       close,

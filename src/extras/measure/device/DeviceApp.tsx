@@ -1,3 +1,8 @@
+/*
+ * The page "How fast is my device?". It times training on each engine (a backend of the lab, or
+ * TensorFlow.js), and shows the speeds, the bottlenecks and a report to copy.
+ */
+
 import { proxy } from 'comlink'
 import { readPageQuery } from '../../../app/api/base.ts'
 import { Page } from '../../../app/api/side-page.ts'
@@ -5,18 +10,17 @@ import { HeadedTable } from '../../../app/api/tables.ts'
 import { connectJobGroup, describeBrowser } from '../../../app/api/threads.ts'
 import { Card, CopyButton } from '../../../app/api/widgets.ts'
 import { getErrorMessage, modelNames } from '../../../engine/index.ts'
-import { requestOf } from './address.ts'
+import { parseMeasureRequest } from './address.ts'
 import type { DeviceSpeed, EngineSpeed } from './device-speed.ts'
 import type { jobs, MeasureRequest } from './jobs.ts'
-import { rateText, speedReport } from './report.ts'
+import { formatSpeed, formatSpeedReport } from './report.ts'
 import { texts } from './texts.ts'
 import './device.css'
 import { Button, Group, Progress } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 
-/** Measures how fast this device trains. */
 export function DeviceApp() {
-  const { request, problems } = useMemo(() => requestOf(readPageQuery(), modelNames), [])
+  const { request, problems } = useMemo(() => parseMeasureRequest(readPageQuery(), modelNames), [])
   const measurement = useMeasurement(request)
   const { speed, state, start, stop } = measurement
   return (
@@ -30,54 +34,62 @@ export function DeviceApp() {
         ))}
         <Group gap={10}>
           <Button size="sm" onClick={state === 'running' ? stop : start}>
-            {state === 'running' ? texts.stop : state === 'idle' ? texts.start : texts.again}
+            {buttonLabels[state]}
           </Button>
         </Group>
         {state === 'running' && (
-          <Progress value={100 * doneOf(speed).share} aria-label={texts.title} />
+          <Progress value={100 * countProgress(speed).share} aria-label={texts.title} />
         )}
-        <p role="status">{statusOf(measurement)}</p>
+        <p role="status">{formatStatus(measurement)}</p>
       </div>
       {speed && <SpeedsCard speed={speed} />}
       {speed?.models.some(({ limits }) => limits) && <LimitsCard speed={speed} />}
-      {speed && state === 'finished' && <ReportCard report={speedReport(speed, placeName())} />}
+      {speed && state === 'finished' && (
+        <ReportCard report={formatSpeedReport(speed, describeDevice())} />
+      )}
     </Page>
   )
 }
 
-const placeName = () =>
+const describeDevice = () =>
   `${describeBrowser(navigator.userAgent)}, ${navigator.hardwareConcurrency} cores`
 
-/** How many speeds and limits are known. */
-function doneOf(speed: DeviceSpeed | null) {
+/** Counts the finished speed measurements. `share` also includes the profiling of each model. */
+function countProgress(speed: DeviceSpeed | null) {
   const speeds = speed?.models.flatMap(({ engines }) => engines) ?? []
-  const done = speeds.filter(
+  const doneCount = speeds.filter(
     ({ imagesPerSecond, problem }) => imagesPerSecond !== null || problem !== null,
   ).length
-  const limits = speed?.models.filter((model) => model.limits).length ?? 0
+  const profiledCount = speed?.models.filter((model) => model.limits).length ?? 0
   return {
-    done,
-    all: speeds.length,
-    share: speed ? (done + limits) / (speeds.length + speed.models.length) : 0,
+    doneCount,
+    totalCount: speeds.length,
+    share: speed ? (doneCount + profiledCount) / (speeds.length + speed.models.length) : 0,
   }
 }
 
-function statusOf({ speed, state, problem }: Measurement): string {
+function formatStatus({ speed, state, problem }: Measurement): string {
   if (problem) return problem
   if (state === 'idle') return ''
-  const { done, all } = doneOf(speed)
+  const { doneCount, totalCount } = countProgress(speed)
   if (state === 'running')
-    return done > 0 && done === all ? texts.limits : texts.progress(done, all)
-  const [best] = (speed?.models ?? [])
+    return doneCount > 0 && doneCount === totalCount
+      ? texts.profiling
+      : texts.progress(doneCount, totalCount)
+  const [fastestEngine] = (speed?.models ?? [])
     .flatMap(({ model, engines }) => engines.map((engine) => ({ model, ...engine })))
     .filter(({ model }) => model === speed?.models[0].model)
     .sort((a, b) => (b.imagesPerSecond ?? 0) - (a.imagesPerSecond ?? 0))
-  return best?.imagesPerSecond
-    ? texts.finished(best.model, rateText(best.imagesPerSecond), texts.on[best.engine])
-    : texts.nothing
+  return fastestEngine?.imagesPerSecond
+    ? texts.finished(
+        fastestEngine.model,
+        formatSpeed(fastestEngine.imagesPerSecond),
+        texts.enginePhrases[fastestEngine.engine],
+      )
+    : texts.nothingMeasured
 }
 
-/** Images a second, by model and engine. The fastest engine of each model is marked. */
+/** Shows images per second, by model and engine. The fastest engine of each model is marked. */
 function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
   return (
     <Card title={texts.speeds} help={texts.speedsHelp} className="figures">
@@ -85,16 +97,18 @@ function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
         heads={[texts.model, ...models[0].engines.map(({ engine }) => texts.engines[engine])]}
       >
         {models.map(({ model, engines }) => {
-          const best = Math.max(...engines.map(({ imagesPerSecond }) => imagesPerSecond ?? 0))
+          const bestSpeed = Math.max(...engines.map(({ imagesPerSecond }) => imagesPerSecond ?? 0))
           return (
             <tr key={model}>
               <th scope="row">{model}</th>
-              {engines.map((one) => (
+              {engines.map((engineSpeed) => (
                 <td
-                  key={one.engine}
-                  data-best={(best > 0 && one.imagesPerSecond === best) || undefined}
+                  key={engineSpeed.engine}
+                  data-best={
+                    (bestSpeed > 0 && engineSpeed.imagesPerSecond === bestSpeed) || undefined
+                  }
                 >
-                  <Speed {...one} />
+                  <Speed {...engineSpeed} />
                 </td>
               ))}
             </tr>
@@ -117,38 +131,47 @@ function SpeedsCard({ speed: { models } }: { speed: DeviceSpeed }) {
 function Speed({ imagesPerSecond, problem, tested }: EngineSpeed) {
   if (problem !== null) return texts.failed
   if (imagesPerSecond === null) return '…'
-  return <span title={tested ? texts.tested : undefined}>{rateText(imagesPerSecond)}</span>
+  return (
+    <span title={tested ? texts.selfTestPassed : undefined}>{formatSpeed(imagesPerSecond)}</span>
+  )
 }
 
-const percent = (share: number | null | undefined) =>
+const formatPercent = (share: number | null | undefined) =>
   share == null ? '–' : `${(100 * share).toFixed(0)} %`
 
-/** What the device reaches at all, and how much of it a training step uses. */
+/**
+ * Shows the device's peak compute and memory bandwidth, and how much of them a training step uses.
+ */
 function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { speed: DeviceSpeed }) {
-  const hasMemory = models.some(({ limits }) => limits?.shareOfMemory != null)
+  const hasMemoryShare = models.some(({ limits }) => limits?.shareOfMemory != null)
   return (
-    <Card title={texts.what} help={texts.whatHelp} className="figures">
+    <Card title={texts.limitsTitle} help={texts.limitsHelp} className="figures">
       <dl className="device-facts">
-        <dt>{texts.card}</dt>
+        <dt>{texts.gpuLabel}</dt>
         <dd>{adapter ?? texts.noGpu}</dd>
-        {peakGflops !== null && <dt>{texts.peakOf}</dt>}
-        {peakGflops !== null && <dd>{rateText(peakGflops)} GFLOP/s</dd>}
-        {memoryGBs !== null && <dt>{texts.memoryOf}</dt>}
-        {memoryGBs !== null && <dd>{rateText(memoryGBs)} GB/s</dd>}
+        {peakGflops !== null && <dt>{texts.peakLabel}</dt>}
+        {peakGflops !== null && <dd>{formatSpeed(peakGflops)} GFLOP/s</dd>}
+        {memoryGBs !== null && <dt>{texts.memoryLabel}</dt>}
+        {memoryGBs !== null && <dd>{formatSpeed(memoryGBs)} GB/s</dd>}
       </dl>
       <HeadedTable
         className="device-limits"
-        heads={[texts.model, texts.peak, ...(hasMemory ? [texts.memory] : []), texts.slowest]}
+        heads={[
+          texts.model,
+          texts.peakShareColumn,
+          ...(hasMemoryShare ? [texts.memoryShareColumn] : []),
+          texts.slowest,
+        ]}
       >
         {models.map(({ model, limits }) => (
           <tr key={model}>
             <th scope="row">{model}</th>
-            <td>{percent(limits?.shareOfPeak)}</td>
-            {hasMemory && <td>{percent(limits?.shareOfMemory)}</td>}
+            <td>{formatPercent(limits?.shareOfPeak)}</td>
+            {hasMemoryShare && <td>{formatPercent(limits?.shareOfMemory)}</td>}
             <td>
               {limits?.slowest.map(({ kernel, size, share }) => (
                 <div key={`${kernel} ${size}`}>
-                  {percent(share)} {kernel} <span className="dim">{size}</span>
+                  {formatPercent(share)} {kernel} <span className="dim">{size}</span>
                 </div>
               )) ?? '…'}
             </td>
@@ -159,7 +182,7 @@ function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { spe
   )
 }
 
-/** Everything that was measured, as one block to copy. */
+/** Shows all results as one block of text to copy. */
 function ReportCard({ report }: { report: string }) {
   return (
     <Card title={texts.report} help={texts.reportHelp} className="figures">
@@ -178,34 +201,36 @@ function ReportCard({ report }: { report: string }) {
 }
 
 interface Measurement {
-  /** everything known so far; null before the first result */
+  /** All results so far, or null before the first. */
   speed: DeviceSpeed | null
   state: 'idle' | 'running' | 'finished'
   problem: string | null
 }
 
-const idle: Measurement = { speed: null, state: 'idle', problem: null }
+const buttonLabels = { idle: texts.start, running: texts.stop, finished: texts.measureAgain }
+
+const idleMeasurement: Measurement = { speed: null, state: 'idle', problem: null }
 
 /** Measures in a thread, which ends with the measurement or the page. */
 function useMeasurement(request: MeasureRequest) {
-  const [measurement, setMeasurement] = useState(idle)
-  const [stopping, setStopping] = useState<AbortController | null>(null)
-  useEffect(() => () => stopping?.abort(), [stopping])
-  const end = (problem: string | null) => {
+  const [measurement, setMeasurement] = useState(idleMeasurement)
+  const [abortController, setAbortController] = useState<AbortController | null>(null)
+  useEffect(() => () => abortController?.abort(), [abortController])
+  const finish = (problem: string | null) => {
     setMeasurement((current) => ({ ...current, state: 'finished', problem }))
-    setStopping(null)
+    setAbortController(null)
   }
   const start = () => {
-    const next = new AbortController()
-    const show = (speed: DeviceSpeed) => setMeasurement((current) => ({ ...current, speed }))
+    const controller = new AbortController()
+    const showSpeed = (speed: DeviceSpeed) => setMeasurement((current) => ({ ...current, speed }))
     connectJobGroup<typeof jobs>('measure')
-      .inThread((jobs) => jobs.measureDevice(request, proxy(show)), next.signal)
+      .inThread((jobs) => jobs.measureDevice(request, proxy(showSpeed)), controller.signal)
       .then(
-        () => end(null),
-        (error: unknown) => end(getErrorMessage(error)),
+        () => finish(null),
+        (error: unknown) => finish(getErrorMessage(error)),
       )
-    setMeasurement({ ...idle, state: 'running' })
-    setStopping(next)
+    setMeasurement({ ...idleMeasurement, state: 'running' })
+    setAbortController(controller)
   }
-  return { ...measurement, start, stop: () => end(null) }
+  return { ...measurement, start, stop: () => finish(null) }
 }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { requestOf } from './address.ts'
+import { parseMeasureRequest } from './address.ts'
 
-it('measures what the address says, and names what it cannot use', () => {
-  const read = (query: string) => requestOf(new URLSearchParams(query), ['cnn', 'vit'])
+it('reads the request from the URL, and reports invalid values', () => {
+  const read = (query: string) => parseMeasureRequest(new URLSearchParams(query), ['cnn', 'vit'])
   expect(read('')).toEqual({
     request: { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 },
     problems: [],

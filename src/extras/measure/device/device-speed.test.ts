@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { type DeviceSpeed, measureDevice } from './device-speed.ts'
-import { speedLine } from './report.ts'
+import { formatSpeedLine } from './report.ts'
 
-it('measures the engines that work here, says what limits the first, and why others do not work', {
+it('measures the available engines, profiles the first, and reports why the others fail', {
   tags: 'long',
 }, async () => {
   let speed: DeviceSpeed | null = null
@@ -33,7 +33,7 @@ it('measures the engines that work here, says what limits the first, and why oth
   expect(limits?.shareOfPeak).toBeGreaterThan(0)
 })
 
-it('puts everything into one line that can be sent', () => {
+it('formats all results as one line', () => {
   const engines = [
     { engine: 'wgsl' as const, imagesPerSecond: 5312, problem: null, tested: true },
     { engine: 'simd' as const, imagesPerSecond: null, problem: 'out of\nmemory', tested: false },
@@ -45,7 +45,7 @@ it('puts everything into one line that can be sent', () => {
     peakGflops: 912,
     memoryGBs: null,
   }
-  expect(speedLine(speed, 'Chrome 156, 8 cores')).toBe(
+  expect(formatSpeedLine(speed, 'Chrome 156, 8 cores')).toBe(
     'Tabswarm speed, images/s in batches of 32: cnn wgsl 5,300 (self-test passed), simd failed (out of memory) (910 GFLOP/s, a card, Chrome 156, 8 cores)',
   )
 })

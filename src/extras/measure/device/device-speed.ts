@@ -1,6 +1,6 @@
 /*
- * Measures how fast this device trains, with the lab's own engines and with TensorFlow.js, and what
- * limits it.
+ * Measures how fast this device trains on each engine (a backend of the lab, or TensorFlow.js), and
+ * how close the first engine comes to the device's peak compute and memory bandwidth.
  */
 
 import {
@@ -32,54 +32,56 @@ import {
   shapes10,
   timeLoops,
 } from '../../../engine/index.ts'
-import { inTurns, ROUNDS } from './turns.ts'
+import { BENCH_ROUNDS, measureInTurns } from './turns.ts'
 
 export interface SpeedOptions {
   models: readonly ModelName[]
-  /** the lab's own first; those that this device lacks are reported as such */
+  /** The lab's own engines come first. Those that this device lacks are reported as failed. */
   engines: readonly BackendName[]
-  /** images per step, or for a model of text as many stretches of text */
+  /** The number of images or text sequences per step. */
   batch: number
-  /** time of training for each model on each engine */
+  /** The training time for each model on each engine. */
   seconds: number
 }
 
 /** How fast an engine trains a model. */
 export interface EngineSpeed {
   engine: BackendName
-  /** null until it is measured, and if that is impossible */
+  /** Null until it is measured, and if the engine fails. */
   imagesPerSecond: number | null
-  /** why it cannot be measured */
+  /** The reason why the engine has failed. */
   problem: string | null
-  /** whether the engine has compared itself with the CPU, as it does on GPUs */
+  /**
+   * Whether the engine has compared its results with the CPU's in a self-test, as it does on GPUs.
+   */
   tested: boolean
   /**
-   * from choosing the engine to the loss of its first step; on WebGPU with compiling, the self-test
-   * and autotuning
+   * The time from choosing the engine to its first loss. On WebGPU it includes compiling, the
+   * self-test and autotuning.
    */
   firstStepSeconds?: number
   selfTest?: SelfTest | null
-  /** as in `BackendChoice`; it names kernels that were ruled out */
+  /** The `reason` of the `BackendChoice`, which names the kernels that were ruled out. */
   reason?: string
 }
 
-/** What limits a training step of a model on the first engine. */
+/** The bottlenecks of a model's training step on the first engine. */
 export interface StepLimits {
-  /** speed of convolutions and matrix products, as a share of `peakGflops` */
+  /** The speed of convolutions and matrix products, as a share of `peakGflops`. */
   shareOfPeak: number
   /**
-   * speed of reading and writing, as a share of `memoryGBs`; null on the CPU, where most of it goes
-   * through caches
+   * The memory traffic per second, as a share of `memoryGBs`. Null on the CPU, where most of it
+   * goes through caches.
    */
   shareOfMemory: number | null
-  /** the kernels that take the most time, and their share of it */
+  /** The kernels that take the most time, and their share of it. */
   slowest: (Pick<KernelTime, 'kernel' | 'size'> & { share: number })[]
 }
 
 export interface ModelSpeed {
   model: ModelName
   engines: EngineSpeed[]
-  /** null until they are measured */
+  /** Null until the step has been profiled. */
   limits: StepLimits | null
 }
 
@@ -87,29 +89,25 @@ export interface DeviceSpeed {
   adapter: string | null
   batch: number
   models: ModelSpeed[]
-  /**
-   * what the first engine reaches with multiply-adds in registers alone; null until it is measured
-   */
+  /** The first engine's speed with multiply-adds in registers alone. Null until it is measured. */
   peakGflops: number | null
-  /** what it reaches when it adds long vectors, in GB/s */
+  /** The first engine's memory bandwidth in GB/s, measured by adding long vectors. */
   memoryGBs: number | null
 }
 
-const MAX_KERNELS = 3
-/** for each kernel */
+const MAX_LISTED_KERNELS = 3
+/** How long each kernel is timed. */
 const KERNEL_SECONDS = 0.03
 
-/**
- * The engines to compare on this device: the lab's own and TensorFlow.js, on its GPU if it has one.
- */
-export async function enginesHere(): Promise<BackendName[]> {
+/** Returns the engines to compare: the lab's own and TensorFlow.js, on the GPU if there is one. */
+export async function listAvailableEngines(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
-  const onGpu: BackendName[] = (await hasFloat16Shaders()) ? ['wgsl', 'wgsl-f16'] : ['wgsl']
-  return inBrowser() ? [...onGpu, 'webgpu', 'simd'] : [...onGpu, 'simd']
+  const gpuEngines: BackendName[] = (await hasFloat16Shaders()) ? ['wgsl', 'wgsl-f16'] : ['wgsl']
+  return inBrowser() ? [...gpuEngines, 'webgpu', 'simd'] : [...gpuEngines, 'simd']
 }
 
-/** Measures how fast this device trains. Yields everything known so far after each measurement. */
+/** Runs all measurements, and yields the partial result after each of them. */
 export async function* measureDevice({
   models,
   engines,
@@ -132,13 +130,13 @@ export async function* measureDevice({
     peakGflops: null,
     memoryGBs: null,
   }
-  // They have no store, so everything is tuned anew, as on a first visit.
+  // These selectors have no cache, so all kernels are autotuned anew, as on a first visit.
   const selectors = engines.map(() => new BackendSelector())
-  /** the first engine, for each model with its kernels */
-  const firsts = new Map<ModelSpeed, SelectedBackend>()
+  /** For each model, the first engine's backend with its autotuned kernels. */
+  const firstBackends = new Map<ModelSpeed, SelectedBackend>()
   yield result
-  for (const one of result.models) {
-    const model = buildModel(one.model, shapes10.manifest)
+  for (const modelSpeed of result.models) {
+    const model = buildModel(modelSpeed.model, shapes10.manifest)
     const workload = {
       model,
       batch,
@@ -146,39 +144,42 @@ export async function* measureDevice({
       gradients: Number.POSITIVE_INFINITY,
       evaluated: batch,
     }
-    const open = async (engine: BackendName) => {
+    const openEngine = async (engine: BackendName) => {
       const backend = await selectors[engines.indexOf(engine)].open(engine, workload)
-      if (engine === engines[0]) firsts.set(one, backend)
+      if (engine === engines[0]) firstBackends.set(modelSpeed, backend)
       return backend
     }
-    yield* compare(result, model, one.engines, open, seconds)
+    yield* compareEngines(result, model, modelSpeed.engines, openEngine, seconds)
   }
-  const working = [...firsts].filter(([one]) => one.engines[0].problem === null)
-  const usable = working.find(([, backend]) => backend.usable())
-  if (usable) result.memoryGBs = await memorySpeed(usable[1])
+  const workingEntries = [...firstBackends].filter(
+    ([modelSpeed]) => modelSpeed.engines[0].problem === null,
+  )
+  const usableEntry = workingEntries.find(([, backend]) => backend.usable())
+  if (usableEntry) result.memoryGBs = await measureMemoryBandwidth(usableEntry[1])
   for (const selector of selectors) selector.close()
   yield result
   if (!(compiledBackendNames as readonly BackendName[]).includes(engines[0])) return
-  for (const [one, backend] of working) {
-    one.limits = await limitsOf(result, one.model, backend)
+  for (const [modelSpeed, backend] of workingEntries) {
+    modelSpeed.limits = await measureStepLimits(result, modelSpeed.model, backend)
     yield result
   }
 }
 
-async function* compare(
+/** Times the engines on one model in turns, and writes the results into `speeds`. */
+async function* compareEngines(
   result: DeviceSpeed,
   model: ReturnType<typeof buildModel>,
   speeds: EngineSpeed[],
-  open: (engine: BackendName) => Promise<Backend>,
+  openEngine: (engine: BackendName) => Promise<Backend>,
   seconds: number,
 ): AsyncGenerator<DeviceSpeed> {
-  const batch = await batchOf(result.batch, model)
-  const rates = new Map<EngineSpeed, number[]>()
+  const batch = await createBenchBatch(result.batch, model)
+  const roundSpeedsByEngine = new Map<EngineSpeed, number[]>()
   let startMs = 0
-  const steps = inTurns<EngineSpeed, BackendLoop>(speeds, {
+  const turns = measureInTurns<EngineSpeed, BackendLoop>(speeds, {
     async open(speed) {
       startMs = performance.now()
-      const backend = await open(speed.engine)
+      const backend = await openEngine(speed.engine)
       speed.reason = backend.choice.reason
       return createTrainingLoop(backend, model, batch)
     },
@@ -193,26 +194,27 @@ async function* compare(
       await loop.step()
     },
     async measure(loop, speed) {
-      const own = [
-        ...(rates.get(speed) ?? []),
-        (1000 * result.batch) / (await timeLoops([loop], (1000 * seconds) / ROUNDS)),
+      const stepMs = await timeLoops([loop], (1000 * seconds) / BENCH_ROUNDS)
+      const roundSpeeds = [
+        ...(roundSpeedsByEngine.get(speed) ?? []),
+        (1000 * result.batch) / stepMs,
       ]
-      rates.set(speed, own)
-      speed.imagesPerSecond = computeMedian(own)
+      roundSpeedsByEngine.set(speed, roundSpeeds)
+      speed.imagesPerSecond = computeMedian(roundSpeeds)
     },
     close: (loop) => loop.dispose(),
-    failed: (speed, problem) => Object.assign(speed, { imagesPerSecond: null, problem }),
+    onFailure: (speed, problem) => Object.assign(speed, { imagesPerSecond: null, problem }),
   })
-  for await (const _ of steps) yield result
+  for await (const _ of turns) yield result
 }
 
-async function limitsOf(
+async function measureStepLimits(
   result: DeviceSpeed,
   model: ModelName,
   { choice, kernels: variants }: SelectedBackend,
 ): Promise<StepLimits> {
   const network = buildModel(model, shapes10.manifest)
-  const batch = await batchOf(result.batch, network)
+  const batch = await createBenchBatch(result.batch, network)
   const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(
     choice,
     network,
@@ -221,8 +223,8 @@ async function limitsOf(
     variants,
   )
   result.peakGflops = Math.max(result.peakGflops ?? 0, peakGflops)
-  const total = kernels.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
-  const moved = isWgsl(choice.name)
+  const totalMs = kernels.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
+  const dispatches = isWgsl(choice.name)
     ? (await loadGpuEstimator()).listDispatchWork({
         backend: choice.name,
         model: network,
@@ -231,13 +233,14 @@ async function limitsOf(
         kernels: variants,
       })
     : null
-  const gigabytes = moved && moved.reduce((sum, { bytes }) => sum + bytes, 0) / 1e9
+  const gigabytes = dispatches && dispatches.reduce((sum, { bytes }) => sum + bytes, 0) / 1e9
+  const achievedGBs = gigabytes && gigabytes / (stepMs / 1000)
   return {
     shareOfPeak: stepGflops / result.peakGflops,
-    shareOfMemory: gigabytes && result.memoryGBs && gigabytes / (stepMs / 1000) / result.memoryGBs,
+    shareOfMemory: achievedGBs && result.memoryGBs && achievedGBs / result.memoryGBs,
     slowest: kernels
-      .slice(0, MAX_KERNELS)
-      .map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / total })),
+      .slice(0, MAX_LISTED_KERNELS)
+      .map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / totalMs })),
   }
 }
 
@@ -246,27 +249,27 @@ export interface StoredBatch extends Batch {
   images: StoredImages
 }
 
-/** Long enough not to fit into caches: 64 MiB. */
-const LONG_VECTOR = 2 ** 24
-const MEMORY_MS = 100
+/** The vectors take 64 MiB each, so that they do not fit into caches. */
+const BANDWIDTH_VECTOR_SIZE = 2 ** 24
+const BANDWIDTH_TEST_MS = 100
 
-/** The speed of v = v + a w on long vectors, which reads two values and writes one, in GB/s. */
-async function memorySpeed(backend: Backend): Promise<number> {
-  const space = backend.vectors(LONG_VECTOR)
+/** Measures the bandwidth in GB/s with v = v + a w, which reads two values and writes one. */
+async function measureMemoryBandwidth(backend: Backend): Promise<number> {
+  const space = backend.vectors(BANDWIDTH_VECTOR_SIZE)
   const [v, w] = [space.zeros(), space.zeros()]
-  const msOf = async (times: number) => {
+  const timeAdditions = async (repetitions: number) => {
     const start = performance.now()
-    for (let i = 0; i < times; i++) v.add(0.5, w)
+    for (let i = 0; i < repetitions; i++) v.add(0.5, w)
     await v.sample(0, 1, 1)
     return performance.now() - start
   }
   try {
-    await msOf(1)
-    const once = await msOf(1)
-    const times = Math.min(1_000, Math.ceil(MEMORY_MS / Math.max(0.1, once)))
-    // The difference leaves out what it takes to start, and to read the result.
-    const ms = ((await msOf(1 + times)) - (await msOf(1))) / times
-    return (3 * 4 * LONG_VECTOR) / Math.max(ms, 1e-3) / 1e6
+    await timeAdditions(1)
+    const singleMs = await timeAdditions(1)
+    const repetitions = Math.min(1_000, Math.ceil(BANDWIDTH_TEST_MS / Math.max(0.1, singleMs)))
+    // The difference cancels the fixed cost of starting and of reading the result.
+    const ms = ((await timeAdditions(1 + repetitions)) - (await timeAdditions(1))) / repetitions
+    return (3 * 4 * BANDWIDTH_VECTOR_SIZE) / Math.max(ms, 1e-3) / 1e6
   } finally {
     v.dispose()
     w.dispose()
@@ -274,10 +277,10 @@ async function memorySpeed(backend: Backend): Promise<number> {
 }
 
 /**
- * Images of Shapes-10, as they are stored, for every engine to train on; for a model of text,
- * random bytes.
+ * Returns the batch on which all engines train: unnormalized images of the synthetic data set
+ * Shapes-10, or random bytes for a text model.
  */
-export async function batchOf(
+export async function createBenchBatch(
   count: number,
   { positions }: Pick<Model, 'positions'> = { positions: 1 },
 ): Promise<StoredBatch> {

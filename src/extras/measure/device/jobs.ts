@@ -1,19 +1,24 @@
+/*
+ * The work that the device page runs in a thread.
+ */
+
 import type { ModelName } from '../../../engine/index.ts'
-import { type DeviceSpeed, enginesHere, measureDevice } from './device-speed.ts'
+import { type DeviceSpeed, listAvailableEngines, measureDevice } from './device-speed.ts'
 
 export interface MeasureRequest {
   models: ModelName[]
   batch: number
-  /** time for each model on each engine */
+  /** The training time for each model on each engine. */
   seconds: number
 }
 
 export const jobs = {
   /**
-   * Measures models on every engine of this device, and tells all that is known after each of them.
+   * Measures the models on every engine of this device, and reports the partial result after each
+   * measurement.
    */
-  async measureDevice(request: MeasureRequest, tell: (speed: DeviceSpeed) => unknown) {
-    for await (const speed of measureDevice({ ...request, engines: await enginesHere() }))
-      await tell(speed)
+  async measureDevice(request: MeasureRequest, onProgress: (speed: DeviceSpeed) => unknown) {
+    for await (const speed of measureDevice({ ...request, engines: await listAvailableEngines() }))
+      await onProgress(speed)
   },
 }

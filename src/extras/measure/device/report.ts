@@ -1,41 +1,43 @@
-/* What was measured on a device, as text that people can send. */
+/*
+ * Formats a device's measured training speeds as text that people can copy and send. An engine is a
+ * backend of the lab, or TensorFlow.js.
+ */
 
 import type { DeviceSpeed, EngineSpeed } from './device-speed.ts'
 
-/** Rounds a speed to what two measurements have in common. */
-export const rateText = (imagesPerSecond: number) =>
-  Number(imagesPerSecond.toPrecision(2)).toLocaleString('en')
+/** Formats a speed with two significant digits, which is as far as repeated measurements agree. */
+export const formatSpeed = (speed: number) => Number(speed.toPrecision(2)).toLocaleString('en')
 
 /**
- * The results in one line that people can send: `Tabswarm speed, images/s in batches of 32: cnn
- * wgsl 5,300, simd 1,200; ... (nvidia ampere, Chrome 156)`
- * @param place the program that has measured, and its machine
+ * Formats the results as one line: `Tabswarm speed, images/s in batches of 32: cnn wgsl 5,300, simd
+ * 1,200; ... (nvidia ampere, Chrome 156)`
+ * @param environment describes the browser or Node, and the machine
  */
-export function speedLine(
+export function formatSpeedLine(
   { adapter, batch, models, peakGflops, memoryGBs }: DeviceSpeed,
-  place: string,
+  environment: string,
 ): string {
   const speeds = models.map(({ model, engines }) => {
-    const own = engines.map(({ engine, imagesPerSecond, problem, tested }) => {
-      const measured =
+    const engineTexts = engines.map(({ engine, imagesPerSecond, problem, tested }) => {
+      const speedText =
         imagesPerSecond === null
           ? 'not measured'
-          : `${rateText(imagesPerSecond)}${tested ? ' (self-test passed)' : ''}`
-      return `${engine} ${problem === null ? measured : `failed (${problem})`}`
+          : `${formatSpeed(imagesPerSecond)}${tested ? ' (self-test passed)' : ''}`
+      return `${engine} ${problem === null ? speedText : `failed (${problem})`}`
     })
-    return `${model} ${own.join(', ')}`
+    return `${model} ${engineTexts.join(', ')}`
   })
-  const peak = peakGflops === null ? [] : [`${rateText(peakGflops)} GFLOP/s`]
-  const memory = memoryGBs === null ? [] : [`${rateText(memoryGBs)} GB/s`]
-  const facts = [...peak, ...memory, adapter ?? 'no GPU', place]
+  const peak = peakGflops === null ? [] : [`${formatSpeed(peakGflops)} GFLOP/s`]
+  const memory = memoryGBs === null ? [] : [`${formatSpeed(memoryGBs)} GB/s`]
+  const facts = [...peak, ...memory, adapter ?? 'no GPU', environment]
   return `Tabswarm speed, images/s in batches of ${batch}: ${speeds.join('; ')} (${facts.join(', ')})`.replace(
     /\s+/g,
     ' ',
   )
 }
 
-/** What is known about an engine besides its speed. */
-function detailsOf({ firstStepSeconds, selfTest, reason }: EngineSpeed): string[] {
+/** Lists an engine's time to its first step, and the results of its self-test. */
+function listEngineDetails({ firstStepSeconds, selfTest, reason }: EngineSpeed): string[] {
   const details =
     firstStepSeconds === undefined ? [] : [`first step after ${firstStepSeconds.toFixed(1)} s`]
   if (!selfTest) return details
@@ -48,22 +50,28 @@ function detailsOf({ firstStepSeconds, selfTest, reason }: EngineSpeed): string[
   ]
 }
 
-/** A paragraph for each model, and `speedLine` as the last line, where programs look for it. */
-export function speedReport(speed: DeviceSpeed, place: string): string {
+/**
+ * Formats a paragraph for each model. The last line is that of `formatSpeedLine`, where programs
+ * look for it.
+ */
+export function formatSpeedReport(speed: DeviceSpeed, environment: string): string {
   const paragraphs = speed.models.map(({ model, engines, limits }) => {
-    const measured = engines.flatMap((one) =>
-      one.imagesPerSecond === null
-        ? []
-        : `${one.engine}: ${[`${rateText(one.imagesPerSecond)} images/s`, ...detailsOf(one)].join('\n    ')}`,
-    )
-    const slowest = limits?.slowest.map(
+    const engineLines = engines.flatMap((engineSpeed) => {
+      if (engineSpeed.imagesPerSecond === null) return []
+      const lines = [
+        `${formatSpeed(engineSpeed.imagesPerSecond)} images/s`,
+        ...listEngineDetails(engineSpeed),
+      ]
+      return `${engineSpeed.engine}: ${lines.join('\n    ')}`
+    })
+    const kernelLines = limits?.slowest.map(
       ({ kernel, size, share }) => `\n    ${(100 * share).toFixed(0)} % ${kernel} (${size})`,
     )
     return [
       model,
-      ...measured,
-      ...(slowest ? [`slowest kernels of ${engines[0].engine}:${slowest.join('')}`] : []),
+      ...engineLines,
+      ...(kernelLines ? [`slowest kernels of ${engines[0].engine}:${kernelLines.join('')}`] : []),
     ].join('\n  ')
   })
-  return [...paragraphs, speedLine(speed, place)].join('\n\n')
+  return [...paragraphs, formatSpeedLine(speed, environment)].join('\n\n')
 }

@@ -1,3 +1,7 @@
+/*
+ * The texts of the page that measures a device's training speed.
+ */
+
 import type { BackendName } from '../../../engine/index.ts'
 
 export const texts = {
@@ -6,13 +10,13 @@ export const texts = {
   introduction:
     'Each model trains for a few seconds on each engine, in turns, with made-up images. Close other programs first, and keep this page in front. Nothing is sent anywhere.',
   start: 'Measure',
-  again: 'Measure again',
+  measureAgain: 'Measure again',
   stop: 'Stop',
-  progress: (done: number, all: number) => `${done} of ${all} measurements`,
-  limits: 'Now what limits it …',
+  progress: (doneCount: number, totalCount: number) => `${doneCount} of ${totalCount} measurements`,
+  profiling: 'Now what limits it …',
   finished: (model: string, rate: string, engine: string) =>
     `This device learns from ${rate} images a second with ${model}, ${engine}.`,
-  nothing: 'Nothing was measured.',
+  nothingMeasured: 'Nothing was measured.',
   speeds: 'Images a second',
   speedsHelp:
     'The median of three rounds, with steps pipelined as in a run. The lab chooses the fastest engine by itself, but never the one with 16-bit floats, whose results are less exact. TensorFlow.js is here to compare.',
@@ -28,7 +32,7 @@ export const texts = {
     webgl: 'TensorFlow.js, WebGL',
     cpu: 'TensorFlow.js, plain',
   } satisfies Record<BackendName, string>,
-  on: {
+  enginePhrases: {
     wgsl: 'on its GPU',
     'wgsl-f16': 'on its GPU with 16-bit floats',
     simd: 'on one core of its CPU',
@@ -40,17 +44,17 @@ export const texts = {
     cpu: 'with TensorFlow.js',
   } satisfies Record<BackendName, string>,
   failed: 'failed',
-  tested: 'Its results were compared with the CPU’s, and agree.',
-  what: 'What limits it',
-  whatHelp:
+  selfTestPassed: 'Its results were compared with the CPU’s, and agree.',
+  limitsTitle: 'What limits it',
+  limitsHelp:
     'The share of what the device reaches with multiplications and additions alone, and of its speed of reading and writing memory. The kernels that take the most time are the first to improve.',
-  peak: 'Of its peak',
-  memory: 'Of its memory speed',
+  peakShareColumn: 'Of its peak',
+  memoryShareColumn: 'Of its memory speed',
   slowest: 'Slowest kernels',
-  card: 'GPU',
+  gpuLabel: 'GPU',
   noGpu: 'none that WebGPU can use',
-  peakOf: 'Peak',
-  memoryOf: 'Memory',
+  peakLabel: 'Peak',
+  memoryLabel: 'Memory',
   copy: 'Copy the report',
   copied: 'Copied',
   report: 'Report',

@@ -1,51 +1,56 @@
-import { getErrorMessage } from '../../../engine/index.ts'
-/**
- * Engines take turns in this many rounds, so that other load on the device affects all of them
+/*
+ * Benchmarks several engines round-robin, so that other load on the device affects all of them
  * alike.
  */
-export const ROUNDS = 3
 
-/** How to measure engines: each is opened and prepared, and then measured once in every round. */
-export interface Turns<Engine, Opened> {
-  open(engine: Engine): Promise<Opened>
-  prepare(opened: Opened, engine: Engine): Promise<void>
-  measure(opened: Opened, engine: Engine, round: number): Promise<void>
-  close(opened: Opened): void | Promise<void>
+import { getErrorMessage } from '../../../engine/index.ts'
+/** How often each engine is measured. */
+export const BENCH_ROUNDS = 3
+
+/**
+ * The steps of a benchmark. Each engine is opened and prepared, and then measured once in every
+ * round.
+ */
+export interface BenchSteps<Engine, Session> {
+  open(engine: Engine): Promise<Session>
+  prepare(session: Session, engine: Engine): Promise<void>
+  measure(session: Session, engine: Engine, round: number): Promise<void>
+  close(session: Session): void | Promise<void>
   /** Called when an engine fails. It is then closed and left out. */
-  failed(engine: Engine, reason: string): void
+  onFailure(engine: Engine, reason: string): void
 }
 
 /** Measures engines in turns, and yields after each step. */
-export async function* inTurns<Engine, Opened>(
+export async function* measureInTurns<Engine, Session>(
   engines: readonly Engine[],
-  turns: Turns<Engine, Opened>,
+  steps: BenchSteps<Engine, Session>,
 ): AsyncGenerator<void> {
-  const running = new Map<Engine, Opened>()
-  const attempt = async (engine: Engine, work: () => Promise<void>) => {
+  const sessions = new Map<Engine, Session>()
+  const runOrDropEngine = async (engine: Engine, work: () => Promise<void>) => {
     try {
       await work()
     } catch (error) {
-      turns.failed(engine, getErrorMessage(error))
-      const opened = running.get(engine)
-      running.delete(engine)
-      if (opened) await turns.close(opened)
+      steps.onFailure(engine, getErrorMessage(error))
+      const session = sessions.get(engine)
+      sessions.delete(engine)
+      if (session) await steps.close(session)
     }
   }
   try {
     for (const engine of engines) {
-      await attempt(engine, async () => {
-        const opened = await turns.open(engine)
-        running.set(engine, opened)
-        await turns.prepare(opened, engine)
+      await runOrDropEngine(engine, async () => {
+        const session = await steps.open(engine)
+        sessions.set(engine, session)
+        await steps.prepare(session, engine)
       })
       yield
     }
-    for (let round = 1; round <= ROUNDS; round++)
-      for (const [engine, opened] of [...running]) {
-        await attempt(engine, () => turns.measure(opened, engine, round))
+    for (let round = 1; round <= BENCH_ROUNDS; round++)
+      for (const [engine, session] of [...sessions]) {
+        await runOrDropEngine(engine, () => steps.measure(session, engine, round))
         yield
       }
   } finally {
-    for (const opened of running.values()) await turns.close(opened)
+    for (const session of sessions.values()) await steps.close(session)
   }
 }

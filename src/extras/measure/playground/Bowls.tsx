@@ -1,3 +1,8 @@
+/*
+ * Draws one algorithm's run in the playground. Each worker's loss is a quadratic in the plane, a
+ * "bowl", whose minimum the user can drag.
+ */
+
 import type { KeyboardEvent, PointerEvent } from 'react'
 import {
   type PlanePoint,
@@ -8,32 +13,34 @@ import {
 } from '../../../app/api/charts.ts'
 import { Card, getWorkerColor } from '../../../app/api/widgets.ts'
 import { measureDisagreement } from '../../../cluster/index.ts'
-import { optimum, type QuadraticProblem } from '../quadratic/problem.ts'
-import type { Played } from './play.ts'
-import { EXTENT } from './scenes.ts'
+import { computeOptimum, type QuadraticProblem } from '../quadratic/problem.ts'
+import type { PlaygroundRun } from './play.ts'
+import { PLANE_EXTENT } from './scenes.ts'
 
-/** Pixels for a unit of the plane. */
-const UNIT = 34
-/** Shorter directions have no arrow, and their angle means nothing. */
-const AT_REST = 0.05
+const PIXELS_PER_UNIT = 34
+/** Update directions with a smaller norm get no arrow, and their angle is meaningless. */
+const MIN_DIRECTION_NORM = 0.05
 
-const placeOf = (point: ArrayLike<number>) => scalePlanePoint([point[0], point[1]], UNIT, 1e5)
-const arrowOf = (slope: Float32Array) =>
-  scalePlanePoint([-slope[0], -slope[1]], UNIT / 2, 2.6 * UNIT)
+const toPixels = (point: ArrayLike<number>) =>
+  scalePlanePoint([point[0], point[1]], PIXELS_PER_UNIT, 1e5)
+const toDescentArrow = (slope: Float32Array) =>
+  scalePlanePoint([-slope[0], -slope[1]], PIXELS_PER_UNIT / 2, 2.6 * PIXELS_PER_UNIT)
 
 interface Props {
   bowls: QuadraticProblem
-  played: Played
+  run: PlaygroundRun
   step: number
-  onMove(rank: number, to: PlanePoint): void
+  onMove(rank: number, target: PlanePoint): void
 }
 
-/** One algorithm's paths among the workers' bowls, and where the workers pull at a step. */
-export function Bowls({ bowls, played: { title, steps, paths, distance }, step, onMove }: Props) {
-  const now = steps[step - 1]
-  const figures = measureDisagreement(now)
-  const isAtRest = now.every(({ direction }) => Math.hypot(...direction) < AT_REST)
-  const [x, y] = placeOf([EXTENT.x, EXTENT.y])
+/** Shows the workers' paths, and their gradients and update directions at the chosen step. */
+export function Bowls({ bowls, run: { title, steps, paths, distance }, step, onMove }: Props) {
+  const currentWorkers = steps[step - 1]
+  const disagreement = measureDisagreement(currentWorkers)
+  const isAtRest = currentWorkers.every(
+    ({ direction }) => Math.hypot(...direction) < MIN_DIRECTION_NORM,
+  )
+  const [halfWidth, halfHeight] = toPixels([PLANE_EXTENT.x, PLANE_EXTENT.y])
   return (
     <Card
       title={title}
@@ -46,84 +53,94 @@ export function Bowls({ bowls, played: { title, steps, paths, distance }, step, 
     >
       {/* biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on */}
       <svg
-        viewBox={`${-x} ${-y} ${2 * x} ${2 * y}`}
+        viewBox={`${-halfWidth} ${-halfHeight} ${2 * halfWidth} ${2 * halfHeight}`}
         role="group"
         aria-label={`The paths of ${title}`}
       >
         {[...paths.entries()].map(([rank, path]) => (
           <g key={rank} className="bowls-path" stroke={getWorkerColor(rank)}>
-            <path d={toPathData(path.map(placeOf))} opacity={0.3} />
-            <path d={toPathData(path.slice(0, 2 * step).map(placeOf))} />
+            <path d={toPathData(path.map(toPixels))} opacity={0.3} />
+            <path d={toPathData(path.slice(0, 2 * step).map(toPixels))} />
           </g>
         ))}
         <PullArrows
-          workers={now.map(({ rank, model, gradient, direction }) => ({
+          workers={currentWorkers.map(({ rank, model, gradient, direction }) => ({
             rank,
-            at: placeOf(model),
-            gradient: arrowOf(gradient),
-            direction: arrowOf(direction),
+            at: toPixels(model),
+            gradient: toDescentArrow(gradient),
+            direction: toDescentArrow(direction),
           }))}
         />
-        {Object.entries({ start: bowls.start, optimum: optimum(bowls) }).map(([name, at]) => (
-          <g key={name} className="bowls-mark" transform={`translate(${placeOf(at)})`}>
-            <path d="M-7 0H7M0-7V7" />
-            <text y={24}>{name}</text>
-          </g>
-        ))}
-        {[...bowls.minimizer.entries()].map(([rank, at]) => (
+        {Object.entries({ start: bowls.start, optimum: computeOptimum(bowls) }).map(
+          ([name, point]) => (
+            <g key={name} className="bowls-mark" transform={`translate(${toPixels(point)})`}>
+              <path d="M-7 0H7M0-7V7" />
+              <text y={24}>{name}</text>
+            </g>
+          ),
+        )}
+        {[...bowls.minimizer.entries()].map(([rank, point]) => (
           <Bowl
             key={rank}
             rank={rank}
-            at={at}
+            minimum={point}
             curvature={bowls.curvature[rank]}
-            onMove={(to) => onMove(rank, to)}
+            onMove={(target) => onMove(rank, target)}
           />
         ))}
       </svg>
-      <PullLegend {...figures} directionAngle={isAtRest ? null : figures.directionAngle} />
+      <PullLegend
+        {...disagreement}
+        directionAngle={isAtRest ? null : disagreement.directionAngle}
+      />
     </Card>
   )
 }
 
-const keys: Record<string, PlanePoint> = {
+const offsetsByKey: Record<string, PlanePoint> = {
   ArrowLeft: [-0.5, 0],
   ArrowRight: [0.5, 0],
   ArrowUp: [0, -0.5],
   ArrowDown: [0, 0.5],
 }
 
-/** The contours of a worker's loss. Its minimum follows the pointer and the arrow keys. */
+/** Shows the contours of a worker's loss. Its minimum follows the pointer and the arrow keys. */
 function Bowl({
   rank,
-  at,
+  minimum,
   curvature,
   onMove,
 }: {
   rank: number
-  at: number[]
+  minimum: number[]
   curvature: number[]
-  onMove(to: PlanePoint): void
+  onMove(target: PlanePoint): void
 }) {
-  const drag = ({ currentTarget, pointerId, clientX, clientY }: PointerEvent<SVGElement>) => {
+  const handlePointerMove = ({
+    currentTarget,
+    pointerId,
+    clientX,
+    clientY,
+  }: PointerEvent<SVGElement>) => {
     if (!currentTarget.hasPointerCapture(pointerId)) return
     const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(
       currentTarget.ownerSVGElement?.getScreenCTM()?.inverse(),
     )
-    onMove([x / UNIT, y / UNIT])
+    onMove([x / PIXELS_PER_UNIT, y / PIXELS_PER_UNIT])
   }
-  const press = (event: KeyboardEvent) => {
-    const by = keys[event.key]
-    if (!by) return
+  const handleKeyDown = (event: KeyboardEvent) => {
+    const offset = offsetsByKey[event.key]
+    if (!offset) return
     event.preventDefault()
-    onMove([at[0] + by[0], at[1] + by[1]])
+    onMove([minimum[0] + offset[0], minimum[1] + offset[1]])
   }
   return (
-    <g className="bowl" color={getWorkerColor(rank)} transform={`translate(${placeOf(at)})`}>
+    <g className="bowl" color={getWorkerColor(rank)} transform={`translate(${toPixels(minimum)})`}>
       {[0.7, 1.3, 1.9].map((size) => (
         <ellipse
           key={size}
-          rx={(UNIT * size) / Math.sqrt(curvature[0])}
-          ry={(UNIT * size) / Math.sqrt(curvature[1])}
+          rx={(PIXELS_PER_UNIT * size) / Math.sqrt(curvature[0])}
+          ry={(PIXELS_PER_UNIT * size) / Math.sqrt(curvature[1])}
         />
       ))}
       <circle
@@ -131,13 +148,13 @@ function Bowl({
         role="slider"
         tabIndex={0}
         aria-label={`Minimum of worker ${rank}`}
-        aria-valuemin={-EXTENT.x}
-        aria-valuemax={EXTENT.x}
-        aria-valuenow={at[0]}
-        aria-valuetext={`${at[0].toFixed(1)} right, ${at[1].toFixed(1)} down`}
+        aria-valuemin={-PLANE_EXTENT.x}
+        aria-valuemax={PLANE_EXTENT.x}
+        aria-valuenow={minimum[0]}
+        aria-valuetext={`${minimum[0].toFixed(1)} right, ${minimum[1].toFixed(1)} down`}
         onPointerDown={({ currentTarget, pointerId }) => currentTarget.setPointerCapture(pointerId)}
-        onPointerMove={drag}
-        onKeyDown={press}
+        onPointerMove={handlePointerMove}
+        onKeyDown={handleKeyDown}
       />
     </g>
   )

@@ -1,6 +1,6 @@
 /*
- * Four workers in a plane, each with a bowl of its own as its loss. Two algorithms run side by
- * side, and again whenever anything changes.
+ * The playground page: four workers optimize in a plane, each with a quadratic loss of its own (a
+ * "bowl"). Two algorithms run side by side, and again whenever the scene (all settings) changes.
  */
 
 import './playground.css'
@@ -10,43 +10,44 @@ import { readPageQuery } from '../../../app/api/base.ts'
 import type { PlanePoint } from '../../../app/api/charts.ts'
 import { Page } from '../../../app/api/side-page.ts'
 import { AddressProblems, Choice } from '../../../app/api/widgets.ts'
-import { parseScene, writeScene } from './address.ts'
+import { parseScene, toSceneQuery } from './address.ts'
 import { Bowls } from './Bowls.tsx'
-import { bowlsOf, type Played, play } from './play.ts'
+import { createBowlProblem, type PlaygroundRun, runPlaygroundAlgorithm } from './play.ts'
 import {
-  DIMENSION,
-  EXTENT,
-  presets,
+  createPresetScene,
+  PLANE_EXTENT,
+  PLAYGROUND_DIMENSION,
+  PLAYGROUND_STEPS,
+  playgroundPresets,
+  playgroundSliders,
   type Scene,
-  STEPS,
-  sceneOf,
-  sliders,
-  topologies,
+  topologyLabels,
 } from './scenes.ts'
 
-const titles = Object.fromEntries(
-  Object.entries(presets).map(([name, { title }]) => [name, title]),
+const presetTitles = Object.fromEntries(
+  Object.entries(playgroundPresets).map(([name, { title }]) => [name, title]),
 ) as Record<Scene['show'], string>
 
 export function Playground() {
-  const [{ scene, problems }, setAddress] = useState(() => parseScene(readPageQuery()))
-  const { says, lacks, step: first } = presets[scene.show]
-  const [step, setStep] = useState(first)
-  const played = usePlayed(scene)
-  const change = (changes: Partial<Scene>) =>
-    setAddress({ problems, scene: { ...scene, ...changes } })
-  const choose = (show: Scene['show']) => {
-    change(sceneOf(show))
-    setStep(presets[show].step)
+  const [{ scene, problems }, setPageState] = useState(() => parseScene(readPageQuery()))
+  const { explanation, unusedSettings, initialStep } = playgroundPresets[scene.show]
+  const [step, setStep] = useState(initialStep)
+  const runs = usePlaygroundRuns(scene)
+  const updateScene = (changes: Partial<Scene>) =>
+    setPageState({ problems, scene: { ...scene, ...changes } })
+  const choosePreset = (presetName: Scene['show']) => {
+    updateScene(createPresetScene(presetName))
+    setStep(playgroundPresets[presetName].initialStep)
   }
-  const bowls = bowlsOf(scene)
-  // Where the bowls are now becomes the full skew, so that the others stay.
-  const move = (rank: number, [x, y]: PlanePoint) =>
-    change({
+  const bowls = createBowlProblem(scene)
+  // Skew scales all minima. Dragging stores their current positions with a skew of 1, so that the
+  // others stay in place.
+  const moveMinimum = (rank: number, [x, y]: PlanePoint) =>
+    updateScene({
       skew: 1,
       minima: bowls.minimizer
         .with(rank, [x, y])
-        .flatMap(([x, y]) => [within(x, EXTENT.x), within(y, EXTENT.y)]),
+        .flatMap(([x, y]) => [clampToExtent(x, PLANE_EXTENT.x), clampToExtent(y, PLANE_EXTENT.y)]),
     })
   return (
     <Page
@@ -55,57 +56,54 @@ export function Playground() {
       className="playground"
       wide
     >
-      <AddressProblems problems={problems} onDismiss={() => setAddress({ scene, problems: [] })} />
+      <AddressProblems
+        problems={problems}
+        onDismiss={() => setPageState({ scene, problems: [] })}
+      />
       <section className="card" aria-label="Settings">
-        <Choice label="Preset" options={titles} value={scene.show} onChange={choose} />
-        <p className="takeaway">{says}</p>
+        <Choice label="Preset" options={presetTitles} value={scene.show} onChange={choosePreset} />
+        <p className="takeaway">{explanation}</p>
         <div className="playground-controls">
-          {(Object.keys(sliders) as (keyof typeof sliders)[]).map(
+          {(Object.keys(playgroundSliders) as (keyof typeof playgroundSliders)[]).map(
             (name) =>
-              !lacks.includes(name) && (
-                <Labeled
+              !unusedSettings.includes(name) && (
+                <LabeledSlider
                   key={name}
-                  {...sliders[name]}
+                  {...playgroundSliders[name]}
                   value={scene[name]}
-                  text={
-                    name === 'dropped'
-                      ? scene.dropped
-                        ? `top ${DIMENSION - scene.dropped} of ${DIMENSION}`
-                        : 'none'
-                      : `${scene[name]}`
-                  }
-                  onChange={(value) => change({ [name]: value })}
+                  text={formatSliderValue(name, scene[name])}
+                  onChange={(value) => updateScene({ [name]: value })}
                 />
               ),
           )}
-          {!lacks.includes('topology') && (
+          {!unusedSettings.includes('topology') && (
             <Choice
               label="Topology"
-              options={topologies}
+              options={topologyLabels}
               value={scene.topology}
-              onChange={(topology) => change({ topology })}
+              onChange={(topology) => updateScene({ topology })}
             />
           )}
-          {!lacks.includes('tracking') && (
+          {!unusedSettings.includes('tracking') && (
             <Switch
               label="Tracking"
               checked={scene.tracking}
-              onChange={() => change({ tracking: !scene.tracking })}
+              onChange={() => updateScene({ tracking: !scene.tracking })}
             />
           )}
         </div>
       </section>
       <div className="playground-sides">
-        {played.map((side) => (
-          <Bowls key={side.title} bowls={bowls} played={side} step={step} onMove={move} />
+        {runs.map((run) => (
+          <Bowls key={run.title} bowls={bowls} run={run} step={step} onMove={moveMinimum} />
         ))}
       </div>
-      <Labeled
+      <LabeledSlider
         label="Step"
         min={1}
-        max={STEPS}
+        max={PLAYGROUND_STEPS}
         value={step}
-        text={`${step} of ${STEPS}`}
+        text={`${step} of ${PLAYGROUND_STEPS}`}
         onChange={setStep}
       />
       <p className="dim">
@@ -116,10 +114,16 @@ export function Playground() {
   )
 }
 
-const within = (value: number, extent: number) =>
+/** Keeps a coordinate inside the drawing, with a margin, and rounds it for the URL. */
+const clampToExtent = (value: number, extent: number) =>
   Number(Math.max(0.4 - extent, Math.min(extent - 0.4, value)).toFixed(2))
 
-function Labeled({
+function formatSliderValue(name: keyof typeof playgroundSliders, value: number): string {
+  if (name !== 'dropped') return `${value}`
+  return value ? `top ${PLAYGROUND_DIMENSION - value} of ${PLAYGROUND_DIMENSION}` : 'none'
+}
+
+function LabeledSlider({
   label,
   text,
   ...slider
@@ -139,20 +143,22 @@ function Labeled({
   )
 }
 
-/** Runs both sides, and keeps the scene in the address. */
-function usePlayed(scene: Scene): Played[] {
-  const [played, setPlayed] = useState<Played[]>([])
+/** Runs the scene's two algorithms, and keeps the scene in the URL. */
+function usePlaygroundRuns(scene: Scene): PlaygroundRun[] {
+  const [runs, setRuns] = useState<PlaygroundRun[]>([])
   useEffect(() => {
     let isCurrent = true
-    void Promise.all(presets[scene.show].sides(scene).map((side) => play(scene, side))).then(
-      (both) => isCurrent && setPlayed(both),
-    )
-    // Safari allows only a hundred changes in half a minute, and a slider makes more.
-    const timer = setTimeout(() => history.replaceState(null, '', writeScene(scene)), 400)
+    void Promise.all(
+      playgroundPresets[scene.show]
+        .listAlgorithms(scene)
+        .map((side) => runPlaygroundAlgorithm(scene, side)),
+    ).then((newRuns) => isCurrent && setRuns(newRuns))
+    // Safari allows only 100 history changes in 30 seconds, and a slider makes more.
+    const timer = setTimeout(() => history.replaceState(null, '', toSceneQuery(scene)), 400)
     return () => {
       isCurrent = false
       clearTimeout(timer)
     }
   }, [scene])
-  return played
+  return runs
 }

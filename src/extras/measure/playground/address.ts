@@ -1,68 +1,76 @@
+/*
+ * Reads and writes the playground's scene (all of its settings) as a URL query. The field `show`
+ * names the preset.
+ */
+
 import {
   type ConfigIssue,
   describeAllowedNames,
   quoteValue,
   readNumberInRange,
 } from '../../../engine/index.ts'
-import { EXTENT, presets, type Scene, sceneOf, sliders, topologies } from './scenes.ts'
+import {
+  createPresetScene,
+  PLANE_EXTENT,
+  playgroundPresets,
+  playgroundSliders,
+  type Scene,
+  topologyLabels,
+} from './scenes.ts'
 
 const choices: Record<string, string[]> = {
-  show: Object.keys(presets),
-  topology: Object.keys(topologies),
+  show: Object.keys(playgroundPresets),
+  topology: Object.keys(topologyLabels),
   tracking: ['true', 'false'],
 }
 
-function read(field: keyof Scene, text: string): { value: unknown; said?: string | null } {
-  const refused = (allowed: string) => ({
+/** Parses one field. If the text is invalid, `value` is null and `message` explains why. */
+function parseField(field: keyof Scene, text: string): { value: unknown; message?: string | null } {
+  const reject = (allowed: string) => ({
     value: null,
-    said: `got ${quoteValue(text)}; ${allowed}`,
+    message: `got ${quoteValue(text)}; ${allowed}`,
   })
-  if (field in choices)
-    return choices[field].includes(text)
-      ? { value: field === 'tracking' ? text === 'true' : text }
-      : refused(describeAllowedNames(text, choices[field]))
-  if (field === 'minima') {
-    const value = text
-      .split(',')
-      .map(
-        (part, k) =>
-          readNumberInRange(
-            part,
-            k % 2 ? { min: -EXTENT.y, max: EXTENT.y } : { min: -EXTENT.x, max: EXTENT.x },
-          ).value,
-      )
-    return value.length === 8 && !value.includes(null)
-      ? { value }
-      : refused(`allowed: x and y of four points, within ±${EXTENT.x} and ±${EXTENT.y}`)
+  if (field in choices) {
+    if (!choices[field].includes(text)) return reject(describeAllowedNames(text, choices[field]))
+    return { value: field === 'tracking' ? text === 'true' : text }
   }
-  const { min, max, step } = sliders[field as keyof typeof sliders]
+  if (field === 'minima') {
+    const coordinates = text.split(',').map((part, k) => {
+      const extent = k % 2 ? PLANE_EXTENT.y : PLANE_EXTENT.x
+      return readNumberInRange(part, { min: -extent, max: extent }).value
+    })
+    return coordinates.length === 8 && !coordinates.includes(null)
+      ? { value: coordinates }
+      : reject(`allowed: x and y of four points, within ±${PLANE_EXTENT.x} and ±${PLANE_EXTENT.y}`)
+  }
+  const { min, max, step } = playgroundSliders[field as keyof typeof playgroundSliders]
   return readNumberInRange(text, { min, max, integer: step === 1 })
 }
 
-/** Reads an address, which anybody may have written. Wrong fields keep the values of the preset. */
+/** Parses an untrusted query. Invalid fields are reported, and keep the values of the preset. */
 export function parseScene(query: URLSearchParams): { scene: Scene; problems: ConfigIssue[] } {
-  const scene = sceneOf(
-    (read('show', query.get('show') ?? '').value ?? 'tracking') as Scene['show'],
-  )
+  const presetName = parseField('show', query.get('show') ?? '').value ?? 'tracking'
+  const scene = createPresetScene(presetName as Scene['show'])
   const fields = (Object.keys(scene) as (keyof Scene)[]).filter(
-    (field) => !presets[scene.show].lacks.includes(field),
+    (field) => !playgroundPresets[scene.show].unusedSettings.includes(field),
   )
   const problems: ConfigIssue[] = []
   for (const [name, text] of query) {
-    const field = fields.find((known) => known === name)
-    const { value, said } = field
-      ? read(field, text)
-      : { value: null, said: `unknown here; allowed: ${fields.join(', ')}` }
-    if (value === null) problems.push({ field: name.slice(0, 60), message: said ?? '' })
+    const field = fields.find((candidate) => candidate === name)
+    const { value, message } = field
+      ? parseField(field, text)
+      : { value: null, message: `unknown here; allowed: ${fields.join(', ')}` }
+    if (value === null) problems.push({ field: name.slice(0, 60), message: message ?? '' })
     else Object.assign(scene, { [name]: value })
   }
   return { scene, problems }
 }
 
-/** A query with the preset, and what differs from it. */
-export function writeScene(scene: Scene): string {
-  const initial: Record<string, unknown> = { ...sceneOf(scene.show), show: null }
-  return `?${Object.entries(scene)
-    .flatMap(([name, value]) => (`${value}` === `${initial[name]}` ? [] : `${name}=${value}`))
-    .join('&')}`
+/** Returns a query with the preset's name and the fields that differ from the preset. */
+export function toSceneQuery(scene: Scene): string {
+  const presetValues: Record<string, unknown> = { ...createPresetScene(scene.show), show: null }
+  const changedFields = Object.entries(scene).filter(
+    ([name, value]) => `${value}` !== `${presetValues[name]}`,
+  )
+  return `?${changedFields.map(([name, value]) => `${name}=${value}`).join('&')}`
 }

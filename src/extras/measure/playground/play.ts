@@ -1,4 +1,8 @@
-/* Runs one of the lab's algorithms on the playground's bowls, over the real exchange. */
+/*
+ * Runs one of the lab's algorithms, with the real message exchange, on the playground's problem:
+ * four workers whose losses are quadratics ("bowls") in the plane. The scene is the playground's
+ * settings.
+ */
 
 import type { PlanePoint } from '../../../app/api/charts.ts'
 import { runQuadratic, type WorkerSketches } from '../../../cluster/index.ts'
@@ -14,107 +18,135 @@ import {
   parseRunConfig,
   takeObservedStep,
 } from '../../../engine/index.ts'
-import { optimum, type QuadraticProblem, quadraticDistance } from '../quadratic/problem.ts'
-import { DIMENSION, presets, type Scene, type Side, STEPS } from './scenes.ts'
+import {
+  computeEuclideanDistance,
+  computeOptimum,
+  type QuadraticProblem,
+} from '../quadratic/problem.ts'
+import {
+  type ComparedAlgorithm,
+  PLAYGROUND_DIMENSION,
+  PLAYGROUND_STEPS,
+  playgroundPresets,
+  type Scene,
+} from './scenes.ts'
 
-export const bowlsOf = ({ minima, skew }: Scene): QuadraticProblem => ({
+export const createBowlProblem = ({ minima, skew }: Scene): QuadraticProblem => ({
   curvature: [
     [0.5, 1.5],
     [1.5, 0.7],
     [1.2, 0.5],
     [0.6, 1.3],
   ],
-  minimizer: [0, 2, 4, 6].map((at) => [skew * minima[at], skew * minima[at + 1]]),
+  minimizer: [0, 2, 4, 6].map((offset) => [skew * minima[offset], skew * minima[offset + 1]]),
   start: [-7, 1.5],
 })
 
-export interface Played {
+export interface PlaygroundRun {
   title: string
-  /** by step and rank, in the plane. Models are those before the step's round */
+  /**
+   * Each worker's model, gradient and update direction in the plane, by step and rank. The models
+   * are those before the step's communication round.
+   */
   steps: WorkerSketches[][]
-  /** by rank: the start, then two points for each step, before and after its round */
+  /**
+   * For each rank: the start, then two points for each step, before and after its communication
+   * round.
+   */
   paths: PlanePoint[][]
   /**
-   * how far the workers are from the optimum in the last quarter of the run, on average; null if
-   * they have diverged
+   * The workers' mean distance from the optimum in the last quarter of the run, or null if they
+   * have diverged.
    */
   distance: number | null
 }
 
-const repeated = (point: number[]) => Array.from({ length: DIMENSION }, (_, k) => point[k % 2])
+/** Lifts a point of the plane to the model's dimension by repeating its two coordinates. */
+const liftFromPlane = (point: number[]) =>
+  Array.from({ length: PLAYGROUND_DIMENSION }, (_, k) => point[k % 2])
 
-function inPlane(values: Float32Array): Float32Array {
+/** Projects a model vector to the plane by averaging the copies of each coordinate. */
+function projectToPlane(values: Float32Array): Float32Array {
   const point = new Float32Array(2)
-  for (let k = 0; k < DIMENSION; k++) point[k % 2] += (2 * values[k]) / DIMENSION
+  for (let k = 0; k < PLAYGROUND_DIMENSION; k++)
+    point[k % 2] += (2 * values[k]) / PLAYGROUND_DIMENSION
   return point
 }
 
-const plain = parseRunConfig({})
+const defaultConfig = parseRunConfig({})
+const DIVERGED_DISTANCE = 50
 
-export async function play(
+export async function runPlaygroundAlgorithm(
   scene: Scene,
-  { title, algorithm: { id, ...given } }: Side,
-): Promise<Played> {
-  const bowls = bowlsOf(scene)
-  const { rate } = presets[scene.show]
-  const kept = DIMENSION - scene.dropped
-  const compressUpdates = kept < DIMENSION && findAlgorithm({ id })?.compressible !== undefined
+  { title, algorithm: { id, ...hyperparameters } }: ComparedAlgorithm,
+): Promise<PlaygroundRun> {
+  const bowls = createBowlProblem(scene)
+  const { effectiveLearningRate } = playgroundPresets[scene.show]
+  const keptEntries = PLAYGROUND_DIMENSION - scene.dropped
+  const compressUpdates =
+    keptEntries < PLAYGROUND_DIMENSION && findAlgorithm({ id })?.compressible !== undefined
   // The ratio sets the consensus step size of compressed gossip.
   const definition = getAlgorithmWithCompression({
-    ...plain,
+    ...defaultConfig,
     algorithm: { id },
     compressUpdates,
-    compressor: { id: 'top-k', ratio: kept / DIMENSION },
+    compressor: { id: 'top-k', ratio: keptEntries / PLAYGROUND_DIMENSION },
   })
-  const steps: WorkerSketches[][] = Array.from({ length: STEPS }, () => [])
+  const steps: WorkerSketches[][] = Array.from({ length: PLAYGROUND_STEPS }, () => [])
   const paths = bowls.minimizer.map((): PlanePoint[] => [[bowls.start[0], bowls.start[1]]])
-  const watched = (algorithm: Algorithm): Algorithm => ({
+  // Wraps the algorithm so that each step records its model, gradient and update direction.
+  const withRecording = (algorithm: Algorithm): Algorithm => ({
     ...algorithm,
     async step(context) {
-      const noted: Promise<[string, Float32Array]>[] = []
-      await takeObservedStep(algorithm, context, (mark, vector) =>
-        noted.push(vector.read().then((values) => [mark, inPlane(values)])),
+      const pendingSnapshots: Promise<[string, Float32Array]>[] = []
+      await takeObservedStep(algorithm, context, (label, vector) =>
+        pendingSnapshots.push(vector.read().then((values) => [label, projectToPlane(values)])),
       )
-      const marks = Object.fromEntries(await Promise.all(noted)) as Parameters<
+      const snapshots = Object.fromEntries(await Promise.all(pendingSnapshots)) as Parameters<
         typeof computeUpdateDirection
       >[0]
-      const { beforeRounds: model, gradient, end } = marks
+      const { beforeRounds: model, gradient, end: modelAfterStep } = snapshots
       steps[context.step][context.rank] = {
         rank: context.rank,
         model,
         gradient,
-        direction: computeUpdateDirection(marks, rate),
+        direction: computeUpdateDirection(snapshots, effectiveLearningRate),
       }
-      paths[context.rank].push([model[0], model[1]], [end[0], end[1]])
+      paths[context.rank].push([model[0], model[1]], [modelAfterStep[0], modelAfterStep[1]])
     },
   })
   await runQuadratic(
     {
       workers: paths.length,
-      dimension: DIMENSION,
-      steps: STEPS,
+      dimension: PLAYGROUND_DIMENSION,
+      steps: PLAYGROUND_STEPS,
       problem: {
-        curvature: bowls.curvature.map(repeated),
-        minimizer: bowls.minimizer.map(repeated),
+        curvature: bowls.curvature.map(liftFromPlane),
+        minimizer: bowls.minimizer.map(liftFromPlane),
       },
-      definition: { ...definition, create: (...parts) => watched(definition.create(...parts)) },
-      hyperparameters: definition.hyperparameters.strict().parse(given),
-      compressor: exactTopK(kept),
-      resetCompressor: exactTopK(kept),
+      definition: {
+        ...definition,
+        create: (...parts) => withRecording(definition.create(...parts)),
+      },
+      hyperparameters: definition.hyperparameters.strict().parse(hyperparameters),
+      compressor: exactTopK(keptEntries),
+      resetCompressor: exactTopK(keptEntries),
       matrices: [mixingMatrix(scene.topology, paths.length)],
       exchange: { aggregation: 'server' },
-      learningRate: steps.map(() => rate * (1 - scene.momentum)),
+      learningRate: steps.map(() => effectiveLearningRate * (1 - scene.momentum)),
       weightDecay: 0,
-      initial: repeated(bowls.start),
+      initial: liftFromPlane(bowls.start),
     },
     { vectors: createPlainVectorSpace },
     async () => {},
   )
-  const best = optimum(bowls)
+  const optimumPoint = computeOptimum(bowls)
   const distance = computeMean(
     steps
-      .slice(-STEPS / 4)
-      .flatMap((all) => all.map(({ model }) => quadraticDistance(model, best))),
+      .slice(-PLAYGROUND_STEPS / 4)
+      .flatMap((workers) =>
+        workers.map(({ model }) => computeEuclideanDistance(model, optimumPoint)),
+      ),
   )
-  return { title, steps, paths, distance: distance < 50 ? distance : null }
+  return { title, steps, paths, distance: distance < DIVERGED_DISTANCE ? distance : null }
 }

@@ -1,6 +1,6 @@
 /*
- * Runs an algorithm on the quadratic problem, and reads from its curve how near it has come to the
- * optimum.
+ * Runs an algorithm on the quadratic problem, records its distance to the optimum after each step
+ * (its curve), and summarizes that curve.
  */
 
 import { computeMeanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
@@ -12,7 +12,7 @@ import {
   yieldToMessages,
 } from '../../../engine/index.ts'
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from './experiment.ts'
-import { optimum, quadraticDistance, quadraticProblem } from './problem.ts'
+import { computeEuclideanDistance, computeOptimum, createQuadraticProblem } from './problem.ts'
 
 /** The path of one algorithm to the optimum. */
 export interface Curve {
@@ -30,7 +30,7 @@ export interface Curve {
 }
 
 /** Returns algorithm and k of each curve of an experiment. */
-export function curvesOf({
+export function listExperimentCurves({
   methods,
   k,
 }: Pick<Experiment, 'methods' | 'k'>): Pick<Curve, 'method' | 'k'>[] {
@@ -39,16 +39,18 @@ export function curvesOf({
   )
 }
 
-/** A run has diverged at this distance from the optimum, measured in starting distances. */
-const DIVERGED = 1e6
-/** Longest time to compute before the page may handle its events, so that it stays responsive. */
-const GIVE_WAY_MS = 8
+/** A run has diverged once its distance to the optimum has grown by this factor. */
+const DIVERGENCE_FACTOR = 1e6
+/**
+ * The longest time to compute before the page may handle its events, so that it stays responsive.
+ */
+const YIELD_INTERVAL_MS = 8
 
-class Diverged extends Error {}
+class DivergenceError extends Error {}
 
 /**
- * Runs one algorithm with the real algorithm and exchange on plain vectors. Lets the page handle
- * its events every few milliseconds.
+ * Computes one curve with the lab's real algorithm and message exchange, on vectors in plain
+ * JavaScript. Lets the page handle its events every few milliseconds.
  * @throws the signal's reason when aborted
  */
 export async function runCurve(
@@ -56,22 +58,23 @@ export async function runCurve(
   { method, k }: Pick<Curve, 'method' | 'k'>,
   signal?: AbortSignal,
 ): Promise<Curve> {
-  const problem = quadraticProblem(experiment.preset, experiment.seed)
+  const problem = createQuadraticProblem(experiment.preset, experiment.seed)
   const { algorithm, hyperparameters } = quadraticMethods[method]
   const definition = findAlgorithm(algorithm)
   if (!definition) throw new RangeError(`no algorithm ${algorithm}`)
-  const [workers, dimension] = [problem.minimizer.length, problem.start.length]
-  const target = optimum(problem)
+  const workers = problem.minimizer.length
+  const dimension = problem.start.length
+  const target = computeOptimum(problem)
   const scratch = createPlainVectorSpace(dimension).zeros()
   const compressor = exactTopK(k ?? dimension)
   const curve: Curve = { method, k, distances: [], path: [], diverged: false }
-  const record = (point: ArrayLike<number>) => {
-    curve.distances.push(quadraticDistance(point, target))
+  const recordPoint = (point: ArrayLike<number>) => {
+    curve.distances.push(computeEuclideanDistance(point, target))
     if (dimension === 2) curve.path.push([point[0], point[1]])
   }
-  record(problem.start)
+  recordPoint(problem.start)
 
-  let since = performance.now()
+  let lastYieldMs = performance.now()
   try {
     await runQuadratic(
       {
@@ -86,7 +89,8 @@ export async function runCurve(
         compressor,
         resetCompressor: compressor,
         matrices: [mixingMatrix('complete', workers)],
-        // The paper uses a server too. In one process it is also faster than all-gather.
+        // The GMC paper, whose experiment this repeats, uses a server too. In one process it is
+        // also faster than all-gather.
         exchange: { aggregation: 'server' },
         learningRate: Array.from({ length: experiment.steps }, () => experiment.learningRate),
         weightDecay: 0,
@@ -96,17 +100,17 @@ export async function runCurve(
       async (_, workers) => {
         const point = await computeMeanEvaluationPoint(workers, scratch)
         // This condition is also true for NaN.
-        if (!(quadraticDistance(point, target) <= DIVERGED * curve.distances[0]))
-          throw new Diverged()
-        record(point)
-        if (performance.now() - since < GIVE_WAY_MS) return
+        if (!(computeEuclideanDistance(point, target) <= DIVERGENCE_FACTOR * curve.distances[0]))
+          throw new DivergenceError()
+        recordPoint(point)
+        if (performance.now() - lastYieldMs < YIELD_INTERVAL_MS) return
         await yieldToMessages()
         signal?.throwIfAborted()
-        since = performance.now()
+        lastYieldMs = performance.now()
       },
     )
   } catch (error) {
-    if (!(error instanceof Diverged)) throw error
+    if (!(error instanceof DivergenceError)) throw error
     curve.diverged = true
   }
   return curve
@@ -124,21 +128,21 @@ export interface Milestones {
   firstWithinFifth: number | null
 }
 
-const TAIL = 0.1
-const NEAR = 0.2
+const TAIL_FRACTION = 0.1
+const NEAR_FRACTION = 0.2
 
-export function milestonesOf(
+export function computeMilestones(
   { distances, diverged }: Pick<Curve, 'distances' | 'diverged'>,
   steps: number,
 ): Milestones {
-  const first = distances.findIndex((distance) => distance <= NEAR * distances[0])
-  const tail = distances.slice(-Math.max(1, Math.round(TAIL * steps)))
+  const firstNearStep = distances.findIndex((distance) => distance <= NEAR_FRACTION * distances[0])
+  const tail = distances.slice(-Math.max(1, Math.round(TAIL_FRACTION * steps)))
   return {
     distances: [Math.round(steps / 10), Math.round(steps / 2), steps].map((step) => ({
       step,
       distance: distances[step] ?? null,
     })),
     tailDistance: diverged ? null : tail.reduce((sum, distance) => sum + distance, 0) / tail.length,
-    firstWithinFifth: first < 0 ? null : first,
+    firstWithinFifth: firstNearStep < 0 ? null : firstNearStep,
   }
 }

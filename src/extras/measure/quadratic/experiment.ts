@@ -1,7 +1,7 @@
 /*
- * An experiment without any images: workers minimize simple curves, so that one sees in a second
- * where each algorithm ends up. Here are its settings, as a page's address and a command's flags
- * write them.
+ * The settings of a toy experiment, in which workers minimize quadratics with top-k sparsification,
+ * so that one sees within a second where each algorithm converges. This file parses them from the
+ * texts of a page's URL or a command's flags.
  */
 
 import {
@@ -13,7 +13,7 @@ import {
   quoteValue,
   readNumberInRange,
 } from '../../../engine/index.ts'
-import { presetDimension, type QuadraticPreset, quadraticPresets } from './problem.ts'
+import { getPresetDimension, type QuadraticPreset, quadraticPresets } from './problem.ts'
 
 /**
  * An algorithm of the quadratic experiment: an algorithm of the lab with the settings that set it
@@ -117,7 +117,7 @@ const RANGES = {
 } satisfies Partial<Record<keyof Experiment, NumberRange>>
 
 /** Returns the default text of each field. */
-export function defaultTexts(preset: QuadraticPreset): Required<ExperimentText> {
+export function getDefaultExperimentTexts(preset: QuadraticPreset): Required<ExperimentText> {
   return {
     preset,
     methods: 'dmsgd,gmc,dgc-no-masking,dgc',
@@ -140,45 +140,46 @@ export function checkExperiment(
       field: 'preset',
       message: `got ${quoteValue(texts.preset)}; ${describeAllowedNames(texts.preset, quadraticPresets)}`,
     })
-  const filled = { ...defaultTexts(preset ?? 'plane'), ...texts }
-  const listed = <T>(field: 'methods' | 'k', value: T | null, allowed: string): T => {
+  const textsWithDefaults = { ...getDefaultExperimentTexts(preset ?? 'plane'), ...texts }
+  const requireList = <T>(field: 'methods' | 'k', value: T | null, allowed: string): T => {
     if (value === null)
-      issues.push({ field, message: `got ${quoteValue(filled[field])}; allowed: ${allowed}` })
+      issues.push({
+        field,
+        message: `got ${quoteValue(textsWithDefaults[field])}; allowed: ${allowed}`,
+      })
     return value as T
   }
-  const number = (field: keyof typeof RANGES): number => {
-    const { value, message: said } = readNumberInRange(filled[field], RANGES[field])
-    if (value === null) issues.push({ field, message: said ?? '' })
+  const readNumberField = (field: keyof typeof RANGES): number => {
+    const { value, message } = readNumberInRange(textsWithDefaults[field], RANGES[field])
+    if (value === null) issues.push({ field, message: message ?? '' })
     return value as number
   }
-  const dimension = presetDimension(preset ?? 'plane')
+  const dimension = getPresetDimension(preset ?? 'plane')
   const experiment: Experiment = {
     preset: preset ?? 'plane',
-    methods: listed(
+    methods: requireList(
       'methods',
-      methodsOf(filled.methods),
-      `one or more of ${quadraticMethodIds.join(', ')}${meantMethod(filled.methods)}`,
+      parseMethods(textsWithDefaults.methods),
+      `one or more of ${quadraticMethodIds.join(', ')}${suggestMethod(textsWithDefaults.methods)}`,
     ),
-    k: listed(
+    k: requireList(
       'k',
-      kOf(filled.k, dimension),
+      parseKValues(textsWithDefaults.k, dimension),
       `1 to ${MAX_K_VALUES} different whole numbers, 1 to ${dimension}, with commas between them`,
     ),
-    beta: number('beta'),
-    learningRate: number('learningRate'),
-    steps: number('steps'),
-    seed: number('seed'),
+    beta: readNumberField('beta'),
+    learningRate: readNumberField('learningRate'),
+    steps: readNumberField('steps'),
+    seed: readNumberField('seed'),
   }
   return issues.length > 0 ? { experiment: null, issues } : { experiment, issues: [] }
 }
 
 /** Tells the user how an ambiguous number was read; null if it was not ambiguous. */
-export function experimentNote(field: keyof Experiment, text = ''): string | null {
-  const { value, message: said } =
-    field in RANGES
-      ? readNumberInRange(text, RANGES[field as keyof typeof RANGES])
-      : { value: null, message: null }
-  return value === null ? null : said
+export function explainAmbiguousNumber(field: keyof Experiment, text = ''): string | null {
+  if (!(field in RANGES)) return null
+  const { value, message } = readNumberInRange(text, RANGES[field as keyof typeof RANGES])
+  return value === null ? null : message
 }
 
 /** @throws ConfigError with one line for each issue */
@@ -188,29 +189,29 @@ export function parseExperiment(texts: ExperimentText): Experiment {
   throw new ConfigError(issues)
 }
 
-const listOf = (text: string) => text.split(/[,;]/).map((part) => part.trim())
+const splitList = (text: string) => text.split(/[,;]/).map((part) => part.trim())
 
 /**
  * Returns the algorithms in the order of the list of all algorithms, whatever their order in the
  * text.
  */
-function methodsOf(text: string): QuadraticMethodId[] | null {
-  const names = listOf(text)
+function parseMethods(text: string): QuadraticMethodId[] | null {
+  const names = splitList(text)
   const methods = quadraticMethodIds.filter((id) => names.includes(id))
   return methods.length > 0 && methods.length === names.length ? methods : null
 }
 
 /** Suggests an algorithm for the first name that is unknown. */
-function meantMethod(text: string): string {
-  const unknown = listOf(text).find((part) => !quadraticMethodIds.some((id) => id === part))
-  return didYouMean(unknown, quadraticMethodIds)
+function suggestMethod(text: string): string {
+  const unknownName = splitList(text).find((part) => !quadraticMethodIds.some((id) => id === part))
+  return didYouMean(unknownName, quadraticMethodIds)
 }
 
-function kOf(text: string, dimension: number): number[] | null {
-  const values = listOf(text).map(
+function parseKValues(text: string, dimension: number): number[] | null {
+  const values = splitList(text).map(
     (part) => readNumberInRange(part, { min: 1, max: dimension, integer: true }).value,
   )
   if (values.length > MAX_K_VALUES || new Set(values).size < values.length) return null
-  const valid = values.filter((value) => value !== null)
-  return valid.length === values.length ? valid.sort((a, b) => a - b) : null
+  const validValues = values.filter((value) => value !== null)
+  return validValues.length === values.length ? validValues.sort((a, b) => a - b) : null
 }

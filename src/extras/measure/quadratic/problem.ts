@@ -1,3 +1,8 @@
+/*
+ * The toy problems of the quadratic experiment. Each worker has a quadratic objective with a
+ * diagonal Hessian, and F is their mean.
+ */
+
 import { randomStream } from '../../../engine/index.ts'
 
 /** F(w) = mean over workers i of 1/2 sum_d curvature_id (w_d - minimizer_id)^2. */
@@ -14,11 +19,12 @@ export const quadraticPresets = ['plane', 'large'] as const
 export type QuadraticPreset = (typeof quadraticPresets)[number]
 
 /**
- * The constants of section 3.2 of the GMC paper are lost. These were chosen to show its effect: the
- * minimizers lie far apart and the workers' curvatures differ, so what a worker has not sent yet
- * keeps pulling the common model away from the optimum.
+ * The constants of section 3.2 of the GMC paper (global momentum compression) are not available.
+ * These were chosen to show its effect: the minimizers lie far apart and the workers' curvatures
+ * differ, so the residual that a worker has not sent yet keeps pulling the shared model away from
+ * the optimum.
  */
-const plane: QuadraticProblem = {
+const planeProblem: QuadraticProblem = {
   curvature: [
     [4, 16],
     [8, 8],
@@ -30,7 +36,8 @@ const plane: QuadraticProblem = {
   start: [-6, 6],
 }
 
-const LARGE = {
+/** The size of the large problem, and the ranges from which its values are drawn uniformly. */
+const LARGE_PROBLEM = {
   workers: 8,
   dimension: 100,
   curvature: [0.5, 1.5],
@@ -39,22 +46,25 @@ const LARGE = {
 } as const
 
 /** @param seed for the random numbers of the large preset; the plane has none */
-export function quadraticProblem(preset: QuadraticPreset, seed: number): QuadraticProblem {
+export function createQuadraticProblem(preset: QuadraticPreset, seed: number): QuadraticProblem {
   switch (preset) {
     case 'plane':
-      return plane
+      return planeProblem
     case 'large': {
-      const draw = (what: 'curvature' | 'minimizer' | 'start', worker: number) => {
-        const random = randomStream(seed, 'quadratic', what, worker)
-        const [low, high] = LARGE[what]
-        return Array.from({ length: LARGE.dimension }, () => low + (high - low) * random.uniform())
+      const drawVector = (quantity: 'curvature' | 'minimizer' | 'start', worker: number) => {
+        const random = randomStream(seed, 'quadratic', quantity, worker)
+        const [low, high] = LARGE_PROBLEM[quantity]
+        return Array.from(
+          { length: LARGE_PROBLEM.dimension },
+          () => low + (high - low) * random.uniform(),
+        )
       }
-      const ofWorkers = (what: 'curvature' | 'minimizer') =>
-        Array.from({ length: LARGE.workers }, (_, worker) => draw(what, worker))
+      const drawForAllWorkers = (quantity: 'curvature' | 'minimizer') =>
+        Array.from({ length: LARGE_PROBLEM.workers }, (_, worker) => drawVector(quantity, worker))
       return {
-        curvature: ofWorkers('curvature'),
-        minimizer: ofWorkers('minimizer'),
-        start: draw('start', 0),
+        curvature: drawForAllWorkers('curvature'),
+        minimizer: drawForAllWorkers('minimizer'),
+        start: drawVector('start', 0),
       }
     }
     default:
@@ -63,18 +73,18 @@ export function quadraticProblem(preset: QuadraticPreset, seed: number): Quadrat
   }
 }
 
-export const presetDimension = (preset: QuadraticPreset): number =>
-  preset === 'plane' ? plane.start.length : LARGE.dimension
+export const getPresetDimension = (preset: QuadraticPreset): number =>
+  preset === 'plane' ? planeProblem.start.length : LARGE_PROBLEM.dimension
 
 /** Returns the curvature of F in each dimension: the mean of the workers' curvatures. */
-export function meanCurvature({ curvature, start }: QuadraticProblem): number[] {
+export function computeMeanCurvature({ curvature, start }: QuadraticProblem): number[] {
   return start.map((_, d) => curvature.reduce((sum, row) => sum + row[d], 0) / curvature.length)
 }
 
 /** Returns the point where F is smallest: the mean of the minimizers, weighted by curvature. */
-export function optimum(problem: QuadraticProblem): number[] {
+export function computeOptimum(problem: QuadraticProblem): number[] {
   const { curvature, minimizer } = problem
-  return meanCurvature(problem).map(
+  return computeMeanCurvature(problem).map(
     (mean, d) =>
       curvature.reduce((sum, row, i) => sum + row[d] * minimizer[i][d], 0) /
       (curvature.length * mean),
@@ -82,7 +92,7 @@ export function optimum(problem: QuadraticProblem): number[] {
 }
 
 /** Returns the Euclidean distance. */
-export function quadraticDistance(a: ArrayLike<number>, b: ArrayLike<number>): number {
+export function computeEuclideanDistance(a: ArrayLike<number>, b: ArrayLike<number>): number {
   let sum = 0
   for (let d = 0; d < a.length; d++) sum += (a[d] - b[d]) * (a[d] - b[d])
   return Math.sqrt(sum)

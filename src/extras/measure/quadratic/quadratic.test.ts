@@ -2,24 +2,29 @@
 
 import { describe, expect, it } from 'vitest'
 import { ConfigError } from '../../../engine/index.ts'
-import { curvesOf, type Milestones, milestonesOf, runCurve } from './curve.ts'
+import { computeMilestones, listExperimentCurves, type Milestones, runCurve } from './curve.ts'
 import {
   checkExperiment,
   type Experiment,
   type ExperimentText,
-  experimentNote,
+  explainAmbiguousNumber,
   parseExperiment,
   type QuadraticMethodId,
   quadraticMethodIds,
 } from './experiment.ts'
-import { meanCurvature, optimum, quadraticDistance, quadraticProblem } from './problem.ts'
+import {
+  computeEuclideanDistance,
+  computeMeanCurvature,
+  computeOptimum,
+  createQuadraticProblem,
+} from './problem.ts'
 
 async function milestones(
   experiment: Experiment,
   method: QuadraticMethodId,
   k: number | null,
 ): Promise<Milestones> {
-  return milestonesOf(await runCurve(experiment, { method, k }), experiment.steps)
+  return computeMilestones(await runCurve(experiment, { method, k }), experiment.steps)
 }
 
 async function tail(
@@ -62,9 +67,9 @@ describe('the effect that the constants are chosen to show', () => {
 })
 
 describe('runs', () => {
-  it('every method runs in the plane, records every step, and takes the same way again', async () => {
+  it('every algorithm runs in the plane, records every step, and is reproducible', async () => {
     const experiment = parseExperiment({ steps: '60', methods: quadraticMethodIds.join(',') })
-    for (const curve of curvesOf(experiment)) {
+    for (const curve of listExperimentCurves(experiment)) {
       const run = await runCurve(experiment, curve)
       expect(run).toMatchObject({ ...curve, diverged: false })
       expect(run.distances).toHaveLength(61)
@@ -90,11 +95,11 @@ describe('runs', () => {
     expect(run.diverged).toBe(true)
     expect(run.distances.length).toBeLessThan(experiment.steps)
     expect(run.distances.every(Number.isFinite)).toBe(true)
-    const { tailDistance, distances } = milestonesOf(run, experiment.steps)
+    const { tailDistance, distances } = computeMilestones(run, experiment.steps)
     expect([tailDistance, distances.at(-1)]).toEqual([null, { step: 400, distance: null }])
   })
 
-  it('an abandoned run ends with the reason', async () => {
+  it('an aborted run rejects with the signal’s reason', async () => {
     const controller = new AbortController()
     controller.abort(new Error('changed'))
     await expect(
@@ -105,17 +110,17 @@ describe('runs', () => {
 
 describe('problems', () => {
   it('the plane has its optimum at the origin; a large one is drawn from its seed', () => {
-    expect(optimum(quadraticProblem('plane', 1))).toEqual([0, 0])
-    const large = quadraticProblem('large', 3)
+    expect(computeOptimum(createQuadraticProblem('plane', 1))).toEqual([0, 0])
+    const large = createQuadraticProblem('large', 3)
     expect([large.minimizer.length, large.start.length]).toEqual([8, 100])
-    expect(quadraticProblem('large', 3)).toEqual(large)
-    expect(quadraticProblem('large', 4)).not.toEqual(large)
+    expect(createQuadraticProblem('large', 3)).toEqual(large)
+    expect(createQuadraticProblem('large', 4)).not.toEqual(large)
   })
 
   it('the mean gradient vanishes at the optimum', () => {
-    const problem = quadraticProblem('large', 5)
-    const point = optimum(problem)
-    expect(meanCurvature(problem).every((curvature) => curvature > 0)).toBe(true)
+    const problem = createQuadraticProblem('large', 5)
+    const point = computeOptimum(problem)
+    expect(computeMeanCurvature(problem).every((curvature) => curvature > 0)).toBe(true)
     for (let d = 0; d < point.length; d++)
       expect(
         problem.curvature.reduce(
@@ -123,12 +128,12 @@ describe('problems', () => {
           0,
         ),
       ).toBeCloseTo(0, 9)
-    expect(quadraticDistance([0, 3], [4, 0])).toBe(5)
+    expect(computeEuclideanDistance([0, 3], [4, 0])).toBe(5)
   })
 })
 
 describe('experiments as text', () => {
-  it('fills in what the preset does by default', () => {
+  it('fills in the defaults of the preset', () => {
     expect(parseExperiment({})).toMatchObject({
       preset: 'plane',
       k: [1],
@@ -142,15 +147,15 @@ describe('experiments as text', () => {
     })
   })
 
-  it('says what it makes of numbers that can mean two', () => {
+  it('explains how it has read an ambiguous number', () => {
     expect(parseExperiment({ steps: '1,500', learningRate: '0,005' })).toMatchObject({
       steps: 1_500,
       learningRate: 0.005,
     })
-    expect(experimentNote('seed', '1,000')).toBe(
+    expect(explainAmbiguousNumber('seed', '1,000')).toBe(
       'got "1,000", taken as 1000; if you mean 1, write 1',
     )
-    expect(experimentNote('learningRate', '0,005')).toBeNull()
+    expect(explainAmbiguousNumber('learningRate', '0,005')).toBeNull()
   })
 
   it.each([

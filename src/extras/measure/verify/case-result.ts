@@ -1,3 +1,8 @@
+/*
+ * The results and error metrics of `lab verify`, which recomputes reference cases: trajectories of
+ * algorithms, and PyTorch's logits and gradients for models.
+ */
+
 import type { RunConfig } from '../../../engine/index.ts'
 /** Result of one reference case, which is one line of `lab verify`. */
 export type CaseResult =
@@ -5,7 +10,7 @@ export type CaseResult =
   | { id: string; status: 'not-implemented'; detail: string }
 
 /** One measured quantity of a case. It passes if error <= tolerance. */
-export interface Measure {
+export interface ErrorMeasure {
   name: string
   error: number
   tolerance: number
@@ -14,13 +19,15 @@ export interface Measure {
 /**
  * Returns the worst measure relative to its tolerance as the result of the case. NaN never passes.
  */
-export function resultOf(id: string, measures: Measure[]): CaseResult {
-  const excess = ({ error, tolerance }: Measure) =>
+export function toCaseResult(id: string, measures: ErrorMeasure[]): CaseResult {
+  const computeToleranceRatio = ({ error, tolerance }: ErrorMeasure) =>
     Number.isFinite(error) ? error / tolerance : Number.POSITIVE_INFINITY
-  const worst = measures.reduce((a, b) => (excess(b) > excess(a) ? b : a))
+  const worst = measures.reduce((a, b) =>
+    computeToleranceRatio(b) > computeToleranceRatio(a) ? b : a,
+  )
   return {
     id,
-    status: excess(worst) <= 1 ? 'passed' : 'failed',
+    status: computeToleranceRatio(worst) <= 1 ? 'passed' : 'failed',
     error: worst.error,
     tolerance: worst.tolerance,
     detail: worst.name,
@@ -28,7 +35,7 @@ export function resultOf(id: string, measures: Measure[]): CaseResult {
 }
 
 /** Returns ||a - b|| / ||b||. */
-export function relativeError(a: ArrayLike<number>, b: ArrayLike<number>): number {
+export function computeRelativeL2Error(a: ArrayLike<number>, b: ArrayLike<number>): number {
   let difference = 0
   let norm = 0
   for (let i = 0; i < b.length; i++) {
@@ -39,7 +46,7 @@ export function relativeError(a: ArrayLike<number>, b: ArrayLike<number>): numbe
 }
 
 /** Returns max |a - b| / max |b|. */
-export function relativeMaximum(a: ArrayLike<number>, b: ArrayLike<number>): number {
+export function computeRelativeMaxError(a: ArrayLike<number>, b: ArrayLike<number>): number {
   let difference = 0
   let largest = 0
   for (let i = 0; i < b.length; i++) {
@@ -54,11 +61,11 @@ export function relativeMaximum(a: ArrayLike<number>, b: ArrayLike<number>): num
  * A case that the command line passes to a page: the content of a trajectory, or the address of a
  * model case's folder.
  */
-export type HandedCase = { kind: 'trajectory'; json: unknown } | { kind: 'model'; folder: string }
+export type PageCase = { kind: 'trajectory'; json: unknown } | { kind: 'model'; folder: string }
 
 /** Functions that verify.html offers as `globalThis.verify`. */
 export interface VerifyPort {
-  /** Resolves with a description of what computes, for the user. */
+  /** Opens a backend, and resolves with its description for the user. */
   open(backend: RunConfig['backend']): Promise<string>
-  run(handed: HandedCase): Promise<CaseResult>
+  run(pageCase: PageCase): Promise<CaseResult>
 }

@@ -1,3 +1,9 @@
+/*
+ * Reads the reference cases of `lab verify` from disk. A trajectory is one JSON file with the
+ * iterates of an algorithm. A model case is a folder with weights, images, and PyTorch's logits and
+ * gradients.
+ */
+
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { readTextFile } from '../../../cli/system/read-files.ts'
@@ -18,14 +24,14 @@ class CaseError extends Error {
  * Reads a trajectory, a model case's manifest, or a model case's folder.
  * @throws CaseError naming the file
  */
-export async function readCase(place: string): Promise<CaseFile> {
-  const isFolder = await stat(place).then(
+export async function readCase(fileOrFolder: string): Promise<CaseFile> {
+  const isFolder = await stat(fileOrFolder).then(
     (entry) => entry.isDirectory(),
     () => {
-      throw new CaseError(`${place}: no such file or folder`)
+      throw new CaseError(`${fileOrFolder}: no such file or folder`)
     },
   )
-  const file = isFolder ? path.join(place, 'manifest.json') : place
+  const file = isFolder ? path.join(fileOrFolder, 'manifest.json') : fileOrFolder
   const json = await readJson(file)
   const format = (json as { format?: unknown } | null)?.format
   if (format === 'reference-case/1') return { kind: 'trajectory', file, json }
@@ -36,7 +42,8 @@ export async function readCase(place: string): Promise<CaseFile> {
 }
 
 /**
- * Reads all files of a model case. @throws CaseError naming a file that is missing or incomplete
+ * Reads all files of a model case.
+ * @throws CaseError naming a file that is missing or incomplete
  */
 export async function readModelCase(folder: string): Promise<ModelCaseFiles> {
   const [manifest, logits] = await Promise.all(

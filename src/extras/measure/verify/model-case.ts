@@ -16,10 +16,10 @@ import {
 } from '../../../engine/index.ts'
 import {
   type CaseResult,
-  type Measure,
-  relativeError,
-  relativeMaximum,
-  resultOf,
+  computeRelativeL2Error,
+  computeRelativeMaxError,
+  type ErrorMeasure,
+  toCaseResult,
 } from './case-result.ts'
 
 /** A model case and the contents of its files. */
@@ -33,8 +33,8 @@ export interface ModelCaseFiles {
   logits: unknown
 }
 
-/** What is needed to compute one case. */
-interface Bench {
+/** The model, backend and buffers with which one case is computed. */
+interface CaseContext {
   model: Model
   backend: Backend
   runner: ModelRunner
@@ -44,8 +44,8 @@ interface Bench {
   batch: Batch
 }
 
-/** Starting point of both SGD sequences. */
-interface Start {
+/** The starting point of the case's two SGD sequences, `sgd` and `sgdDecay`. */
+interface SgdStart {
   weights: Float32Array
   loss: number
   gradient: Float32Array
@@ -62,27 +62,27 @@ export async function verifyModelCase(
 ): Promise<CaseResult> {
   const manifest = manifestSchema.parse(files.manifest)
   const id = `${manifest.model}${manifest.classes === 10 ? '' : `-c${manifest.classes}`}-seed${manifest.seed}`
-  const name = modelNames.find((known) => known === manifest.model)
+  const name = modelNames.find((candidate) => candidate === manifest.model)
   if (!name) return { id, status: 'not-implemented', detail: `model ${manifest.model}` }
   const model = buildModel(name, {
     imageShape: cifarFormats.cifar10.imageShape,
     classes: manifest.classes,
   })
-  const different = firstDifference(model, manifest)
-  if (different)
+  const layoutMismatch = findLayoutMismatch(model, manifest)
+  if (layoutMismatch)
     return {
       id,
       status: 'failed',
       error: Number.POSITIVE_INFINITY,
       tolerance: 0,
-      detail: different,
+      detail: layoutMismatch,
     }
 
   const { logits } = z.object({ logits: z.array(z.array(z.number())) }).parse(files.logits)
   const { tolerance, sgd, sgdLosses, sgdFinalLoss, sgdDecay } = manifest
   const runner = backend.runner(model)
   const batch: Batch = { images: files.images, labels: Uint8Array.from(manifest.labels) }
-  const bench: Bench = {
+  const context: CaseContext = {
     model,
     backend,
     runner,
@@ -90,36 +90,40 @@ export async function verifyModelCase(
     x: runner.space.zeros(),
     g: runner.space.zeros(),
   }
-  const { x, g } = bench
+  const { x, g } = context
   try {
     x.write(files.weights)
     await runner.gradient(x, batch, g)
-    const start: Start = {
+    const start: SgdStart = {
       weights: files.weights,
       loss: await runner.loss(),
       gradient: await g.read(),
     }
-    return resultOf(id, [
-      { name: 'loss', error: relative(start.loss, manifest.loss), tolerance: tolerance.loss },
+    return toCaseResult(id, [
+      {
+        name: 'loss',
+        error: computeRelativeDifference(start.loss, manifest.loss),
+        tolerance: tolerance.loss,
+      },
       {
         name: 'logits',
-        error: relativeMaximum(await runner.logits(x, batch, 'training'), logits.flat()),
+        error: computeRelativeMaxError(await runner.logits(x, batch, 'training'), logits.flat()),
         tolerance: tolerance.logits,
       },
-      ...(await activationMeasures(bench, manifest)),
-      ...gradientMeasures(model, start.gradient, files.grads, tolerance),
-      ...(await stateMeasures(bench, manifest)),
-      ...(await sgdMeasures(
+      ...(await compareActivations(context, manifest)),
+      ...compareGradients(model, start.gradient, files.grads, tolerance),
+      ...(await compareRunningStatistics(context, manifest)),
+      ...(await compareSgdLosses(
         'sgd',
-        bench,
+        context,
         start,
         sgd,
         [...sgdLosses, sgdFinalLoss],
         tolerance.sgdLosses,
       )),
-      ...(await sgdMeasures(
+      ...(await compareSgdLosses(
         'sgdDecay',
-        bench,
+        context,
         start,
         sgdDecay,
         sgdDecay.losses,
@@ -133,38 +137,45 @@ export async function verifyModelCase(
   }
 }
 
-function firstDifference(model: Model, manifest: Manifest): string | null {
+function findLayoutMismatch(model: Model, manifest: ModelCaseManifest): string | null {
   if (model.size !== manifest.parameterCount)
     return `${model.size} parameters, the case has ${manifest.parameterCount}`
-  const describe = ({ name, shape, offset }: { name: string; shape: number[]; offset: number }) =>
-    `${name} [${shape}] at ${offset}`
-  const at = manifest.parameters.findIndex(
-    (parameter, i) => describe(parameter) !== describe(model.parameters[i]),
+  const describeParameter = ({
+    name,
+    shape,
+    offset,
+  }: {
+    name: string
+    shape: number[]
+    offset: number
+  }) => `${name} [${shape}] at ${offset}`
+  const index = manifest.parameters.findIndex(
+    (parameter, i) => describeParameter(parameter) !== describeParameter(model.parameters[i]),
   )
-  return at < 0
+  return index < 0
     ? null
-    : `parameter ${at} is ${describe(model.parameters[at])}, the case has ${describe(manifest.parameters[at])}`
+    : `parameter ${index} is ${describeParameter(model.parameters[index])}, the case has ${describeParameter(manifest.parameters[index])}`
 }
 
 /** Compares intermediate results. Each is the output of a model that ends there. */
-async function activationMeasures(
-  { model, backend, x, batch }: Bench,
-  { activations, tolerance }: Manifest,
-): Promise<Measure[]> {
-  const measures: Measure[] = []
+async function compareActivations(
+  { model, backend, x, batch }: CaseContext,
+  { activations, tolerance }: ModelCaseManifest,
+): Promise<ErrorMeasure[]> {
+  const measures: ErrorMeasure[] = []
   for (const { name, mean, l2 } of activations) {
-    const end = model.nodes.findIndex((node) => node.name === name) + 1
-    if (end === 0)
+    const nodeCount = model.nodes.findIndex((node) => node.name === name) + 1
+    if (nodeCount === 0)
       throw new Error(`the model case asks for ${name}, and ${model.name} has no node of that name`)
-    const runner = backend.runner({ ...model, nodes: model.nodes.slice(0, end) })
+    const runner = backend.runner({ ...model, nodes: model.nodes.slice(0, nodeCount) })
     const values = await runner.logits(x, batch, 'training')
     runner.dispose()
     const sum = values.reduce((total, value) => total + value, 0)
-    const squares = values.reduce((total, value) => total + value * value, 0)
+    const sumOfSquares = values.reduce((total, value) => total + value * value, 0)
     measures.push(
       {
         name: `norm of ${name}`,
-        error: relative(Math.sqrt(squares), l2),
+        error: computeRelativeDifference(Math.sqrt(sumOfSquares), l2),
         tolerance: tolerance.activation,
       },
       {
@@ -177,19 +188,23 @@ async function activationMeasures(
   return measures
 }
 
-function gradientMeasures(
+function compareGradients(
   model: Model,
   gradient: Float32Array,
   expected: Float32Array,
-  tolerance: Manifest['tolerance'],
-): Measure[] {
+  tolerance: ModelCaseManifest['tolerance'],
+): ErrorMeasure[] {
   return model.parameters.flatMap(({ name, offset, size }) => {
     const [a, b] = [gradient, expected].map((values) => values.subarray(offset, offset + size))
     return [
-      { name: `gradient of ${name}`, error: relativeError(a, b), tolerance: tolerance.gradRel },
+      {
+        name: `gradient of ${name}`,
+        error: computeRelativeL2Error(a, b),
+        tolerance: tolerance.gradRel,
+      },
       {
         name: `largest gradient of ${name}`,
-        error: relativeMaximum(a, b),
+        error: computeRelativeMaxError(a, b),
         tolerance: tolerance.gradMax,
       },
     ]
@@ -200,21 +215,21 @@ function gradientMeasures(
  * Compares the running statistics after the single training pass so far, and the logits that they
  * give in evaluation mode.
  */
-async function stateMeasures(
-  { model, runner, x, batch }: Bench,
-  manifest: Manifest,
-): Promise<Measure[]> {
+async function compareRunningStatistics(
+  { model, runner, x, batch }: CaseContext,
+  manifest: ModelCaseManifest,
+): Promise<ErrorMeasure[]> {
   if (!runner.state) return []
   const { runningStats, evalLogits = [], tolerance } = manifest
   const values = await runner.state.read()
-  const compare = (name: string, expected: number[], limit: number): Measure => {
+  const compare = (name: string, expected: number[], limit: number): ErrorMeasure => {
     const { offset, size } = model.state.find((slot) => slot.name === name) ?? {
       offset: 0,
       size: 0,
     }
     return {
       name: `running ${name}`,
-      error: relativeError(values.subarray(offset, offset + size), expected),
+      error: computeRelativeL2Error(values.subarray(offset, offset + size), expected),
       tolerance: limit,
     }
   }
@@ -225,42 +240,45 @@ async function stateMeasures(
     ]),
     {
       name: 'logits in evaluation mode',
-      error: relativeMaximum(await runner.logits(x, batch, 'evaluation'), evalLogits.flat()),
+      error: computeRelativeMaxError(
+        await runner.logits(x, batch, 'evaluation'),
+        evalLogits.flat(),
+      ),
       tolerance: tolerance.evalLogits,
     },
   ]
 }
 
 /** Compares the losses before each step and after the last one. Overwrites weights and gradient. */
-async function sgdMeasures(
+async function compareSgdLosses(
   name: string,
-  { runner, x, g, batch }: Bench,
-  start: Start,
-  { lr, momentum, weightDecay, steps }: Sgd,
+  { runner, x, g, batch }: CaseContext,
+  start: SgdStart,
+  { lr, momentum, weightDecay, steps }: SgdSettings,
   losses: number[],
   tolerances: number[],
-): Promise<Measure[]> {
+): Promise<ErrorMeasure[]> {
   const m = runner.space.zeros()
   x.write(start.weights)
   g.write(start.gradient)
-  const measure = (step: number, loss: number): Measure => ({
+  const compareLoss = (step: number, loss: number): ErrorMeasure => ({
     name: `${name} loss after ${step} steps`,
-    error: relative(loss, losses[step]),
+    error: computeRelativeDifference(loss, losses[step]),
     tolerance: tolerances[step],
   })
-  const measures = [measure(0, start.loss)]
+  const measures = [compareLoss(0, start.loss)]
   for (let step = 1; step <= steps; step++) {
     m.scale(momentum).add(1, g).add(weightDecay, x)
     x.add(-lr, m)
     await runner.gradient(x, batch, g)
-    measures.push(measure(step, await runner.loss()))
+    measures.push(compareLoss(step, await runner.loss()))
   }
   m.dispose()
   return measures
 }
 
 /** Returns |a - b| / |b|. */
-const relative = (a: number, b: number) => Math.abs(a - b) / Math.abs(b)
+const computeRelativeDifference = (a: number, b: number) => Math.abs(a - b) / Math.abs(b)
 
 const sgdSchema = z.object({
   lr: z.number(),
@@ -268,7 +286,7 @@ const sgdSchema = z.object({
   weightDecay: z.number(),
   steps: z.int(),
 })
-const numbers = z.array(z.number())
+const numbersSchema = z.array(z.number())
 
 /**
  * `manifest.json` of format `model-case/1`: a model, weights, a batch, and what PyTorch computes
@@ -287,15 +305,17 @@ export const manifestSchema = z.object({
     z.object({ name: z.string(), shape: z.array(z.int()), mean: z.number(), l2: z.number() }),
   ),
   sgd: sgdSchema,
-  sgdLosses: numbers,
+  sgdLosses: numbersSchema,
   sgdFinalLoss: z.number(),
-  sgdDecay: sgdSchema.extend({ losses: numbers }),
+  sgdDecay: sgdSchema.extend({ losses: numbersSchema }),
   /**
    * Running statistics of batch normalization after one training pass, by the name of the layer.
    */
-  runningStats: z.record(z.string(), z.object({ mean: numbers, variance: numbers })).default({}),
+  runningStats: z
+    .record(z.string(), z.object({ mean: numbersSchema, variance: numbersSchema }))
+    .default({}),
   /** Logits of the same images in evaluation mode, with these running statistics. */
-  evalLogits: z.array(numbers).optional(),
+  evalLogits: z.array(numbersSchema).optional(),
   tolerance: z.object({
     loss: z.number(),
     logits: z.number(),
@@ -305,11 +325,11 @@ export const manifestSchema = z.object({
     runningMean: z.number().default(0),
     runningVariance: z.number().default(0),
     evalLogits: z.number().default(0),
-    sgdLosses: numbers,
-    sgdDecay: numbers,
+    sgdLosses: numbersSchema,
+    sgdDecay: numbersSchema,
   }),
 })
 
-export type Manifest = z.infer<typeof manifestSchema>
+export type ModelCaseManifest = z.infer<typeof manifestSchema>
 /** Learning rate, momentum, weight decay and number of steps. */
-export type Sgd = z.infer<typeof sgdSchema>
+export type SgdSettings = z.infer<typeof sgdSchema>

@@ -1,3 +1,8 @@
+/*
+ * The page that `lab verify` opens in Chromium to recompute reference cases on a GPU backend.
+ * Playwright calls its global `verify`.
+ */
+
 import { mountPage, Page } from '../../../app/api/side-page.ts'
 import { type Backend, chooseBackend, openBackend } from '../../../engine/index.ts'
 import type { VerifyPort } from './case-result.ts'
@@ -12,21 +17,25 @@ const verify: VerifyPort = {
     return backend.choice.reason
   },
 
-  async run(handed) {
+  async run(pageCase) {
     if (!backend) throw new Error('open a backend first')
-    if (handed.kind === 'trajectory') return verifyTrajectory(handed.json, backend)
-    const read = async (name: string) => {
-      const response = await fetch(`${handed.folder}/${name}`)
-      if (!response.ok) throw new Error(`${handed.folder}/${name}: ${response.status}`)
+    if (pageCase.kind === 'trajectory') return verifyTrajectory(pageCase.json, backend)
+    const fetchCaseFile = async (name: string) => {
+      const response = await fetch(`${pageCase.folder}/${name}`)
+      if (!response.ok) throw new Error(`${pageCase.folder}/${name}: ${response.status}`)
       return response
     }
-    const json = async (name: string): Promise<unknown> => (await read(name)).json()
-    const floats = async (name: string) => new Float32Array(await (await read(name)).arrayBuffer())
-    const [manifest, logits] = await Promise.all([json('manifest.json'), json('logits.json')])
+    const fetchJson = async (name: string): Promise<unknown> => (await fetchCaseFile(name)).json()
+    const fetchFloats = async (name: string) =>
+      new Float32Array(await (await fetchCaseFile(name)).arrayBuffer())
+    const [manifest, logits] = await Promise.all([
+      fetchJson('manifest.json'),
+      fetchJson('logits.json'),
+    ])
     const [weights, grads, images] = await Promise.all([
-      floats('weights.bin'),
-      floats('grads.bin'),
-      floats('images.bin'),
+      fetchFloats('weights.bin'),
+      fetchFloats('grads.bin'),
+      fetchFloats('images.bin'),
     ])
     return verifyModelCase({ manifest, logits, weights, grads, images }, backend)
   },

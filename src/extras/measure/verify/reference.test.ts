@@ -11,7 +11,7 @@ import {
   modelNames,
   openBackend,
 } from '../../../engine/index.ts'
-import { resultOf } from './case-result.ts'
+import { toCaseResult } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
 import { verifyTrajectory } from './trajectory.ts'
 
@@ -84,7 +84,7 @@ describe('verification', () => {
     backend = await openBackend(await chooseBackend('simd'))
   })
 
-  it('covers each algorithm whose box cannot be run with a case', () => {
+  it('has a case for each algorithm whose update rule cannot be executed', () => {
     const covered = new Set(trajectories.map((file) => trajectory(file).algorithm.id))
     const expected = (algorithms as readonly AlgorithmDefinition[]).flatMap(({ id, equations }) =>
       equations ? [id] : [],
@@ -145,7 +145,7 @@ describe('verification', () => {
     },
   )
 
-  it('says what is not implemented', async () => {
+  it('reports a case that is not implemented', async () => {
     const unknown = { ...trajectory('d-sum-ring8-k4.json'), algorithm: { id: 'adam' } }
     expect(await verifyTrajectory(unknown, backend)).toEqual({
       id: 'd-sum-ring8-k4',
@@ -154,12 +154,12 @@ describe('verification', () => {
     })
   })
 
-  it('never passes what is not a number', () => {
+  it('never passes an error that is NaN', () => {
     const measures = [
       { name: 'fine', error: 0, tolerance: 1 },
       { name: 'nan', error: Number.NaN, tolerance: 1 },
     ]
-    expect(resultOf('case', measures)).toMatchObject({ status: 'failed', detail: 'nan' })
+    expect(toCaseResult('case', measures)).toMatchObject({ status: 'failed', detail: 'nan' })
   })
 
   afterAll(() => expect(backend.allocations()).toBe(0))

@@ -1,3 +1,8 @@
+/*
+ * Checks an algorithm against a reference trajectory: a small distributed run on a quadratic, with
+ * the expected models of all workers at some of its steps (`checkpoints`).
+ */
+
 import { z } from 'zod'
 import { computeMeanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
 import {
@@ -8,9 +13,14 @@ import {
   findAlgorithm,
   optimizerSchema,
 } from '../../../engine/index.ts'
-import { type CaseResult, type Measure, relativeError, resultOf } from './case-result.ts'
+import {
+  type CaseResult,
+  computeRelativeL2Error,
+  type ErrorMeasure,
+  toCaseResult,
+} from './case-result.ts'
 
-const matrix = z.array(z.array(z.number()))
+const matrixSchema = z.array(z.array(z.number()))
 
 const compressorSchema = z.discriminatedUnion('id', [
   z.object({ id: z.literal('top-k'), k: z.int().min(1) }),
@@ -25,11 +35,18 @@ const trajectorySchema = z.object({
   workers: z.int().min(1),
   dimension: z.int().min(1),
   steps: z.int().min(1),
-  problem: z.object({ kind: z.literal('quadratic'), curvature: matrix, minimizer: matrix }),
+  problem: z.object({
+    kind: z.literal('quadratic'),
+    curvature: matrixSchema,
+    minimizer: matrixSchema,
+  }),
   algorithm: z.looseObject({ id: z.string() }),
   compressor: compressorSchema.optional(),
   resetCompressor: compressorSchema.optional(),
-  topology: z.object({ mixing: matrix.optional(), mixingPerStep: z.array(matrix).optional() }),
+  topology: z.object({
+    mixing: matrixSchema.optional(),
+    mixingPerStep: z.array(matrixSchema).optional(),
+  }),
   learningRate: z.array(z.number()),
   pull: z.number().optional(),
   weightDecay: z.number(),
@@ -42,7 +59,7 @@ const trajectorySchema = z.object({
   checkpoints: z.array(
     z.object({
       step: z.int(),
-      x: matrix,
+      x: matrixSchema,
       sentScalars: z.number().optional(),
       evaluationX: z.array(z.number()).optional(),
     }),
@@ -61,39 +78,41 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
   const { id: algorithm, ...hyperparameters } = reference.algorithm
   const definition = findAlgorithm(algorithm)
   if (!definition) return { id, status: 'not-implemented', detail: `algorithm ${algorithm}` }
-  // What a case does not mention means what it meant when there was nothing else, whatever the
-  // algorithm's default is today.
-  const own = definition.hyperparameters.shape
-  const first = {
-    ...('nesterov' in own && { nesterov: false }),
-    ...('momentumChanges' in own && { momentumChanges: 'each-step' }),
-    ...('overSenders' in own && { overSenders: false }),
+  // A case that omits one of these hyperparameters predates it. It gets the behavior of that time,
+  // whatever the algorithm's default is today.
+  const hyperparameterSchemas = definition.hyperparameters.shape
+  const legacyDefaults = {
+    ...('nesterov' in hyperparameterSchemas && { nesterov: false }),
+    ...('momentumChanges' in hyperparameterSchemas && { momentumChanges: 'each-step' }),
+    ...('overSenders' in hyperparameterSchemas && { overSenders: false }),
   }
   const run = {
     ...reference,
     definition,
-    hyperparameters: definition.hyperparameters.strict().parse({ ...first, ...hyperparameters }),
-    compressor: compressorOf(reference.compressor),
-    resetCompressor: compressorOf(reference.resetCompressor),
+    hyperparameters: definition.hyperparameters
+      .strict()
+      .parse({ ...legacyDefaults, ...hyperparameters }),
+    compressor: createCaseCompressor(reference.compressor),
+    resetCompressor: createCaseCompressor(reference.resetCompressor),
     matrices: topology.mixingPerStep ?? (topology.mixing ? [topology.mixing] : []),
   }
 
-  const measures: Measure[] = []
+  const measures: ErrorMeasure[] = []
   await runQuadratic(run, backend, async (step, workers, sentScalars) => {
     const checkpoint = checkpoints.find((candidate) => candidate.step === step)
     if (!checkpoint) return
     const models = await Promise.all(workers.map((worker) => worker.algorithm.model.read()))
-    const flat = models.flatMap((model) => [...model])
+    const modelValues = models.flatMap((model) => [...model])
     measures.push({
       name: `models after step ${step}`,
-      error: relativeError(flat, checkpoint.x.flat()),
+      error: computeRelativeL2Error(modelValues, checkpoint.x.flat()),
       tolerance,
     })
-    // Counts are whole numbers, so this tolerance accepts only the exact one.
-    const { sentScalars: expected = sentScalars } = checkpoint
+    // Counts are integers, so this tolerance accepts only the exact one.
+    const { sentScalars: expectedScalars = sentScalars } = checkpoint
     measures.push({
       name: `${sentScalars} floats sent up to step ${step}`,
-      error: Math.abs(sentScalars - expected),
+      error: Math.abs(sentScalars - expectedScalars),
       tolerance: 0.5,
     })
     if (!checkpoint.evaluationX) return
@@ -102,17 +121,19 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
     scratch.dispose()
     measures.push({
       name: `evaluated model after step ${step}`,
-      error: relativeError(point, checkpoint.evaluationX),
+      error: computeRelativeL2Error(point, checkpoint.evaluationX),
       tolerance,
     })
   })
-  return resultOf(id, measures)
+  return toCaseResult(id, measures)
 }
 
 /**
  * Returns the case's compressor. Algorithms that do not compress receive one that they never call.
  */
-function compressorOf(config: z.infer<typeof compressorSchema> = { id: 'identity' }): Compressor {
+function createCaseCompressor(
+  config: z.infer<typeof compressorSchema> = { id: 'identity' },
+): Compressor {
   switch (config.id) {
     case 'top-k':
       return exactTopK(config.k)

@@ -4,23 +4,26 @@ import { Command } from 'commander'
 import { projectFolder } from '../../../cli/system/paths.ts'
 import { ConfigError, getErrorMessage } from '../../../engine/index.ts'
 
-const FILE = 'tabswarm_export.py'
+const SCRIPT_NAME = 'tabswarm_export.py'
 
-export const exporterCommand = (): Command =>
+export const createExporterCommand = (): Command =>
   new Command('exporter')
-    .description(`Write ${FILE}, with which PyTorch exports a model for the lab`)
+    .description(`Write ${SCRIPT_NAME}, with which PyTorch exports a model for the lab`)
     .option('--out <folder>', 'folder for the file', '.')
     .action(async ({ out }: { out: string }) => {
-      const [target, source] = [
-        path.resolve(out, FILE),
-        await readFile(path.join(projectFolder, 'src/extras/models', FILE), 'utf8'),
-      ]
-      if (source !== (await readFile(target, 'utf8').catch(() => null)))
+      const target = path.resolve(out, SCRIPT_NAME)
+      const source = await readFile(
+        path.join(projectFolder, 'src/extras/models', SCRIPT_NAME),
+        'utf8',
+      )
+      const existingSource = await readFile(target, 'utf8').catch(() => null)
+      // The flag `wx` refuses to overwrite a file that the user may have changed.
+      if (source !== existingSource)
         await writeFile(target, source, { flag: 'wx' }).catch((error: unknown) => {
           throw new ConfigError([
             {
               field: '--out',
-              message: `got ${out}; allowed: a folder without another ${FILE} (${getErrorMessage(error)})`,
+              message: `got ${out}; allowed: a folder without another ${SCRIPT_NAME} (${getErrorMessage(error)})`,
             },
           ])
         })

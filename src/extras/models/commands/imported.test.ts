@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { resolveConfig, toStoredConfig } from '../../../engine/index.ts'
 import { planWithSettings, resolveWithNotes } from '../../../library/api/settings.ts'
 import { buildRepeatCommand, formatRepeatSweep } from '../../../library/index.ts'
-import { exporterCommand } from './exporter.ts'
-import { importedBy, readOnnx } from './read-onnx.ts'
+import { createExporterCommand } from './exporter.ts'
+import { importModelFromFlags, importOnnxFile } from './read-onnx.ts'
 
 const vit = fileURLToPath(new URL('../import/cases/vit.good.onnx', import.meta.url))
 let folder: string
@@ -93,7 +93,7 @@ async function withWeightsIn(location: string) {
       [8, [[2, 20]]],
     ]),
   )
-  return readOnnx(file)
+  return importOnnxFile(file)
 }
 
 it('reads external data beside the file, and nowhere else', async () => {
@@ -102,7 +102,8 @@ it('reads external data beside the file, and nowhere else', async () => {
   await copyFile(path.join(folder, 'model', 'm.data'), path.join(folder, 'outside.data'))
   const imported = await withWeightsIn('m.data')
   expect(
-    imported.startOf(resolveConfig({ dataset: 'mnist', ...imported.settings }).config).weights,
+    imported.buildInitialModel(resolveConfig({ dataset: 'mnist', ...imported.settings }).config)
+      .weights,
   ).toEqual(values.subarray(2, 42))
   for (const place of ['../outside.data', path.join(folder, 'outside.data'), '..'])
     await expect(withWeightsIn(place)).rejects.toThrow(/allowed: a file beside it/)
@@ -115,13 +116,13 @@ it('reads external data beside the file, and nowhere else', async () => {
 })
 
 it('the library takes the bytes of the file, and begins with the weights that the command line does', async () => {
-  const imported = await readOnnx(vit, 'imagenet')
+  const imported = await importOnnxFile(vit, 'imagenet')
   const { config, saved, notes } = await planWithSettings(
     { model: await readFile(vit), normalization: 'imagenet', workers: 2 },
     resolveWithNotes,
   )
   expect(saved?.map(({ start }) => start)).toEqual(
-    new Array(2).fill(imported.startOf(config).weights),
+    new Array(2).fill(imported.buildInitialModel(config).weights),
   )
   expect(notes.join()).toMatch(/mean 0.485, 0.456, 0.406/)
   await expect(planWithSettings({ model: 'm.onnx' }, resolveWithNotes)).rejects.toThrow(
@@ -135,7 +136,7 @@ it('the library takes the bytes of the file, and begins with the weights that th
 })
 
 it('the command and the sweep that repeat a run name the file, and not the graph', async () => {
-  const { settings, found } = await readOnnx(vit, '0.5/0.25')
+  const { settings, found } = await importOnnxFile(vit, '0.5/0.25')
   const { config } = resolveConfig(settings, { found })
   expect(buildRepeatCommand({ config })).toEqual({
     words: ['simulate', '--model', 'vit.good.onnx', '--normalization=0.5/0.25'],
@@ -147,14 +148,14 @@ it('the command and the sweep that repeat a run name the file, and not the graph
 })
 
 it('--config brings the normalization of its run', async () => {
-  const { settings, found } = await readOnnx(vit, 'imagenet')
+  const { settings, found } = await importOnnxFile(vit, 'imagenet')
   const config = path.join(folder, 'config.json')
   await writeFile(config, JSON.stringify(toStoredConfig(resolveConfig(settings, { found }).config)))
-  expect((await importedBy({ model: vit, config }))?.settings).toEqual(settings)
+  expect((await importModelFromFlags({ model: vit, config }))?.settings).toEqual(settings)
 })
 
 it('lab exporter writes its file, but not over a changed one', async () => {
-  const write = () => exporterCommand().parseAsync(['--out', folder], { from: 'user' })
+  const write = () => createExporterCommand().parseAsync(['--out', folder], { from: 'user' })
   await write()
   await write()
   const file = path.join(folder, 'tabswarm_export.py')

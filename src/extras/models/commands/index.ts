@@ -1,11 +1,11 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
-import { stateDictBeside } from '../export/state-dict.ts'
-import { evaluateCommand } from './evaluate.ts'
-import { exporterCommand } from './exporter.ts'
-import { importedBy } from './read-onnx.ts'
+import { createStateDictSideFile } from '../export/state-dict.ts'
+import { createEvaluateCommand } from './evaluate.ts'
+import { createExporterCommand } from './exporter.ts'
+import { importModelFromFlags } from './read-onnx.ts'
 
 export const modelCommands: CommandExtra = {
-  commands: () => [evaluateCommand(), exporterCommand()],
+  commands: () => [createEvaluateCommand(), createExporterCommand()],
   examples: [
     ['evaluate results/RUN/model.safetensors', 'tests a model on all test images of its data set'],
     ['exporter', 'writes the Python file that exports your PyTorch model'],
@@ -15,6 +15,6 @@ export const modelCommands: CommandExtra = {
       '--normalization <name>',
       'with --model FILE.onnx: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5,0.5,0.5/0.2,0.2,0.2',
     ),
-  findModel: importedBy,
-  createModelSideFiles: stateDictBeside,
+  findModel: importModelFromFlags,
+  createModelSideFiles: createStateDictSideFile,
 }

@@ -1,3 +1,7 @@
+/*
+ * Handles `--model FILE.onnx` on the command line: reads the file and its external data from disk.
+ */
+
 import { readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { readGivenSettings } from '../../../cli/flags/config-flags.ts'
@@ -11,58 +15,69 @@ import {
   type RunConfig,
   readLayerGraph,
 } from '../../../engine/index.ts'
-import type { Imported } from '../import/index.ts'
+import type { OnnxImport } from '../import/index.ts'
 
-/** The model that --model names, if that is an ONNX file. */
-export async function importedBy({
+/** Imports the model that --model names. Returns undefined if that is no ONNX file. */
+export async function importModelFromFlags({
   model,
   normalization,
   from,
   layers,
   config,
 }: Record<string, unknown>) {
-  const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
+  const createFlagError = (field: string, message: string) => new ConfigError([{ field, message }])
   if (!isOnnxFile(model)) {
     if (normalization !== undefined)
-      throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
+      throw createFlagError(
+        '--normalization',
+        `got ${normalization}; allowed only with --model FILE.onnx`,
+      )
     return undefined
   }
   if (from !== undefined)
-    throw refusal(
+    throw createFlagError(
       '--model',
       `got ${model}, but the file of --from has its own layers and weights; leave one of them out`,
     )
   if (layers !== undefined)
-    throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
-  return readOnnx(model, (normalization as string | undefined) ?? (await normalizationIn(config)))
+    throw createFlagError('--layers', `not allowed with --model ${model}, which has its own`)
+  return importOnnxFile(
+    model,
+    (normalization as string | undefined) ?? (await readConfiguredNormalization(config)),
+  )
 }
 
-/** That of the imported model in the settings of --config, if they have one. */
-async function normalizationIn(config: unknown): Promise<string | undefined> {
+/**
+ * Returns the normalization of the imported model in the settings of --config, if they have one.
+ */
+async function readConfiguredNormalization(config: unknown): Promise<string | undefined> {
   const { model, layers } = (await readGivenSettings({ config })).given as Partial<RunConfig>
   if (!isImported({ model, layers })) return undefined
   const { normalization } = readLayerGraph(layers)
   return normalization === 'dataset' ? normalization : `${normalization.mean}/${normalization.std}`
 }
 
-/** Imports a PyTorch model. @throws LabError `model` naming the file */
-export async function readOnnx(file: string, normalization?: string): Promise<Imported> {
+/**
+ * Imports a PyTorch model.
+ * @throws LabError `model` naming the file
+ */
+export async function importOnnxFile(file: string, normalization?: string): Promise<OnnxImport> {
   const { importOnnx, MAX_ONNX_BYTES } = await import('../import/index.ts')
-  const bytesOf = async (place: string) => {
-    const found = await stat(place)
-    if (!found.isFile() || found.size > MAX_ONNX_BYTES)
+  const readLimitedFile = async (filePath: string) => {
+    const stats = await stat(filePath)
+    if (!stats.isFile() || stats.size > MAX_ONNX_BYTES)
       throw new Error(`allowed: a file of up to ${MAX_ONNX_BYTES} bytes`)
-    return readFile(place)
+    return readFile(filePath)
   }
-  const readBeside = async (name: string) => {
+  const readExternalFile = async (name: string) => {
     try {
-      const [own, other] = await Promise.all([
+      const [modelPath, externalPath] = await Promise.all([
         realpath(file),
         realpath(path.join(path.dirname(file), name)),
       ])
-      if (path.dirname(own) !== path.dirname(other))
+      if (path.dirname(modelPath) !== path.dirname(externalPath))
         throw new Error('it is a link to another folder')
-      return await bytesOf(other)
+      return await readLimitedFile(externalPath)
     } catch (error) {
       throw new LabError(
         'model',
@@ -70,8 +85,8 @@ export async function readOnnx(file: string, normalization?: string): Promise<Im
       )
     }
   }
-  const bytes = await bytesOf(file).catch((error: unknown) => {
+  const bytes = await readLimitedFile(file).catch((error: unknown) => {
     throw new LabError('model', `${file} cannot be read (${getErrorMessage(error)})`)
   })
-  return importOnnx(bytes, { name: path.basename(file), normalization, readBeside })
+  return importOnnx(bytes, { name: path.basename(file), normalization, readExternalFile })
 }

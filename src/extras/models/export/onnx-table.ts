@@ -1,8 +1,8 @@
 /*
- * What an ONNX file of a table's model has around its layers. The input `cells` is [rows, columns]
- * in the order of the metadata `table`: a number as it is, a date in days since 1970, a category by
- * its position, and NaN for a missing cell. The output is `probabilities`, or `value` for a
- * regression.
+ * Writes the input encoding and the output of an ONNX file for a model of tabular data. The input
+ * `cells` is [rows, columns], in the order of the metadata `table`: a number as it is, a date in
+ * days since 1970, a category by its index, and NaN for a missing cell. The output is
+ * `probabilities`, or `value` for a regression.
  */
 
 import {
@@ -14,65 +14,82 @@ import {
 } from '../../../engine/index.ts'
 import type { OnnxGraph } from './onnx-graph.ts'
 
-/** Encodes as own-data/tables/encode.ts does, except that numbers are not rounded to a byte. */
-export function encodedCells(g: OnnxGraph, layout: TableLayout): string {
-  const row = (values: number[]) => g.floats(values, [values.length])
-  const stored = (values: number[]) =>
-    row(values.map((value) => dequantizeFeature(quantizeFeature(value))))
-  const zero = row([0])
-  const reach = [1, 255].map((byte) => g.floats([dequantizeFeature(byte)], []))
+/**
+ * Adds the nodes that turn cells into features, as own-data/tables/encode.ts does, except that
+ * numbers are not quantized to a byte.
+ */
+export function writeCellEncoding(graph: OnnxGraph, layout: TableLayout): string {
+  const addRow = (values: number[]) => graph.addFloats(values, [values.length])
+  const addQuantizedRow = (values: number[]) =>
+    addRow(values.map((value) => dequantizeFeature(quantizeFeature(value))))
+  const zero = addRow([0])
+  const clipBounds = [1, 255].map((byte) => graph.addFloats([dequantizeFeature(byte)], []))
   const features = layout.columns.flatMap((column, i) => {
-    const cell = g.node('Gather', ['cells', g.integers([i])], { axis: 1 })
-    const isMissing = g.node('IsNaN', [cell])
+    const cell = graph.addNode('Gather', ['cells', graph.addIntegers([i])], { axis: 1 })
+    const isMissing = graph.addNode('IsNaN', [cell])
     if (column.kind === 'category') {
+      // The one-hot vector is centered by subtracting each category's frequency.
       const { shares } = column
-      const oneHot = g.node('Where', [
-        g.node('Equal', [cell, row([...shares.keys()])]),
-        stored(shares.map((share) => 1 - share)),
-        stored(shares.map((share) => -share)),
+      const oneHot = graph.addNode('Where', [
+        graph.addNode('Equal', [cell, addRow([...shares.keys()])]),
+        addQuantizedRow(shares.map((share) => 1 - share)),
+        addQuantizedRow(shares.map((share) => -share)),
       ])
-      return [g.node('Where', [isMissing, zero, oneHot])]
+      return [graph.addNode('Where', [isMissing, zero, oneHot])]
     }
-    const standard = g.node('Div', [
-      g.node('Sub', [cell, row([column.mean])]),
-      row([column.deviation]),
+    const standardized = graph.addNode('Div', [
+      graph.addNode('Sub', [cell, addRow([column.mean])]),
+      addRow([column.deviation]),
     ])
-    const value = g.node('Clip', [g.node('Where', [isMissing, zero, standard]), ...reach])
-    return column.hasGaps ? [value, g.node('Where', [isMissing, stored([1]), zero])] : [value]
+    const value = graph.addNode('Clip', [
+      graph.addNode('Where', [isMissing, zero, standardized]),
+      ...clipBounds,
+    ])
+    // A column with missing values has a second feature, which marks them.
+    return column.hasGaps
+      ? [value, graph.addNode('Where', [isMissing, addQuantizedRow([1]), zero])]
+      : [value]
   })
-  return g.node('Reshape', [
-    g.node('Concat', features, { axis: 1 }),
-    g.integers([-1, 1, 1, countTableFeatures(layout)]),
+  return graph.addNode('Reshape', [
+    graph.addNode('Concat', features, { axis: 1 }),
+    graph.addIntegers([-1, 1, 1, countTableFeatures(layout)]),
   ])
 }
 
-export function tableFile(
-  g: OnnxGraph,
-  last: string,
+/** Adds the output nodes for a classification or a regression, and returns the file. */
+export function finishTableOnnx(
+  graph: OnnxGraph,
+  modelOutput: string,
   layout: TableLayout,
   { model, classNames }: Record<'model' | 'classNames', string>,
 ): Uint8Array<ArrayBuffer> {
   const { label, columns, version } = layout
-  const [input, table] = [{ name: 'cells', shape: [columns.length] }, JSON.stringify(layout)]
+  const input = { name: 'cells', shape: [columns.length] }
+  const table = JSON.stringify(layout)
   if (label.kind === 'category') {
-    g.node('Softmax', [last], { axis: -1 }, 'probabilities')
-    return g.file(
+    graph.addNode('Softmax', [modelOutput], { axis: -1 }, 'probabilities')
+    return graph.encodeFile(
       input,
       { name: 'probabilities', shape: [label.categories.length] },
       { model, classNames, table },
     )
   }
-  const standard = version
-    ? last
-    : g.node('MatMul', [
-        g.node('Softmax', [last], { axis: -1 }),
-        g.floats([...steppedTargetValues], [steppedTargetValues.length, 1]),
+  // Without a layout version, the model predicts a distribution over fixed target values, whose
+  // mean is the result.
+  const standardized = version
+    ? modelOutput
+    : graph.addNode('MatMul', [
+        graph.addNode('Softmax', [modelOutput], { axis: -1 }),
+        graph.addFloats([...steppedTargetValues], [steppedTargetValues.length, 1]),
       ])
-  g.node(
+  graph.addNode(
     'Add',
-    [g.node('Mul', [standard, g.floats([label.deviation], [])]), g.floats([label.mean], [])],
+    [
+      graph.addNode('Mul', [standardized, graph.addFloats([label.deviation], [])]),
+      graph.addFloats([label.mean], []),
+    ],
     {},
     'value',
   )
-  return g.file(input, { name: 'value', shape: [1] }, { model, table })
+  return graph.encodeFile(input, { name: 'value', shape: [1] }, { model, table })
 }

@@ -1,4 +1,7 @@
-/* A fine-tuned model as an adapter of Hugging Face's PEFT, for `Dinov2ForImageClassification`. */
+/*
+ * Exports a model that was fine-tuned with LoRA as an adapter of Hugging Face's PEFT, for
+ * `Dinov2ForImageClassification`.
+ */
 
 import { encodeSafetensors, ZipWriter } from '../../../cluster/index.ts'
 import {
@@ -12,13 +15,13 @@ import {
   type TrainedModel,
 } from '../../../engine/index.ts'
 
-const PREFIX = 'base_model.model.'
+const TENSOR_PREFIX = 'base_model.model.'
 
 /**
  * Returns the files of the adapter's folder, by name.
  * @throws LabError `model` for a model without adapters
  */
-export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<ArrayBuffer>> {
+export function createPeftFiles(trained: TrainedModel): Record<string, Uint8Array<ArrayBuffer>> {
   if (!hasAdapters(trained))
     throw new LabError(
       'model',
@@ -28,17 +31,18 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
   const modules = new Set<string>()
   const tensors = listTensors(buildTrainedModel(trained), trained.weights).flatMap(
     (tensor): Tensor | Tensor[] => {
-      if (tensor.name === 'head.bias') return { ...tensor, name: `${PREFIX}classifier.bias` }
-      // That classifier also reads the mean of the patch tokens, which gets zeros.
+      if (tensor.name === 'head.bias') return { ...tensor, name: `${TENSOR_PREFIX}classifier.bias` }
+      // Hugging Face's classifier also reads the mean of the patch tokens. Its weights for those
+      // are zero.
       if (tensor.name === 'head.weight')
-        return transposed(tensor, `${PREFIX}classifier.weight`, 2 * backbone.width)
+        return toTorchMatrix(tensor, `${TENSOR_PREFIX}classifier.weight`, 2 * backbone.width)
       const [block, target, factor] = tensor.name.split('.')
       const module = `dinov2.encoder.layer.${block}.${target === 'fc1' ? 'mlp' : 'attention.attention'}.${target}`
-      // Later versions of transformers call them q_proj, k_proj and v_proj, and PEFT renames
-      // nothing.
+      // Later versions of transformers call the projections q_proj, k_proj and v_proj. PEFT renames
+      // nothing, so the adapter has both names.
       return [...new Set([module, module.replace(/attention\.(.)\w+$/, '$1_proj')])].map((name) => {
         modules.add(name)
-        return transposed(tensor, `${PREFIX}${name}.${factor}.weight`)
+        return toTorchMatrix(tensor, `${TENSOR_PREFIX}${name}.${factor}.weight`)
       })
     },
   )
@@ -63,23 +67,28 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
   }
 }
 
-/** The same folder as the pieces of a zip file. */
-export function peftZip(trained: TrainedModel): Uint8Array<ArrayBuffer>[] {
+/** Returns the adapter's folder as the consecutive chunks of a zip file. */
+export function createPeftZip(trained: TrainedModel): Uint8Array<ArrayBuffer>[] {
   const zip = new ZipWriter()
   return [
-    ...Object.entries(peftFiles(trained)).flatMap(([name, file]) => zip.add(name, file).pieces),
+    ...Object.entries(createPeftFiles(trained)).flatMap(
+      ([name, file]) => zip.add(name, file).pieces,
+    ),
     ...zip.end(),
   ]
 }
 
-/** The lab's matrices are [inputs, outputs], and PyTorch's [outputs, inputs]. */
-function transposed(
+/**
+ * Transposes the lab's [inputs, outputs] into PyTorch's [outputs, inputs], padded with zeros to
+ * `columns`.
+ */
+function toTorchMatrix(
   { shape: [inputs, outputs], values }: Tensor,
   name: string,
   columns = inputs,
 ): Tensor {
-  const turned = new Float32Array(outputs * columns)
+  const transposedValues = new Float32Array(outputs * columns)
   for (const [k, value] of values.entries())
-    turned[(k % outputs) * columns + Math.floor(k / outputs)] = value
-  return { name, shape: [outputs, columns], values: turned }
+    transposedValues[(k % outputs) * columns + Math.floor(k / outputs)] = value
+  return { name, shape: [outputs, columns], values: transposedValues }
 }

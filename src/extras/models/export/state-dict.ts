@@ -1,6 +1,6 @@
 /*
- * The way back to PyTorch for a model that came from there: its weights under their original names,
- * and in their original layouts.
+ * Exports a model that was imported from PyTorch as a state_dict: its weights under their original
+ * names, and in their original layouts.
  */
 
 import { encodeSafetensors } from '../../../cluster/index.ts'
@@ -20,8 +20,8 @@ import {
 
 export const STATE_DICT_FILE = 'state_dict.safetensors'
 
-/** Axis i of the result is axis order[i] of the values. */
-export function permuted(
+/** Permutes a tensor's axes: axis i of the result is axis order[i] of the values. */
+export function permuteAxes(
   values: Float32Array,
   shape: readonly number[],
   order: readonly number[],
@@ -29,52 +29,62 @@ export function permuted(
   if (order.length < 2) return values
   const result = new Float32Array(values.length)
   const strides = order.map((axis) => computeProduct(shape.slice(axis + 1)))
-  let to = 0
-  const copy = (depth: number, from: number) => {
-    const [size, stride] = [shape[order[depth]], strides[depth]]
-    if (depth < order.length - 1) for (let i = 0; i < size; i++) copy(depth + 1, from + i * stride)
-    else for (let i = 0; i < size; i++) result[to++] = values[from + i * stride]
+  let targetIndex = 0
+  const copy = (depth: number, sourceIndex: number) => {
+    const size = shape[order[depth]]
+    const stride = strides[depth]
+    if (depth < order.length - 1)
+      for (let i = 0; i < size; i++) copy(depth + 1, sourceIndex + i * stride)
+    else for (let i = 0; i < size; i++) result[targetIndex++] = values[sourceIndex + i * stride]
   }
   copy(0, 0)
   return result
 }
 
-/** Begins the name of a tensor that is in no state_dict. */
-export const UNNAMED = '#'
+/** Marks the names of tensors that the import has created, which are in no state_dict. */
+export const SYNTHETIC_TENSOR_PREFIX = '#'
 
-/** From the lab's layout to PyTorch's. */
-export const inOriginalLayout = (
+/** Converts a tensor from the lab's memory layout to PyTorch's. */
+export const toOriginalLayout = (
   values: Float32Array,
   [, shape, order = []]: OriginalTensor,
 ): Float32Array =>
-  permuted(
+  permuteAxes(
     values,
     order.map((axis) => shape[axis]),
     order.map((_, axis) => order.indexOf(axis)),
   )
 
 /**
- * BatchNorm's `num_batches_tracked` is in no ONNX file, and `load_state_dict` does not ask for it.
- * @param trained an imported model
+ * Returns the state_dict of an imported model as a safetensors file. It lacks BatchNorm's
+ * `num_batches_tracked`, which is in no ONNX file and which `load_state_dict` does not ask for.
  */
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const graph = readLayerGraph(trained.layers)
   const head = findGraphHead(graph)
-  const own = new Map(
+  const valuesByName = new Map(
     listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [
       name,
       values,
     ]),
   )
   const classes = trained.classNames.length
-  const fresh = head && countHeadClasses(head) !== classes ? head.tensors : []
+  const newHeadTensors = head && countHeadClasses(head) !== classes ? head.tensors : []
   const tensors = listGraphTensors(graph).flatMap((tensor): Tensor[] => {
-    const [name, original, order] = tensor
-    if (name.startsWith(UNNAMED)) return []
-    // The lab keeps the outputs last.
-    const shape = fresh?.includes(tensor) ? original.with(order?.at(-1) ?? -1, classes) : original
-    const values = inOriginalLayout(own.get(name) ?? new Float32Array(), [name, shape, order])
-    const aliases = (graph.aliases ?? []).flatMap(([alias, of]) => (of === name ? [alias] : []))
+    const [name, originalShape, order] = tensor
+    if (name.startsWith(SYNTHETIC_TENSOR_PREFIX)) return []
+    // A new head has another number of outputs. They are the last axis in the lab's layout.
+    const shape = newHeadTensors?.includes(tensor)
+      ? originalShape.with(order?.at(-1) ?? -1, classes)
+      : originalShape
+    const values = toOriginalLayout(valuesByName.get(name) ?? new Float32Array(), [
+      name,
+      shape,
+      order,
+    ])
+    const aliases = (graph.aliases ?? []).flatMap(([alias, target]) =>
+      target === name ? [alias] : [],
+    )
     return [name, ...aliases].map((name) => ({ name, shape, values }))
   })
   const { mean, std } = graph.normalization === 'dataset' ? trained : graph.normalization
@@ -86,6 +96,12 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   })
 }
 
-/** The file that a run of an imported model leaves beside the model with this name. */
-export const stateDictBeside = (name: string, trained: TrainedModel): Record<string, Uint8Array> =>
+/**
+ * Returns the state_dict file to save next to the model file of this name, if the model was
+ * imported.
+ */
+export const createStateDictSideFile = (
+  name: string,
+  trained: TrainedModel,
+): Record<string, Uint8Array> =>
   isImported(trained) ? { [name.replace('model', 'state_dict')]: writeStateDict(trained) } : {}

@@ -8,18 +8,18 @@ import {
   listTensors,
   resolveConfig,
 } from '../../../engine/index.ts'
-import { tensorsIn } from '../import/cases.fixture.ts'
-import { torchFiles } from './torch.ts'
+import { readCaseTensors } from '../import/cases.fixture.ts'
+import { createTorchFiles } from './torch.ts'
 
 function exported(settings: object) {
   const { config } = resolveConfig(settings)
   const model = buildBaseModel(config)
   const weights = joinWeights(initialParameters(model, 1), initialState(model))
-  const files = torchFiles(toTrainedModel(config, weights))
+  const files = createTorchFiles(toTrainedModel(config, weights))
   return {
     own: listTensors(model, weights),
     module: files['model.py'] as string,
-    tensors: tensorsIn(files['state_dict.safetensors'] as Uint8Array),
+    tensors: readCaseTensors(files['state_dict.safetensors'] as Uint8Array),
   }
 }
 

@@ -1,7 +1,7 @@
 /*
- * Writes a model of images for PyTorch: a state_dict in PyTorch's layouts, and a module with one
- * line for each layer, which loads it. A model that was imported has its own module, and gets only
- * the state_dict.
+ * Exports an image model for PyTorch: a state_dict in PyTorch's layouts, and the source of a module
+ * that loads it, with one line for each layer. A model that was imported already has its module,
+ * and gets only the state_dict.
  */
 
 import { encodeSafetensors } from '../../../cluster/index.ts'
@@ -17,19 +17,20 @@ import {
   usesBackbone,
   WHITENING_SIDE,
 } from '../../../engine/index.ts'
-import { permuted, STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
+import { permuteAxes, STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
 
 /**
- * A layer in Python. `own` is its attribute of the module, and `tensors` are in PyTorch's layouts.
+ * One layer as Python source. `submodule` constructs its nn.Module, if it needs one, and `call`
+ * applies it in forward(). `tensors` are in PyTorch's layouts.
  */
-interface Written {
-  own?: string
+interface PythonLayer {
+  submodule?: string
   call: string
   tensors?: Record<string, Omit<Tensor, 'name'>>
 }
 
-/** What PyTorch has no module for. A file has those that it uses. */
-const helpers = {
+/** Python definitions of the layers that PyTorch lacks. A file contains only those that it uses. */
+const pythonHelpers = {
   EvoNorm: `class EvoNorm(nn.GroupNorm):
     """EvoNorm-S0 with hard-swish in place of x sigmoid(v x)."""
 
@@ -66,69 +67,75 @@ const helpers = {
     return x.unfold(2, size, size).unfold(3, size, size).permute(0, 2, 3, 4, 5, 1).flatten(3).flatten(1, 2)`,
 }
 
-const bool = (value: unknown) => (value ? 'True' : 'False')
+const toPythonBool = (value: unknown) => (value ? 'True' : 'False')
 
-function written(
+/**
+ * Returns null for a layer that cannot be exported. `x` and `y` are the Python names of its inputs.
+ */
+function toPythonLayer(
   { layer, shape }: Model['nodes'][number],
-  from: number[],
+  inputShape: number[],
   [x, y]: string[],
-  self: string,
+  submoduleName: string,
   weights: Map<string, Tensor>,
-): Written | null {
-  const tensor = (
+): PythonLayer | null {
+  const exportTensor = (
     { name }: { name: string },
-    own = weights.get(name)?.shape ?? [],
-    order = [...own.keys()],
+    labShape = weights.get(name)?.shape ?? [],
+    order = [...labShape.keys()],
   ) => ({
-    shape: order.map((axis) => own[axis]),
-    values: permuted(weights.get(name)?.values ?? new Float32Array(), own, order),
+    shape: order.map((axis) => labShape[axis]),
+    values: permuteAxes(weights.get(name)?.values ?? new Float32Array(), labShape, order),
   })
-  const call = `${self}(${x})`
-  const affine = 'scale' in layer && { weight: tensor(layer.scale), bias: tensor(layer.bias) }
+  const call = `${submoduleName}(${x})`
+  const affine = 'scale' in layer && {
+    weight: exportTensor(layer.scale),
+    bias: exportTensor(layer.bias),
+  }
   switch (layer.op) {
     case 'whiten': {
-      const weight = tensor(
+      const weight = exportTensor(
         layer.filters,
-        [WHITENING_SIDE, WHITENING_SIDE, from[2], shape[2]],
+        [WHITENING_SIDE, WHITENING_SIDE, inputShape[2], shape[2]],
         [3, 2, 0, 1],
       )
-      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${WHITENING_SIDE}, bias=False).requires_grad_(False)`
+      const submodule = `nn.Conv2d(${inputShape[2]}, ${shape[2]}, ${WHITENING_SIDE}, bias=False).requires_grad_(False)`
       return {
-        own,
-        call: `${self}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`,
+        submodule,
+        call: `${submoduleName}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`,
         tensors: { weight },
       }
     }
     case 'conv': {
-      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${layer.kernel[0]}, ${layer.stride[0]}, ${layer.pad[0]}, bias=${bool(layer.bias)})`
+      const submodule = `nn.Conv2d(${inputShape[2]}, ${shape[2]}, ${layer.kernel[0]}, ${layer.stride[0]}, ${layer.pad[0]}, bias=${toPythonBool(layer.bias)})`
       return {
-        own,
+        submodule,
         call,
         tensors: {
-          weight: tensor(layer.weight, undefined, [3, 2, 0, 1]),
-          ...(layer.bias && { bias: tensor(layer.bias) }),
+          weight: exportTensor(layer.weight, undefined, [3, 2, 0, 1]),
+          ...(layer.bias && { bias: exportTensor(layer.bias) }),
         },
       }
     }
     case 'dense': {
-      const own = `nn.Linear(${layer.weight.shape.join(', ')}, bias=${bool(layer.bias)})`
+      const submodule = `nn.Linear(${layer.weight.shape.join(', ')}, bias=${toPythonBool(layer.bias)})`
       return {
-        own,
+        submodule,
         call,
         tensors: {
-          weight: tensor(layer.weight, undefined, [1, 0]),
-          ...(layer.bias && { bias: tensor(layer.bias) }),
+          weight: exportTensor(layer.weight, undefined, [1, 0]),
+          ...(layer.bias && { bias: exportTensor(layer.bias) }),
         },
       }
     }
     case 'batch-norm': {
       const tensors = {
         ...affine,
-        running_mean: tensor(layer.mean),
-        running_var: tensor(layer.variance),
+        running_mean: exportTensor(layer.mean),
+        running_var: exportTensor(layer.variance),
       }
       return {
-        own: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`,
+        submodule: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`,
         call,
         tensors,
       }
@@ -136,27 +143,27 @@ function written(
     case 'group-norm':
     case 'evo-norm':
       return {
-        own: `${layer.op === 'evo-norm' ? 'EvoNorm' : 'nn.GroupNorm'}(${layer.groups}, ${shape[2]}, ${layer.epsilon})`,
+        submodule: `${layer.op === 'evo-norm' ? 'EvoNorm' : 'nn.GroupNorm'}(${layer.groups}, ${shape[2]}, ${layer.epsilon})`,
         call,
         tensors: { ...affine },
       }
     case 'layer-norm':
       return {
-        own: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`,
+        submodule: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`,
         call,
         tensors: { ...affine },
       }
     case 'tokens':
       return {
-        own: `Tokens(${shape.join(', ')})`,
+        submodule: `Tokens(${shape.join(', ')})`,
         call,
-        tensors: { first: tensor(layer.classToken), position: tensor(layer.position) },
+        tensors: { first: exportTensor(layer.classToken), position: exportTensor(layer.position) },
       }
     case 'attention':
       return {
-        own: `Attention(${layer.heads}, ${bool(layer.temperature)})`,
+        submodule: `Attention(${layer.heads}, ${toPythonBool(layer.temperature)})`,
         call,
-        tensors: layer.temperature ? { temperature: tensor(layer.temperature) } : {},
+        tensors: layer.temperature ? { temperature: exportTensor(layer.temperature) } : {},
       }
     case 'relu':
     case 'gelu':
@@ -170,7 +177,9 @@ function written(
     case 'add':
       return { call: `${x} + ${y}` }
     case 'reshape':
-      return { call: from.length === 3 ? `${x}.permute(0, 2, 3, 1).flatten(1)` : `${x}.flatten(1)` }
+      return {
+        call: inputShape.length === 3 ? `${x}.permute(0, 2, 3, 1).flatten(1)` : `${x}.flatten(1)`,
+      }
     case 'patches':
       return { call: `patches(${x}, ${layer.size}, ${layer.shift})` }
     case 'first-token':
@@ -181,9 +190,10 @@ function written(
 }
 
 /**
- * Returns the files by name. @throws LabError `model` for text, tables and the pretrained backbone
+ * Returns the files by name.
+ * @throws LabError `model` for text, tables and the pretrained backbone
  */
-export function torchFiles(trained: TrainedModel): Record<string, string | Uint8Array> {
+export function createTorchFiles(trained: TrainedModel): Record<string, string | Uint8Array> {
   if (isImported(trained)) return { [STATE_DICT_FILE]: writeStateDict(trained) }
   const refusal = new LabError(
     'model',
@@ -195,24 +205,32 @@ export function torchFiles(trained: TrainedModel): Record<string, string | Uint8
   const weights = new Map(
     listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor]),
   )
-  const [modules, lines, tensors]: [string[], string[], Tensor[]] = [[], [], []]
+  const initLines: string[] = []
+  const forwardLines: string[] = []
+  const tensors: Tensor[] = []
   for (const [i, node] of [...model.nodes.entries()].slice(1)) {
     const name = node.name.replace(/\W/g, '_')
     const inputs = node.inputs.map((input) => `x${input}`)
-    const layer = written(node, model.nodes[node.inputs[0]].shape, inputs, `self.${name}`, weights)
+    const layer = toPythonLayer(
+      node,
+      model.nodes[node.inputs[0]].shape,
+      inputs,
+      `self.${name}`,
+      weights,
+    )
     if (!layer) throw refusal
-    if (layer.own) modules.push(`self.${name} = ${layer.own}`)
-    lines.push(`x${i} = ${layer.call}`)
+    if (layer.submodule) initLines.push(`self.${name} = ${layer.submodule}`)
+    forwardLines.push(`x${i} = ${layer.call}`)
     for (const [part, tensor] of Object.entries(layer.tensors ?? {}))
       tensors.push({ name: `${name}.${part}`, ...tensor })
   }
-  const body = (code: string[]) => code.map((line) => `        ${line}`).join('\n')
-  const used = Object.entries(helpers).filter(([name]) =>
-    [...modules, ...lines].some((line) => line.includes(`= ${name}(`)),
+  const indentMethodBody = (code: string[]) => code.map((line) => `        ${line}`).join('\n')
+  const usedHelpers = Object.entries(pythonHelpers).filter(([name]) =>
+    [...initLines, ...forwardLines].some((line) => line.includes(`= ${name}(`)),
   )
   const [height, width, channels] = imageShape
   // A list of strings in JSON is one in Python too.
-  const module = `"""${trained.model}, trained in Tabswarm. Needs torch and safetensors.
+  const moduleSource = `"""${trained.model}, trained in Tabswarm. Needs torch and safetensors.
 
     from model import CLASSES, load
     CLASSES[load()(images)[0].argmax()]    # images: [batch, ${channels}, ${height}, ${width}], from 0 to 1
@@ -229,15 +247,15 @@ CLASSES = ${JSON.stringify(classNames)}
 MEAN, STD = ${JSON.stringify(mean)}, ${JSON.stringify(std)}
 
 
-${used.map(([, code]) => `${code}\n\n\n`).join('')}class Model(nn.Module):
+${usedHelpers.map(([, code]) => `${code}\n\n\n`).join('')}class Model(nn.Module):
     def __init__(self):
         super().__init__()
-${body(modules)}
+${indentMethodBody(initLines)}
 
     def forward(self, images):
         x0 = (images - images.new_tensor(MEAN)[:, None, None]) / images.new_tensor(STD)[:, None, None]
-${body(lines)}
-        return x${lines.length}
+${indentMethodBody(forwardLines)}
+        return x${forwardLines.length}
 
 
 def load():
@@ -245,5 +263,8 @@ def load():
     model.load_state_dict(load_file(Path(__file__).with_name("${STATE_DICT_FILE}")))
     return model.eval()
 `
-  return { 'model.py': module, [STATE_DICT_FILE]: encodeSafetensors(tensors, { format: 'pt' }) }
+  return {
+    'model.py': moduleSource,
+    [STATE_DICT_FILE]: encodeSafetensors(tensors, { format: 'pt' }),
+  }
 }

@@ -1,298 +1,393 @@
 /*
- * Pointwise arithmetic. It makes residual connections and gates, normalizations that are written
- * out, and the last nodes of Linear, GroupNorm, SiLU, GELU and stochastic depth.
+ * Translates ONNX's pointwise arithmetic into steps (layers) of the lab's layer graph. These nodes
+ * form residual connections, gates and hand-written normalizations, and they complete Linear,
+ * GroupNorm, SiLU, GELU and stochastic depth. A wire is the output of a step, and an activation is
+ * a strided view of a wire (views.ts) with a pending factor and offset. values.ts defines the other
+ * kinds of value that a node can take.
  */
 
 import { computeProduct, truncateText } from '../../../engine/index.ts'
-import { broadcastShape, type Constant, constant, unsupported } from './constants.ts'
+import {
+  type Constant,
+  computeBroadcastShape,
+  createConstant,
+  createImportError,
+} from './constants.ts'
 import {
   type Activation,
-  activationOf,
-  type Call,
-  cannotTake,
-  inOrder,
+  arrangeParameter,
+  createOperandError,
+  getValueShape,
   isNear,
+  type NodeContext,
   type Operator,
-  type Stored,
-  shapeOfValue,
+  type Parameter,
+  toActivation,
   type Value,
 } from './values.ts'
-import { axisOf, inMemoryOrder, isBatch, shapeOf, sizeOf, type View } from './views.ts'
+import {
+  createAxis,
+  getViewShape,
+  isBatchDimension,
+  multiplySizes,
+  sortByMemoryOrder,
+  type View,
+} from './views.ts'
 
-type Kind = 'add' | 'multiply'
-type Of<Name extends Value['kind']> = Extract<Value, { kind: Name }>
+type BinaryOperation = 'add' | 'multiply'
+type ValueOfKind<Name extends Value['kind']> = Extract<Value, { kind: Name }>
 
 /**
- * Shapes are aligned at their ends. Returns the axes of x in which the other has more than one
- * value, in the order of x's memory.
+ * Returns the axes of x along which a tensor that is broadcast to x has more than one value, in the
+ * memory order of x. Shapes are aligned at their last axes.
  */
-function sharedAxes(x: View, other: number[]): number[] {
-  const shape = shapeOf(x)
-  if (String(broadcastShape(shape, other)) !== String(shape))
-    throw unsupported(`cannot combine [${shape}] with [${other}]`)
+function findSharedAxes(x: View, otherShape: number[]): number[] {
+  const shape = getViewShape(x)
+  if (String(computeBroadcastShape(shape, otherShape)) !== String(shape))
+    throw createImportError(`cannot combine [${shape}] with [${otherShape}]`)
   const axes = [...shape.keys()].filter(
-    (axis) => (other[axis - shape.length + other.length] ?? 1) > 1 && !x.axes[axis].every(isBatch),
+    (axis) =>
+      (otherShape[axis - shape.length + otherShape.length] ?? 1) > 1 &&
+      !x.axes[axis].every(isBatchDimension),
   )
   return axes.sort((a, b) => x.axes[b][0].stride - x.axes[a][0].stride)
 }
 
-const tensorFor = (stored: Stored, axes: number[], rank: number) =>
-  inOrder(
-    stored,
-    axes.map((axis) => axis - rank + stored.shape.length),
+/**
+ * Arranges a parameter along these axes of an activation of this rank, to which it is broadcast.
+ */
+const alignParameter = (parameter: Parameter, axes: number[], rank: number) =>
+  arrangeParameter(
+    parameter,
+    axes.map((axis) => axis - rank + parameter.shape.length),
   )
 
-function withNumber(kind: Kind, x: Value, { values, shape }: Constant): Value {
-  const [number] = values
-  if (values.some((value) => value !== number) || !Number.isFinite(number))
-    throw unsupported(
-      x.kind === 'scores'
+/** Folds a scalar into the pending factor and offset of x, without adding a step. */
+function combineWithScalar(
+  operation: BinaryOperation,
+  x: Value,
+  { values, shape }: Constant,
+): Value {
+  const [scalar] = values
+  if (values.some((value) => value !== scalar) || !Number.isFinite(scalar))
+    throw createImportError(
+      x.kind === 'attentionScores'
         ? 'masks an attention; allowed: attention to all tokens'
         : 'computes with a constant that is not one finite number',
     )
-  if (computeProduct(broadcastShape(shapeOfValue(x), shape)) !== computeProduct(shapeOfValue(x)))
-    throw cannotTake(x)
-  if (number === (kind === 'add' ? 0 : 1)) return x
+  if (
+    computeProduct(computeBroadcastShape(getValueShape(x), shape)) !==
+    computeProduct(getValueShape(x))
+  )
+    throw createOperandError(x)
+  if (scalar === (operation === 'add' ? 0 : 1)) return x
   if (x.kind === 'activation' || x.kind === 'erf')
-    return kind === 'add'
-      ? { ...x, offset: x.offset + number }
-      : { ...x, factor: x.factor * number, offset: x.offset * number }
+    return operation === 'add'
+      ? { ...x, offset: x.offset + scalar }
+      : { ...x, factor: x.factor * scalar, offset: x.offset * scalar }
   if (
-    kind === 'multiply' &&
-    ((x.kind === 'scores' && !x.isSoftmax) || (x.kind === 'mask' && x.keep !== undefined))
+    operation === 'multiply' &&
+    ((x.kind === 'attentionScores' && !x.isSoftmax) ||
+      (x.kind === 'mask' && x.keepProbability !== undefined))
   )
-    return { ...x, factor: x.factor * number }
-  throw cannotTake(x)
+    return { ...x, factor: x.factor * scalar }
+  throw createOperandError(x)
 }
 
-/** A bias, a layer scale or a position embedding. */
-function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): Activation {
-  const { writer } = call
-  const axes = sharedAxes(x, stored.shape)
-  const tensor = tensorFor(stored, axes, x.axes.length)
-  const size = computeProduct(tensor[1])
-  const laid = writer.innermost(x, axes, size === 1)
-  const before = writer.stepAt(writer.source(laid.wire))
+/** Adds or multiplies a parameter: a bias, a layer scale or a position embedding. */
+function combineWithParameter(
+  context: NodeContext,
+  operation: BinaryOperation,
+  x: Activation,
+  parameter: Parameter,
+): Activation {
+  const { writer } = context
+  const axes = findSharedAxes(x, parameter.shape)
+  const tensor = alignParameter(parameter, axes, x.axes.length)
+  const [, tensorShape] = tensor
+  const size = computeProduct(tensorShape)
+  const arranged = writer.moveInnermost(x, axes, size === 1)
+  const previousStep = writer.getStep(writer.skipReshape(arranged.wire))
+  // A bias after a Linear layer without one becomes that layer's bias.
   if (
-    kind === 'add' &&
-    before?.op === 'dense' &&
-    before.tensors?.length === 1 &&
-    before.out === size
+    operation === 'add' &&
+    previousStep?.op === 'dense' &&
+    previousStep.tensors?.length === 1 &&
+    previousStep.out === size
   )
-    return activationOf({
-      axes: laid.axes,
-      wire: writer.add({ ...before, tensors: [...before.tensors, tensor] }),
+    return toActivation({
+      axes: arranged.axes,
+      wire: writer.add({ ...previousStep, tensors: [...previousStep.tensors, tensor] }),
     })
-  const all = writer.shapeAt(laid.wire)
-  const shape = all.slice(
-    all.findLastIndex((_, first) => computeProduct(all.slice(first)) === size),
+  const wireShape = writer.getShape(arranged.wire)
+  const firstAxis = wireShape.findLastIndex(
+    (_, axis) => computeProduct(wireShape.slice(axis)) === size,
   )
-  return call.after(laid, { op: kind === 'add' ? 'shift' : 'scale', shape, tensors: [tensor] })
+  const shape = wireShape.slice(firstAxis)
+  return context.addStep(arranged, {
+    op: operation === 'add' ? 'shift' : 'scale',
+    shape,
+    tensors: [tensor],
+  })
 }
 
-/** Takes the weight and then the bias of a GroupNorm. Null for anything else. */
-function affine(call: Call, kind: Kind, norm: Of<'normalized'>, other: Value): Value | null {
-  if (other.kind !== 'stored' || (kind === 'multiply' && norm.scale)) return null
-  if (
-    ![computeProduct(other.shape), other.shape.at(-3)].every((size) => size === shapeOf(norm.x)[1])
-  )
-    return null
-  const tensor = tensorFor(other, [1], 4)
-  return kind === 'add' ? call.finished(norm, tensor) : { ...norm, scale: tensor }
+/** Attaches the weight and then the bias to a GroupNorm. Returns null for any other operand. */
+function attachAffineParameter(
+  context: NodeContext,
+  operation: BinaryOperation,
+  norm: ValueOfKind<'pendingGroupNorm'>,
+  other: Value,
+): Value | null {
+  if (other.kind !== 'parameter' || (operation === 'multiply' && norm.scale)) return null
+  const channels = getViewShape(norm.x)[1]
+  const isPerChannel = computeProduct(other.shape) === channels && other.shape.at(-3) === channels
+  if (!isPerChannel) return null
+  const tensor = alignParameter(other, [1], 4)
+  return operation === 'add' ? context.finishGroupNorm(norm, tensor) : { ...norm, scale: tensor }
 }
 
-function tokens(call: Call, { token, x, shape }: Of<'prepended'>, position: Stored): Activation {
-  const [, count, width] = shape
-  if (String(position.shape.slice(-2)) !== String([count, width]))
-    throw unsupported(`adds [${position.shape}] to ${count} tokens of ${width}`)
-  const rows = call.writer.reshaped(call.writer.innermost(x, [1, 2], false).wire, [
-    count - 1,
+/** Adds the step that prepends a ViT's class token and adds its position embedding. */
+function addTokensStep(
+  context: NodeContext,
+  { token, x, shape }: ValueOfKind<'tokensWithClassToken'>,
+  position: Parameter,
+): Activation {
+  const [, tokenCount, width] = shape
+  if (String(position.shape.slice(-2)) !== String([tokenCount, width]))
+    throw createImportError(`adds [${position.shape}] to ${tokenCount} tokens of ${width}`)
+  const rows = context.writer.reshape(context.writer.moveInnermost(x, [1, 2], false).wire, [
+    tokenCount - 1,
     width,
   ])
-  const tensors = [inOrder(token, [2]), tensorFor(position, [1, 2], 3)]
-  return call.after(
-    { wire: rows, axes: [x.axes[0], axisOf(count, width), axisOf(width, 1)] },
+  const tensors = [arrangeParameter(token, [2]), alignParameter(position, [1, 2], 3)]
+  return context.addStep(
+    { wire: rows, axes: [x.axes[0], createAxis(tokenCount, width), createAxis(width, 1)] },
     { op: 'tokens', tensors },
   )
 }
 
-/** Dropout2d and stochastic depth */
-function dropped(call: Call, x: Activation, { shape, keep, factor }: Of<'mask'>): Activation {
-  const axes = sharedAxes(x, shape)
+/** Translates the product with a random mask, which is Dropout2d or stochastic depth. */
+function applyDropoutMask(
+  context: NodeContext,
+  x: Activation,
+  { shape, keepProbability, factor }: ValueOfKind<'mask'>,
+): Activation {
+  const axes = findSharedAxes(x, shape)
   if (
-    keep === undefined ||
+    keepProbability === undefined ||
     axes.length > 1 ||
     shape.length !== x.axes.length ||
-    shape[0] !== shapeOf(x)[0]
+    shape[0] !== getViewShape(x)[0]
   )
-    throw cannotTake(x, call.input(1))
-  // The lab's dropout divides by the share that it keeps, and does nothing in an evaluation.
-  if (!isNear(factor * keep, 1)) throw unsupported('drops values without scaling the others')
-  const laid = axes.length > 0 ? call.writer.innermost(x, axes) : x
-  return call.after(laid, {
+    throw createOperandError(x, context.getInput(1))
+  // The lab's dropout divides by the keep probability in training, and does nothing in evaluation.
+  if (!isNear(factor * keepProbability, 1))
+    throw createImportError('drops values without scaling the others')
+  const arranged = axes.length > 0 ? context.writer.moveInnermost(x, axes) : x
+  return context.addStep(arranged, {
     op: 'dropout',
-    rate: 1 - keep,
+    rate: 1 - keepProbability,
     per: axes.length > 0 ? 'channel' : 'example',
   })
 }
 
-/** x (1 + erf(x / sqrt 2)) / 2, as opsets before 20 have it */
-function gelu(call: Call, x: Activation, erf: Of<'erf'>): Activation {
-  const isOfX =
+/** Recognizes x (1 + erf(x / sqrt 2)) / 2, which is how opsets before 20 spell GELU. */
+function completeGelu(context: NodeContext, x: Activation, erf: ValueOfKind<'erf'>): Activation {
+  const hasSameInput =
     erf.x.wire === x.wire &&
     JSON.stringify(erf.x.axes) === JSON.stringify(x.axes) &&
     x.offset === 0 &&
     erf.x.offset === 0
-  if (!isOfX || !isNear(erf.x.factor, Math.SQRT1_2) || !isNear(erf.offset, erf.factor))
-    throw cannotTake(erf)
-  return { ...call.after(x, { op: 'gelu' }), factor: 2 * x.factor * erf.factor }
+  if (!hasSameInput || !isNear(erf.x.factor, Math.SQRT1_2) || !isNear(erf.offset, erf.factor))
+    throw createOperandError(erf)
+  return { ...context.addStep(x, { op: 'gelu' }), factor: 2 * x.factor * erf.factor }
 }
 
-const gated = { sigmoid: 'silu', 'hard-sigmoid': 'hard-swish' } as const
+/** The activation that x f(x) amounts to, for each gate f. */
+const gatedActivations = { sigmoid: 'silu', 'hard-sigmoid': 'hard-swish' } as const
 
-/** @param b has the shape of `a`, or is repeated along some of its axes */
-function withActivation(call: Call, kind: Kind, a: Activation, b: Activation): Activation {
-  const { writer } = call
+/**
+ * Adds or multiplies two activations.
+ * @param b has the shape of `a`, or is broadcast along some of its axes
+ */
+function combineActivations(
+  context: NodeContext,
+  operation: BinaryOperation,
+  a: Activation,
+  b: Activation,
+): Activation {
+  const { writer } = context
   if (a.axes.length !== b.axes.length)
-    throw unsupported(`cannot combine [${shapeOf(a)}] with [${shapeOf(b)}]`)
-  if (String(shapeOf(a)) !== String(shapeOf(b))) {
-    const axes = sharedAxes(a, shapeOf(b))
-    const laid = writer.innermost(a, axes)
-    const gate = writer.reshaped(writer.innermost(b, axes).wire, [
-      sizeOf(axes.flatMap((axis) => a.axes[axis])),
+    throw createImportError(`cannot combine [${getViewShape(a)}] with [${getViewShape(b)}]`)
+  if (String(getViewShape(a)) !== String(getViewShape(b))) {
+    const axes = findSharedAxes(a, getViewShape(b))
+    const arranged = writer.moveInnermost(a, axes)
+    const gate = writer.reshape(writer.moveInnermost(b, axes).wire, [
+      multiplySizes(axes.flatMap((axis) => a.axes[axis])),
     ])
-    return activationOf({
-      axes: laid.axes,
-      wire: writer.add({ op: kind, from: [laid.wire, gate] }),
+    return toActivation({
+      axes: arranged.axes,
+      wire: writer.add({ op: operation, from: [arranged.wire, gate] }),
     })
   }
   // The sum keeps the simpler layout, so that a channel shuffle is carried out once.
-  if (b.axes.flat().length < a.axes.flat().length) return withActivation(call, kind, b, a)
-  const other = writer.laidOutLike(a, inMemoryOrder(a.axes.flat()), b)
-  const gateOf = (x: number, gate: number) => {
-    const step = writer.stepAt(gate)
-    const fn =
-      kind === 'multiply' &&
-      step?.op === 'activation' &&
-      step.from[0] === x &&
-      gated[step.fn as keyof typeof gated]
-    return fn && call.after({ wire: x, axes: a.axes }, { op: 'activation', fn })
+  if (b.axes.flat().length < a.axes.flat().length)
+    return combineActivations(context, operation, b, a)
+  const bWire = writer.arrangeLike(a, sortByMemoryOrder(a.axes.flat()), b)
+  const fuseGate = (x: number, gate: number): Activation | undefined => {
+    const step = writer.getStep(gate)
+    if (operation !== 'multiply' || step?.op !== 'activation' || step.from[0] !== x)
+      return undefined
+    const fn = gatedActivations[step.fn as keyof typeof gatedActivations]
+    return fn && context.addStep({ wire: x, axes: a.axes }, { op: 'activation', fn })
   }
-  const fused = gateOf(a.wire, other) || gateOf(other, a.wire)
-  if (fused) return fused
-  // The shape that the later of the two has lets the plan fuse the addition with its layer.
-  const shape = writer.shapeAt(Math.max(a.wire, other))
-  return activationOf({
+  const fusedActivation = fuseGate(a.wire, bWire) ?? fuseGate(bWire, a.wire)
+  if (fusedActivation) return fusedActivation
+  // With the shape of the later operand, the backend can fuse the addition with that operand's
+  // layer.
+  const shape = writer.getShape(Math.max(a.wire, bWire))
+  return toActivation({
     axes: a.axes,
     wire: writer.add({
-      op: kind,
-      from: [a.wire, other].map((wire) => writer.reshaped(wire, shape)),
+      op: operation,
+      from: [a.wire, bWire].map((wire) => writer.reshape(wire, shape)),
     }),
   })
 }
 
-export function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value {
-  const order = ['activation', 'erf', 'mask', 'stored', 'constant']
-  const rankOf = (value: Value) => order.indexOf(value.kind)
-  const [a, b] = both.sort(
+/** Translates the sum or product of two values of any kind. */
+export function combineValues(
+  context: NodeContext,
+  operation: BinaryOperation,
+  ...operands: [Value, Value]
+): Value {
+  // Both operations commute, so sorting the operands by kind and then by size halves the cases.
+  const kindOrder = ['activation', 'erf', 'mask', 'parameter', 'constant']
+  const getKindRank = (value: Value) => kindOrder.indexOf(value.kind)
+  const [a, b] = operands.sort(
     (x, y) =>
-      rankOf(x) - rankOf(y) || computeProduct(shapeOfValue(y)) - computeProduct(shapeOfValue(x)),
+      getKindRank(x) - getKindRank(y) ||
+      computeProduct(getValueShape(y)) - computeProduct(getValueShape(x)),
   )
-  if (a.kind === 'normalized')
-    return affine(call, kind, a, b) ?? combined(call, kind, call.finished(a), b)
+  if (a.kind === 'pendingGroupNorm')
+    return (
+      attachAffineParameter(context, operation, a, b) ??
+      combineValues(context, operation, context.finishGroupNorm(a), b)
+    )
   if (b.kind === 'constant') {
     const isTensor =
-      a.kind === 'prepended' ||
+      a.kind === 'tokensWithClassToken' ||
       (a.kind === 'activation' && b.values.some((value) => value !== b.values[0]))
-    return isTensor ? combined(call, kind, a, call.asStored(b)) : withNumber(kind, a, b)
+    return isTensor
+      ? combineValues(context, operation, a, context.toFrozenParameter(b))
+      : combineWithScalar(operation, a, b)
   }
-  if (a.kind === 'prepended' && b.kind === 'stored' && kind === 'add') return tokens(call, a, b)
-  if (a.kind !== 'activation') throw cannotTake(a, b)
-  if (b.kind === 'erf' && kind === 'multiply') return gelu(call, a, b)
-  if (b.kind === 'mask' && kind === 'multiply') return dropped(call, call.applied(a), b)
-  if (b.kind === 'stored') return withParameter(call, kind, call.applied(a), b)
-  if (b.kind === 'activation') return withActivation(call, kind, call.applied(a), call.applied(b))
-  throw cannotTake(a, b)
+  if (a.kind === 'tokensWithClassToken' && b.kind === 'parameter' && operation === 'add')
+    return addTokensStep(context, a, b)
+  if (a.kind !== 'activation') throw createOperandError(a, b)
+  if (b.kind === 'erf' && operation === 'multiply') return completeGelu(context, a, b)
+  if (b.kind === 'mask' && operation === 'multiply')
+    return applyDropoutMask(context, context.applyPendingAffine(a), b)
+  if (b.kind === 'parameter')
+    return combineWithParameter(context, operation, context.applyPendingAffine(a), b)
+  if (b.kind === 'activation')
+    return combineActivations(
+      context,
+      operation,
+      context.applyPendingAffine(a),
+      context.applyPendingAffine(b),
+    )
+  throw createOperandError(a, b)
 }
 
-/** Applies a function to an activation or to what is constant. */
-function mapped(
-  call: Call,
+/** Applies a unary function to input i: at once to a constant, and as a step to an activation. */
+function mapInput(
+  context: NodeContext,
   i: number,
-  ofNumber: (value: number) => number,
-  ofActivation: () => Value,
+  mapNumber: (value: number) => number,
+  mapActivation: () => Value,
 ): Value {
-  const x = call.asConstant(call.input(i))
-  if (x.kind === 'stored')
-    throw unsupported(
-      `computes with ${x.tensor.name} alone, which is only allowed for a buffer${call.translation.facts.advice}`,
+  const x = context.toConstantIfFrozen(context.getInput(i))
+  if (x.kind === 'parameter')
+    throw createImportError(
+      `computes with ${x.tensor.name} alone, which is only allowed for a buffer${context.translation.facts.advice}`,
     )
   return x.kind === 'constant'
-    ? constant(x.shape, (k) => ofNumber(x.values[k]), false)
-    : ofActivation()
+    ? createConstant(x.shape, (k) => mapNumber(x.values[k]), false)
+    : mapActivation()
 }
 
-const minusOne = constant([], () => -1)
-const negated = (call: Call, i: number) =>
-  mapped(
-    call,
+const minusOne = createConstant([], () => -1)
+const negateInput = (context: NodeContext, i: number) =>
+  mapInput(
+    context,
     i,
     (value) => -value,
-    () => combined(call, 'multiply', call.input(i), minusOne),
+    () => combineValues(context, 'multiply', context.getInput(i), minusOne),
   )
-const inverted = (call: Call, i: number) =>
-  mapped(
-    call,
+const invertInput = (context: NodeContext, i: number) =>
+  mapInput(
+    context,
     i,
     (value) => 1 / value,
-    () => reciprocal(call, call.plain(i)),
+    () => applyReciprocal(context, context.getActivation(i)),
   )
 
-export const root = (call: Call, x: Activation): Activation =>
-  call.after(call.applied(x), { op: 'activation', fn: 'sqrt' })
-export const reciprocal = (call: Call, x: Activation): Activation =>
-  call.after(x, { op: 'activation', fn: 'reciprocal' })
-export const square = (call: Call, x: Activation): Activation =>
-  withActivation(call, 'multiply', x, x)
+export const applySqrt = (context: NodeContext, x: Activation): Activation =>
+  context.addStep(context.applyPendingAffine(x), { op: 'activation', fn: 'sqrt' })
+export const applyReciprocal = (context: NodeContext, x: Activation): Activation =>
+  context.addStep(x, { op: 'activation', fn: 'reciprocal' })
+export const applySquare = (context: NodeContext, x: Activation): Activation =>
+  combineActivations(context, 'multiply', x, x)
 
-function power(call: Call): Activation {
-  const [x, exponent] = [call.plain(0), String(call.constant(1).values)]
-  if (exponent === '2') return square(call, x)
-  if (exponent === '3') return withActivation(call, 'multiply', square(call, x), x)
-  if (exponent === '0.5') return root(call, x)
-  if (exponent === '-0.5') return reciprocal(call, root(call, x))
-  throw unsupported(`has the exponent ${truncateText(exponent)}; allowed: 2, 3, 0.5 and -0.5`)
+function translatePow(context: NodeContext): Activation {
+  const x = context.getActivation(0)
+  const exponent = String(context.getConstant(1).values)
+  if (exponent === '2') return applySquare(context, x)
+  if (exponent === '3') return combineActivations(context, 'multiply', applySquare(context, x), x)
+  if (exponent === '0.5') return applySqrt(context, x)
+  if (exponent === '-0.5') return applyReciprocal(context, applySqrt(context, x))
+  throw createImportError(`has the exponent ${truncateText(exponent)}; allowed: 2, 3, 0.5 and -0.5`)
 }
 
-export const arithmetic: Record<string, Operator> = {
-  Add: (call) => combined(call, 'add', call.input(0), call.input(1)),
-  Mul: (call) => combined(call, 'multiply', call.input(0), call.input(1)),
-  Sub: (call) => combined(call, 'add', call.input(0), negated(call, 1)),
-  Neg: (call) => negated(call, 0),
-  Div: (call) => combined(call, 'multiply', call.input(0), inverted(call, 1)),
-  Reciprocal: (call) => inverted(call, 0),
-  Sqrt: (call) => root(call, call.scaled(0)),
-  Pow: power,
-  Erf: (call) => ({ kind: 'erf', x: call.scaled(0), factor: 1, offset: 0 }),
-  RandomUniformLike(call) {
-    call.oneOf('low', [0])
-    call.oneOf('high', [1])
-    return { kind: 'mask', shape: shapeOfValue(call.input(0)), factor: 1 }
+export const arithmeticOperators: Record<string, Operator> = {
+  Add: (context) => combineValues(context, 'add', context.getInput(0), context.getInput(1)),
+  Mul: (context) => combineValues(context, 'multiply', context.getInput(0), context.getInput(1)),
+  Sub: (context) => combineValues(context, 'add', context.getInput(0), negateInput(context, 1)),
+  Neg: (context) => negateInput(context, 0),
+  Div: (context) =>
+    combineValues(context, 'multiply', context.getInput(0), invertInput(context, 1)),
+  Reciprocal: (context) => invertInput(context, 0),
+  Sqrt: (context) => applySqrt(context, context.getPendingActivation(0)),
+  Pow: translatePow,
+  Erf: (context) => ({ kind: 'erf', x: context.getPendingActivation(0), factor: 1, offset: 0 }),
+  RandomUniformLike(context) {
+    context.readChoice('low', [0])
+    context.readChoice('high', [1])
+    return { kind: 'mask', shape: getValueShape(context.getInput(0)), factor: 1 }
   },
-  Less(call) {
-    const [x, { values }] = [call.input(0), call.constant(1)]
-    if (x.kind !== 'mask' || x.keep !== undefined || values.some((value) => value !== values[0]))
-      throw cannotTake(x)
-    return { ...x, keep: values[0] }
+  Less(context) {
+    const x = context.getInput(0)
+    const { values } = context.getConstant(1)
+    if (
+      x.kind !== 'mask' ||
+      x.keepProbability !== undefined ||
+      values.some((value) => value !== values[0])
+    )
+      throw createOperandError(x)
+    return { ...x, keepProbability: values[0] }
   },
-  // Attention asks whether a mask has left a row without any weight. There are no masks here.
-  IsNaN(call) {
-    if (call.input(0).kind !== 'scores') throw cannotTake(call.input(0))
-    return constant([], () => 0)
+  // Exported attention tests whether a mask has left a row without any weight. Attention masks are
+  // refused, so the answer is always no.
+  IsNaN(context) {
+    if (context.getInput(0).kind !== 'attentionScores')
+      throw createOperandError(context.getInput(0))
+    return createConstant([], () => 0)
   },
-  Where(call) {
-    const { values } = call.constant(0)
-    if (values.length !== 1) throw unsupported('chooses by a mask; allowed: a single condition')
-    return call.input(values[0] ? 1 : 2)
+  Where(context) {
+    const { values } = context.getConstant(0)
+    if (values.length !== 1)
+      throw createImportError('chooses by a mask; allowed: a single condition')
+    return context.getInput(values[0] ? 1 : 2)
   },
 }

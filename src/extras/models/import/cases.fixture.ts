@@ -14,10 +14,10 @@ import {
   resolveConfig,
   type Tensor,
 } from '../../../engine/index.ts'
-import { permuted, writeStateDict } from '../export/state-dict.ts'
+import { permuteAxes, writeStateDict } from '../export/state-dict.ts'
 import { importOnnx } from './index.ts'
 
-export function tensorsIn(file: Uint8Array): Map<string, Tensor> {
+export function readCaseTensors(file: Uint8Array): Map<string, Tensor> {
   const start = 8 + Number(new DataView(file.buffer, file.byteOffset).getBigUint64(0, true))
   const { __metadata__: _, ...header } = JSON.parse(
     new TextDecoder().decode(file.subarray(8, start)),
@@ -43,24 +43,25 @@ export function tensorsIn(file: Uint8Array): Map<string, Tensor> {
   )
 }
 
-const norm = (values: Float32Array) =>
-  Math.sqrt(values.reduce((all, value) => all + value * value, 0))
-const distance = (a: Float32Array, b: Float32Array) => norm(b.map((value, i) => value - a[i]))
+const computeNorm = (values: Float32Array) =>
+  Math.sqrt(values.reduce((total, value) => total + value * value, 0))
+const computeDistance = (a: Float32Array, b: Float32Array) =>
+  computeNorm(b.map((value, i) => value - a[i]))
 
 /**
- * Errors in the L2 norm, relative to PyTorch's values. `gradient` and `statistics` are those of the
- * worst tensor.
+ * Returns errors in the L2 norm, relative to PyTorch's values. `gradient` and `statistics` are
+ * those of the worst tensor.
  */
-export async function errorsAgainstPytorch(
+export async function measureErrorsAgainstPytorch(
   onnx: Uint8Array,
-  computed: Uint8Array,
+  caseFile: Uint8Array,
   backend: Backend,
 ) {
-  const expected = tensorsIn(computed)
-  const of = (name: string) => expected.get(name) as Tensor
+  const expected = readCaseTensors(caseFile)
+  const getExpected = (name: string) => expected.get(name) as Tensor
   const imported = await importOnnx(onnx, { name: 'case.onnx' })
   const { config } = resolveConfig({ dataset: 'shapes10', ...imported.settings })
-  const trained = imported.startOf(config)
+  const trained = imported.buildInitialModel(config)
   const graph = readLayerGraph(trained.layers)
   // The case has no dropout, and its images have the model's own size.
   const layers = JSON.stringify({
@@ -72,10 +73,10 @@ export async function errorsAgainstPytorch(
   for (const { name, values } of listTensors(buildTrainedModel(trained), trained.weights).slice(
     model.parameters.length,
   ))
-    values.set(of(`state/${name}`).values)
-  const labels = Uint8Array.from(of('labels').values)
+    values.set(getExpected(`state/${name}`).values)
+  const labels = Uint8Array.from(getExpected('labels').values)
   const batch: Batch = {
-    images: permuted(of('inputs').values, of('inputs').shape, [0, 2, 3, 1]),
+    images: permuteAxes(getExpected('inputs').values, getExpected('inputs').shape, [0, 2, 3, 1]),
     labels,
     seeds: new Uint32Array(labels.length),
   }
@@ -84,32 +85,40 @@ export async function errorsAgainstPytorch(
   try {
     x.write(trained.weights.subarray(0, model.size))
     runner.state?.write(trained.weights.subarray(model.size))
-    const relative = (values: Float32Array, name: string) =>
-      distance(values, of(name).values) / norm(of(name).values)
-    const evaluation = relative(await runner.logits(x, batch, 'evaluation'), 'eval_logits')
-    const training = relative(await runner.logits(x, batch, 'training'), 'logits')
+    const computeRelativeError = (values: Float32Array, name: string) =>
+      computeDistance(values, getExpected(name).values) / computeNorm(getExpected(name).values)
+    const evaluation = computeRelativeError(
+      await runner.logits(x, batch, 'evaluation'),
+      'eval_logits',
+    )
+    const training = computeRelativeError(await runner.logits(x, batch, 'training'), 'logits')
     await runner.gradient(x, batch, g)
-    const found = tensorsIn(
+    const labTensors = readCaseTensors(
       writeStateDict({
         ...trained,
         weights: joinWeights(await g.read(), (await runner.state?.read()) ?? null),
       }),
     )
-    const worst = (prefix: string) => {
-      const all = [...expected.values()].filter(({ name }) => name.startsWith(prefix))
+    const findWorstError = (prefix: string) => {
+      const expectedTensors = [...expected.values()].filter(({ name }) => name.startsWith(prefix))
       // A bias before BatchNorm has the gradient zero.
-      const floor = 1e-3 * Math.max(...all.map(({ values }) => norm(values)))
-      const errorOf = ({ name, shape, values }: Tensor) => {
-        const own = found.get(name.slice(prefix.length))
-        return own && String(own.shape) === String(shape)
-          ? distance(own.values, values) / Math.max(norm(values), floor)
+      const minNorm = 1e-3 * Math.max(...expectedTensors.map(({ values }) => computeNorm(values)))
+      const computeTensorError = ({ name, shape, values }: Tensor) => {
+        const labTensor = labTensors.get(name.slice(prefix.length))
+        return labTensor && String(labTensor.shape) === String(shape)
+          ? computeDistance(labTensor.values, values) / Math.max(computeNorm(values), minNorm)
           : Number.POSITIVE_INFINITY
       }
-      return Math.max(0, ...all.map(errorOf))
+      return Math.max(0, ...expectedTensors.map(computeTensorError))
     }
-    return { evaluation, training, gradient: worst('grad/'), statistics: worst('after/') }
+    return {
+      evaluation,
+      training,
+      gradient: findWorstError('grad/'),
+      statistics: findWorstError('after/'),
+    }
   } finally {
-    for (const one of [x, g, runner]) one.dispose()
+    for (const resource of [x, g, runner]) resource.dispose()
   }
 }
 

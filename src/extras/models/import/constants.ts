@@ -1,6 +1,6 @@
 /*
- * Constant folding. Exporters compute shapes, indices and the zeros of absent biases with ordinary
- * nodes, whose results are known before any image is.
+ * Constant folding for the ONNX import. Exporters compute shapes, indices and the zeros of absent
+ * biases with ordinary nodes, whose results do not depend on the images.
  */
 
 import { computeProduct, LabError, quoteValue } from '../../../engine/index.ts'
@@ -10,124 +10,148 @@ export interface Constant {
   kind: 'constant'
   shape: number[]
   values: number[]
-  /** whether its type is an integer or boolean, so that divisions are rounded */
-  isWhole: boolean
+  /** Whether its type is an integer or boolean, so that quotients are truncated. */
+  isInteger: boolean
 }
 
 /**
- * Thrown for what a node asks and the lab cannot do. The message continues a sentence about the
- * node.
+ * Returns the error for something that the lab cannot import. The message has no subject, because
+ * callers put the name of the node or file in front of it.
  */
-export const unsupported = (message: string) => new LabError('model', message)
+export const createImportError = (message: string) => new LabError('model', message)
 
-/** Of one constant. Those of image classifiers are about as long as a bias. */
+/** The limit for one constant. Those of image classifiers are about as long as a bias. */
 const MAX_VALUES = 300_000
 
-export const FLOAT = 1
-const HALF = 10
+const MAX_RANK = 8
 
-function fromHalf(bits: number): number {
-  const [sign, exponent, fraction] = [bits & 0x8000 ? -1 : 1, (bits >> 10) & 31, bits & 1_023]
+// The values of ONNX's TensorProto.DataType.
+export const ONNX_FLOAT = 1
+const UINT8 = 2
+const INT8 = 3
+const INT32 = 6
+const INT64 = 7
+const BOOL = 9
+const FLOAT16 = 10
+const DOUBLE = 11
+const BFLOAT16 = 16
+
+function decodeFloat16(bits: number): number {
+  const sign = bits & 0x8000 ? -1 : 1
+  const exponent = (bits >> 10) & 31
+  const fraction = bits & 1_023
   if (exponent === 31) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY
   return (sign * (exponent ? (1_024 + fraction) * (1 << (exponent - 1)) : fraction)) / (1 << 24)
 }
 
-/**
- * By their numbers in TensorProto.DataType: float, uint8, int8, int32, int64, bool, float16 and
- * double.
- */
-const readers: Record<number, [bytes: number, read: (view: DataView, at: number) => number]> = {
-  [FLOAT]: [4, (view, at) => view.getFloat32(at, true)],
-  2: [1, (view, at) => view.getUint8(at)],
-  3: [1, (view, at) => view.getInt8(at)],
-  6: [4, (view, at) => view.getInt32(at, true)],
-  7: [8, (view, at) => Number(view.getBigInt64(at, true))],
-  9: [1, (view, at) => view.getUint8(at)],
-  [HALF]: [2, (view, at) => fromHalf(view.getUint16(at, true))],
-  11: [8, (view, at) => view.getFloat64(at, true)],
+/** The size and reader of each supported TensorProto.DataType. */
+const elementTypes: Record<
+  number,
+  [bytes: number, read: (view: DataView, offset: number) => number]
+> = {
+  [ONNX_FLOAT]: [4, (view, offset) => view.getFloat32(offset, true)],
+  [UINT8]: [1, (view, offset) => view.getUint8(offset)],
+  [INT8]: [1, (view, offset) => view.getInt8(offset)],
+  [INT32]: [4, (view, offset) => view.getInt32(offset, true)],
+  [INT64]: [8, (view, offset) => Number(view.getBigInt64(offset, true))],
+  [BOOL]: [1, (view, offset) => view.getUint8(offset)],
+  [FLOAT16]: [2, (view, offset) => decodeFloat16(view.getUint16(offset, true))],
+  [DOUBLE]: [8, (view, offset) => view.getFloat64(offset, true)],
 }
-export const isWholeType = (type: number): boolean => ![FLOAT, HALF, 11, 16].includes(type)
+export const isIntegerType = (type: number): boolean =>
+  ![ONNX_FLOAT, FLOAT16, DOUBLE, BFLOAT16].includes(type)
 
-export function constant(
+export function createConstant(
   shape: number[],
   valueAt: (i: number) => number,
-  isWhole = true,
+  isInteger = true,
 ): Constant {
   if (
-    shape.length > 8 ||
+    shape.length > MAX_RANK ||
     !shape.every((size) => Number.isInteger(size) && size >= 0) ||
     computeProduct(shape) > MAX_VALUES
   )
-    throw unsupported(
-      `computes a constant of shape [${shape.slice(0, 9)}]; allowed: up to ${MAX_VALUES} values`,
+    throw createImportError(
+      `computes a constant of shape [${shape.slice(0, MAX_RANK + 1)}]; allowed: up to ${MAX_VALUES} values`,
     )
   return {
     kind: 'constant',
     shape,
     values: Array.from({ length: computeProduct(shape) }, (_, i) => valueAt(i)),
-    isWhole,
+    isInteger,
   }
 }
 
-export const listed = (values: number[], isWhole = true): Constant =>
-  constant([values.length], (i) => values[i], isWhole)
+export const createVectorConstant = (values: number[], isInteger = true): Constant =>
+  createConstant([values.length], (i) => values[i], isInteger)
 
 /** Returns the function that reads a tensor's value at an index. */
-export function readerOf({ name, shape, type, raw, listed }: OnnxTensor): (i: number) => number {
-  const [bytes, read] = readers[type] ?? []
+export function createElementReader(tensor: OnnxTensor): (i: number) => number {
+  const { name, shape, type, raw, typedValues } = tensor
+  const [elementBytes, read] = elementTypes[type] ?? []
   if (!read)
-    throw unsupported(
+    throw createImportError(
       `has values of ONNX's type ${type}; allowed: floats of 16, 32 or 64 bits, and integers for shapes`,
     )
-  if ((raw ? raw.length / bytes : listed.length) !== computeProduct(shape))
-    throw unsupported(
-      `is damaged: ${quoteValue(name)} has no ${shape.slice(0, 9).join(' x ')} values`,
+  if ((raw ? raw.length / elementBytes : typedValues.length) !== computeProduct(shape))
+    throw createImportError(
+      `is damaged: ${quoteValue(name)} has no ${shape.slice(0, MAX_RANK + 1).join(' x ')} values`,
     )
-  const view = raw && new DataView(raw.buffer, raw.byteOffset, raw.length)
-  return (i) => (view ? read(view, bytes * i) : type === HALF ? fromHalf(listed[i]) : listed[i])
+  if (raw) {
+    const view = new DataView(raw.buffer, raw.byteOffset, raw.length)
+    return (i) => read(view, elementBytes * i)
+  }
+  return (i) => (type === FLOAT16 ? decodeFloat16(typedValues[i]) : typedValues[i])
 }
 
-export const constantOf = (tensor: OnnxTensor): Constant =>
-  constant(tensor.shape, readerOf(tensor), isWholeType(tensor.type))
+export const readTensorAsConstant = (tensor: OnnxTensor): Constant =>
+  createConstant(tensor.shape, createElementReader(tensor), isIntegerType(tensor.type))
 
-/** Returns a tensor whose element at each index is that of x at another. */
-export function moved(
+/** Returns a constant of this shape whose element at each index is x[toSourceIndex(index)]. */
+export function reindexConstant(
   x: Constant,
   shape: number[],
-  source: (index: number[]) => number[],
+  toSourceIndex: (index: number[]) => number[],
 ): Constant {
-  const flat = (index: number[]) => index.reduce((at, i, axis) => at * x.shape[axis] + i, 0)
-  return constant(shape, (i) => x.values[flat(source(indexOf(i, shape)))], x.isWhole)
+  const ravelIndex = (index: number[]) =>
+    index.reduce((offset, i, axis) => offset * x.shape[axis] + i, 0)
+  return createConstant(
+    shape,
+    (i) => x.values[ravelIndex(toSourceIndex(unravelIndex(i, shape)))],
+    x.isInteger,
+  )
 }
 
-function indexOf(flat: number, shape: number[]): number[] {
-  let rest = flat
-  const fromLast = shape.toReversed().map((size) => {
+function unravelIndex(flatIndex: number, shape: number[]): number[] {
+  let rest = flatIndex
+  const reversedIndex = shape.toReversed().map((size) => {
     const i = rest % size
     rest = (rest - i) / size
     return i
   })
-  return fromLast.reverse()
+  return reversedIndex.reverse()
 }
 
-/** NumPy's rule: shapes are aligned at their ends, and an axis of size 1 is repeated. */
-export function broadcastShape(...shapes: number[][]): number[] {
+/**
+ * Broadcasts by NumPy's rule: shapes are aligned at their ends, and an axis of size 1 is repeated.
+ */
+export function computeBroadcastShape(...shapes: number[][]): number[] {
   const rank = Math.max(...shapes.map(({ length }) => length))
   return Array.from({ length: rank }, (_, axis) => {
     const sizes = new Set(
       shapes.map((shape) => shape[axis - rank + shape.length] ?? 1).filter((size) => size !== 1),
     )
-    if (sizes.size > 1) throw unsupported(`cannot combine shapes [${shapes.join('] and [')}]`)
+    if (sizes.size > 1) throw createImportError(`cannot combine shapes [${shapes.join('] and [')}]`)
     return [...sizes][0] ?? 1
   })
 }
 
-export const broadcast = (x: Constant, shape: number[]): Constant =>
-  moved(x, shape, (index) =>
+export const broadcastConstant = (x: Constant, shape: number[]): Constant =>
+  reindexConstant(x, shape, (index) =>
     x.shape.map((size, axis) => (size === 1 ? 0 : index[axis + shape.length - x.shape.length])),
   )
 
-const pointwise = new Map<string, (...values: number[]) => number>(
+const pointwiseFunctions = new Map<string, (...values: number[]) => number>(
   Object.entries({
     Add: (a, b) => a + b,
     Sub: (a, b) => a - b,
@@ -157,28 +181,28 @@ const pointwise = new Map<string, (...values: number[]) => number>(
   } satisfies Record<string, (...values: number[]) => number>),
 )
 
-export const pointwiseOnConstants = [...pointwise.keys()]
+export const foldableOperatorNames = [...pointwiseFunctions.keys()]
 
-/** Null if the operator is not pointwise. */
-export function folded(op: string, inputs: Constant[]): Constant | null {
-  const compute = pointwise.get(op)
+/** Evaluates a pointwise operator on constants. Returns null for any other operator. */
+export function foldPointwiseOperator(op: string, inputs: Constant[]): Constant | null {
+  const compute = pointwiseFunctions.get(op)
   if (!compute) return null
-  const shape = broadcastShape(...inputs.map(({ shape }) => shape))
-  const all = inputs.map((input) => broadcast(input, shape).values)
-  const { isWhole } = inputs[op === 'Where' ? 1 : 0]
-  const valueAt = (i: number) => compute(...all.map((values) => values[i]))
-  return constant(shape, isWhole ? (i) => Math.trunc(valueAt(i)) : valueAt, isWhole)
+  const shape = computeBroadcastShape(...inputs.map(({ shape }) => shape))
+  const operands = inputs.map((input) => broadcastConstant(input, shape).values)
+  const { isInteger } = inputs[op === 'Where' ? 1 : 0]
+  const valueAt = (i: number) => compute(...operands.map((values) => values[i]))
+  return createConstant(shape, isInteger ? (i) => Math.trunc(valueAt(i)) : valueAt, isInteger)
 }
 
-export function concatenated(parts: Constant[], axis: number): Constant {
+export function concatenateConstants(parts: Constant[], axis: number): Constant {
   const [first] = parts
-  const outer = computeProduct(first.shape.slice(0, axis))
-  const length = parts.reduce((all, { shape }) => all + shape[axis], 0)
+  const rowCount = computeProduct(first.shape.slice(0, axis))
+  const length = parts.reduce((total, { shape }) => total + shape[axis], 0)
   // Checks the size before the values are gathered.
-  const whole = constant(first.shape.with(axis, length), () => 0, first.isWhole)
-  const row = (i: number) =>
+  const result = createConstant(first.shape.with(axis, length), () => 0, first.isInteger)
+  const concatenateRow = (i: number) =>
     parts.flatMap(({ values }) =>
-      values.slice((i * values.length) / outer, ((i + 1) * values.length) / outer),
+      values.slice((i * values.length) / rowCount, ((i + 1) * values.length) / rowCount),
     )
-  return { ...whole, values: Array.from({ length: outer }, (_, i) => row(i)).flat() }
+  return { ...result, values: Array.from({ length: rowCount }, (_, i) => concatenateRow(i)).flat() }
 }

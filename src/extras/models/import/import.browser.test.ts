@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import { buildBaseModel, resolveConfig, withGroups } from '../../../engine/index.ts'
-import { errorsAgainstPytorch } from './cases.fixture.ts'
+import { measureErrorsAgainstPytorch } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
 const urls = import.meta.glob<string>(['./cases/*', './kinds/*'], {
@@ -17,7 +17,7 @@ const read = async (name: string, folder = 'cases') =>
 it.each(['mixed', 'vit'])(
   '%s has PyTorch’s logits, gradients and running statistics on WebGPU',
   async (name) => {
-    const errors = await errorsAgainstPytorch(
+    const errors = await measureErrorsAgainstPytorch(
       await read(`${name}.good.onnx`),
       await read(`${name}.safetensors`),
       await backendOf('wgsl'),
@@ -30,12 +30,12 @@ it.each(['fine-tuned', 'tied', 'norms'])(
   '%s agrees with its witness on WebGPU, and passes the self-test with its frozen tensors',
   async (name) => {
     const backend = await backendOf('wgsl')
-    const { settings, notesFor } = await importOnnx(await read(`${name}.onnx`, 'kinds'), {
+    const { settings, listNotes } = await importOnnx(await read(`${name}.onnx`, 'kinds'), {
       name,
       backend,
     })
     const { config } = resolveConfig(settings)
-    expect(notesFor(config).join()).toMatch(/e-[4-9] in the worst gradient/)
+    expect(listNotes(config).join()).toMatch(/e-[4-9] in the worst gradient/)
     expect(
       (await backend.runner(withGroups(buildBaseModel(config), config)).prepare(10))?.gradient,
     ).toBeLessThan(1e-3)

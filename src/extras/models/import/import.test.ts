@@ -19,7 +19,7 @@ import {
 } from '../../../engine/index.ts'
 import { OnnxGraph } from '../export/onnx-graph.ts'
 import { writeStateDict } from '../export/state-dict.ts'
-import { caseNames, errorsAgainstPytorch, tensorsIn } from './cases.fixture.ts'
+import { caseNames, measureErrorsAgainstPytorch, readCaseTensors } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
 const read = (name: string) =>
@@ -30,14 +30,14 @@ const open = (name: string, normalization?: string) =>
 /** A file that takes images of 3 x 8 x 8. `body` gives features of this width to a Linear. */
 function written(body: (g: OnnxGraph) => string, width = 192): Uint8Array {
   const g = new OnnxGraph('test')
-  const features = g.node('Flatten', [body(g)])
-  g.node(
+  const features = g.addNode('Flatten', [body(g)])
+  g.addNode(
     'MatMul',
-    [features, g.floats(new Float32Array(10 * width).fill(0.5), [width, 10])],
+    [features, g.addFloats(new Float32Array(10 * width).fill(0.5), [width, 10])],
     {},
     'logits',
   )
-  return g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'logits', shape: [10] }, {})
+  return g.encodeFile({ name: 'x', shape: [3, 8, 8] }, { name: 'logits', shape: [10] }, {})
 }
 const opened = (bytes: Uint8Array) => importOnnx(bytes, { name: 'm.onnx' })
 const opsOf = async (bytes: Uint8Array) =>
@@ -48,7 +48,7 @@ describe('what both of PyTorch’s exporters write', () => {
     '%s has PyTorch’s logits, gradients and running statistics, under the names of its state_dict',
     async (name) => {
       const computed = read(`${name.split('.')[0]}.safetensors`)
-      const errors = await errorsAgainstPytorch(
+      const errors = await measureErrorsAgainstPytorch(
         read(`${name}.onnx`),
         computed,
         await backendOf('simd'),
@@ -92,10 +92,10 @@ describe('what both of PyTorch’s exporters write', () => {
 
   it('finds the GELU of older opsets, and takes a last softmax off', async () => {
     const gelu = (g: OnnxGraph) => {
-      const erf = g.node('Erf', [g.node('Div', ['x', g.floats([Math.SQRT2], [])])])
-      return g.node('Mul', [
-        g.node('Mul', ['x', g.node('Add', [erf, g.floats([1], [])])]),
-        g.floats([0.5], []),
+      const erf = g.addNode('Erf', [g.addNode('Div', ['x', g.addFloats([Math.SQRT2], [])])])
+      return g.addNode('Mul', [
+        g.addNode('Mul', ['x', g.addNode('Add', [erf, g.addFloats([1], [])])]),
+        g.addFloats([0.5], []),
       ])
     }
     expect((await opsOf(written(gelu))).filter((op) => op !== 'reshape')).toEqual([
@@ -104,23 +104,28 @@ describe('what both of PyTorch’s exporters write', () => {
       'dense',
     ])
     const g = new OnnxGraph('test')
-    g.node(
+    g.addNode(
       'LogSoftmax',
-      [g.node('MatMul', [g.node('Flatten', ['x']), g.floats(new Float32Array(1_920), [192, 10])])],
+      [
+        g.addNode('MatMul', [
+          g.addNode('Flatten', ['x']),
+          g.addFloats(new Float32Array(1_920), [192, 10]),
+        ]),
+      ],
       {},
       'y',
     )
     const imported = await opened(
-      g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'y', shape: [10] }, {}),
+      g.encodeFile({ name: 'x', shape: [3, 8, 8] }, { name: 'y', shape: [10] }, {}),
     )
-    expect(imported.notesFor(resolveConfig(imported.settings).config).at(-1)).toMatch(
+    expect(imported.listNotes(resolveConfig(imported.settings).config).at(-1)).toMatch(
       /softmax at the model’s end is left out/,
     )
   })
 })
 
 describe('a run of an imported model', () => {
-  it('gets the recipe of its kind, but never another architecture', async () => {
+  it('gets the default hyperparameters of its model family, and keeps its architecture', async () => {
     const [cnn, vit] = await Promise.all([open('mixed.good'), open('vit.good')])
     const configOf = (settings: object) => resolveConfig({ dataset: 'cifar10', ...settings }).config
     const untouched = { whitening: false, identityStart: false }
@@ -150,14 +155,14 @@ describe('a run of an imported model', () => {
   it('scales the images, normalizes them as asked, and says so', async () => {
     const imported = await open('mixed.good', '0.5/0.25')
     const { config } = resolveConfig({ dataset: 'mnist', ...imported.settings })
-    const { mean, std } = imported.startOf(config)
+    const { mean, std } = imported.buildInitialModel(config)
     expect(buildBaseModel(config).nodes[1].layer).toEqual({
       op: 'resize',
       side: 8,
       factors: new Array(3).fill(std[0] / 0.25),
       offsets: new Array(3).fill((mean[0] - 0.5) / 0.25),
     })
-    expect(imported.notesFor(config)[0]).toMatch(
+    expect(imported.listNotes(config)[0]).toMatch(
       /scaled from 28 x 28 x 1 to 8 x 8 x 3, and normalized with mean 0.5 and std 0.25/,
     )
     await expect(open('mixed.good', '0.5,0.5/1')).rejects.toThrow(
@@ -171,7 +176,7 @@ describe('a run of an imported model', () => {
       (dataset) => resolveConfig({ dataset, ...imported.settings }).config,
     )
     const [before, after] = [ten, hundred].map((config) =>
-      tensorsIn(writeStateDict(imported.startOf(config))),
+      readCaseTensors(writeStateDict(imported.buildInitialModel(config))),
     )
     const changed = [...after.values()].filter(
       (tensor) => String(tensor.values) !== String(before.get(tensor.name)?.values),
@@ -180,7 +185,7 @@ describe('a run of an imported model', () => {
       { name: 'heads.head.weight', shape: [100, 16] },
       { name: 'heads.head.bias', shape: [100] },
     ])
-    expect(imported.notesFor(hundred)).toContain(
+    expect(imported.listNotes(hundred)).toContain(
       'The model has 10 classes and the data 100, so its head starts fresh: heads.head.weight and heads.head.bias.',
     )
   })
@@ -202,7 +207,7 @@ describe('a run of an imported model', () => {
 
   it('leaves a model file that needs nothing else, with PyTorch’s names', async () => {
     const imported = await open('mixed.legacy')
-    const trained = imported.startOf(resolveConfig(imported.settings).config)
+    const trained = imported.buildInitialModel(resolveConfig(imported.settings).config)
     const again = readSafetensors(writeSafetensors(trained))
     expect(writeStateDict(again)).toEqual(writeStateDict(trained))
     expect(listTensors(buildTrainedModel(again), again.weights).map(({ name }) => name)).toContain(
@@ -211,67 +216,79 @@ describe('a run of an imported model', () => {
   })
 })
 
-describe('what is refused', () => {
+describe('files that are refused', () => {
   it('names all unknown operators at once, with their nodes', async () => {
     const body = (g: OnnxGraph) =>
-      g.node('Elu', [g.node('Sin', [g.node('Elu', ['x'], {}, 'first')], {}, 'wave')], {}, 'second')
+      g.addNode(
+        'Elu',
+        [g.addNode('Sin', [g.addNode('Elu', ['x'], {}, 'first')], {}, 'wave')],
+        {},
+        'second',
+      )
     await expect(opened(written(body))).rejects.toThrow(
       'm.onnx has operators that the lab cannot train, with these nodes: Elu (first, second); Sin (wave)',
     )
   })
 
-  it('gives the right call for a file whose BatchNorm is folded', async () => {
+  it('recommends the right export call for a file whose BatchNorm is folded', async () => {
     await expect(open('folded')).rejects.toThrow(
       /lacks the parameters .*stem.1.weight.*tabswarm_export.py/,
     )
   })
 
-  const filters = (g: OnnxGraph) => g.floats(new Float32Array(81), [3, 3, 3, 3])
+  const filters = (g: OnnxGraph) => g.addFloats(new Float32Array(81), [3, 3, 3, 3])
   const same = { pads: [1, 1, 1, 1] }
   it.each<[string, (g: OnnxGraph) => string, RegExp]>([
     [
       'dilation',
-      (g) => g.node('Conv', ['x', filters(g)], { dilations: [2, 2] }, 'wide'),
+      (g) => g.addNode('Conv', ['x', filters(g)], { dilations: [2, 2] }, 'wide'),
       /node "wide" \(Conv\) has dilations \[2,2\]; allowed: 1/,
     ],
     [
       'tied weights',
-      (g) => [filters(g)].map((w) => g.node('Conv', [g.node('Conv', ['x', w], same), w], same))[0],
+      (g) =>
+        [filters(g)].map((w) => g.addNode('Conv', [g.addNode('Conv', ['x', w], same), w], same))[0],
       /in several layers/,
     ],
     [
       'weights that are too few',
-      (g) => g.node('Conv', ['x', g.floats([1], [3, 3, 3, 3])], same),
+      (g) => g.addNode('Conv', ['x', g.addFloats([1], [3, 3, 3, 3])], same),
       /is damaged/,
     ],
     [
       'a weight that is no number',
       (g) =>
-        g.node('Conv', ['x', g.floats(new Float32Array(81).fill(Number.NaN), [3, 3, 3, 3])], same),
+        g.addNode(
+          'Conv',
+          ['x', g.addFloats(new Float32Array(81).fill(Number.NaN), [3, 3, 3, 3])],
+          same,
+        ),
       /no number/,
     ],
     [
       'what may be a buffer or not',
-      (g) => g.node('Sub', ['x', g.floats([1, 2, 3], [3, 1, 1])]),
+      (g) => g.addNode('Sub', ['x', g.addFloats([1, 2, 3], [3, 1, 1])]),
       /only allowed for a buffer/,
     ],
-    ['an LSTM', (g) => g.node('LSTM', ['x']), /has a recurrent layer/],
-    ['a mean over the batch', (g) => g.node('ReduceMean', ['x'], { axes: [0] }), /takes a mean/],
+    ['an LSTM', (g) => g.addNode('LSTM', ['x']), /has a recurrent layer/],
+    ['a mean over the batch', (g) => g.addNode('ReduceMean', ['x'], { axes: [0] }), /takes a mean/],
     [
       'a huge constant',
-      (g) => g.node('Add', ['x', g.node('ConstantOfShape', [g.integers([1e6, 1e6])])]),
+      (g) => g.addNode('Add', ['x', g.addNode('ConstantOfShape', [g.addIntegers([1e6, 1e6])])]),
       /computes a constant/,
     ],
   ])('%s', async (_, body, message) => {
     await expect(opened(written(body))).rejects.toThrow(message)
   })
 
-  it('too many parameters and activations, from their shapes alone', async () => {
+  it('refuses too many parameters and activations from their shapes alone', async () => {
     const wide = (out: number, kernel: number) => (g: OnnxGraph) => {
-      const x = g.node('Conv', ['x', g.floats([], [out, 3, kernel, kernel])], {
+      const x = g.addNode('Conv', ['x', g.addFloats([], [out, 3, kernel, kernel])], {
         pads: new Array(4).fill(kernel >> 1),
       })
-      return g.node('GlobalAveragePool', [g.node('Conv', [x, g.floats([], [4, out, 1, 1])])])
+      return g.addNode('GlobalAveragePool', [
+        g.addNode('Conv', [x, g.addFloats([], [4, out, 1, 1])]),
+      ])
     }
     await expect(opened(written(wide(250_000, 7), 4))).rejects.toThrow(
       /37750040 parameters; allowed: 32000000/,
@@ -290,7 +307,7 @@ describe('what is refused', () => {
     ])
   })
 
-  it('any damage gives a model or a message', { tags: 'long' }, async () => {
+  it('a corrupted file gives either a model or a readable error', { tags: 'long' }, async () => {
     const files = [...caseNames, '../kinds/fine-tuned', '../kinds/norms'].map((name) =>
       read(`${name}.onnx`),
     )

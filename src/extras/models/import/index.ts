@@ -3,8 +3,9 @@
  * such a file.
  *
  *     const imported = await importOnnx(bytes, { name: 'model.onnx' })
- *     const { config } = resolve({ dataset: 'cifar10', ...imported.settings }, { found: imported.found })
- *     const workers = createWorkersFromModel(imported.startOf(config), config)
+ *     const settings = { dataset: 'cifar10', ...imported.settings }
+ *     const { config } = resolve(settings, { found: imported.found })
+ *     const workers = createWorkersFromModel(imported.buildInitialModel(config), config)
  */
 
 import { buildImportedModel, hashWeights } from '../../../cluster/index.ts'
@@ -23,48 +24,53 @@ import {
   resolveInputFormat,
   type TrainedModel,
 } from '../../../engine/index.ts'
-import { type ReadModel, type ReadOptions, readModel } from './read-model.ts'
+import { type ParsedOnnxModel, parseOnnxModel, type ReadOptions } from './read-model.ts'
 
 export { MAX_ONNX_BYTES } from './read-model.ts'
 
 export interface ImportOptions extends Omit<ReadOptions, 'normalization'> {
-  /** `dataset`, `imagenet`, `none`, or MEAN/STD, each with commas between the channels */
+  /** One of `dataset`, `imagenet` and `none`, or MEAN/STD with commas between the channels. */
   normalization?: string
 }
 
-export interface Imported {
+export interface OnnxImport {
+  /** The run's settings for this model. `layers` is its layer graph as JSON. */
   settings: { model: 'own-layers'; layers: string }
-  /** for the resolver: that the run begins from a file, and from which */
+  /** Tells the settings resolver that the run begins from a file, and from which. */
   found: { parent: string }
-  /** all tensors, in the order of the graph and in the lab's layout */
+  /** All tensors, concatenated in the order of the graph and in the lab's memory layout. */
   values: Float32Array
   /**
-   * What a run with these settings begins with. The head is fresh if it has another number of
-   * classes.
+   * Returns the model with which a run begins. Its head is initialized afresh if the data has
+   * another number of classes.
    */
-  startOf(config: RunConfig): TrainedModel
-  notesFor(config: RunConfig): string[]
+  buildInitialModel(config: RunConfig): TrainedModel
+  /** Returns sentences for the user about how the model is adapted and trained. */
+  listNotes(config: RunConfig): string[]
 }
 
 /** @throws LabError `model` that names the file */
-export async function importOnnx(bytes: Uint8Array, options: ImportOptions): Promise<Imported> {
-  return importedOf(
-    await readModel(bytes, { ...options, normalization: normalizationOf(options.normalization) }),
+export async function importOnnx(bytes: Uint8Array, options: ImportOptions): Promise<OnnxImport> {
+  return toOnnxImport(
+    await parseOnnxModel(bytes, {
+      ...options,
+      normalization: parseNormalization(options.normalization),
+    }),
   )
 }
 
 /** @throws LabError `model` */
-export function normalizationOf(typed = 'dataset'): LayerGraph['normalization'] {
-  if (Object.hasOwn(normalizations, typed)) return normalizations[typed]
-  const statistics = parseImageStatistics(typed)
+export function parseNormalization(text = 'dataset'): LayerGraph['normalization'] {
+  if (Object.hasOwn(normalizations, text)) return normalizations[text]
+  const statistics = parseImageStatistics(text)
   if (statistics) return statistics
   throw new LabError(
     'model',
-    `normalization: got ${quoteValue(typed)}; allowed: dataset, imagenet, none, or ${IMAGE_STATISTICS_SYNTAX}`,
+    `normalization: got ${quoteValue(text)}; allowed: dataset, imagenet, none, or ${IMAGE_STATISTICS_SYNTAX}`,
   )
 }
 
-export function importedOf({ graph, values, notes }: ReadModel): Imported {
+export function toOnnxImport({ graph, values, notes }: ParsedOnnxModel): OnnxImport {
   return {
     settings: { model: 'own-layers', layers: JSON.stringify(graph) },
     found: {
@@ -73,26 +79,33 @@ export function importedOf({ graph, values, notes }: ReadModel): Imported {
       } satisfies Provenance),
     },
     values,
-    startOf: (config) => buildImportedModel(config, values),
-    notesFor: (config) => [aboutImages(config), ...aboutHead(graph, config), ...notes],
+    buildInitialModel: (config) => buildImportedModel(config, values),
+    listNotes: (config) => [describeImages(config), ...describeHead(graph, config), ...notes],
   }
 }
 
-function aboutImages(config: RunConfig): string {
+function describeImages(config: RunConfig): string {
   const { file, input, normalization } = readLayerGraph(config.layers)
-  const data = resolveInputFormat(config)
-  const { mean, std } = normalization === 'dataset' ? data : normalization
-  const scaled =
-    String(data.imageShape) === String(input)
-      ? ''
-      : `scaled from ${data.imageShape.join(' x ')} to ${input.join(' x ')}, and `
-  const numbers = (list: readonly number[]) =>
+  const inputFormat = resolveInputFormat(config)
+  const { mean, std } = normalization === 'dataset' ? inputFormat : normalization
+  const isSameShape = String(inputFormat.imageShape) === String(input)
+  const scalingClause = isSameShape
+    ? ''
+    : `scaled from ${inputFormat.imageShape.join(' x ')} to ${input.join(' x ')}, and `
+  let sourceClause = ''
+  if (normalization === 'dataset') {
+    const lacksStatistics =
+      config.dataset === 'own' && !parseImageStatistics(config.imageStatistics)
+    sourceClause = `, those of ${lacksStatistics ? 'CIFAR-10' : 'the data set'}`
+  }
+  const formatNumbers = (list: readonly number[]) =>
     list.map((value) => Number(value.toFixed(4))).join(', ')
-  return `Training begins from the weights in ${file}. Images are ${scaled}normalized with mean ${numbers(mean)} and std ${numbers(std)}${normalization === 'dataset' ? `, those of ${config.dataset === 'own' && !parseImageStatistics(config.imageStatistics) ? 'CIFAR-10' : 'the data set'}` : ''}.`
+  return `Training begins from the weights in ${file}. Images are ${scalingClause}normalized with mean ${formatNumbers(mean)} and std ${formatNumbers(std)}${sourceClause}.`
 }
 
-function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
-  const [head, { classNames }] = [findGraphHead(graph), resolveInputFormat(config)]
+function describeHead(graph: LayerGraph, config: RunConfig): string[] {
+  const head = findGraphHead(graph)
+  const { classNames } = resolveInputFormat(config)
   if (head && countHeadClasses(head) !== classNames.length)
     return [
       `The model has ${countHeadClasses(head)} classes and the data ${classNames.length}, so its head starts fresh: ${head.tensors?.map(([name]) => name).join(' and ')}.`,

@@ -19,8 +19,8 @@ import {
   toStoredConfig,
 } from '../../../engine/index.ts'
 import { writeOnnx } from '../export/onnx.ts'
-import { permuted, writeStateDict } from '../export/state-dict.ts'
-import { tensorsIn } from './cases.fixture.ts'
+import { permuteAxes, writeStateDict } from '../export/state-dict.ts'
+import { readCaseTensors } from './cases.fixture.ts'
 import { type ImportOptions, importOnnx } from './index.ts'
 
 const open = (name: string, options?: Partial<ImportOptions>) =>
@@ -31,13 +31,13 @@ const open = (name: string, options?: Partial<ImportOptions>) =>
 const ofBoth = (...names: string[]) => names.flatMap((name) => [name, `${name}.legacy`])
 
 async function notesOf(name: string, options?: Partial<ImportOptions>) {
-  const { settings, notesFor } = await open(name, options)
-  return notesFor(resolveConfig({ dataset: 'mnist', ...settings }).config).join('\n')
+  const { settings, listNotes } = await open(name, options)
+  return listNotes(resolveConfig({ dataset: 'mnist', ...settings }).config).join('\n')
 }
 
 /** The state_dict after a few steps, and the names of the tensors that have changed. */
 async function trained(name: string, more: object = {}) {
-  const { settings, found, startOf } = await open(name)
+  const { settings, found, buildInitialModel } = await open(name)
   const short = {
     workers: 3,
     steps: 4,
@@ -50,7 +50,7 @@ async function trained(name: string, more: object = {}) {
   let weights: Float32Array = new Float32Array()
   const [backend, saved] = [
     await backendOf('simd'),
-    createWorkersFromModel(startOf(config), config),
+    createWorkersFromModel(buildInitialModel(config), config),
   ]
   await simulate({
     run: name,
@@ -62,9 +62,9 @@ async function trained(name: string, more: object = {}) {
     },
   })
   const [before, after] = [
-    startOf(config),
+    buildInitialModel(config),
     readSafetensors(writeSafetensors(toTrainedModel(config, weights))),
-  ].map((one) => tensorsIn(writeStateDict(one)))
+  ].map((one) => readCaseTensors(writeStateDict(one)))
   return {
     config,
     after,
@@ -74,7 +74,7 @@ async function trained(name: string, more: object = {}) {
   }
 }
 
-describe('the witness', () => {
+describe('the check against PyTorch’s recorded logits and gradients (the witness)', () => {
   it.each([
     ...ofBoth('fine-tuned', 'tied', 'norms', 'flat', 'channels-last', 'gray-binary'),
     'transformers',
@@ -165,7 +165,7 @@ describe('training', () => {
     expect((await open('flat.plain')).values).toEqual((await open('flat')).values)
   })
 
-  it.each(ofBoth('tied'))('%s comes back under all of its names', async (name) => {
+  it.each(ofBoth('tied'))('%s is exported with all names of its state_dict', async (name) => {
     const { config, after, changed } = await trained(name, {
       algorithm: 'gt-muon',
       frozen: 'first',
@@ -180,11 +180,13 @@ describe('training', () => {
     expect(config.layers).toContain('"rate":0.25,"per":"channel"')
   })
 
-  it('own images take the form of the model, and a single logit stays one', async () => {
-    const { settings, startOf } = await open('gray-binary')
+  it('converts the user’s images to the model’s input shape, and keeps a single logit', async () => {
+    const { settings, buildInitialModel } = await open('gray-binary')
     const { config } = resolveConfig({ ...settings, dataset: 'own', classNames: ['no', 'yes'] })
     expect(resolveInputFormat(config).imageShape).toEqual([8, 8, 1])
-    expect(tensorsIn(writeStateDict(startOf(config))).get('fc.weight')?.shape).toEqual([1, 16])
+    expect(
+      readCaseTensors(writeStateDict(buildInitialModel(config))).get('fc.weight')?.shape,
+    ).toEqual([1, 16])
   })
 
   it('a frozen head cannot start fresh', async () => {
@@ -201,12 +203,12 @@ afterAll(() => Object.assign(globalThis, { Worker }))
 it.each(['fine-tuned', 'norms', 'tied'])(
   'onnxruntime computes the same with %s, also on scaled images',
   async (name) => {
-    const { settings, startOf } = await open(name, { normalization: 'imagenet' })
-    const model = startOf(resolveConfig(settings).config)
+    const { settings, buildInitialModel } = await open(name, { normalization: 'imagenet' })
+    const model = buildInitialModel(resolveConfig(settings).config)
     const pixels = new Float32Array(3_072).map((_, i) => Math.sin(i * i) ** 2)
     const session = await InferenceSession.create(writeOnnx(model))
     const { probabilities } = await session.run({
-      pixels: new Tensor(permuted(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]),
+      pixels: new Tensor(permuteAxes(pixels, [32, 32, 3], [2, 0, 1]), [1, 3, 32, 32]),
     })
     const runner = (await backendOf('simd')).runner(buildTrainedModel(model))
     const x = runner.space.zeros()

@@ -1,143 +1,204 @@
 /*
- * The operators that are layers: convolutions, Linear, activations, pooling, dropout and attention.
+ * Translates the ONNX operators that are layers (convolutions, Linear, activations, pooling,
+ * dropout and attention) into steps of the lab's layer graph. A wire is the output of a step, and
+ * an activation is a strided view of a wire (views.ts) with a pending factor and offset. values.ts
+ * defines the other kinds of value that a node can take.
  */
 
 import type { GraphStep, OriginalTensor } from '../../../engine/index.ts'
-import { combined } from './arithmetic.ts'
-import { unsupported } from './constants.ts'
-import { joined, transposed } from './moving.ts'
-import { mean, perChannel, reducedAxes, rounded } from './normalizations.ts'
+import { combineValues } from './arithmetic.ts'
+import { createImportError } from './constants.ts'
+import {
+  applyMean,
+  readChannelTensors,
+  readReducedAxes,
+  roundFloatAttribute,
+} from './normalizations.ts'
+import { concatenateWires, transposeValue } from './shape-operators.ts'
 import {
   type Activation,
-  activationOf,
-  type Call,
-  cannotTake,
-  inOrder,
+  arrangeParameter,
+  createOperandError,
+  getValueShape,
+  type NodeContext,
   type Operator,
-  type Stored,
-  shapeOfValue,
+  type Parameter,
+  toActivation,
   type Value,
 } from './values.ts'
-import { isBatch, resized, shapeOf, sizeOf, viewOf } from './views.ts'
+import {
+  createView,
+  getViewShape,
+  isBatchDimension,
+  multiplySizes,
+  resizeViewAxis,
+} from './views.ts'
 
-/** The default exporter gives a layer without a bias one of zeros. */
-function biasOf(call: Call, channels: number): OriginalTensor[] {
-  const bias = call.inputs[2]
+/**
+ * Returns the node's bias as a list of at most one tensor. PyTorch's default exporter writes a
+ * constant of zeros for a layer without a bias.
+ */
+function readBias(context: NodeContext, channels: number): OriginalTensor[] {
+  const bias = context.inputs[2]
   return !bias || (bias.kind === 'constant' && bias.values.every((value) => value === 0))
     ? []
-    : perChannel(call, [2], channels)
+    : readChannelTensors(context, [2], channels)
 }
 
-function windowOf(call: Call, kernel = call.numbers('kernel_shape') ?? []) {
+function readWindow(context: NodeContext, kernel = context.readNumbers('kernel_shape') ?? []) {
   if (kernel.length !== 2)
-    throw unsupported(`has a kernel of [${kernel.slice(0, 9)}]; allowed: two axes`)
-  call.oneOf('dilations', [1])
-  const [stride = [1, 1], pad = [0, 0, 0, 0]] = [call.numbers('strides'), call.numbers('pads')]
-  const auto = call.oneOf('auto_pad', ['NOTSET', 'VALID', 'SAME_UPPER', 'SAME_LOWER'])
-  if (!auto.startsWith('SAME')) return { kernel, stride, pad }
-  const sides = shapeOfValue(call.input(0)).slice(2)
-  const halves = sides.map(
+    throw createImportError(`has a kernel of [${kernel.slice(0, 9)}]; allowed: two axes`)
+  context.readChoice('dilations', [1])
+  const stride = context.readNumbers('strides') ?? [1, 1]
+  const pad = context.readNumbers('pads') ?? [0, 0, 0, 0]
+  const autoPad = context.readChoice('auto_pad', ['NOTSET', 'VALID', 'SAME_UPPER', 'SAME_LOWER'])
+  if (!autoPad.startsWith('SAME')) return { kernel, stride, pad }
+  const sides = getValueShape(context.getInput(0)).slice(2)
+  const halfPadding = sides.map(
     (side, k) => Math.max(0, (Math.ceil(side / stride[k]) - 1) * stride[k] + kernel[k] - side) / 2,
   )
-  const [less, more] = [halves.map(Math.floor), halves.map(Math.ceil)]
-  return { kernel, stride, pad: auto === 'SAME_UPPER' ? [...less, ...more] : [...more, ...less] }
+  const smallerHalves = halfPadding.map(Math.floor)
+  const largerHalves = halfPadding.map(Math.ceil)
+  return {
+    kernel,
+    stride,
+    pad:
+      autoPad === 'SAME_UPPER'
+        ? [...smallerHalves, ...largerHalves]
+        : [...largerHalves, ...smallerHalves],
+  }
 }
 
-function conv(call: Call): Activation {
-  const [x, weight] = [call.plain(0), call.stored(1)]
-  const [out, inputs, ...kernel] = weight.shape
-  const [window, groups] = [windowOf(call, kernel), call.number('group', 1)]
-  if (inputs * groups !== shapeOf(x)[1])
-    throw unsupported(`has weights of [${weight.shape}] for [${shapeOf(x)}]`)
-  return call.onImage(x, {
+function translateConv(context: NodeContext): Activation {
+  const x = context.getActivation(0)
+  const weight = context.getParameter(1)
+  const [out, inputsPerGroup, ...kernel] = weight.shape
+  const window = readWindow(context, kernel)
+  const groups = context.readNumber('group', 1)
+  if (inputsPerGroup * groups !== getViewShape(x)[1])
+    throw createImportError(`has weights of [${weight.shape}] for [${getViewShape(x)}]`)
+  return context.addImageStep(x, {
     op: 'conv',
     out,
     groups,
     ...window,
-    tensors: [inOrder(weight, [2, 3, 1, 0]), ...biasOf(call, out)],
+    tensors: [arrangeParameter(weight, [2, 3, 1, 0]), ...readBias(context, out)],
   })
 }
 
-/** @param weight [inputs, outputs] */
-function dense(call: Call, x: Activation, weight: Stored): Activation {
-  const last = x.axes.length - 1
+/**
+ * Adds a Linear layer on the last axis of x.
+ * @param weight has the shape [inputs, outputs]
+ */
+function addDense(context: NodeContext, x: Activation, weight: Parameter): Activation {
+  const lastAxis = x.axes.length - 1
   const [inputs, out] = weight.shape
-  if (weight.shape.length !== 2 || inputs !== shapeOf(x)[last])
-    throw unsupported(`has weights of [${weight.shape}] for [${shapeOf(x)}]`)
-  const laid = call.writer.innermost(x, [last])
-  const { wire } = call.after(laid, {
+  if (weight.shape.length !== 2 || inputs !== getViewShape(x)[lastAxis])
+    throw createImportError(`has weights of [${weight.shape}] for [${getViewShape(x)}]`)
+  const arranged = context.writer.moveInnermost(x, [lastAxis])
+  const { wire } = context.addStep(arranged, {
     op: 'dense',
     out,
-    tensors: [inOrder(weight, [0, 1]), ...biasOf(call, out)],
+    tensors: [arrangeParameter(weight, [0, 1]), ...readBias(context, out)],
   })
-  return activationOf(resized(laid, last, out, wire))
+  return toActivation(resizeViewAxis(arranged, lastAxis, out, wire))
 }
 
-function pool(call: Call, kind: 'max' | 'mean', window = windowOf(call)): Activation {
-  const x = call.plain(0)
-  const sides = shapeOf(x).slice(2)
+function translatePool(
+  context: NodeContext,
+  kind: 'max' | 'mean',
+  window = readWindow(context),
+): Activation {
+  const x = context.getActivation(0)
+  const sides = getViewShape(x).slice(2)
   const { kernel, stride, pad } = window
   const isPadded = pad.some((amount) => amount > 0)
   if (kind === 'mean' && !isPadded && String(kernel) === String(sides))
-    return mean(call, x, [2, 3], true)
+    return applyMean(context, x, [2, 3], true)
   // With ceil_mode there is a last window that reaches beyond the padding, if it begins inside the
   // image.
-  const extra = sides.map((side, k) => {
+  const extraPadding = sides.map((side, k) => {
     const span = side + pad[k] + pad[k + 2] - kernel[k]
     const start = Math.ceil(span / stride[k]) * stride[k]
-    return call.number('ceil_mode', 0) && start < side + pad[k] ? start - span : 0
+    return context.readNumber('ceil_mode', 0) && start < side + pad[k] ? start - span : 0
   })
-  const countsPadding = kind === 'mean' && isPadded && call.number('count_include_pad', 0) === 1
-  if (countsPadding && extra.some((amount) => amount > 0))
-    throw unsupported('has padding, count_include_pad and ceil_mode; allowed: two of them')
-  const padded = pad.map((amount, k) => amount + (extra[k - 2] ?? 0))
-  return call.onImage(x, { op: 'pool', kind, countsPadding, kernel, stride, pad: padded })
+  const countsPadding =
+    kind === 'mean' && isPadded && context.readNumber('count_include_pad', 0) === 1
+  if (countsPadding && extraPadding.some((amount) => amount > 0))
+    throw createImportError('has padding, count_include_pad and ceil_mode; allowed: two of them')
+  const totalPadding = pad.map((amount, k) => amount + (extraPadding[k - 2] ?? 0))
+  return context.addImageStep(x, {
+    op: 'pool',
+    kind,
+    countsPadding,
+    kernel,
+    stride,
+    pad: totalPadding,
+  })
 }
 
-function dropout(call: Call): Value {
-  const [x, rate] = [call.input(0), rounded(call.number('ratio', 0.5, 1))]
-  if (rate === 0 || !call.number('training_mode', 0, 2)) return x
-  if (x.kind !== 'scores') return call.after(call.plain(0), { op: 'dropout', rate, per: 'value' })
-  call.translation.notes.add(
+function translateDropout(context: NodeContext): Value {
+  const x = context.getInput(0)
+  const rate = roundFloatAttribute(context.readNumber('ratio', 0.5, 1))
+  if (rate === 0 || !context.readNumber('training_mode', 0, 2)) return x
+  if (x.kind !== 'attentionScores')
+    return context.addStep(context.getActivation(0), { op: 'dropout', rate, per: 'value' })
+  context.translation.notes.add(
     `Dropout of attention weights (${rate}) is left out: the attention kernels have none.`,
   )
   return x
 }
 
 /**
- * Query, key and value are [..., tokens, head width], and their first axes hold the batch and the
- * heads.
+ * Adds multi-head self-attention. Query, key and value have the shape [..., tokens, head width],
+ * and their leading axes hold the batch and the heads.
  */
-function attention(
-  call: Call,
-  { query, key, factor, isSoftmax }: Omit<Extract<Value, { kind: 'scores' }>, 'kind' | 'shape'>,
+function addAttention(
+  context: NodeContext,
+  {
+    query,
+    key,
+    factor,
+    isSoftmax,
+  }: Omit<Extract<Value, { kind: 'attentionScores' }>, 'kind' | 'shape'>,
   value: Activation,
 ): Activation {
-  const { writer } = call
-  const shape = shapeOf(query)
+  const { writer } = context
+  const shape = getViewShape(query)
   const [tokens, headWidth] = shape.slice(-2)
   const rank = shape.length
-  if (!isSoftmax || [key, value].some((part) => String(shapeOf(part)) !== String(shape)))
-    throw unsupported(
+  if (!isSoftmax || [key, value].some((part) => String(getViewShape(part)) !== String(shape)))
+    throw createImportError(
       'multiplies activations; allowed: self-attention, whose query, key and value have one shape',
     )
-  const heads = query.axes.slice(0, -2).flatMap((axis) => axis.filter((one) => !isBatch(one)))
-  const order = [...query.axes[rank - 2], ...heads, ...query.axes[rank - 1]]
-  // The kernels divide the scores by the root of the head's width.
-  const scaled = call.applied({ ...query, factor: factor * Math.sqrt(headWidth) })
-  const width = sizeOf(heads) * headWidth
-  const wires = [scaled, key, value].map((part) =>
-    writer.reshaped(writer.laidOutLike(query, order, part), [tokens, width]),
+  const headDimensions = query.axes
+    .slice(0, -2)
+    .flatMap((axis) => axis.filter((dimension) => !isBatchDimension(dimension)))
+  const order = [...query.axes[rank - 2], ...headDimensions, ...query.axes[rank - 1]]
+  // The attention kernels divide the scores by sqrt(headWidth), which the file's factor includes.
+  const scaledQuery = context.applyPendingAffine({
+    ...query,
+    factor: factor * Math.sqrt(headWidth),
+  })
+  const width = multiplySizes(headDimensions) * headWidth
+  const wires = [scaledQuery, key, value].map((part) =>
+    writer.reshape(writer.arrangeLike(query, order, part), [tokens, width]),
   )
-  const wire = writer.add({ op: 'attention', from: [joined(writer, wires)], heads: sizeOf(heads) })
-  return activationOf(viewOf(wire, query.axes, order))
+  const wire = writer.add({
+    op: 'attention',
+    from: [concatenateWires(writer, wires)],
+    heads: multiplySizes(headDimensions),
+  })
+  return toActivation(createView(wire, query.axes, order))
 }
 
-function matMul(call: Call): Value {
-  const [a, b] = [call.input(0), call.input(1)]
-  if (b.kind === 'stored' || b.kind === 'constant')
-    return dense(call, call.plain(0), call.stored(1))
-  if (a.kind === 'scores') return attention(call, a, call.plain(1))
+/** Translates a MatMul, which is a Linear layer or one of the two products of an attention. */
+function translateMatMul(context: NodeContext): Value {
+  const a = context.getInput(0)
+  const b = context.getInput(1)
+  if (b.kind === 'parameter' || b.kind === 'constant')
+    return addDense(context, context.getActivation(0), context.getParameter(1))
+  if (a.kind === 'attentionScores') return addAttention(context, a, context.getActivation(1))
   if (
     a.kind !== 'activation' ||
     b.kind !== 'activation' ||
@@ -145,13 +206,14 @@ function matMul(call: Call): Value {
     a.offset !== 0 ||
     b.offset !== 0
   )
-    throw cannotTake(a, b)
+    throw createOperandError(a, b)
   const rank = a.axes.length
-  const key = activationOf(transposed(b, [...a.axes.keys()].toSpliced(-2, 2, rank - 1, rank - 2)))
-  const shape = shapeOf(a).with(-1, shapeOf(b)[rank - 1])
+  const lastTwoSwapped = [...a.axes.keys()].toSpliced(-2, 2, rank - 1, rank - 2)
+  const key = toActivation(transposeValue(b, lastTwoSwapped))
+  const shape = getViewShape(a).with(-1, getViewShape(b)[rank - 1])
   return {
-    kind: 'scores',
-    query: activationOf(a),
+    kind: 'attentionScores',
+    query: toActivation(a),
     key,
     factor: a.factor * b.factor,
     isSoftmax: false,
@@ -159,113 +221,153 @@ function matMul(call: Call): Value {
   }
 }
 
-function softmax(call: Call): Value {
-  const x = call.input(0)
-  const isLast = (rank: number) => call.axis(call.number('axis', -1), rank) === rank - 1
-  if (x.kind === 'scores' && !x.isSoftmax && call.node.op === 'Softmax' && isLast(x.shape.length))
+function translateSoftmax(context: NodeContext): Value {
+  const x = context.getInput(0)
+  const isOverLastAxis = (rank: number) =>
+    context.resolveAxis(context.readNumber('axis', -1), rank) === rank - 1
+  if (
+    x.kind === 'attentionScores' &&
+    !x.isSoftmax &&
+    context.node.op === 'Softmax' &&
+    isOverLastAxis(x.shape.length)
+  )
     return { ...x, isSoftmax: true }
-  if (x.kind === 'activation' && isLast(x.axes.length)) return { kind: 'probabilities', x }
-  throw cannotTake(x)
+  if (x.kind === 'activation' && isOverLastAxis(x.axes.length)) return { kind: 'probabilities', x }
+  throw createOperandError(x)
 }
 
-type Pointwise = Extract<GraphStep, { op: 'activation' }>['fn']
-const pointwise = (fn: Pointwise) => (call: Call) =>
-  call.after(call.plain(0), { op: 'activation', fn })
-/** Applies a function to factor x + offset. */
-const shifted = (call: Call, fn: Pointwise, factor: number, offset: number) => {
-  const x = call.scaled(0)
-  return call.after(
-    call.applied({ ...x, factor: factor * x.factor, offset: factor * x.offset + offset }),
+type ActivationName = Extract<GraphStep, { op: 'activation' }>['fn']
+const createActivationOperator = (fn: ActivationName) => (context: NodeContext) =>
+  context.addStep(context.getActivation(0), { op: 'activation', fn })
+/** Applies the activation function to factor * x + offset, where x is the node's first input. */
+const activateAffine = (
+  context: NodeContext,
+  fn: ActivationName,
+  factor: number,
+  offset: number,
+) => {
+  const x = context.getPendingActivation(0)
+  return context.addStep(
+    context.applyPendingAffine({
+      ...x,
+      factor: factor * x.factor,
+      offset: factor * x.offset + offset,
+    }),
     { op: 'activation', fn },
   )
 }
 
-function clip(call: Call): Activation {
-  const [low, high] = [
-    call.number('min', Number.NEGATIVE_INFINITY, 1),
-    call.number('max', Number.POSITIVE_INFINITY, 2),
-  ]
-  if (low > -1e30 && high > 1e30)
-    return {
-      ...call.after(call.applied({ ...call.plain(0), offset: -low }), { op: 'relu' }),
-      offset: low,
-    }
-  if (!(high > low && high - low < 1e30))
-    throw unsupported(`clips to ${low} and ${high}; allowed: two bounds, or only a lower one`)
+/** A bound of Clip with a larger magnitude counts as absent. */
+const UNBOUNDED = 1e30
+
+/** Translates Clip into a shifted ReLU, or with two bounds into a shifted and scaled ReLU6. */
+function translateClip(context: NodeContext): Activation {
+  const low = context.readNumber('min', Number.NEGATIVE_INFINITY, 1)
+  const high = context.readNumber('max', Number.POSITIVE_INFINITY, 2)
+  if (low > -UNBOUNDED && high > UNBOUNDED) {
+    const shiftedInput = context.applyPendingAffine({ ...context.getActivation(0), offset: -low })
+    return { ...context.addStep(shiftedInput, { op: 'relu' }), offset: low }
+  }
+  if (!(high > low && high - low < UNBOUNDED))
+    throw createImportError(`clips to ${low} and ${high}; allowed: two bounds, or only a lower one`)
   const factor = 6 / (high - low)
-  return { ...shifted(call, 'relu6', factor, -low * factor), factor: 1 / factor, offset: low }
+  return {
+    ...activateAffine(context, 'relu6', factor, -low * factor),
+    factor: 1 / factor,
+    offset: low,
+  }
 }
 
-export const layers: Record<string, Operator> = {
-  Conv: conv,
-  MatMul: matMul,
-  Gemm(call) {
-    call.oneOf('transA', [0])
-    for (const factor of ['alpha', 'beta']) call.oneOf(factor, [1])
-    return dense(
-      call,
-      call.plain(0),
-      transposed(call.stored(1), call.number('transB', 0) ? [1, 0] : [0, 1]),
+export const layerOperators: Record<string, Operator> = {
+  Conv: translateConv,
+  MatMul: translateMatMul,
+  Gemm(context) {
+    context.readChoice('transA', [0])
+    for (const factor of ['alpha', 'beta']) context.readChoice(factor, [1])
+    return addDense(
+      context,
+      context.getActivation(0),
+      transposeValue(context.getParameter(1), context.readNumber('transB', 0) ? [1, 0] : [0, 1]),
     )
   },
-  MaxPool: (call) => pool(call, 'max'),
-  AveragePool: (call) => pool(call, 'mean'),
-  GlobalMaxPool: (call) => pool(call, 'max', windowOf(call, shapeOf(call.scaled(0)).slice(2))),
-  GlobalAveragePool: (call) =>
-    mean(call, call.plain(0), [...call.scaled(0).axes.keys()].slice(2), true),
-  ReduceMax(call) {
-    const x = call.plain(0)
-    if (String(reducedAxes(call, x)) !== '2,3')
-      throw unsupported(
-        `takes a maximum over the axes ${reducedAxes(call, x)}; allowed: over all positions`,
+  MaxPool: (context) => translatePool(context, 'max'),
+  AveragePool: (context) => translatePool(context, 'mean'),
+  GlobalMaxPool: (context) =>
+    translatePool(
+      context,
+      'max',
+      readWindow(context, getViewShape(context.getPendingActivation(0)).slice(2)),
+    ),
+  GlobalAveragePool: (context) =>
+    applyMean(
+      context,
+      context.getActivation(0),
+      [...context.getPendingActivation(0).axes.keys()].slice(2),
+      true,
+    ),
+  ReduceMax(context) {
+    const x = context.getActivation(0)
+    if (String(readReducedAxes(context, x)) !== '2,3')
+      throw createImportError(
+        `takes a maximum over the axes ${readReducedAxes(context, x)}; allowed: over all positions`,
       )
-    const pooled = pool(call, 'max', windowOf(call, shapeOf(x).slice(2)))
-    return call.number('keepdims', 1) ? pooled : { ...pooled, axes: pooled.axes.slice(0, 2) }
+    const pooled = translatePool(context, 'max', readWindow(context, getViewShape(x).slice(2)))
+    return context.readNumber('keepdims', 1) ? pooled : { ...pooled, axes: pooled.axes.slice(0, 2) }
   },
-  Attention(call) {
-    for (const name of ['is_causal', 'softcap']) call.oneOf(name, [0])
-    const [query, key, value] = [0, 1, 2].map(call.plain)
-    const mask = call.inputs[3] && call.constant(3)
-    if (
-      query.axes.length !== 4 ||
-      call.inputs.slice(4).some(Boolean) ||
-      mask?.values.some((one) => one !== Number(mask.isWhole))
-    )
-      throw unsupported(
+  Attention(context) {
+    for (const name of ['is_causal', 'softcap']) context.readChoice(name, [0])
+    const [query, key, value] = [0, 1, 2].map(context.getActivation)
+    const mask = context.inputs[3] && context.getConstant(3)
+    // A boolean mask of ones and an additive mask of zeros hide nothing.
+    const hidesTokens = mask?.values.some((entry) => entry !== Number(mask.isInteger))
+    const hasCache = context.inputs.slice(4).some(Boolean)
+    if (query.axes.length !== 4 || hasCache || hidesTokens)
+      throw createImportError(
         'has a mask, a cache or no axis for its heads; allowed: attention to all tokens',
       )
-    return attention(
-      call,
+    return addAttention(
+      context,
       {
         query,
         key,
         isSoftmax: true,
-        factor: call.number('scale', 1 / Math.sqrt(shapeOf(query)[3])),
+        factor: context.readNumber('scale', 1 / Math.sqrt(getViewShape(query)[3])),
       },
       value,
     )
   },
-  Swish: (call) =>
-    combined(call, 'multiply', call.plain(0), shifted(call, 'sigmoid', call.number('alpha', 1), 0)),
-  Dropout: dropout,
-  Softmax: softmax,
-  LogSoftmax: softmax,
-  Relu: (call) => call.after(call.plain(0), { op: 'relu' }),
-  Gelu: (call) =>
-    call.oneOf('approximate', ['none', 'tanh']) === 'tanh'
-      ? pointwise('gelu-tanh')(call)
-      : call.after(call.plain(0), { op: 'gelu' }),
-  LeakyRelu: (call) =>
-    call.after(call.plain(0), {
+  Swish: (context) =>
+    combineValues(
+      context,
+      'multiply',
+      context.getActivation(0),
+      activateAffine(context, 'sigmoid', context.readNumber('alpha', 1), 0),
+    ),
+  Dropout: translateDropout,
+  Softmax: translateSoftmax,
+  LogSoftmax: translateSoftmax,
+  Relu: (context) => context.addStep(context.getActivation(0), { op: 'relu' }),
+  Gelu: (context) =>
+    context.readChoice('approximate', ['none', 'tanh']) === 'tanh'
+      ? createActivationOperator('gelu-tanh')(context)
+      : context.addStep(context.getActivation(0), { op: 'gelu' }),
+  LeakyRelu: (context) =>
+    context.addStep(context.getActivation(0), {
       op: 'activation',
       fn: 'leaky-relu',
-      slope: rounded(call.number('alpha', 0.01)),
+      slope: roundFloatAttribute(context.readNumber('alpha', 0.01)),
     }),
-  Clip: clip,
-  Sigmoid: pointwise('sigmoid'),
-  Tanh: pointwise('tanh'),
-  HardSwish: pointwise('hard-swish'),
-  // ONNX has clamp(alpha x + beta, 0, 1), and PyTorch's is that with 1/6 and 1/2.
-  HardSigmoid: (call) =>
-    shifted(call, 'hard-sigmoid', 6 * call.number('alpha', 0.2), 6 * call.number('beta', 0.5) - 3),
+  Clip: translateClip,
+  Sigmoid: createActivationOperator('sigmoid'),
+  Tanh: createActivationOperator('tanh'),
+  HardSwish: createActivationOperator('hard-swish'),
+  // ONNX computes clamp(alpha x + beta, 0, 1). The lab's hard-sigmoid is PyTorch's, with alpha =
+  // 1/6 and beta = 1/2.
+  HardSigmoid: (context) =>
+    activateAffine(
+      context,
+      'hard-sigmoid',
+      6 * context.readNumber('alpha', 0.2),
+      6 * context.readNumber('beta', 0.5) - 3,
+    ),
 }

@@ -1,155 +1,197 @@
-/* The operators that normalize, and the means and norms of which other normalizations are made. */
+/*
+ * Translates ONNX's normalization operators into steps (layers) of the lab's layer graph, and also
+ * the reductions from which hand-written normalizations are built. A wire is the output of a step,
+ * and an activation is a strided view of a wire (views.ts) with a pending factor and offset.
+ */
 
 import { computeProduct, type OriginalTensor } from '../../../engine/index.ts'
-import { combined, reciprocal, root, square } from './arithmetic.ts'
-import { unsupported } from './constants.ts'
+import { applyReciprocal, applySqrt, applySquare, combineValues } from './arithmetic.ts'
+import { createImportError } from './constants.ts'
 import {
   type Activation,
-  activationOf,
-  type Call,
-  inOrder,
+  arrangeParameter,
+  type NodeContext,
   type Operator,
+  toActivation,
   type Value,
 } from './values.ts'
-import { inMemoryOrder, isBatch, shapeOf, sizeOf, viewOf } from './views.ts'
+import {
+  createView,
+  getViewShape,
+  isBatchDimension,
+  multiplySizes,
+  sortByMemoryOrder,
+} from './views.ts'
 
-/** The file has float32, whose nearest double has many digits. */
-export const rounded = (value: number): number => Number(value.toPrecision(6))
-const epsilonOf = (call: Call) => rounded(call.number('epsilon', 1e-5))
+/** Rounds a float32 of the file to 6 digits, so that 0.1 does not become 0.10000000149. */
+export const roundFloatAttribute = (value: number): number => Number(value.toPrecision(6))
+const readEpsilon = (context: NodeContext) =>
+  roundFloatAttribute(context.readNumber('epsilon', 1e-5))
 
 /**
  * Inputs 1 to 4 of a normalization are its scale, bias, mean and variance. These values stand in
  * for absent ones.
  */
-const NEUTRAL = [1, 0, 0, 1]
+const NEUTRAL_INPUTS = [1, 0, 0, 1]
+const DEFAULT_MOMENTUM = 0.1
 
-/** The tensors with one value for each channel that a node has as these inputs. */
-export function perChannel(call: Call, inputs: number[], channels: number): OriginalTensor[] {
-  return inputs.map((i) => {
-    if (!call.inputs[i]) return call.filled(channels, NEUTRAL[i - 1])
-    const stored = call.stored(i)
-    if (computeProduct(stored.shape) !== channels)
-      throw unsupported(`has ${stored.tensor.name} of [${stored.shape}] for ${channels} channels`)
-    return inOrder(stored, [...stored.shape.keys()])
+/** Returns these inputs of the node as tensors with one value for each channel. */
+export function readChannelTensors(
+  context: NodeContext,
+  inputIndices: number[],
+  channels: number,
+): OriginalTensor[] {
+  return inputIndices.map((i) => {
+    if (!context.inputs[i]) return context.createFilledTensor(channels, NEUTRAL_INPUTS[i - 1])
+    const parameter = context.getParameter(i)
+    if (computeProduct(parameter.shape) !== channels)
+      throw createImportError(
+        `has ${parameter.tensor.name} of [${parameter.shape}] for ${channels} channels`,
+      )
+    return arrangeParameter(parameter, [...parameter.shape.keys()])
   })
 }
 
-export function mean(call: Call, x: Activation, over: number[], keepsAxes = true): Activation {
-  const { writer } = call
-  if (over.some((axis) => x.axes[axis].some(isBatch)))
-    throw unsupported(
-      `takes a mean of [${shapeOf(x)}] over the axes ${over}; allowed: any but that of the batch`,
+/** Adds the steps that average x over some of its axes. */
+export function applyMean(
+  context: NodeContext,
+  x: Activation,
+  meanAxes: number[],
+  keepsAxes = true,
+): Activation {
+  const { writer } = context
+  if (meanAxes.some((axis) => x.axes[axis].some(isBatchDimension)))
+    throw createImportError(
+      `takes a mean of [${getViewShape(x)}] over the axes ${meanAxes}; allowed: any but that of the batch`,
     )
-  const kept = [...x.axes.keys()].filter(
-    (axis) => !over.includes(axis) && !x.axes[axis].every(isBatch),
+  const keptAxes = [...x.axes.keys()].filter(
+    (axis) => !meanAxes.includes(axis) && !x.axes[axis].every(isBatchDimension),
   )
-  const laid = writer.innermost(x, kept)
-  const axes = laid.axes.flatMap((own, axis) =>
-    over.includes(axis) ? (keepsAxes ? [[]] : []) : [own],
-  )
-  const order = inMemoryOrder(axes.flat())
-  const isSingle = computeProduct(writer.shapeAt(laid.wire)) === sizeOf(order)
-  const wire = isSingle
-    ? writer.reshaped(laid.wire, [sizeOf(order)])
-    : writer.add({ op: 'mean-pool', from: [laid.wire] })
-  return activationOf(viewOf(wire, axes, order))
+  const arranged = writer.moveInnermost(x, keptAxes)
+  const axes = arranged.axes.flatMap((dimensions, axis) => {
+    if (!meanAxes.includes(axis)) return [dimensions]
+    return keepsAxes ? [[]] : []
+  })
+  const order = sortByMemoryOrder(axes.flat())
+  const averagesOneValue = computeProduct(writer.getShape(arranged.wire)) === multiplySizes(order)
+  const wire = averagesOneValue
+    ? writer.reshape(arranged.wire, [multiplySizes(order)])
+    : writer.add({ op: 'mean-pool', from: [arranged.wire] })
+  return toActivation(createView(wire, axes, order))
 }
 
-export const reducedAxes = (call: Call, { axes }: Activation): number[] =>
-  (call.numbers('axes', 1) ?? [...axes.keys()])
+export const readReducedAxes = (context: NodeContext, { axes }: Activation): number[] =>
+  (context.readNumbers('axes', 1) ?? [...axes.keys()])
     .slice(0, 9)
-    .map((axis) => call.axis(axis, axes.length))
+    .map((axis) => context.resolveAxis(axis, axes.length))
     .sort()
 
-const reducedMean = (call: Call, x: Activation) =>
-  mean(call, x, reducedAxes(call, x), call.number('keepdims', 1) === 1)
+const reduceMean = (context: NodeContext, x: Activation) =>
+  applyMean(context, x, readReducedAxes(context, x), context.readNumber('keepdims', 1) === 1)
 
-function reducedSum(call: Call, x: Activation): Activation {
-  const result = reducedMean(call, x)
-  return { ...result, factor: computeProduct(shapeOf(x)) / computeProduct(shapeOf(result)) }
+function reduceSum(context: NodeContext, x: Activation): Activation {
+  const result = reduceMean(context, x)
+  return {
+    ...result,
+    factor: computeProduct(getViewShape(x)) / computeProduct(getViewShape(result)),
+  }
 }
 
-const lastAxes = (call: Call, { axes }: Activation) =>
-  [...axes.keys()].slice(call.axis(call.number('axis', -1), axes.length))
+const readNormalizedAxes = (context: NodeContext, { axes }: Activation) =>
+  [...axes.keys()].slice(context.resolveAxis(context.readNumber('axis', -1), axes.length))
 
-function groupNorm(call: Call, groups: number): Activation {
-  const x = call.plain(0)
-  return call.onImage(x, {
+function translateGroupNorm(context: NodeContext, groups: number): Activation {
+  const x = context.getActivation(0)
+  return context.addImageStep(x, {
     op: 'group-norm',
     groups,
-    epsilon: epsilonOf(call),
-    tensors: perChannel(call, [1, 2], shapeOf(x)[1]),
+    epsilon: readEpsilon(context),
+    tensors: readChannelTensors(context, [1, 2], getViewShape(x)[1]),
   })
 }
 
-/** Before opset 21, GroupNorm is this operator without weights between two reshapes. */
-function instanceNorm(call: Call): Value {
-  const x = call.plain(0)
-  const groups = shapeOf(x)[1]
-  const isNeutral = (i: number, given = call.input(i)) =>
-    given.kind === 'constant' && given.values.every((value) => value === NEUTRAL[i - 1])
+/**
+ * Translates InstanceNormalization. Before opset 21, GroupNorm is exported as this operator without
+ * weights, between two reshapes.
+ */
+function translateInstanceNorm(context: NodeContext): Value {
+  const x = context.getActivation(0)
+  const groups = getViewShape(x)[1]
+  const isNeutral = (i: number, input = context.getInput(i)) =>
+    input.kind === 'constant' && input.values.every((value) => value === NEUTRAL_INPUTS[i - 1])
   return x.axes.length !== 4 && isNeutral(1) && isNeutral(2)
-    ? { kind: 'normalized', x, groups, epsilon: epsilonOf(call) }
-    : groupNorm(call, groups)
+    ? { kind: 'pendingGroupNorm', x, groups, epsilon: readEpsilon(context) }
+    : translateGroupNorm(context, groups)
 }
 
-function batchNorm(call: Call): Activation {
-  const x = call.plain(0)
-  const tensors = perChannel(call, [1, 2, 3, 4], shapeOf(x)[1])
+function translateBatchNorm(context: NodeContext): Activation {
+  const x = context.getActivation(0)
+  const tensors = readChannelTensors(context, [1, 2, 3, 4], getViewShape(x)[1])
+  const [runningMeanName] = tensors[2]
+  // `follow` is the graph's key for PyTorch's momentum.
   const step = {
     op: 'batch-norm',
-    epsilon: epsilonOf(call),
-    follow: followOf(call, tensors[2][0]),
+    epsilon: readEpsilon(context),
+    follow: readMomentum(context, runningMeanName),
     tensors,
   } as const
   return x.axes.length === 4
-    ? call.onImage(x, step)
-    : call.after(call.writer.innermost(x, [1]), step)
+    ? context.addImageStep(x, step)
+    : context.addStep(context.writer.moveInnermost(x, [1]), step)
 }
 
-/** @returns the batch's share in the running statistics, which PyTorch calls the momentum */
-function followOf(call: Call, runningMean: string): number {
-  const { facts, notes } = call.translation
-  if (!call.inputs[3]) {
+/**
+ * Returns PyTorch's momentum: the batch's weight in the running statistics. ONNX stores one minus
+ * that. The result is 0 for frozen statistics.
+ */
+function readMomentum(context: NodeContext, runningMean: string): number {
+  const { facts, notes } = context.translation
+  if (!context.inputs[3]) {
     notes.add(
       'A BatchNorm has no running statistics. PyTorch would test it with those of each batch; the lab keeps running ones for its tests.',
     )
-    return 0.1
+    return DEFAULT_MOMENTUM
   }
-  if (facts.isInEval(call.node, runningMean)) return 0
-  const follow = rounded(1 - rounded(call.number('momentum', 0.9)))
-  if (follow === 0) throw unsupported('has the momentum 0; allowed: above 0, or a module in eval()')
-  return follow
+  if (facts.isInEval(context.node, runningMean)) return 0
+  const momentum = roundFloatAttribute(1 - roundFloatAttribute(context.readNumber('momentum', 0.9)))
+  if (momentum === 0)
+    throw createImportError('has the momentum 0; allowed: above 0, or a module in eval()')
+  return momentum
 }
 
-export const normalizations: Record<string, Operator> = {
-  BatchNormalization: batchNorm,
-  InstanceNormalization: instanceNorm,
-  GroupNormalization: (call) => groupNorm(call, call.number('num_groups', 1)),
-  LayerNormalization(call) {
-    const x = call.plain(0)
-    const axes = lastAxes(call, x)
-    const tensors = perChannel(call, [1, 2], sizeOf(axes.flatMap((axis) => x.axes[axis])))
-    return call.after(call.writer.innermost(x, axes), {
+export const normalizationOperators: Record<string, Operator> = {
+  BatchNormalization: translateBatchNorm,
+  InstanceNormalization: translateInstanceNorm,
+  GroupNormalization: (context) => translateGroupNorm(context, context.readNumber('num_groups', 1)),
+  LayerNormalization(context) {
+    const x = context.getActivation(0)
+    const axes = readNormalizedAxes(context, x)
+    const tensors = readChannelTensors(
+      context,
+      [1, 2],
+      multiplySizes(axes.flatMap((axis) => x.axes[axis])),
+    )
+    return context.addStep(context.writer.moveInnermost(x, axes), {
       op: 'layer-norm',
-      epsilon: epsilonOf(call),
+      epsilon: readEpsilon(context),
       tensors,
     })
   },
-  RMSNormalization(call) {
-    const x = call.plain(0)
-    const length = root(call, {
-      ...mean(call, square(call, x), lastAxes(call, x)),
-      offset: epsilonOf(call),
+  RMSNormalization(context) {
+    const x = context.getActivation(0)
+    const rootMeanSquare = applySqrt(context, {
+      ...applyMean(context, applySquare(context, x), readNormalizedAxes(context, x)),
+      offset: readEpsilon(context),
     })
-    return combined(
-      call,
+    return combineValues(
+      context,
       'multiply',
-      combined(call, 'multiply', x, reciprocal(call, length)),
-      call.input(1),
+      combineValues(context, 'multiply', x, applyReciprocal(context, rootMeanSquare)),
+      context.getInput(1),
     )
   },
-  ReduceMean: (call) => reducedMean(call, call.plain(0)),
-  ReduceSum: (call) => reducedSum(call, call.plain(0)),
-  ReduceL2: (call) => root(call, reducedSum(call, square(call, call.plain(0)))),
+  ReduceMean: (context) => reduceMean(context, context.getActivation(0)),
+  ReduceSum: (context) => reduceSum(context, context.getActivation(0)),
+  ReduceL2: (context) =>
+    applySqrt(context, reduceSum(context, applySquare(context, context.getActivation(0)))),
 }

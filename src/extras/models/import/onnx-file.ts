@@ -9,22 +9,22 @@ import { LabError } from '../../../engine/index.ts'
 export interface OnnxTensor {
   name: string
   shape: number[]
-  /** a number of TensorProto.DataType */
+  /** A value of TensorProto.DataType. */
   type: number
   raw?: Uint8Array
-  /** the values of a tensor without `raw` */
-  listed: number[]
-  /** `location`, `offset` and `length` of values in another file */
+  /** The values of a tensor that has no `raw` bytes. */
+  typedValues: number[]
+  /** The `location`, `offset` and `length` of values that are stored in another file. */
   external: Map<string, string>
 }
 
 export interface OnnxNode {
   name: string
-  /** with its domain, if it is not ONNX's own */
+  /** The operator's name, prefixed with its domain unless that is ONNX's standard one. */
   op: string
   inputs: string[]
   outputs: string[]
-  /** A single number is a list of one. */
+  /** A single number is stored as a list with one element. */
   attributes: Map<string, number[] | string | OnnxTensor>
 }
 
@@ -40,24 +40,28 @@ export interface OnnxFile {
    * source lines, is skipped.
    */
   signature: string
-  /** what tabswarm_export.py has recorded, as JSON */
-  record: string
+  /** The JSON in which tabswarm_export.py has recorded how the model trains, or ''. */
+  trainingRecord: string
   producer: string
 }
 
 /** Exporters write dozens of nodes for one attention or GroupNorm. */
 const MAX_NODES = 50_000
 /**
- * Of lists outside of `raw`, and of all messages together. Each becomes an object that is far
- * larger than its bytes.
+ * The limit for all protobuf fields and list elements together, apart from `raw` bytes. Each
+ * becomes an object that is far larger than its encoding.
  */
 const MAX_ENTRIES = 2_000_000
-const SIGNATURE = 'pkg.torch.export.ExportedProgram.graph_signature'
+const SIGNATURE_KEY = 'pkg.torch.export.ExportedProgram.graph_signature'
 const LENGTH_DELIMITED = 2
 
-type Fields = Record<number, (from: PbfReader) => unknown>
+/** The reader for each field number of a message. Other fields are skipped. */
+type FieldReaders = Record<number, (reader: PbfReader) => unknown>
 
-/** @throws LabError `model` whose message continues a sentence that begins with the file's name */
+/**
+ * Decodes the protobuf messages of an ONNX file.
+ * @throws LabError `model` whose message lacks its subject, the file's name
+ */
 export function readOnnxFile(bytes: Uint8Array): OnnxFile {
   const file: OnnxFile = {
     opset: 0,
@@ -66,90 +70,113 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     inputs: [],
     outputs: [],
     signature: '',
-    record: '',
+    trainingRecord: '',
     producer: '',
   }
-  let entries = 0
-  const count = (more: number) => {
-    entries += more
-    if (entries > MAX_ENTRIES || file.nodes.length > MAX_NODES)
+  let entryCount = 0
+  const countEntries = (addedCount: number) => {
+    entryCount += addedCount
+    if (entryCount > MAX_ENTRIES || file.nodes.length > MAX_NODES)
       throw new LabError(
         'model',
         `is too large: allowed are ${MAX_NODES} nodes, and ${MAX_ENTRIES} entries beside the raw weights`,
       )
   }
-  /** Pbf trusts lengths, so each message gets a reader that ends with it. */
-  const bytesOf = (from: PbfReader) => {
-    const part = from.readBytes()
-    if (from.type !== LENGTH_DELIMITED || from.pos > from.length)
+  /**
+   * Reads a length-delimited field. Pbf trusts lengths, so each message gets a reader of its own.
+   */
+  const readBytes = (reader: PbfReader) => {
+    const fieldBytes = reader.readBytes()
+    if (reader.type !== LENGTH_DELIMITED || reader.pos > reader.length)
       throw new RangeError('a field is cut off')
-    return part
+    return fieldBytes
   }
-  const read = (part: Uint8Array, fields: Fields) =>
-    new PbfReader(part).readFields((field, _, from) => {
-      count(1)
-      fields[field]?.(from)
+  const readMessage = (fieldBytes: Uint8Array, fields: FieldReaders) =>
+    new PbfReader(fieldBytes).readFields((field, _, reader) => {
+      countEntries(1)
+      fields[field]?.(reader)
     }, null)
-  const inner = (fields: Fields) => (from: PbfReader) => read(bytesOf(from), fields)
-  const text = (from: PbfReader) => new TextDecoder().decode(bytesOf(from))
-  /** Repeated numbers may be packed or not. */
-  const list = (into: number[], one: (from: PbfReader) => number) => (from: PbfReader) => {
-    if (from.type !== LENGTH_DELIMITED) return into.push(one(from))
-    for (const packed = new PbfReader(bytesOf(from)); packed.pos < packed.length; count(1))
-      into.push(one(packed))
-  }
-  const integers = (into: number[]) => list(into, (from) => from.readVarint(true))
-  const floats = (into: number[]) => list(into, (from) => from.readFloat())
-  /** Returns a reader that keeps a value in this object. */
-  const to =
-    <Holder, Key extends keyof Holder>(
-      holder: Holder,
-      key: Key,
-      value: (from: PbfReader) => Holder[Key],
-    ) =>
-    (from: PbfReader) => {
-      holder[key] = value(from)
+  const createMessageReader = (fields: FieldReaders) => (reader: PbfReader) =>
+    readMessage(readBytes(reader), fields)
+  const readText = (reader: PbfReader) => new TextDecoder().decode(readBytes(reader))
+  /**
+   * Returns a reader that appends a repeated number field, which may be packed or not, to a list.
+   */
+  const createListReader =
+    (target: number[], readElement: (reader: PbfReader) => number) => (reader: PbfReader) => {
+      if (reader.type !== LENGTH_DELIMITED) return target.push(readElement(reader))
+      const packedReader = new PbfReader(readBytes(reader))
+      while (packedReader.pos < packedReader.length) {
+        target.push(readElement(packedReader))
+        countEntries(1)
+      }
     }
-  const entryOf = (from: PbfReader) => {
+  const createIntegersReader = (target: number[]) =>
+    createListReader(target, (reader) => reader.readVarint(true))
+  const createFloatsReader = (target: number[]) =>
+    createListReader(target, (reader) => reader.readFloat())
+  /** Returns a reader that assigns the field's value to target[key]. */
+  const createAssigner =
+    <Target, Key extends keyof Target>(
+      target: Target,
+      key: Key,
+      value: (reader: PbfReader) => Target[Key],
+    ) =>
+    (reader: PbfReader) => {
+      target[key] = value(reader)
+    }
+  const readKeyValue = (reader: PbfReader) => {
     const entry = { key: '', value: '' }
-    inner({ 1: to(entry, 'key', text), 2: to(entry, 'value', text) })(from)
+    createMessageReader({
+      1: createAssigner(entry, 'key', readText),
+      2: createAssigner(entry, 'value', readText),
+    })(reader)
     return [entry.key, entry.value] as const
   }
 
-  function tensorOf(from: PbfReader): OnnxTensor {
-    const tensor: OnnxTensor = { name: '', shape: [], type: 0, listed: [], external: new Map() }
-    const { shape, listed, external } = tensor
-    inner({
-      1: integers(shape),
-      2: to(tensor, 'type', (from) => from.readVarint()),
-      4: floats(listed),
-      5: integers(listed),
-      7: integers(listed),
-      8: to(tensor, 'name', text),
-      9: to(tensor, 'raw', bytesOf),
-      10: list(listed, (from) => from.readDouble()),
-      13: (from) => external.set(...entryOf(from)),
-    })(from)
+  /** Reads a TensorProto. Fields 4, 5, 7 and 10 have floats, int32s, int64s and doubles. */
+  function readTensor(reader: PbfReader): OnnxTensor {
+    const tensor: OnnxTensor = {
+      name: '',
+      shape: [],
+      type: 0,
+      typedValues: [],
+      external: new Map(),
+    }
+    const { shape, typedValues, external } = tensor
+    createMessageReader({
+      1: createIntegersReader(shape),
+      2: createAssigner(tensor, 'type', (reader) => reader.readVarint()),
+      4: createFloatsReader(typedValues),
+      5: createIntegersReader(typedValues),
+      7: createIntegersReader(typedValues),
+      8: createAssigner(tensor, 'name', readText),
+      9: createAssigner(tensor, 'raw', readBytes),
+      10: createListReader(typedValues, (reader) => reader.readDouble()),
+      13: (reader) => external.set(...readKeyValue(reader)),
+    })(reader)
     return tensor
   }
 
-  function attributeOf(from: PbfReader) {
+  /** Reads an AttributeProto. Fields 2 and 3 have one number, and 7 and 8 a list. */
+  function readAttribute(reader: PbfReader) {
     const numbers: number[] = []
-    const own = { name: '', value: numbers as number[] | string | OnnxTensor }
-    const [some, whole] = [floats(numbers), integers(numbers)]
-    inner({
-      1: to(own, 'name', text),
-      2: some,
-      3: whole,
-      4: to(own, 'value', text),
-      5: to(own, 'value', tensorOf),
-      7: some,
-      8: whole,
-    })(from)
-    return [own.name, own.value] as const
+    const attribute = { name: '', value: numbers as number[] | string | OnnxTensor }
+    const readFloats = createFloatsReader(numbers)
+    const readIntegers = createIntegersReader(numbers)
+    createMessageReader({
+      1: createAssigner(attribute, 'name', readText),
+      2: readFloats,
+      3: readIntegers,
+      4: createAssigner(attribute, 'value', readText),
+      5: createAssigner(attribute, 'value', readTensor),
+      7: readFloats,
+      8: readIntegers,
+    })(reader)
+    return [attribute.name, attribute.value] as const
   }
 
-  function nodeOf(from: PbfReader): OnnxNode {
+  function readNode(reader: PbfReader): OnnxNode {
     const node = {
       name: '',
       op: '',
@@ -158,51 +185,65 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
       outputs: [] as string[],
       attributes: new Map(),
     }
-    inner({
-      1: (from) => node.inputs.push(text(from)),
-      2: (from) => node.outputs.push(text(from)),
-      3: to(node, 'name', text),
-      4: to(node, 'op', text),
-      5: (from) => node.attributes.set(...attributeOf(from)),
-      7: to(node, 'domain', text),
-    })(from)
+    createMessageReader({
+      1: (reader) => node.inputs.push(readText(reader)),
+      2: (reader) => node.outputs.push(readText(reader)),
+      3: createAssigner(node, 'name', readText),
+      4: createAssigner(node, 'op', readText),
+      5: (reader) => node.attributes.set(...readAttribute(reader)),
+      7: createAssigner(node, 'domain', readText),
+    })(reader)
     return {
       ...node,
       name: node.name || node.outputs[0] || '',
-      op: isOwn(node.domain) ? node.op : `${node.domain}.${node.op}`,
+      op: isStandardDomain(node.domain) ? node.op : `${node.domain}.${node.op}`,
     }
   }
 
-  function namedValue(from: PbfReader) {
+  function readValueInfo(reader: PbfReader) {
     const value = { name: '', shape: [] as number[] }
-    const dimension = (from: PbfReader) =>
-      inner({ 1: to(value.shape, value.shape.push(0) - 1, (from) => from.readVarint(true)) })(from)
-    inner({ 1: to(value, 'name', text), 2: inner({ 1: inner({ 2: inner({ 1: dimension }) }) }) })(
-      from,
-    )
+    const readDimension = (reader: PbfReader) => {
+      // The size stays 0 if the dimension has only a name.
+      const axis = value.shape.push(0) - 1
+      createMessageReader({
+        1: createAssigner(value.shape, axis, (reader) => reader.readVarint(true)),
+      })(reader)
+    }
+    const readShape = createMessageReader({ 1: readDimension })
+    const readTensorType = createMessageReader({ 2: readShape })
+    const readType = createMessageReader({ 1: readTensorType })
+    createMessageReader({ 1: createAssigner(value, 'name', readText), 2: readType })(reader)
     return value
   }
 
-  function metadata(from: PbfReader) {
-    const [key, value] = entryOf(from)
-    if (key === SIGNATURE) file.signature = value
-    if (key === 'tabswarm') file.record = value
+  function readMetadata(reader: PbfReader) {
+    const [key, value] = readKeyValue(reader)
+    if (key === SIGNATURE_KEY) file.signature = value
+    if (key === 'tabswarm') file.trainingRecord = value
   }
 
-  const graph: Fields = {
-    1: (from) => file.nodes.push(nodeOf(from)),
-    5: (from) => file.initializers.push(tensorOf(from)),
-    11: (from) => file.inputs.push(namedValue(from)),
-    12: (from) => file.outputs.push(namedValue(from).name),
-    16: metadata,
+  const graphFields: FieldReaders = {
+    1: (reader) => file.nodes.push(readNode(reader)),
+    5: (reader) => file.initializers.push(readTensor(reader)),
+    11: (reader) => file.inputs.push(readValueInfo(reader)),
+    12: (reader) => file.outputs.push(readValueInfo(reader).name),
+    16: readMetadata,
   }
-  const opset = (from: PbfReader) => {
-    const set = { domain: '', version: 0 }
-    inner({ 1: to(set, 'domain', text), 2: to(set, 'version', (from) => from.readVarint()) })(from)
-    if (isOwn(set.domain)) file.opset = set.version
+  const readOpset = (reader: PbfReader) => {
+    const operatorSet = { domain: '', version: 0 }
+    createMessageReader({
+      1: createAssigner(operatorSet, 'domain', readText),
+      2: createAssigner(operatorSet, 'version', (reader) => reader.readVarint()),
+    })(reader)
+    if (isStandardDomain(operatorSet.domain)) file.opset = operatorSet.version
   }
   try {
-    read(bytes, { 2: to(file, 'producer', text), 7: inner(graph), 8: opset, 14: metadata })
+    readMessage(bytes, {
+      2: createAssigner(file, 'producer', readText),
+      7: createMessageReader(graphFields),
+      8: readOpset,
+      14: readMetadata,
+    })
   } catch (error) {
     if (error instanceof LabError) throw error
     file.opset = 0
@@ -212,4 +253,4 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
   return file
 }
 
-const isOwn = (domain: string) => domain === '' || domain === 'ai.onnx'
+const isStandardDomain = (domain: string) => domain === '' || domain === 'ai.onnx'

@@ -1,6 +1,7 @@
 /*
- * From the bytes of an ONNX file to a checked graph with its weights. The result is plain data, so
- * a page computes it in a thread.
+ * Turns the bytes of an ONNX file into a checked layer graph with its weights. The result is plain
+ * data, so a page can compute it in a thread. A file may carry a witness: logits and gradients from
+ * PyTorch, which the imported graph has to reproduce (witness.ts).
  */
 
 import { countImportedWeights } from '../../../cluster/index.ts'
@@ -22,100 +23,114 @@ import {
   openBackend,
   quoteValue,
 } from '../../../engine/index.ts'
-import { permuted, UNNAMED } from '../export/state-dict.ts'
-import { readerOf, unsupported } from './constants.ts'
-import { inputOf, outputOf } from './ends.ts'
+import { permuteAxes, SYNTHETIC_TENSOR_PREFIX } from '../export/state-dict.ts'
+import { createElementReader, createImportError } from './constants.ts'
+import { findLogitsOutput, findModelInput } from './input-output.ts'
 import { type OnnxFile, type OnnxTensor, readOnnxFile } from './onnx-file.ts'
-import { factsOf, type TrainingFacts } from './training-facts.ts'
-import { translate } from './translate.ts'
+import { findTrainingFacts, type TrainingFacts } from './training-facts.ts'
+import { translateOnnxGraph } from './translate.ts'
 import { checkWitness } from './witness.ts'
 
 export const MAX_ONNX_BYTES = 4 * IMPORT_LIMITS.parameters + 32_000_000
 
 export interface ReadOptions {
-  /** of the file, without its folder */
+  /** The file's name, without its folder. */
   name: string
   normalization: LayerGraph['normalization']
   /** Reads a file with external data. It gets only names without a folder. */
-  readBeside?(name: string): Promise<Uint8Array>
-  /** on which the witness is recomputed; default: `simd` */
+  readExternalFile?(name: string): Promise<Uint8Array>
+  /** The backend that recomputes the witness. The default is `simd`. */
   backend?: Backend
 }
 
-export interface ReadModel {
+export interface ParsedOnnxModel {
   graph: LayerGraph
-  /** all tensors, in the order of the graph and in the lab's layout */
+  /** All tensors, concatenated in the order of the graph and in the lab's memory layout. */
   values: Float32Array
   notes: string[]
 }
 
 /** @throws LabError `model` that names the file */
-export const readModel = (bytes: Uint8Array, options: ReadOptions): Promise<ReadModel> =>
-  checked(bytes, options).catch((error: unknown) => {
+export const parseOnnxModel = (bytes: Uint8Array, options: ReadOptions): Promise<ParsedOnnxModel> =>
+  parseAndCheckModel(bytes, options).catch((error: unknown) => {
     throw error instanceof LabError
       ? new LabError('model', `${options.name} ${error.message}`)
       : error
   })
 
-async function checked(
+async function parseAndCheckModel(
   bytes: Uint8Array,
-  { name, normalization, readBeside, backend }: ReadOptions,
-): Promise<ReadModel> {
+  { name, normalization, readExternalFile, backend }: ReadOptions,
+): Promise<ParsedOnnxModel> {
   if (bytes.length > MAX_ONNX_BYTES)
-    throw unsupported(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
+    throw createImportError(`has ${bytes.length} bytes; allowed: ${MAX_ONNX_BYTES}`)
   const file = readOnnxFile(bytes)
-  const [input, facts] = [inputOf(file), factsOf(file)]
+  const input = findModelInput(file)
+  const facts = findTrainingFacts(file)
   if (file.opset < 13)
-    throw unsupported(`has opset ${file.opset}; allowed: 13 and newer${facts.advice}`)
-  await addExternalData(file.initializers, readBeside)
-  const { steps, made, notes } = translate(file, input, outputOf(file, facts), facts)
+    throw createImportError(`has opset ${file.opset}; allowed: 13 and newer${facts.advice}`)
+  await addExternalData(file.initializers, readExternalFile)
+  const { steps, createdTensors, notes } = translateOnnxGraph(
+    file,
+    input,
+    findLogitsOutput(file, facts),
+    facts,
+  )
   const graph: LayerGraph = {
     file: name.slice(-200),
     normalization,
     input: input.image,
     steps,
-    ...untrained(file, steps, facts),
+    ...findUntrainedTensors(file, steps, facts),
   }
   const classes = checkTrainable(graph, facts)
-  const sources = new Map([...file.initializers, ...made].map((tensor) => [tensor.name, tensor]))
-  const valuesOf = (tensor: OriginalTensor) =>
-    weightsIn(sources.get(tensor[0]) as OnnxTensor, tensor)
+  const tensorsByName = new Map(
+    [...file.initializers, ...createdTensors].map((tensor) => [tensor.name, tensor]),
+  )
+  const readWeights = (tensor: OriginalTensor) =>
+    readPermutedWeights(tensorsByName.get(tensor[0]) as OnnxTensor, tensor)
   const values = new Float32Array(countImportedWeights(JSON.stringify(graph)))
   let offset = 0
   for (const tensor of listGraphTensors(graph)) {
-    values.set(valuesOf(tensor), offset)
+    values.set(readWeights(tensor), offset)
     offset += computeProduct(tensor[1])
   }
   if (facts.witness) {
-    const computer = backend ?? (await openBackend(await chooseBackend('simd')))
+    const witnessBackend = backend ?? (await openBackend(await chooseBackend('simd')))
     const { logits, gradient } = await checkWitness(
       facts.witness,
-      { ...input, graph, classes, valuesOf },
-      computer,
+      { ...input, graph, classes, readWeights },
+      witnessBackend,
     )
     notes.unshift(
       `${name} matches PyTorch ${facts.witness.torch}: the relative error is ${logits.toExponential(0)} in the logits, and ${gradient.toExponential(0)} in the worst gradient.`,
     )
   }
-  return { graph, values, notes: [...facts.notesOn(steps), ...aboutUntrained(graph), ...notes] }
+  return {
+    graph,
+    values,
+    notes: [...facts.listNotes(steps), ...describeUntrainedTensors(graph), ...notes],
+  }
 }
 
-/** Empty lists are left out, so that most graphs are those of earlier releases. */
-function untrained(
+/**
+ * Returns the graph's lists of frozen tensors, of unused ones (`kept`) and of aliases. Empty lists
+ * are left out, so that most graphs equal those that earlier releases have stored.
+ */
+function findUntrainedTensors(
   { initializers }: OnnxFile,
   steps: GraphStep[],
-  { original, aliases, isFrozen }: TrainingFacts,
+  { stateDictNames, aliases, isFrozen }: TrainingFacts,
 ) {
-  const used = new Set(listGraphTensors({ steps }).map(([name]) => name))
+  const usedNames = new Set(listGraphTensors({ steps }).map(([name]) => name))
   const frozen = steps.flatMap((step) => {
     // BatchNorm's last two tensors are its running statistics.
     const isInEval = step.op === 'batch-norm' && step.follow === 0
-    return (step.tensors ?? []).flatMap(([name], i) =>
-      (i < 2 ? isFrozen(name) : isInEval) ? [name] : [],
-    )
+    const names = (step.tensors ?? []).map(([name]) => name)
+    return names.filter((name, i) => (i < 2 ? isFrozen(name) : isInEval))
   })
   const kept = initializers
-    .filter(({ name }) => original.has(name) && !used.has(name))
+    .filter(({ name }) => stateDictNames.has(name) && !usedNames.has(name))
     .map(({ name, shape }): OriginalTensor => [name, shape])
   return {
     ...(frozen.length > 0 && { frozen: [...new Set(frozen)] }),
@@ -124,9 +139,9 @@ function untrained(
   }
 }
 
-function aboutUntrained({ frozen = [], kept = [] }: LayerGraph): string[] {
+function describeUntrainedTensors({ frozen = [], kept = [] }: LayerGraph): string[] {
   const names = [...frozen, ...kept.map(([name]) => name)].filter(
-    (name) => !name.startsWith(UNNAMED),
+    (name) => !name.startsWith(SYNTHETIC_TENSOR_PREFIX),
   )
   return names.length > 0
     ? [
@@ -135,26 +150,26 @@ function aboutUntrained({ frozen = [], kept = [] }: LayerGraph): string[] {
     : []
 }
 
-/** @returns its number of classes */
-function checkTrainable(graph: LayerGraph, { advice, knowsTies }: TrainingFacts): number {
+/** Checks that the lab can build and train the graph, and returns its number of classes. */
+function checkTrainable(graph: LayerGraph, { advice, areTiesKnown }: TrainingFacts): number {
   const layers = JSON.stringify(graph)
   const { steps, characters } = IMPORT_LIMITS
   if (graph.steps.length > steps || layers.length > characters)
-    throw unsupported(
+    throw createImportError(
       `has ${graph.steps.length} layers, which take ${layers.length} characters; allowed: ${steps} and ${characters}`,
     )
   const layouts = new Map<string, string>()
   for (const [name, , order] of graph.steps.flatMap(({ tensors = [] }) => tensors)) {
-    if (layouts.has(name) && !knowsTies)
-      throw unsupported(
+    if (layouts.has(name) && !areTiesKnown)
+      throw createImportError(
         `uses ${quoteValue(name)} in several layers, which its exporter may have merged${advice}`,
       )
     if ((layouts.get(name) ?? String(order)) !== String(order))
-      throw unsupported(`uses ${quoteValue(name)} both as it is and transposed`)
+      throw createImportError(`uses ${quoteValue(name)} both as it is and transposed`)
     layouts.set(name, String(order))
   }
   const head = findGraphHead(graph)
-  if (!head) throw unsupported('has no Linear or Conv2d, which would give the classes')
+  if (!head) throw createImportError('has no Linear or Conv2d, which would give the classes')
   try {
     return buildModel(
       'own-layers',
@@ -162,33 +177,37 @@ function checkTrainable(graph: LayerGraph, { advice, knowsTies }: TrainingFacts)
       { layers, pixels: backbone.input },
     ).classes
   } catch (error) {
-    throw error instanceof LabError ? unsupported(`cannot be trained: ${error.message}`) : error
+    throw error instanceof LabError
+      ? createImportError(`cannot be trained: ${error.message}`)
+      : error
   }
 }
 
+/** Fills in the `raw` bytes of tensors that ONNX stores in other files. */
 async function addExternalData(
   tensors: OnnxTensor[],
-  readBeside: ReadOptions['readBeside'],
+  readExternalFile: ReadOptions['readExternalFile'],
 ): Promise<void> {
   const files = new Map<string, Uint8Array>()
-  let bytes = 0
+  let externalBytes = 0
   for (const tensor of tensors.filter(({ external }) => external.has('location'))) {
     const [name = '', offset = '0', length] = ['location', 'offset', 'length'].map((key) =>
       tensor.external.get(key),
     )
-    if (!/^[^/\\:\0]+$/.test(name) || /^\.+$/.test(name))
-      throw unsupported(`has its weights in ${quoteValue(name)}; allowed: a file beside it`)
-    if (!readBeside)
-      throw unsupported(
+    const isPlainFileName = /^[^/\\:\0]+$/.test(name) && !/^\.+$/.test(name)
+    if (!isPlainFileName)
+      throw createImportError(`has its weights in ${quoteValue(name)}; allowed: a file beside it`)
+    if (!readExternalFile)
+      throw createImportError(
         `has its weights in ${quoteValue(name)}, which was not given. Export one file, with external_data=False`,
       )
-    const data = files.get(name) ?? (await readBeside(name))
-    bytes += files.has(name) ? 0 : data.length
-    if (bytes > MAX_ONNX_BYTES)
-      throw unsupported(`has more than ${MAX_ONNX_BYTES} bytes in other files`)
+    const data = files.get(name) ?? (await readExternalFile(name))
+    externalBytes += files.has(name) ? 0 : data.length
+    if (externalBytes > MAX_ONNX_BYTES)
+      throw createImportError(`has more than ${MAX_ONNX_BYTES} bytes in other files`)
     files.set(name, data)
     if (!/^\d+$/.test(offset + (length ?? '')))
-      throw unsupported(
+      throw createImportError(
         `is damaged: ${quoteValue(tensor.name)} has no place in ${quoteValue(name)}`,
       )
     tensor.raw = data.subarray(
@@ -198,11 +217,15 @@ async function addExternalData(
   }
 }
 
-/** In the lab's layout. */
-function weightsIn(tensor: OnnxTensor, [name, shape, order = []]: OriginalTensor): Float32Array {
-  const [valueAt, values] = [readerOf(tensor), new Float32Array(computeProduct(shape))]
+/** Reads a tensor's values, and permutes them into the lab's memory layout. */
+function readPermutedWeights(
+  tensor: OnnxTensor,
+  [name, shape, order = []]: OriginalTensor,
+): Float32Array {
+  const valueAt = createElementReader(tensor)
+  const values = new Float32Array(computeProduct(shape))
   for (let i = 0; i < values.length; i++) values[i] = valueAt(i)
   if (!values.every(Number.isFinite))
-    throw unsupported(`has a weight in ${quoteValue(name)} that is no number`)
-  return permuted(values, shape, order)
+    throw createImportError(`has a weight in ${quoteValue(name)} that is no number`)
+  return permuteAxes(values, shape, order)
 }

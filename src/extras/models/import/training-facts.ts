@@ -6,64 +6,69 @@
 
 import { z } from 'zod'
 import { formatNameList, type GraphStep } from '../../../engine/index.ts'
-import { isWholeType, unsupported } from './constants.ts'
+import { createImportError, isIntegerType } from './constants.ts'
 import type { OnnxFile, OnnxNode } from './onnx-file.ts'
 import { type Witness, witnessSchema } from './witness.ts'
 
-const HELPER = 'tabswarm_export.py, which `lab exporter` writes'
+const EXPORT_SCRIPT_HINT = 'tabswarm_export.py, which `lab exporter` writes'
 
-const names = z.array(z.string())
+const namesSchema = z.array(z.string())
 const recordSchema = z.object({
   version: z.literal(1, 'this Tabswarm reads version 1'),
-  /** of the state_dict, each tensor once */
-  tensors: names,
-  trained: names,
+  /** The names in the state_dict, without the aliases of tied tensors. */
+  tensors: namesSchema,
+  trained: namesSchema,
   aliases: z.array(z.tuple([z.string(), z.string()])),
-  /** the running means of modules in eval() */
-  frozenStatistics: names,
+  /** The names of the running means of modules in eval(). */
+  frozenStatistics: namesSchema,
   notes: z.array(z.string().max(300)).max(10),
   witness: witnessSchema,
 })
 
 export interface TrainingFacts {
-  /** the tensors of the state_dict that the file has */
-  original: ReadonlySet<string>
+  /** The names of the state_dict's tensors that the file contains. */
+  stateDictNames: ReadonlySet<string>
   aliases: [alias: string, name: string][]
   isFrozen(tensor: string): boolean
   isInEval(batchNorm: OnnxNode, runningMean: string): boolean
-  /** whether a tensor in several layers was tied by the model's author */
-  knowsTies: boolean
+  /**
+   * Whether a tensor in several layers is known to be tied by the author, and not merged by the
+   * exporter.
+   */
+  areTiesKnown: boolean
+  /** Logits and gradients from PyTorch, which the imported graph has to reproduce. */
   witness?: Witness
-  /** ends a refusal that a record would have avoided */
+  /** A sentence to append to errors that tabswarm_export.py would have avoided, or ''. */
   advice: string
-  /** about what the file leaves open */
-  notesOn(steps: GraphStep[]): string[]
+  /** Returns notes for the user on what the file does not say about training. */
+  listNotes(steps: GraphStep[]): string[]
 }
 
-/** @throws LabError `model` whose message continues a sentence that begins with the file's name */
-export const factsOf = (file: OnnxFile): TrainingFacts =>
-  file.record ? recorded(file.record) : revealed(file)
+/** @throws LabError `model` whose message lacks its subject, the file's name */
+export const findTrainingFacts = (file: OnnxFile): TrainingFacts =>
+  file.trainingRecord ? readRecordedFacts(file.trainingRecord) : inferFactsFromGraph(file)
 
-function recorded(json: string): TrainingFacts {
-  const { data, error } = recordSchema.safeParse(parsed(json))
+function readRecordedFacts(json: string): TrainingFacts {
+  const { data, error } = recordSchema.safeParse(parseJsonOrText(json))
   if (!data)
-    throw unsupported(
+    throw createImportError(
       `has a record that cannot be read (${[...error.issues[0].path, error.issues[0].message].join(': ')})`,
     )
-  const [trained, frozenStatistics] = [new Set(data.trained), new Set(data.frozenStatistics)]
+  const trainedNames = new Set(data.trained)
+  const frozenStatistics = new Set(data.frozenStatistics)
   return {
-    original: new Set(data.tensors),
+    stateDictNames: new Set(data.tensors),
     aliases: data.aliases,
     witness: data.witness,
-    isFrozen: (name) => !trained.has(name),
+    isFrozen: (name) => !trainedNames.has(name),
     isInEval: (_, runningMean) => frozenStatistics.has(runningMean),
-    knowsTies: true,
+    areTiesKnown: true,
     advice: '',
-    notesOn: () => data.notes,
+    listNotes: () => data.notes,
   }
 }
 
-function parsed(json: string): unknown {
+function parseJsonOrText(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch {
@@ -71,90 +76,101 @@ function parsed(json: string): unknown {
   }
 }
 
-function revealed(file: OnnxFile): TrainingFacts {
+function inferFactsFromGraph(file: OnnxFile): TrainingFacts {
   const { initializers, nodes, producer } = file
   const isTorch = producer === 'pytorch'
-  const advice = isTorch ? `. Export the model with ${HELPER}` : ''
-  const listed = tensorsInSignature(file)
-  const present = new Set(initializers.map(({ name }) => name))
-  const missing = [...listed].flatMap(([name, kind]) =>
-    kind === 'parameter' && !present.has(name) ? [name] : [],
+  const advice = isTorch ? `. Export the model with ${EXPORT_SCRIPT_HINT}` : ''
+  const signatureKinds = parseSignature(file)
+  const initializerNames = new Set(initializers.map(({ name }) => name))
+  const missingParameters = [...signatureKinds].flatMap(([name, kind]) =>
+    kind === 'parameter' && !initializerNames.has(name) ? [name] : [],
   )
-  const changed = whatOptimizerChanged(file, listed, missing)
-  if (changed) throw unsupported(changed + advice)
+  const optimizerChange = describeOptimizerChange(file, signatureKinds, missingParameters)
+  if (optimizerChange) throw createImportError(optimizerChange + advice)
   // Without a signature, floats with axes count as parameters, and single numbers as buffers.
-  const floats = initializers.filter(
-    ({ type, shape }) => !isWholeType(type) && (isTorch || shape.length > 0),
+  const floatTensors = initializers.filter(
+    ({ type, shape }) => !isIntegerType(type) && (isTorch || shape.length > 0),
   )
   const kinds =
-    listed.size > 0
-      ? listed
-      : new Map(floats.map(({ name, shape }) => [name, shape.length > 0 ? 'parameter' : 'buffer']))
+    signatureKinds.size > 0
+      ? signatureKinds
+      : new Map(
+          floatTensors.map(({ name, shape }) => [name, shape.length > 0 ? 'parameter' : 'buffer']),
+        )
   const wasInEval = ({ name, attributes }: OnnxNode) =>
-    listed.size > 0 ? name.includes('no_training') : String(attributes.get('training_mode')) !== '1'
-  const norms = nodes.filter(({ op }) => op === 'BatchNormalization')
+    signatureKinds.size > 0
+      ? name.includes('no_training')
+      : String(attributes.get('training_mode')) !== '1'
+  const batchNorms = nodes.filter(({ op }) => op === 'BatchNormalization')
   // Models are usually put into eval() just for their export.
-  const areAllInEval = norms.length > 0 && norms.every(wasInEval)
-  const guesses = (steps: GraphStep[]) => [
+  const areAllInEval = batchNorms.length > 0 && batchNorms.every(wasInEval)
+  const listAssumptions = (steps: GraphStep[]) => [
     isTorch &&
-      `It does not show requires_grad or detach()${listed.size > 0 ? '' : ', nor which tensors are buffers'}, so all weights are trained.`,
+      `It does not show requires_grad or detach()${signatureKinds.size > 0 ? '' : ', nor which tensors are buffers'}, so all weights are trained.`,
     !isTorch &&
       'All of its tensors with axes are trained, and its exporter may have folded BatchNorm and dropped biases of zero.',
     areAllInEval &&
       'Its BatchNorm layers were exported in evaluation mode, and are trained nevertheless.',
     !steps.some(({ op }) => op === 'dropout') &&
       'It has no dropout; an export in evaluation mode removes that.',
-    missing.length > 0 &&
-      `It lacks ${formatNameList(missing)}, which are unused or second names, so load the state_dict with strict=False.`,
-    isTorch && `For a checked import, export model.train() with ${HELPER}.`,
+    missingParameters.length > 0 &&
+      `It lacks ${formatNameList(missingParameters)}, which are unused or second names, so load the state_dict with strict=False.`,
+    isTorch && `For a checked import, export model.train() with ${EXPORT_SCRIPT_HINT}.`,
   ]
   return {
-    original: new Set(
-      [...present].filter((name) => kinds.has(name) && kinds.get(name) !== 'constant'),
+    stateDictNames: new Set(
+      [...initializerNames].filter((name) => kinds.has(name) && kinds.get(name) !== 'constant'),
     ),
     aliases: [],
     isFrozen: (name) => kinds.get(name) !== 'parameter',
     isInEval: (node) => !areAllInEval && wasInEval(node),
-    knowsTies: listed.size > 0,
+    areTiesKnown: signatureKinds.size > 0,
     advice,
-    notesOn: (steps) => [
-      ['This file has no witness, so its training could not be checked.', ...guesses(steps)]
+    listNotes: (steps) => [
+      ['This file has no witness, so its training could not be checked.', ...listAssumptions(steps)]
         .filter(Boolean)
         .join(' '),
     ],
   }
 }
 
-/** Constants are in no state_dict. Files of the legacy exporter have no signature. */
-function tensorsInSignature({ signature }: OnnxFile): Map<string, string> {
-  const found = [
+/**
+ * Returns the kind (parameter, buffer or constant) of each tensor in PyTorch's graph signature.
+ * Constants are in no state_dict. Files of the legacy exporter have no signature.
+ */
+function parseSignature({ signature }: OnnxFile): Map<string, string> {
+  const matches = [
     ...signature.matchAll(
       /(PARAMETER|BUFFER|CONSTANT)\w* target='([^'\n]{1,200})'( persistent=False)?/g,
     ),
   ]
-  const isConstant = ([, , name, isVolatile]: string[]) =>
-    isVolatile || name.endsWith('num_batches_tracked')
+  const isConstant = ([, , name, isNonPersistent]: string[]) =>
+    isNonPersistent || name.endsWith('num_batches_tracked')
   return new Map(
-    found.map((match) => [match[2], isConstant(match) ? 'constant' : match[1].toLowerCase()]),
+    matches.map((match) => [match[2], isConstant(match) ? 'constant' : match[1].toLowerCase()]),
   )
 }
 
 /**
- * An optimized graph computes the same in an evaluation, but is another model to train, and its
- * weights would not fit the original.
+ * Says how the exporter's graph optimizer has changed the weights, or returns null. An optimized
+ * graph gives the same predictions, but trains differently, and its weights would not fit the
+ * original model.
  */
-function whatOptimizerChanged(
+function describeOptimizerChange(
   { initializers, nodes }: OnnxFile,
-  listed: ReadonlyMap<string, string>,
-  missing: string[],
+  signatureKinds: ReadonlyMap<string, string>,
+  missingParameters: string[],
 ): string | null {
-  const renamed = initializers.flatMap(({ name }) => (name.startsWith('onnx::') ? [name] : []))
-  if (renamed.length > 0)
-    return `has ${formatNameList(renamed)} in place of parameters: the exporter has folded BatchNorm or changed weights`
+  const generatedNames = initializers.flatMap(({ name }) =>
+    name.startsWith('onnx::') ? [name] : [],
+  )
+  if (generatedNames.length > 0)
+    return `has ${formatNameList(generatedNames)} in place of parameters: the exporter has folded BatchNorm or changed weights`
   // The optimizer turns all constants into initializers.
   const isOptimized =
-    initializers.some(({ name }) => !listed.has(name)) || !nodes.some(({ op }) => op === 'Constant')
-  return missing.length > 0 && isOptimized
-    ? `lacks the parameters ${formatNameList(missing)}: the exporter has folded BatchNorm or merged tensors`
+    initializers.some(({ name }) => !signatureKinds.has(name)) ||
+    !nodes.some(({ op }) => op === 'Constant')
+  return missingParameters.length > 0 && isOptimized
+    ? `lacks the parameters ${formatNameList(missingParameters)}: the exporter has folded BatchNorm or merged tensors`
     : null
 }

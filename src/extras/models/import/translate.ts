@@ -1,4 +1,7 @@
-/* Translates the nodes of an ONNX file into the steps of a graph, one after the other. */
+/*
+ * Translates the nodes of an ONNX file, one after the other, into the steps (layers) of the lab's
+ * layer graph. values.ts defines what the result of a node can be during the translation.
+ */
 
 import {
   computeProduct,
@@ -7,155 +10,194 @@ import {
   quoteValue,
   truncateText,
 } from '../../../engine/index.ts'
-import { arithmetic } from './arithmetic.ts'
-import { constantOf, folded, isWholeType, pointwiseOnConstants, unsupported } from './constants.ts'
-import { type ModelInput, neededNodes } from './ends.ts'
-import { layers } from './layers.ts'
-import { moving } from './moving.ts'
-import { normalizations } from './normalizations.ts'
+import { arithmeticOperators } from './arithmetic.ts'
+import {
+  createImportError,
+  foldableOperatorNames,
+  foldPointwiseOperator,
+  isIntegerType,
+  readTensorAsConstant,
+} from './constants.ts'
+import { findNeededNodes, type ModelInput } from './input-output.ts'
+import { layerOperators } from './layers.ts'
+import { normalizationOperators } from './normalizations.ts'
 import type { OnnxFile, OnnxNode, OnnxTensor } from './onnx-file.ts'
+import { shapeOperators } from './shape-operators.ts'
 import type { TrainingFacts } from './training-facts.ts'
-import { activationOf, Call, cannotTake, storedOf, type Translation, type Value } from './values.ts'
-import { isBatch, StepWriter, shapeOf } from './views.ts'
+import {
+  createOperandError,
+  NodeContext,
+  type Translation,
+  toActivation,
+  toParameter,
+  type Value,
+} from './values.ts'
+import { getViewShape, isBatchDimension, StepWriter } from './views.ts'
 
 const operators = new Map(
-  Object.entries({ ...moving, ...arithmetic, ...normalizations, ...layers }),
+  Object.entries({
+    ...shapeOperators,
+    ...arithmeticOperators,
+    ...normalizationOperators,
+    ...layerOperators,
+  }),
 )
 
-/** of all constants together */
+/** The limit for all folded constants together. */
 const MAX_FOLDED_VALUES = 20_000_000
-const MAX_NAMED = 3
+/** How many nodes an error names for each unsupported operator. */
+const MAX_LISTED_NODES = 3
 
-/** @throws LabError `model` whose message continues a sentence that begins with the file's name */
-export function translate(file: OnnxFile, input: ModelInput, output: string, facts: TrainingFacts) {
-  const nodes = neededNodes(withoutBatchStatistics(file.nodes), output)
-  refuseUnknown(nodes, input.name)
+/** @throws LabError `model` whose message lacks its subject, the file's name */
+export function translateOnnxGraph(
+  file: OnnxFile,
+  input: ModelInput,
+  output: string,
+  facts: TrainingFacts,
+) {
+  const nodes = findNeededNodes(removeBatchStatistics(file.nodes), output)
+  checkOperators(nodes, input.name)
   const translation: Translation = {
     writer: new StepWriter(input.image),
     notes: new Set(),
     facts,
-    made: [],
+    createdTensors: [],
   }
-  const values = new Map<string, Value>([[input.name, activationOf(input.view)]])
+  const values = new Map<string, Value>([[input.name, toActivation(input.view)]])
   const initializers = new Map(file.initializers.map((tensor) => [tensor.name, tensor]))
-  const readers = new Map<string, string[]>()
+  const consumersByName = new Map<string, string[]>()
   for (const { op, inputs } of nodes)
-    for (const one of inputs) readers.get(one)?.push(op) ?? readers.set(one, [op])
+    for (const name of inputs) appendToList(consumersByName, name, op)
   let foldedValues = 0
-  const valueNamed = (name: string): Value => {
+  const lookUpValue = (name: string): Value => {
     const tensor = initializers.get(name)
-    const value = values.get(name) ?? (tensor && initialValueOf(tensor, facts))
-    if (!value) throw unsupported(`takes ${quoteValue(name)}, which is not known`)
-    // Reading a constant takes as long as making it.
+    const value = values.get(name) ?? (tensor && readInitializer(tensor, facts))
+    if (!value) throw createImportError(`takes ${quoteValue(name)}, which is not known`)
+    // Every use of a constant counts, because reading it takes as long as computing it.
     foldedValues += value.kind === 'constant' ? value.values.length : 0
     if (foldedValues > MAX_FOLDED_VALUES)
-      throw unsupported(`is beyond the limit of ${MAX_FOLDED_VALUES} values in constants`)
+      throw createImportError(`is beyond the limit of ${MAX_FOLDED_VALUES} values in constants`)
     return value
   }
   for (const node of nodes)
-    inNode(`the node ${quoteValue(node.name)} (${truncateText(node.op)})`, () => {
-      const inputs = node.inputs.map((name) => (name === '' ? undefined : valueNamed(name)))
-      const result = resultOf(
-        new Call(node, inputs, readers.get(node.outputs[0]) ?? [], translation),
+    withErrorSubject(`the node ${quoteValue(node.name)} (${truncateText(node.op)})`, () => {
+      const inputs = node.inputs.map((name) => (name === '' ? undefined : lookUpValue(name)))
+      const result = translateNode(
+        new NodeContext(node, inputs, consumersByName.get(node.outputs[0]) ?? [], translation),
       )
       for (const [i, value] of [result].flat().entries()) values.set(node.outputs[i], value)
     })
-  const steps = inNode('its output', () => stepsFor(valueNamed(output), translation))
-  return { steps, made: translation.made, notes: [...translation.notes] }
+  const steps = withErrorSubject('its output', () => finishSteps(lookUpValue(output), translation))
+  return { steps, createdTensors: translation.createdTensors, notes: [...translation.notes] }
 }
 
-function inNode<Result>(what: string, work: () => Result): Result {
+/** Runs `work`, and puts the subject in front of the message of any LabError that it throws. */
+function withErrorSubject<Result>(subject: string, work: () => Result): Result {
   try {
     return work()
   } catch (error) {
     throw error instanceof LabError
-      ? new LabError('model', `cannot be trained: ${what} ${error.message}`)
+      ? new LabError('model', `cannot be trained: ${subject} ${error.message}`)
       : error
   }
 }
 
-function resultOf(call: Call): Value | Value[] {
-  const { node, inputs } = call
-  const folds =
-    pointwiseOnConstants.includes(node.op) &&
+function appendToList(lists: Map<string, string[]>, key: string, item: string): void {
+  const list = lists.get(key)
+  if (list) list.push(item)
+  else lists.set(key, [item])
+}
+
+function translateNode(context: NodeContext): Value | Value[] {
+  const { node, inputs } = context
+  const isFoldable =
+    foldableOperatorNames.includes(node.op) &&
     inputs.length > 0 &&
-    inputs.every((input) => input && call.isFixed(input))
-  const result = folds
-    ? folded(node.op, [...inputs.keys()].map(call.constant))
-    : operators.get(node.op)?.(call)
-  if (!result) throw cannotTake(...inputs.filter((input) => input !== undefined))
+    inputs.every((input) => input && context.isFixed(input))
+  const result = isFoldable
+    ? foldPointwiseOperator(node.op, [...inputs.keys()].map(context.getConstant))
+    : operators.get(node.op)?.(context)
+  if (!result) throw createOperandError(...inputs.filter((input) => input !== undefined))
   return result
 }
 
 /**
- * Floats of the state_dict are weights if they have axes, and so is a single number that is known
- * to be trained. Everything else is a constant.
+ * Returns an initializer as a parameter or as a constant. Float tensors of the state_dict are
+ * parameters if they have axes, or if they are scalars that are known to be trained.
  */
-function initialValueOf(tensor: OnnxTensor, { original, isFrozen }: TrainingFacts): Value {
+function readInitializer(tensor: OnnxTensor, { stateDictNames, isFrozen }: TrainingFacts): Value {
   const { name, type, shape } = tensor
   const isWeight =
     shape.length > 0 ? shape.length <= 8 && shape.every((size) => size > 0) : !isFrozen(name)
-  return isWeight && original.has(name) && !isWholeType(type)
-    ? storedOf(tensor)
-    : constantOf(tensor)
+  return isWeight && stateDictNames.has(name) && !isIntegerType(type)
+    ? toParameter(tensor)
+    : readTensorAsConstant(tensor)
 }
 
 /**
- * For a BatchNorm without running statistics, exporters compute those of the batch with other
- * nodes.
+ * Disconnects the batch statistics that exporters compute with separate nodes for a BatchNorm
+ * without running statistics.
  */
-function withoutBatchStatistics(nodes: OnnxNode[]): OnnxNode[] {
-  const makers = new Map(nodes.map(({ op, outputs }) => [outputs[0], op]))
-  const lacksRunning = ({ op, inputs }: OnnxNode) =>
-    op === 'BatchNormalization' && makers.get(inputs[3]) === 'ReduceMean'
+function removeBatchStatistics(nodes: OnnxNode[]): OnnxNode[] {
+  const producers = new Map(nodes.map(({ op, outputs }) => [outputs[0], op]))
+  const lacksRunningStatistics = ({ op, inputs }: OnnxNode) =>
+    op === 'BatchNormalization' && producers.get(inputs[3]) === 'ReduceMean'
   return nodes.map((node) =>
-    lacksRunning(node) ? { ...node, inputs: node.inputs.slice(0, 3) } : node,
+    lacksRunningStatistics(node) ? { ...node, inputs: node.inputs.slice(0, 3) } : node,
   )
 }
 
-/** Names all of them at once, so that nobody has to find them one export after the other. */
-function refuseUnknown(nodes: OnnxNode[], input: string): void {
-  const varying = new Set([input])
-  const unknown = new Map<string, string[]>()
+/**
+ * Throws an error that names all unsupported operators at once, so that the user need not find them
+ * one export after the other.
+ */
+function checkOperators(nodes: OnnxNode[], input: string): void {
+  const imageDependentNames = new Set([input])
+  const nodesByUnknownOperator = new Map<string, string[]>()
   for (const { op, name, inputs, outputs } of nodes) {
-    const varies =
-      inputs.some((one) => varying.has(one)) &&
+    const dependsOnImages =
+      inputs.some((inputName) => imageDependentNames.has(inputName)) &&
       op !== 'Shape' &&
       op !== 'Size' &&
-      (op !== 'CastLike' || varying.has(inputs[0]))
-    if (varies) for (const output of outputs) varying.add(output)
-    if (!operators.has(op) && (varies || !pointwiseOnConstants.includes(op)))
-      unknown.get(op)?.push(name) ?? unknown.set(op, [name])
+      (op !== 'CastLike' || imageDependentNames.has(inputs[0]))
+    if (dependsOnImages) for (const output of outputs) imageDependentNames.add(output)
+    if (!operators.has(op) && (dependsOnImages || !foldableOperatorNames.includes(op)))
+      appendToList(nodesByUnknownOperator, op, name)
   }
-  const named = ([op, names]: [string, string[]]) =>
-    `${truncateText(op)} (${names.slice(0, MAX_NAMED).map(truncateText).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''})`
-  if (unknown.size > 0)
-    throw unsupported(
-      `has operators that the lab cannot train, with these nodes: ${[...unknown].slice(0, 50).map(named).join('; ')}`,
+  const describeOperator = ([op, names]: [string, string[]]) => {
+    const examples = names.slice(0, MAX_LISTED_NODES).map(truncateText).join(', ')
+    const rest =
+      names.length > MAX_LISTED_NODES ? ` and ${names.length - MAX_LISTED_NODES} more` : ''
+    return `${truncateText(op)} (${examples}${rest})`
+  }
+  if (nodesByUnknownOperator.size > 0)
+    throw createImportError(
+      `has operators that the lab cannot train, with these nodes: ${[...nodesByUnknownOperator].slice(0, 50).map(describeOperator).join('; ')}`,
     )
 }
 
-function stepsFor(output: Value, translation: Translation): GraphStep[] {
+/** Returns the steps that compute the logits, without a final softmax or sigmoid. */
+function finishSteps(output: Value, translation: Translation): GraphStep[] {
   const { writer, notes } = translation
   if (output.kind === 'probabilities')
     notes.add('The softmax at the model’s end is left out, because the cross-entropy has its own.')
-  const node = { name: '', op: '', inputs: [], outputs: [], attributes: new Map() }
-  const logits = new Call(
-    node,
+  const placeholderNode = { name: '', op: '', inputs: [], outputs: [], attributes: new Map() }
+  const logits = new NodeContext(
+    placeholderNode,
     [output.kind === 'probabilities' ? output.x : output],
     [],
     translation,
-  ).plain(0)
-  const classes = computeProduct(shapeOf(logits).slice(1))
-  if (!logits.axes[0]?.every(isBatch) || (shapeOf(logits)[1] ?? 1) !== classes)
-    throw unsupported(`has the shape [${shapeOf(logits)}]; allowed: [batch, classes]`)
+  ).getActivation(0)
+  const classes = computeProduct(getViewShape(logits).slice(1))
+  if (!logits.axes[0]?.every(isBatchDimension) || (getViewShape(logits)[1] ?? 1) !== classes)
+    throw createImportError(`has the shape [${getViewShape(logits)}]; allowed: [batch, classes]`)
   if (classes > 1)
-    return writer.stepsFor(writer.reshaped(writer.innermost(logits, [1]).wire, [classes]))
-  const last = writer.stepAt(writer.source(logits.wire))
-  const isSigmoid = last?.op === 'activation' && last.fn === 'sigmoid'
+    return writer.extractSteps(writer.reshape(writer.moveInnermost(logits, [1]).wire, [classes]))
+  const lastStep = writer.getStep(writer.skipReshape(logits.wire))
+  const isSigmoid = lastStep?.op === 'activation' && lastStep.fn === 'sigmoid'
   if (isSigmoid)
     notes.add(
       'The sigmoid at the model’s end is left out, because the binary cross-entropy has its own.',
     )
-  return writer.stepsFor(writer.reshaped(isSigmoid ? last.from[0] : logits.wire, [1]))
+  return writer.extractSteps(writer.reshape(isSigmoid ? lastStep.from[0] : logits.wire, [1]))
 }

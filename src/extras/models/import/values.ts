@@ -1,6 +1,7 @@
 /*
- * What a name in an ONNX graph stands for while the graph is translated, and what an operator is
- * given to translate its node.
+ * The symbolic values that the names in an ONNX graph stand for during the translation, and
+ * `NodeContext`, through which an operator reads its node and adds steps. A step is a layer of the
+ * lab's graph, and a wire is a step's output. views.ts maps ONNX's axes to a wire's memory.
  */
 
 import {
@@ -9,82 +10,105 @@ import {
   type OriginalTensor,
   quoteValue,
 } from '../../../engine/index.ts'
-import { UNNAMED } from '../export/state-dict.ts'
-import { type Constant, constant, constantOf, FLOAT, moved, unsupported } from './constants.ts'
+import { SYNTHETIC_TENSOR_PREFIX } from '../export/state-dict.ts'
+import {
+  type Constant,
+  createConstant,
+  createImportError,
+  ONNX_FLOAT,
+  readTensorAsConstant,
+  reindexConstant,
+} from './constants.ts'
 import type { OnnxNode, OnnxTensor } from './onnx-file.ts'
 import type { TrainingFacts } from './training-facts.ts'
-import { imageView, type StepWriter, shapeOf, type View } from './views.ts'
+import { createImageView, getViewShape, type StepWriter, type View } from './views.ts'
 
 /**
- * factor x + offset. Numbers are carried along, because most of them belong to an attention or a
- * GELU that has them built in.
+ * A pending map factor * x + offset. It is not applied at once, because most scalars belong to an
+ * attention or a GELU whose kernel has them built in.
  */
-export interface Scaled {
+export interface PendingAffine {
   factor: number
   offset: number
 }
 
-/** It depends on the images. */
-export interface Activation extends View, Scaled {
+/** A tensor that depends on the images. */
+export interface Activation extends View, PendingAffine {
   kind: 'activation'
 }
 
-/** A tensor of the state_dict. Each of `axes` is one of its own, or null for an added one. */
-export interface Stored {
-  kind: 'stored'
+/**
+ * A parameter or buffer of the state_dict, possibly transposed or with added axes of size 1. `axes`
+ * has, for each axis of `shape`, the axis of `tensor`, or null for an added one.
+ */
+export interface Parameter {
+  kind: 'parameter'
   tensor: OnnxTensor
   shape: number[]
   axes: (number | null)[]
 }
 
-/** The beginnings of what is one layer here, and several nodes in the file. */
-type Unfinished =
-  | { kind: 'normalized'; x: Activation; groups: number; epsilon: number; scale?: OriginalTensor }
+/**
+ * A partly recognized pattern of several ONNX nodes that will become one layer. `valueDescriptions`
+ * says what each kind is.
+ */
+type PartialPattern =
   | {
-      kind: 'scores'
+      kind: 'pendingGroupNorm'
+      x: Activation
+      groups: number
+      epsilon: number
+      scale?: OriginalTensor
+    }
+  | {
+      kind: 'attentionScores'
       query: Activation
       key: Activation
       factor: number
       isSoftmax: boolean
       shape: number[]
     }
-  | { kind: 'prepended'; token: Stored; x: Activation; shape: number[] }
-  | ({ kind: 'erf'; x: Activation } & Scaled)
-  /** Uniform random numbers; with `keep`, whether they are below it. */
-  | { kind: 'mask'; shape: number[]; keep?: number; factor: number }
+  | { kind: 'tokensWithClassToken'; token: Parameter; x: Activation; shape: number[] }
+  | ({ kind: 'erf'; x: Activation } & PendingAffine)
+  /**
+   * Uniform random numbers. With `keepProbability`, the dropout mask of those that are below that probability.
+   */
+  | { kind: 'mask'; shape: number[]; keepProbability?: number; factor: number }
   | { kind: 'probabilities'; x: Activation }
 
 export type Value =
   | Constant
-  | Stored
+  | Parameter
   | Activation
-  | Unfinished
+  | PartialPattern
   | { kind: 'sequence'; parts: Value[] }
 
-const described: Record<Value['kind'], string> = {
+const valueDescriptions: Record<Value['kind'], string> = {
   constant: 'a constant',
-  stored: 'a parameter',
+  parameter: 'a parameter',
   activation: 'a value that depends on the images',
-  normalized: 'a GroupNorm or InstanceNorm',
-  scores: 'attention scores, which may only be scaled before their softmax',
-  prepended: 'a class token without a position embedding after it',
+  pendingGroupNorm: 'a GroupNorm or InstanceNorm',
+  attentionScores: 'attention scores, which may only be scaled before their softmax',
+  tokensWithClassToken: 'a class token without a position embedding after it',
   erf: 'an erf that is no part of a GELU',
   mask: 'random numbers that are no dropout',
   probabilities: 'a softmax that is neither part of an attention nor the output',
   sequence: 'a sequence',
 }
 
-export const cannotTake = (...values: Value[]) =>
-  unsupported(`cannot take ${values.map(({ kind }) => described[kind]).join(' and ')}`)
+export const createOperandError = (...values: Value[]) =>
+  createImportError(
+    `cannot take ${values.map(({ kind }) => valueDescriptions[kind]).join(' and ')}`,
+  )
 
-export function shapeOfValue(value: Value): number[] {
-  if (value.kind === 'sequence') throw cannotTake(value)
-  return 'shape' in value ? value.shape : shapeOf('x' in value ? value.x : value)
+export function getValueShape(value: Value): number[] {
+  if (value.kind === 'sequence') throw createOperandError(value)
+  return 'shape' in value ? value.shape : getViewShape('x' in value ? value.x : value)
 }
 
-export const activationOf = (
+export const toActivation = (
   view: View,
-  { factor, offset }: Scaled = { factor: 1, offset: 0 },
+  { factor, offset }: PendingAffine = { factor: 1, offset: 0 },
 ): Activation => ({
   kind: 'activation',
   wire: view.wire,
@@ -93,175 +117,197 @@ export const activationOf = (
   offset,
 })
 
-export const storedOf = (tensor: OnnxTensor): Stored => ({
-  kind: 'stored',
+export const toParameter = (tensor: OnnxTensor): Parameter => ({
+  kind: 'parameter',
   tensor,
   shape: tensor.shape,
   axes: [...tensor.shape.keys()],
 })
 
-/** Constants in the file are rounded to float32. */
+/** Compares with a tolerance, because constants in the file are rounded to float32. */
 export const isNear = (a: number, b: number): boolean =>
   Math.abs(a - b) <= 1e-5 * Math.max(Math.abs(b), 1e-3)
 
 /**
- * The tensor for a step that takes these axes of it, in this order. All others must have size 1.
+ * Returns the name, shape and axis permutation with which a step uses a parameter, so that it gets
+ * these axes in this order. All other axes must have size 1.
  */
-export function inOrder({ tensor, shape, axes }: Stored, wanted: number[]): OriginalTensor {
-  const own = wanted.flatMap((axis) => axes[axis] ?? [])
+export function arrangeParameter(
+  { tensor, shape, axes }: Parameter,
+  wantedAxes: number[],
+): OriginalTensor {
+  const tensorAxes = wantedAxes.flatMap((axis) => axes[axis] ?? [])
   if (
-    computeProduct(wanted.map((axis) => shape[axis])) !== computeProduct(tensor.shape) ||
-    computeProduct(own.map((axis) => tensor.shape[axis])) !== computeProduct(tensor.shape)
+    computeProduct(wantedAxes.map((axis) => shape[axis])) !== computeProduct(tensor.shape) ||
+    computeProduct(tensorAxes.map((axis) => tensor.shape[axis])) !== computeProduct(tensor.shape)
   )
-    throw unsupported(`cannot take ${tensor.name} with the shape [${shape}]`)
-  const order = [...[...tensor.shape.keys()].filter((axis) => !own.includes(axis)), ...own]
+    throw createImportError(`cannot take ${tensor.name} with the shape [${shape}]`)
+  const order = [
+    ...[...tensor.shape.keys()].filter((axis) => !tensorAxes.includes(axis)),
+    ...tensorAxes,
+  ]
   return order.every((axis, i) => axis === i)
     ? [tensor.name, tensor.shape]
     : [tensor.name, tensor.shape, order]
 }
 
-/** What lasts from node to node. */
+/** The state that all nodes of one translation share. */
 export interface Translation {
   writer: StepWriter
-  /** sentences about what is trained differently than in PyTorch */
+  /** Sentences for the user about what is trained differently than in PyTorch. */
   notes: Set<string>
   facts: TrainingFacts
-  /** constants that have become tensors of steps */
-  made: OnnxTensor[]
+  /** The constants that have become frozen tensors of steps. */
+  createdTensors: OnnxTensor[]
 }
 
-type OwnPart<One> = One extends GraphStep ? Omit<One, 'from'> : never
+type StepWithoutInputs<Step> = Step extends GraphStep ? Omit<Step, 'from'> : never
 
-/** A node with its inputs. Those that are left out are undefined. */
-export class Call {
+/** One ONNX node with the values of its inputs. Omitted optional inputs are undefined. */
+export class NodeContext {
   readonly writer: StepWriter
 
   constructor(
     readonly node: OnnxNode,
     readonly inputs: (Value | undefined)[],
-    /** the operators that take its output */
-    readonly readers: string[],
+    /** The names of the operators that consume the node's output. */
+    readonly consumerOps: string[],
     readonly translation: Translation,
   ) {
     this.writer = translation.writer
   }
 
-  input(i: number): Value {
+  getInput(i: number): Value {
     const value = this.inputs[i]
-    if (!value) throw unsupported(`lacks its input ${i + 1}`)
+    if (!value) throw createImportError(`lacks its input ${i + 1}`)
     return value
   }
 
-  /** Whether training leaves it as it is. */
+  /** Returns whether x is a constant or a frozen parameter. */
   isFixed = (x: Value): boolean =>
-    x.kind === 'constant' || (x.kind === 'stored' && this.translation.facts.isFrozen(x.tensor.name))
+    x.kind === 'constant' ||
+    (x.kind === 'parameter' && this.translation.facts.isFrozen(x.tensor.name))
 
-  /** A frozen tensor as a constant, and anything else as it is. */
-  asConstant(x: Value): Value {
-    if (x.kind !== 'stored' || !this.isFixed(x)) return x
-    const source = (index: number[]) =>
+  /** Converts a frozen parameter to a constant, and returns any other value unchanged. */
+  toConstantIfFrozen(x: Value): Value {
+    if (x.kind !== 'parameter' || !this.isFixed(x)) return x
+    const toSourceIndex = (index: number[]) =>
       x.tensor.shape.map((size, axis) => (size > 1 ? index[x.axes.indexOf(axis)] : 0))
-    return moved(constantOf(x.tensor), x.shape, source)
+    return reindexConstant(readTensorAsConstant(x.tensor), x.shape, toSourceIndex)
   }
 
-  /** A constant as a frozen tensor. */
-  asStored({ shape, values }: Pick<Constant, 'shape' | 'values'>): Stored {
-    const { made } = this.translation
-    made.push({
-      name: `${UNNAMED}${made.length + 1}`,
+  /** Registers a constant as a frozen parameter. */
+  toFrozenParameter({ shape, values }: Pick<Constant, 'shape' | 'values'>): Parameter {
+    const { createdTensors } = this.translation
+    createdTensors.push({
+      name: `${SYNTHETIC_TENSOR_PREFIX}${createdTensors.length + 1}`,
       shape,
-      type: FLOAT,
-      listed: values,
+      type: ONNX_FLOAT,
+      typedValues: values,
       external: new Map(),
     })
-    return storedOf(made[made.length - 1])
+    return toParameter(createdTensors[createdTensors.length - 1])
   }
 
-  /** Stands in for a weight or a bias that a normalization lacks. */
-  filled = (channels: number, value: number): OriginalTensor =>
-    inOrder(this.asStored(constant([channels], () => value)), [0])
+  /** Returns a constant tensor that replaces a normalization's absent weight or bias. */
+  createFilledTensor = (channels: number, value: number): OriginalTensor =>
+    arrangeParameter(this.toFrozenParameter(createConstant([channels], () => value)), [0])
 
-  /** Ends a GroupNorm with the tensors that it has so far. Anything else stays as it is. */
-  finished(value: Value, bias?: OriginalTensor): Value {
-    if (value.kind !== 'normalized') return value
+  /**
+   * Adds the step of a pending GroupNorm with the parameters found so far. Returns any other value
+   * unchanged.
+   */
+  finishGroupNorm(value: Value, bias?: OriginalTensor): Value {
+    if (value.kind !== 'pendingGroupNorm') return value
     const { x, groups, epsilon, scale } = value
-    const channels = shapeOf(x)[1]
-    return this.onImage(x, {
+    const channels = getViewShape(x)[1]
+    return this.addImageStep(x, {
       op: 'group-norm',
       groups,
       epsilon,
-      tensors: [scale ?? this.filled(channels, 1), bias ?? this.filled(channels, 0)],
+      tensors: [
+        scale ?? this.createFilledTensor(channels, 1),
+        bias ?? this.createFilledTensor(channels, 0),
+      ],
     })
   }
 
-  private of<Kind extends Value['kind']>(
+  private expectKind<Kind extends Value['kind']>(
     kind: Kind,
     i: number,
     value: Value,
   ): Extract<Value, { kind: Kind }> {
     if (value.kind !== kind)
-      throw unsupported(
-        `${cannotTake(value).message} as its input ${i + 1}; allowed: ${described[kind]}`,
+      throw createImportError(
+        `${createOperandError(value).message} as its input ${i + 1}; allowed: ${valueDescriptions[kind]}`,
       )
     return value as Extract<Value, { kind: Kind }>
   }
 
-  constant = (i: number): Constant => this.of('constant', i, this.asConstant(this.input(i)))
-  stored = (i: number, x = this.input(i)): Stored =>
-    x.kind === 'constant' ? this.asStored(x) : this.of('stored', i, x)
-  scaled = (i: number): Activation => this.of('activation', i, this.finished(this.input(i)))
-  /** An activation whose factor and offset have been applied. */
-  plain = (i: number): Activation => this.applied(this.scaled(i))
+  getConstant = (i: number): Constant =>
+    this.expectKind('constant', i, this.toConstantIfFrozen(this.getInput(i)))
+  getParameter = (i: number, x = this.getInput(i)): Parameter =>
+    x.kind === 'constant' ? this.toFrozenParameter(x) : this.expectKind('parameter', i, x)
+  /** Returns an input activation whose factor and offset may still be pending. */
+  getPendingActivation = (i: number): Activation =>
+    this.expectKind('activation', i, this.finishGroupNorm(this.getInput(i)))
+  /** Returns an input activation with its factor and offset applied. */
+  getActivation = (i: number): Activation => this.applyPendingAffine(this.getPendingActivation(i))
 
-  applied(x: Activation): Activation {
+  applyPendingAffine(x: Activation): Activation {
     const { factor, offset } = x
     return isNear(factor, 1) && isNear(offset, 0)
-      ? activationOf(x)
-      : this.after(x, { op: 'linear', factor, offset })
+      ? toActivation(x)
+      : this.addStep(x, { op: 'linear', factor, offset })
   }
 
   /** Adds a step that keeps the view of its input. */
-  after({ wire, axes }: View, step: OwnPart<GraphStep>): Activation {
-    return activationOf({ axes, wire: this.writer.add({ ...step, from: [wire] }) })
+  addStep({ wire, axes }: View, step: StepWithoutInputs<GraphStep>): Activation {
+    return toActivation({ axes, wire: this.writer.add({ ...step, from: [wire] }) })
   }
 
   /** Adds a step that takes and gives [height, width, channels]. */
-  onImage(x: View, step: OwnPart<GraphStep>): Activation {
-    const wire = this.writer.add({ ...step, from: [this.writer.image(x)] })
-    return activationOf(imageView(wire, x.axes[0], this.writer.shapeAt(wire)))
+  addImageStep(x: View, step: StepWithoutInputs<GraphStep>): Activation {
+    const wire = this.writer.add({ ...step, from: [this.writer.toChannelsLast(x)] })
+    return toActivation(createImageView(wire, x.axes[0], this.writer.getShape(wire)))
   }
 
-  /** @param input where newer opsets have it instead */
-  numbers(name: string, input?: number): number[] | undefined {
-    if (input !== undefined && this.inputs[input]) return this.constant(input).values
+  /**
+   * Reads an attribute that is a list of numbers.
+   * @param input the index of the input that replaces the attribute in newer opsets
+   */
+  readNumbers(name: string, input?: number): number[] | undefined {
+    if (input !== undefined && this.inputs[input]) return this.getConstant(input).values
     const value = this.node.attributes.get(name)
     if (value === undefined || Array.isArray(value)) return value
     if (typeof value === 'string')
-      throw unsupported(`has ${name} ${quoteValue(value)}; allowed: numbers`)
-    return constantOf(value).values
+      throw createImportError(`has ${name} ${quoteValue(value)}; allowed: numbers`)
+    return readTensorAsConstant(value).values
   }
 
-  number(name: string, usual: number, input?: number): number {
-    return this.numbers(name, input)?.[0] ?? usual
+  readNumber(name: string, defaultValue: number, input?: number): number {
+    return this.readNumbers(name, input)?.[0] ?? defaultValue
   }
 
-  /** The first of `allowed` is the default. */
-  oneOf<Word extends string | number>(name: string, allowed: readonly Word[]): Word {
-    const given = [this.node.attributes.get(name) ?? allowed[0]].flat()
-    const word = allowed.find((one) => given.every((part) => part === one))
-    if (word === undefined)
-      throw unsupported(
+  /**
+   * Reads an attribute that must have one of the allowed values. The first of them is the default.
+   */
+  readChoice<Choice extends string | number>(name: string, allowed: readonly Choice[]): Choice {
+    const attributeValues = [this.node.attributes.get(name) ?? allowed[0]].flat()
+    const choice = allowed.find((candidate) => attributeValues.every((part) => part === candidate))
+    if (choice === undefined)
+      throw createImportError(
         `has ${name} ${quoteValue(this.node.attributes.get(name))}; allowed: ${allowed.join(', ')}`,
       )
-    return word
+    return choice
   }
 
-  /** Negative axes count from the end. */
-  axis(given: number, rank: number): number {
-    if (!Number.isInteger(given) || given < -rank || given >= rank)
-      throw unsupported(`has the axis ${given}, of a tensor with ${rank}`)
-    return (given + rank) % rank
+  /** Checks an axis, and resolves a negative one, which counts from the end. */
+  resolveAxis(axis: number, rank: number): number {
+    if (!Number.isInteger(axis) || axis < -rank || axis >= rank)
+      throw createImportError(`has the axis ${axis}, of a tensor with ${rank}`)
+    return (axis + rank) % rank
   }
 }
 
-export type Operator = (call: Call) => Value | Value[]
+export type Operator = (context: NodeContext) => Value | Value[]

@@ -1,9 +1,9 @@
 /*
  * ONNX computes with [batch, channels, height, width], and moves axes freely. The lab keeps the
- * batch first and the channels last. So a tensor of the file is a view of a step's output: each of
- * its axes is a list of strided dimensions of that memory. Transposing and reshaping only change
- * the view, and memory is copied when an operator needs another order than it finds. ResNets and
- * ViTs need no copy at all.
+ * batch first and the channels last. So a tensor of the file is a view of a wire (the output of a
+ * step, which is a layer of the lab's graph): each of its axes is a list of strided dimensions of
+ * the wire's memory. Transposing and reshaping only change the view, and memory is copied when an
+ * operator needs another order than it finds. ResNets and ViTs need no copy at all.
  */
 
 import {
@@ -14,32 +14,36 @@ import {
   type LayerGraph,
   ModelBuilder,
 } from '../../../engine/index.ts'
-import { unsupported } from './constants.ts'
+import { createImportError } from './constants.ts'
 
-/** Dimensions of size 1 are left out. */
+/**
+ * One strided dimension of a wire's memory. Dimensions of size 1 are left out, so an axis may be
+ * empty.
+ */
 export interface Dimension {
   size: number
-  /** within one example; infinite for the batch */
+  /** The stride within one example. It is infinite for the batch dimension. */
   stride: number
 }
 
 export interface View {
-  /** the number of a step */
+  /** The number of the step whose output this views. Steps count from 1, and 0 is the images. */
   wire: number
   axes: Dimension[][]
 }
 
-export const isBatch = ({ stride }: Dimension): boolean => stride === Number.POSITIVE_INFINITY
-export const sizeOf = (dimensions: Dimension[]): number =>
+export const isBatchDimension = ({ stride }: Dimension): boolean =>
+  stride === Number.POSITIVE_INFINITY
+export const multiplySizes = (dimensions: Dimension[]): number =>
   computeProduct(dimensions.map(({ size }) => size))
-export const shapeOf = ({ axes }: View): number[] => axes.map(sizeOf)
-export const axisOf = (size: number, stride: number): Dimension[] =>
+export const getViewShape = ({ axes }: View): number[] => axes.map(multiplySizes)
+export const createAxis = (size: number, stride: number): Dimension[] =>
   size > 1 ? [{ size, stride }] : []
-export const inMemoryOrder = (dimensions: Dimension[]): Dimension[] =>
-  dimensions.filter((one) => !isBatch(one)).sort((a, b) => b.stride - a.stride)
+export const sortByMemoryOrder = (dimensions: Dimension[]): Dimension[] =>
+  dimensions.filter((dimension) => !isBatchDimension(dimension)).sort((a, b) => b.stride - a.stride)
 
-/** Joins neighbors that are also neighbors in memory. */
-function merged(dimensions: Dimension[]): Dimension[] {
+/** Merges adjacent dimensions that are also contiguous in memory. */
+function mergeContiguous(dimensions: Dimension[]): Dimension[] {
   const runs: Dimension[] = []
   for (const { size, stride } of dimensions) {
     const last = runs.at(-1)
@@ -50,18 +54,18 @@ function merged(dimensions: Dimension[]): Dimension[] {
 }
 
 /** Divides dimensions into axes of these sizes, as a reshape does. */
-export function regrouped(dimensions: Dimension[], sizes: number[]): Dimension[][] {
-  const left = merged(dimensions)
+export function regroupDimensions(dimensions: Dimension[], sizes: number[]): Dimension[][] {
+  const remaining = mergeContiguous(dimensions)
   return sizes.map((size) => {
     const axis: Dimension[] = []
-    for (let wanted = size; wanted > 1; wanted = size / sizeOf(axis)) {
-      const next = left.shift()
-      if (next && wanted % next.size === 0) axis.push(next)
-      else if (next && next.size % wanted === 0 && !isBatch(next)) {
-        axis.push({ size: wanted, stride: (next.stride * next.size) / wanted })
-        left.unshift({ size: next.size / wanted, stride: next.stride })
+    for (let missingSize = size; missingSize > 1; missingSize = size / multiplySizes(axis)) {
+      const next = remaining.shift()
+      if (next && missingSize % next.size === 0) axis.push(next)
+      else if (next && next.size % missingSize === 0 && !isBatchDimension(next)) {
+        axis.push({ size: missingSize, stride: (next.stride * next.size) / missingSize })
+        remaining.unshift({ size: next.size / missingSize, stride: next.stride })
       } else
-        throw unsupported(
+        throw createImportError(
           `divides the batch, or mixes channels with positions, for the shape [${sizes}]`,
         )
     }
@@ -69,174 +73,201 @@ export function regrouped(dimensions: Dimension[], sizes: number[]): Dimension[]
   })
 }
 
-/** The view with these axes of a wire whose memory has their dimensions in this order. */
-export function viewOf(wire: number, axes: Dimension[][], order: Dimension[]): View {
-  const strided = (one: Dimension) =>
-    isBatch(one) ? one : { size: one.size, stride: sizeOf(order.slice(order.indexOf(one) + 1)) }
-  return { wire, axes: axes.map((axis) => axis.map(strided)) }
+/** Returns a view with these axes, for a wire whose memory has their dimensions in this order. */
+export function createView(wire: number, axes: Dimension[][], order: Dimension[]): View {
+  const assignStride = (dimension: Dimension) =>
+    isBatchDimension(dimension)
+      ? dimension
+      : { size: dimension.size, stride: multiplySizes(order.slice(order.indexOf(dimension) + 1)) }
+  return { wire, axes: axes.map((axis) => axis.map(assignStride)) }
 }
 
-/** The view of a channels-last wire as [batch, channels, height, width]. */
-export const imageView = (
+/** Views a channels-last wire as [batch, channels, height, width]. */
+export const createImageView = (
   wire: number,
   batch: Dimension[],
   [height, width, channels]: number[],
 ): View => ({
   wire,
-  axes: [batch, axisOf(channels, 1), axisOf(height, width * channels), axisOf(width, channels)],
+  axes: [
+    batch,
+    createAxis(channels, 1),
+    createAxis(height, width * channels),
+    createAxis(width, channels),
+  ],
 })
 
-/** Writes the steps of a graph. A builder follows them, to know their shapes. */
+/** Collects the steps of a graph. Each is also added to a ModelBuilder, which infers its shape. */
 export class StepWriter {
   private readonly steps: GraphStep[] = []
-  private readonly g: ModelBuilder
+  private readonly builder: ModelBuilder
+  /** The builder's node for each wire. */
   private readonly wires: number[]
 
   constructor(input: LayerGraph['input']) {
-    this.g = new ModelBuilder(input)
-    this.wires = [this.g.input]
+    this.builder = new ModelBuilder(input)
+    this.wires = [this.builder.input]
   }
 
-  /** Undefined for the images. */
-  stepAt(wire: number): GraphStep | undefined {
+  /** Returns the step that produces a wire, or undefined for the images. */
+  getStep(wire: number): GraphStep | undefined {
     return this.steps[wire - 1]
   }
 
-  shapeAt(wire: number): number[] {
-    return this.g.shapeOf(this.wires[wire])
+  getShape(wire: number): number[] {
+    return this.builder.shapeOf(this.wires[wire])
   }
 
+  /** Appends a step, and returns its wire. */
   add(step: GraphStep): number {
     // Steps that were replaced by fused ones are still counted.
     if (this.steps.length > 4 * IMPORT_LIMITS.steps)
-      throw unsupported(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
-    this.wires.push(addGraphStep(this.g, step, this.wires))
+      throw createImportError(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
+    this.wires.push(addGraphStep(this.builder, step, this.wires))
     return this.steps.push(step)
   }
 
-  /** The wire whose memory this one only gives another shape. */
-  source(wire: number): number {
-    const step = this.stepAt(wire)
+  /** Returns the input of a reshape step, and any other wire unchanged. */
+  skipReshape(wire: number): number {
+    const step = this.getStep(wire)
     return step?.op === 'reshape' ? step.from[0] : wire
   }
 
-  reshaped(wire: number, shape: number[]): number {
-    const same = [wire, this.source(wire)].find(
-      (one) => String(this.shapeAt(one)) === String(shape),
+  reshape(wire: number, shape: number[]): number {
+    const matchingWire = [wire, this.skipReshape(wire)].find(
+      (candidate) => String(this.getShape(candidate)) === String(shape),
     )
-    return same ?? this.add({ op: 'reshape', from: [this.source(wire)], shape })
+    return matchingWire ?? this.add({ op: 'reshape', from: [this.skipReshape(wire)], shape })
   }
 
   /** Returns the same tensor, with its memory in this order of all its dimensions but the batch. */
-  laidOut(view: View, order: Dimension[]): View {
-    const runs = merged(order)
-    const stored = inMemoryOrder(runs)
-    const sizes = stored.map(({ size }) => size)
+  arrange(view: View, order: Dimension[]): View {
+    const runs = mergeContiguous(order)
+    const storedRuns = sortByMemoryOrder(runs)
+    const sizes = storedRuns.map(({ size }) => size)
     const wire =
       runs.length > 1
         ? this.add({
             op: 'transpose',
-            from: [this.reshaped(view.wire, sizes)],
-            order: runs.map((run) => stored.indexOf(run)),
+            from: [this.reshape(view.wire, sizes)],
+            order: runs.map((run) => storedRuns.indexOf(run)),
           })
         : view.wire
-    return viewOf(wire, view.axes, order)
+    return createView(wire, view.axes, order)
   }
 
   /**
-   * Returns the same tensor with these axes last in memory, in this order. They are the last axis
-   * of its wire, or several of the last.
+   * Returns the same tensor with these axes innermost in memory, in this order. With `asOneAxis`,
+   * they form the last axis of its wire; otherwise they may span several trailing axes.
    */
-  innermost(view: View, axes: number[], asOne = true): View {
+  moveInnermost(view: View, axes: number[], asOneAxis = true): View {
     const inner = axes.flatMap((axis) => view.axes[axis])
-    if (inner.some(isBatch)) throw unsupported('computes across the images of a batch')
-    const outer = inMemoryOrder(view.axes.flat().filter((one) => !inner.includes(one)))
-    const laid = this.laidOut(view, [...outer, ...inner])
-    const shape = this.shapeAt(laid.wire)
-    const fits = shape.some(
-      (_, first) =>
-        computeProduct(shape.slice(first)) === sizeOf(inner) &&
-        (!asOne || first === shape.length - 1),
+    if (inner.some(isBatchDimension))
+      throw createImportError('computes across the images of a batch')
+    const outer = sortByMemoryOrder(
+      view.axes.flat().filter((dimension) => !inner.includes(dimension)),
     )
-    return fits && (outer.length > 0 || !asOne)
-      ? laid
-      : {
-          ...laid,
-          wire: this.reshaped(laid.wire, [
-            ...(outer.length > 0 ? [sizeOf(outer)] : []),
-            sizeOf(inner),
-          ]),
-        }
+    const arranged = this.arrange(view, [...outer, ...inner])
+    const shape = this.getShape(arranged.wire)
+    const hasFittingShape = shape.some(
+      (_, first) =>
+        computeProduct(shape.slice(first)) === multiplySizes(inner) &&
+        (!asOneAxis || first === shape.length - 1),
+    )
+    if (hasFittingShape && (outer.length > 0 || !asOneAxis)) return arranged
+    const flatShape =
+      outer.length > 0 ? [multiplySizes(outer), multiplySizes(inner)] : [multiplySizes(inner)]
+    return { ...arranged, wire: this.reshape(arranged.wire, flatShape) }
   }
 
   /** Returns the wire [height, width, channels] of a tensor [batch, channels, height, width]. */
-  image(view: View): number {
-    const [batch, ...own] = view.axes
-    if (own.length !== 3 || !batch.every(isBatch) || own.flat().some(isBatch))
-      throw unsupported(`takes [${shapeOf(view)}]; allowed: [batch, channels, height, width]`)
-    const axes = [own[1], own[2], own[0]]
-    return this.reshaped(this.laidOut(view, axes.flat()).wire, axes.map(sizeOf))
+  toChannelsLast(view: View): number {
+    const [batch, ...imageAxes] = view.axes
+    if (
+      imageAxes.length !== 3 ||
+      !batch.every(isBatchDimension) ||
+      imageAxes.flat().some(isBatchDimension)
+    )
+      throw createImportError(
+        `takes [${getViewShape(view)}]; allowed: [batch, channels, height, width]`,
+      )
+    const [channels, height, width] = imageAxes
+    const axes = [height, width, channels]
+    return this.reshape(this.arrange(view, axes.flat()).wire, axes.map(multiplySizes))
   }
 
   /**
-   * Returns the wire of `other` with the memory order of `model`. They differ at most in the size
-   * of one axis, whose place is given.
+   * Returns the wire of `other` in a memory order that is given in the dimensions of `reference`.
+   * The two may differ in the size of `ownAxis`, whose place in the order is marked by 'own'.
    */
-  laidOutLike(model: View, order: (Dimension | 'own')[], other: View, ownAxis = -1): number {
-    const parts = model.axes.map((axis, i) =>
+  arrangeLike(reference: View, order: (Dimension | 'own')[], other: View, ownAxis = -1): number {
+    const parts = reference.axes.map((axis, i) =>
       i === ownAxis
         ? [other.axes[i]]
-        : regrouped(
+        : regroupDimensions(
             other.axes[i],
             axis.map(({ size }) => size),
           ),
     )
-    const partOf = (one: Dimension | 'own') => {
-      const axis =
-        one === 'own' ? ownAxis : model.axes.findIndex((dimensions) => dimensions.includes(one))
-      return parts[axis][one === 'own' ? 0 : model.axes[axis].indexOf(one)]
+    const findCounterpart = (dimension: Dimension | 'own') => {
+      if (dimension === 'own') return parts[ownAxis][0]
+      const axis = reference.axes.findIndex((dimensions) => dimensions.includes(dimension))
+      return parts[axis][reference.axes[axis].indexOf(dimension)]
     }
-    const wanted = order.flatMap(partOf)
-    if (wanted.some(isBatch)) throw unsupported('combines tensors whose batch is on different axes')
-    return this.laidOut({ wire: other.wire, axes: parts.map((axis) => axis.flat()) }, wanted).wire
+    const otherOrder = order.flatMap(findCounterpart)
+    if (otherOrder.some(isBatchDimension))
+      throw createImportError('combines tensors whose batch is on different axes')
+    return this.arrange({ wire: other.wire, axes: parts.map((axis) => axis.flat()) }, otherOrder)
+      .wire
   }
 
-  /** The steps on which the output depends, numbered anew. */
-  stepsFor(output: number): GraphStep[] {
-    const needed = new Set([output])
+  /** Returns the steps on which the output depends, renumbered without gaps. */
+  extractSteps(output: number): GraphStep[] {
+    const neededWires = new Set([output])
     for (let wire = output; wire > 0; wire--)
-      if (needed.has(wire)) for (const input of this.steps[wire - 1].from) needed.add(input)
-    const kept = [0, ...[...needed].filter((wire) => wire > 0).sort((a, b) => a - b)]
-    const numbers = new Map(kept.map((wire, number) => [wire, number]))
-    return kept.slice(1).map((wire) => ({
+      if (neededWires.has(wire))
+        for (const input of this.steps[wire - 1].from) neededWires.add(input)
+    const keptWires = [0, ...[...neededWires].filter((wire) => wire > 0).sort((a, b) => a - b)]
+    const newNumbers = new Map(keptWires.map((wire, number) => [wire, number]))
+    return keptWires.slice(1).map((wire) => ({
       ...this.steps[wire - 1],
-      from: this.steps[wire - 1].from.map((input) => numbers.get(input) ?? 0),
+      from: this.steps[wire - 1].from.map((input) => newNumbers.get(input) ?? 0),
     }))
   }
 }
 
 /**
- * The dimensions that come before and after an axis in memory. One of size 1 counts as the last.
+ * Returns the dimensions before and after an axis in memory. An axis of size 1 counts as innermost.
  */
-export function around(view: View, axis: number): { outer: Dimension[]; inner: Dimension[] } {
-  const own = view.axes[axis]
-  if (own.some(isBatch)) throw unsupported('slices, pads or joins the batch')
-  const others = inMemoryOrder(view.axes.flat().filter((one) => !own.includes(one)))
-  const least = inMemoryOrder(own).at(-1)?.stride ?? 0
+export function splitAroundAxis(
+  view: View,
+  axis: number,
+): { outer: Dimension[]; inner: Dimension[] } {
+  const axisDimensions = view.axes[axis]
+  if (axisDimensions.some(isBatchDimension))
+    throw createImportError('slices, pads or joins the batch')
+  const others = sortByMemoryOrder(
+    view.axes.flat().filter((dimension) => !axisDimensions.includes(dimension)),
+  )
+  const minStride = sortByMemoryOrder(axisDimensions).at(-1)?.stride ?? 0
   return {
-    outer: others.filter(({ stride }) => stride > least),
-    inner: others.filter(({ stride }) => stride < least),
+    outer: others.filter(({ stride }) => stride > minStride),
+    inner: others.filter(({ stride }) => stride < minStride),
   }
 }
 
-/** The view of a wire [outer, size, inner], in which one axis has a new size. */
-export function resized(
+/** Returns the view of a wire [outer, size, inner], which is like `view` with one axis resized. */
+export function resizeViewAxis(
   view: View,
   axis: number,
   size: number,
   wire: number,
-  { outer, inner } = around(view, axis),
+  { outer, inner } = splitAroundAxis(view, axis),
 ): View {
-  const own = axisOf(size, 0)
-  return viewOf(wire, view.axes.with(axis, own), [...outer, ...own, ...inner])
+  const axisDimensions = createAxis(size, 0)
+  return createView(wire, view.axes.with(axis, axisDimensions), [
+    ...outer,
+    ...axisDimensions,
+    ...inner,
+  ])
 }

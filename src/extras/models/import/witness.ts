@@ -17,133 +17,133 @@ import {
   sum,
   truncateText,
 } from '../../../engine/index.ts'
-import { inOriginalLayout, permuted } from '../export/state-dict.ts'
-import { unsupported } from './constants.ts'
+import { permuteAxes, toOriginalLayout } from '../export/state-dict.ts'
+import { createImportError } from './constants.ts'
 
-const BUCKETS = 16
+const SKETCH_BUCKETS = 16
 
-/** `rounding` is the distance of PyTorch's own float32 from the values. */
-const result = z.object({ values: z.array(z.number()).min(1), rounding: z.number().min(0) })
+/** One result of PyTorch. `rounding` is the distance between its float32 and float64 values. */
+const resultSchema = z.object({ values: z.array(z.number()).min(1), rounding: z.number().min(0) })
 export const witnessSchema = z.object({
   torch: z.string().max(40),
   examples: z.int().min(2).max(16),
-  logits: result,
-  loss: result,
-  gradients: z.array(z.tuple([z.string(), result])),
+  logits: resultSchema,
+  loss: resultSchema,
+  gradients: z.array(z.tuple([z.string(), resultSchema])),
 })
 export type Witness = z.output<typeof witnessSchema>
 
-/** An error may be so many times PyTorch's own. */
-const TIMES = 5
+/** The lab's error may be this many times PyTorch's own float32 rounding error. */
+const ROUNDING_ERROR_FACTOR = 5
 /**
- * It may always be this large. One input of a ReLU that rounds to the other side of zero changes a
- * gradient by a few percent.
+ * These relative errors are always allowed. One input of a ReLU that rounds to the other side of
+ * zero changes a gradient by a few percent.
  */
 const MIN_TOLERANCE = { output: 1e-3, gradient: 5e-2 }
-/** Of the longest gradient. A bias before BatchNorm has none, apart from rounding errors. */
-const NEGLIGIBLE = 1e-4
+/**
+ * Gradients below this fraction of the largest gradient norm are not compared. The gradient of a
+ * bias before BatchNorm is zero, apart from rounding errors.
+ */
+const NEGLIGIBLE_GRADIENT_FRACTION = 1e-4
 
-/** From -1 to 1, and exact in float32. */
-const noiseAt = (i: number) => (mixBits(i + 1) >>> 16) / 32_768 - 1
-const noise = (count: number, factor: number) =>
-  new Float32Array(count).map((_, i) => factor * noiseAt(i))
+/** Returns pseudorandom number i, which lies between -1 and 1 and is exact in float32. */
+const computeNoise = (i: number) => (mixBits(i + 1) >>> 16) / 32_768 - 1
+const createNoise = (count: number, factor: number) =>
+  new Float32Array(count).map((_, i) => factor * computeNoise(i))
 
-/** A count sketch, which keeps distances in expectation. */
-function sketchOf(values: Float32Array): number[] {
-  const sketch = new Array(BUCKETS).fill(0)
+/** Returns a count sketch of the values, which preserves distances in expectation. */
+function computeSketch(values: Float32Array): number[] {
+  const sketch = new Array(SKETCH_BUCKETS).fill(0)
   for (let i = 0; i < values.length; i++)
-    sketch[i % BUCKETS] += noiseAt(i) < 0 ? -values[i] : values[i]
+    sketch[i % SKETCH_BUCKETS] += computeNoise(i) < 0 ? -values[i] : values[i]
   return sketch
 }
 
-const lengthOf = (values: number[]) => Math.sqrt(sum(values.map((value) => value * value)))
+const computeNorm = (values: number[]) => Math.sqrt(sum(values.map((value) => value * value)))
 
-export interface Witnessed {
+export interface ModelUnderTest {
   graph: LayerGraph
   classes: number
   hasChannelsLast: boolean
-  /** in the lab's layout */
-  valuesOf(tensor: OriginalTensor): Float32Array
+  /** Returns a tensor's values in the lab's memory layout. */
+  readWeights(tensor: OriginalTensor): Float32Array
 }
 
 /**
- * @returns the largest relative errors
- * @throws LabError `model` that names the first result that differs, in the order in which they are
- * computed
+ * Recomputes the witness, and returns the largest relative errors of logits and gradients.
+ * @throws LabError `model` that names the first result that differs, in the order of computation
  */
-export async function checkWitness(witness: Witness, witnessed: Witnessed, backend: Backend) {
-  const own = await recomputed(witness, witnessed, backend)
-  const floor =
-    NEGLIGIBLE *
-    witness.gradients.reduce((most, [, { values }]) => Math.max(most, lengthOf(values)), 0)
-  const errorOf = (
-    what: string,
-    mine: number[],
+export async function checkWitness(witness: Witness, model: ModelUnderTest, backend: Backend) {
+  const labResults = await recomputeWitness(witness, model, backend)
+  const negligibleNorm =
+    NEGLIGIBLE_GRADIENT_FRACTION *
+    witness.gradients.reduce((maximum, [, { values }]) => Math.max(maximum, computeNorm(values)), 0)
+  const checkError = (
+    subject: string,
+    labValues: number[],
     { values, rounding }: Witness['loss'],
     kind: keyof typeof MIN_TOLERANCE,
   ) => {
-    const length = Math.max(lengthOf(values), lengthOf(mine), Number.MIN_VALUE)
-    if (kind === 'gradient' && length < floor && rounding > 0) return 0
-    const error = lengthOf(values.map((value, i) => value - (mine[i] ?? 0))) / length
-    const allowed = Math.max(MIN_TOLERANCE[kind], (TIMES * rounding) / length)
-    if (error <= allowed) return error
+    const norm = Math.max(computeNorm(values), computeNorm(labValues), Number.MIN_VALUE)
+    if (kind === 'gradient' && norm < negligibleNorm && rounding > 0) return 0
+    const error = computeNorm(values.map((value, i) => value - (labValues[i] ?? 0))) / norm
+    const tolerance = Math.max(MIN_TOLERANCE[kind], (ROUNDING_ERROR_FACTOR * rounding) / norm)
+    if (error <= tolerance) return error
     const cause =
       kind === 'gradient'
         ? 'ONNX has no detach(), no_grad() or custom backward; freeze tensors with requires_grad=False'
         : 'The exporter or the lab has changed an operation, as happens with divisor_override'
-    throw unsupported(
-      `would not train as in PyTorch: ${what} off by ${percent(error)}; allowed: ${percent(allowed)}. ${cause}`,
+    throw createImportError(
+      `would not train as in PyTorch: ${subject} off by ${formatPercent(error)}; allowed: ${formatPercent(tolerance)}. ${cause}`,
     )
   }
-  const logits = errorOf('its logits are', own.logits, witness.logits, 'output')
-  errorOf('its loss is', [own.loss], witness.loss, 'output')
-  const order = new Map([...own.gradients.keys()].map((name, i) => [name, i]))
-  const backwards = witness.gradients.toSorted(
+  const logits = checkError('its logits are', labResults.logits, witness.logits, 'output')
+  checkError('its loss is', [labResults.loss], witness.loss, 'output')
+  const order = new Map([...labResults.gradients.keys()].map((name, i) => [name, i]))
+  const gradientsInBackwardOrder = witness.gradients.toSorted(
     ([a], [b]) => (order.get(b) ?? 0) - (order.get(a) ?? 0),
   )
-  const errors = backwards.map(([name, its]) =>
-    errorOf(
+  const errors = gradientsInBackwardOrder.map(([name, expectedGradient]) =>
+    checkError(
       `the gradient of ${truncateText(name)} is`,
-      own.gradients.get(name) ?? [],
-      its,
+      labResults.gradients.get(name) ?? [],
+      expectedGradient,
       'gradient',
     ),
   )
-  return { logits, gradient: errors.reduce((most, error) => Math.max(most, error), 0) }
+  return { logits, gradient: errors.reduce((maximum, error) => Math.max(maximum, error), 0) }
 }
 
-const percent = (share: number) => `${Number((100 * share).toPrecision(2))} %`
+const formatPercent = (share: number) => `${Number((100 * share).toPrecision(2))} %`
 
-async function recomputed(
+async function recomputeWitness(
   { examples, gradients }: Witness,
-  { graph, classes, hasChannelsLast, valuesOf }: Witnessed,
+  { graph, classes, hasChannelsLast, readWeights }: ModelUnderTest,
   backend: Backend,
 ) {
   const steps = graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step))
   const layers = JSON.stringify({ ...graph, steps, normalization: 'dataset', kept: undefined })
   const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
-  const [tensors, trained] = [
-    new Map(listGraphTensors(graph).map((tensor) => [tensor[0], tensor])),
-    new Map(gradients),
-  ]
+  const tensors = new Map(listGraphTensors(graph).map((tensor) => [tensor[0], tensor]))
+  const expectedGradients = new Map(gradients)
   const weights = new Float32Array(model.size + model.stateSize)
-  const places = listTensors(model, weights).map(({ name, values }) => ({
+  const weightViews = listTensors(model, weights).map(({ name, values }) => ({
     name,
     values,
     tensor: tensors.get(name) as OriginalTensor,
   }))
-  for (const { name, values, tensor } of places) {
-    values.set(valuesOf(tensor))
+  for (const { name, values, tensor } of weightViews) {
+    values.set(readWeights(tensor))
     // A head of zeros would hide all gradients before it.
-    if (trained.has(name) && !values.some(Boolean))
-      values.set(permuted(noise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
+    if (expectedGradients.has(name) && !values.some(Boolean))
+      values.set(permuteAxes(createNoise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
   }
   const [height, width, channels] = graph.input
-  const pixels = noise(examples * computeProduct(graph.input), 2)
+  const pixels = createNoise(examples * computeProduct(graph.input), 2)
   const batch = {
     images: hasChannelsLast
       ? pixels
-      : permuted(pixels, [examples, channels, height, width], [0, 2, 3, 1]),
+      : permuteAxes(pixels, [examples, channels, height, width], [0, 2, 3, 1]),
     labels: new Uint8Array(examples).map((_, i) => i % classes),
     seeds: new Uint32Array(examples),
   }
@@ -156,17 +156,17 @@ async function recomputed(
     await runner.gradient(x, batch, g)
     weights.set(await g.read())
     return {
-      // Only their differences count, so that a last softmax changes nothing.
+      // Logits are taken relative to each example's first, so that a final softmax changes nothing.
       logits: [...logits].map((logit, i) => logit - logits[i - (i % classes)]),
       loss: await runner.loss(),
       gradients: new Map(
-        places.map(({ name, values, tensor }) => [
+        weightViews.map(({ name, values, tensor }) => [
           name,
-          sketchOf(inOriginalLayout(values, tensor)),
+          computeSketch(toOriginalLayout(values, tensor)),
         ]),
       ),
     }
   } finally {
-    for (const one of [x, g, runner]) one.dispose()
+    for (const resource of [x, g, runner]) resource.dispose()
   }
 }

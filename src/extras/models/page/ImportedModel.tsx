@@ -5,18 +5,21 @@ import { normalizations, readLayerGraph } from '../../../engine/index.ts'
 import { useOpenedModel } from './imported-model.ts'
 import { importTexts } from './texts.ts'
 
-/** Stands in the form for the graph of an imported model, which is nothing to type in. */
+/**
+ * Shows the file and the normalization of an imported model in the settings form, in place of its
+ * layer graph, which cannot be edited by hand.
+ */
 export function ImportedModel({ layers }: { layers: string }) {
   const { label, help, names } = importTexts.normalization
   const { file, normalization } = readLayerGraph(layers)
-  const { read } = useOpenedModel()
+  const { parsedModel } = useOpenedModel()
   const value = JSON.stringify(normalization)
-  const data = Object.entries(normalizations).map(([name, one]) => ({
-    value: JSON.stringify(one),
+  const options = Object.entries(normalizations).map(([name, preset]) => ({
+    value: JSON.stringify(preset),
     label: names[name],
   }))
-  if (normalization !== 'dataset' && !data.some((one) => one.value === value))
-    data.push({ value, label: `${normalization.mean}/${normalization.std}` })
+  if (normalization !== 'dataset' && !options.some((option) => option.value === value))
+    options.push({ value, label: `${normalization.mean}/${normalization.std}` })
   return (
     <>
       <TextInput
@@ -26,19 +29,21 @@ export function ImportedModel({ layers }: { layers: string }) {
         readOnly
         value={file}
       />
-      {read?.graph.file === file && <p className="wide small dim">{read.notes.join(' ')}</p>}
+      {parsedModel?.graph.file === file && (
+        <p className="wide small dim">{parsedModel.notes.join(' ')}</p>
+      )}
       <div className="field wide">
         <HelpMark label={label} help={help} />
         <LazySelect
           name="normalization"
           label={label}
           value={value}
-          data={data}
-          onChange={(chosen) =>
-            chosen &&
+          data={options}
+          onChange={(selectedValue) =>
+            selectedValue &&
             setField(
               'layers',
-              JSON.stringify({ ...JSON.parse(layers), normalization: JSON.parse(chosen) }),
+              JSON.stringify({ ...JSON.parse(layers), normalization: JSON.parse(selectedValue) }),
             )
           }
         />

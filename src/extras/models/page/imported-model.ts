@@ -1,6 +1,6 @@
 /*
- * A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights
- * stay here until a run hands them to its workers.
+ * Keeps the ONNX model that the user has opened on this page. Its layer graph goes into the
+ * settings form, and its weights stay here until a run hands them to its workers.
  */
 
 import { create } from 'zustand'
@@ -9,42 +9,51 @@ import { addToLog, leaveStartPage, setField } from '../../../app/api/lab.ts'
 import { connectJobGroup } from '../../../app/api/threads.ts'
 import { buildImportedModel, createWorkersFromModel, type Tab } from '../../../cluster/index.ts'
 import { getErrorMessage, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
-import { type Imported, importedOf, normalizationOf } from '../import/index.ts'
-import type { ReadModel } from '../import/read-model.ts'
-import { weightsRelayOf } from '../room/weights-relay.ts'
+import { type OnnxImport, parseNormalization, toOnnxImport } from '../import/index.ts'
+import type { ParsedOnnxModel } from '../import/read-model.ts'
+import { getWeightsRelay } from '../room/weights-relay.ts'
 import type { jobs } from './jobs.ts'
 import { importTexts } from './texts.ts'
 
-export const useOpenedModel = create<{ read: ReadModel | null }>()(() => ({ read: null }))
+export const useOpenedModel = create<{ parsedModel: ParsedOnnxModel | null }>()(() => ({
+  parsedModel: null,
+}))
 
-let opened: Imported | null = null
+let openedImport: OnnxImport | null = null
 
 /**
- * The model that a sweep names, if it is open here.
+ * Returns the model that a sweep names by its file, if it is open on this page.
  * @throws LabError `model` for a wrong normalization
  */
-export function openedAs(file: string, normalization?: string): Imported | null {
-  const { read } = useOpenedModel.getState()
-  if (!opened || !read || read.graph.file !== file.split(/[\\/]/).at(-1)) return null
+export function findOpenedModel(file: string, normalization?: string): OnnxImport | null {
+  const { parsedModel } = useOpenedModel.getState()
+  if (!openedImport || !parsedModel || parsedModel.graph.file !== file.split(/[\\/]/).at(-1))
+    return null
   return {
-    ...opened,
+    ...openedImport,
     settings: {
-      ...opened.settings,
-      layers: JSON.stringify({ ...read.graph, normalization: normalizationOf(normalization) }),
+      ...openedImport.settings,
+      layers: JSON.stringify({
+        ...parsedModel.graph,
+        normalization: parseNormalization(normalization),
+      }),
     },
   }
 }
 
-/** @param files an ONNX file, and those with its external data */
+/**
+ * Imports an ONNX file in a thread, and makes it the model of the next run.
+ * @param files all dropped files, among which its external data is looked up
+ */
 export async function openOnnx(file: File, files: readonly File[]): Promise<void> {
   try {
     addToLog('info', importTexts.reading(file.name))
-    const read = await connectJobGroup<typeof jobs>('models').inThread((jobs) =>
+    const parsedModel = await connectJobGroup<typeof jobs>('models').inThread((jobs) =>
       jobs.readModel(file, files),
     )
-    opened = importedOf(read)
-    useOpenedModel.setState({ read })
-    for (const [path, value] of Object.entries(opened.settings)) setField(path, value)
+    openedImport = toOnnxImport(parsedModel)
+    useOpenedModel.setState({ parsedModel })
+    for (const [path, value] of Object.entries(openedImport.settings)) setField(path, value)
     leaveStartPage()
     addToLog('info', importTexts.opened(file.name))
   } catch (error) {
@@ -52,27 +61,35 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
   }
 }
 
-/** The form can change the normalization of a graph, and nothing else. */
-const isSameModel = (...graphs: (string | undefined)[]) =>
-  new Set(
-    graphs.map((layers) => JSON.stringify({ ...readLayerGraph(layers), normalization: null })),
-  ).size === 1
+/** Compares layer graphs apart from their normalization, which is all that the form can change. */
+function isSameModel(a: string | undefined, b: string | undefined): boolean {
+  const toComparableJson = (layers: string | undefined) =>
+    JSON.stringify({ ...readLayerGraph(layers), normalization: null })
+  return toComparableJson(a) === toComparableJson(b)
+}
 
 /**
  * Lets a run of an imported model begin with its weights: those of the file, or else those of the
  * room's last such run.
  */
-export function withWeights(launch: LaunchRequest, tab: Tab): LaunchRequest {
-  const input = launch.config
-  const relay = weightsRelayOf(tab)
-  const own = opened && { ...opened.settings, ...opened.found, values: opened.values }
-  const weights = [own, relay.held].find((one) => one && isSameModel(one.layers, input.layers))
+export function addImportedWeights(launch: LaunchRequest, tab: Tab): LaunchRequest {
+  const requestedConfig = launch.config
+  const relay = getWeightsRelay(tab)
+  const openedWeights = openedImport && {
+    ...openedImport.settings,
+    ...openedImport.found,
+    values: openedImport.values,
+  }
+  const weights = [openedWeights, relay.cachedWeights].find(
+    (candidate) => candidate && isSameModel(candidate.layers, requestedConfig.layers),
+  )
   if (!weights) {
     addToLog('warning', importTexts.noWeights)
     return launch
   }
-  const config = parseRunConfig({ ...input, parent: weights.parent })
-  if (weights === own) for (const note of opened?.notesFor(config) ?? []) addToLog('info', note)
+  const config = parseRunConfig({ ...requestedConfig, parent: weights.parent })
+  if (weights === openedWeights)
+    for (const note of openedImport?.listNotes(config) ?? []) addToLog('info', note)
   if (launch.simulated)
     return {
       ...launch,

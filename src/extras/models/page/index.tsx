@@ -1,3 +1,8 @@
+/*
+ * Registers the ONNX import and the ONNX and PEFT exports with the page. Their code is loaded on
+ * first use.
+ */
+
 import { Button } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { ModelItem } from '../../../app/api/dashboard.ts'
@@ -12,14 +17,14 @@ import {
   usesBackbone,
 } from '../../../engine/index.ts'
 
-const words = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
+const menuLabels = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
 
-const importing = () => import('./imported-model.ts')
+const loadImporter = () => import('./imported-model.ts')
 const saveOnnx = async (name: string, trained: TrainedModel) =>
   (await import('./save.ts')).saveOnnx(name, trained)
 const savePeft = async (name: string, trained: TrainedModel) =>
   (await import('./save.ts')).savePeft(name, trained)
-const onnxAmong = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
+const findOnnxFile = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
 
 export const modelsPage: PageExtra = {
   parts: {
@@ -29,12 +34,12 @@ export const modelsPage: PageExtra = {
         <>
           {hasAdapters(config) && (
             <ModelItem model={model} save={savePeft}>
-              {words.peft}
+              {menuLabels.peft}
             </ModelItem>
           )}
           {!getModality(config).whyNot.onnx && !usesBackbone(config) && (
             <ModelItem model={model} save={saveOnnx}>
-              {words.onnx}
+              {menuLabels.onnx}
             </ModelItem>
           )}
         </>
@@ -56,12 +61,12 @@ export const modelsPage: PageExtra = {
   fileTypes: [
     {
       priority: 90,
-      accepts: (files) => onnxAmong(files) !== undefined,
-      open: async (files) => (await importing()).openOnnx(onnxAmong(files) as File, files),
+      accepts: (files) => findOnnxFile(files) !== undefined,
+      open: async (files) => (await loadImporter()).openOnnx(findOnnxFile(files) as File, files),
     },
   ],
   beforeRun: (launch, tab) =>
     isImported(launch.config) && launch.kind !== 'continued'
-      ? importing().then(({ withWeights }) => withWeights(launch, tab))
+      ? loadImporter().then(({ addImportedWeights }) => addImportedWeights(launch, tab))
       : undefined,
 }

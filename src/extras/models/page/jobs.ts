@@ -1,9 +1,13 @@
+/*
+ * The work that the page runs in a thread: importing an ONNX file.
+ */
+
 import { transfer } from 'comlink'
 import { formatBytes } from '../../../app/api/base.ts'
-import { MAX_ONNX_BYTES, type ReadModel, readModel } from '../import/read-model.ts'
+import { MAX_ONNX_BYTES, type ParsedOnnxModel, parseOnnxModel } from '../import/read-model.ts'
 import { importTexts } from './texts.ts'
 
-async function bytesOf(file: File): Promise<Uint8Array> {
+async function readLimitedFile(file: File): Promise<Uint8Array> {
   if (file.size > MAX_ONNX_BYTES)
     throw new Error(
       `${file.name} has ${formatBytes(file.size)}; allowed: ${formatBytes(MAX_ONNX_BYTES)}`,
@@ -12,18 +16,18 @@ async function bytesOf(file: File): Promise<Uint8Array> {
 }
 
 export const jobs = {
-  /** @param files among them those with its external data */
-  async readModel(file: File, files: readonly File[]): Promise<ReadModel> {
-    const readBeside = async (name: string) => {
-      const other = files.find((one) => one.name === name)
-      if (!other) throw new Error(importTexts.needs(file.name, name))
-      return bytesOf(other)
+  /** @param files all dropped files, among which the external data of `file` is looked up */
+  async readModel(file: File, files: readonly File[]): Promise<ParsedOnnxModel> {
+    const readExternalFile = async (name: string) => {
+      const externalFile = files.find((candidate) => candidate.name === name)
+      if (!externalFile) throw new Error(importTexts.missingExternalFile(file.name, name))
+      return readLimitedFile(externalFile)
     }
-    const read = await readModel(await bytesOf(file), {
+    const parsedModel = await parseOnnxModel(await readLimitedFile(file), {
       name: file.name,
       normalization: 'dataset',
-      readBeside,
+      readExternalFile,
     })
-    return transfer(read, [read.values.buffer])
+    return transfer(parsedModel, [parsedModel.values.buffer])
   },
 }

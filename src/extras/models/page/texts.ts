@@ -11,7 +11,7 @@ export const importTexts = {
   },
   reading: (file: string) => `Reading and checking ${file}…`,
   opened: (file: string) => `${file} is the model of the next run.`,
-  needs: (file: string, other: string) =>
+  missingExternalFile: (file: string, other: string) =>
     `${file} has its weights in ${other}. Drop both files together.`,
   noWeights:
     'This tab has the layers of the imported model, but not its weights, so the run begins from random ones. Drop its file to begin from those.',

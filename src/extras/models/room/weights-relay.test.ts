@@ -8,7 +8,7 @@ import {
 } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { hashWeights } from '../../../cluster/index.ts'
 import { type LayerGraph, parseRunConfig } from '../../../engine/index.ts'
-import { weightsRelayOf } from './weights-relay.ts'
+import { getWeightsRelay } from './weights-relay.ts'
 
 const world = freshWorld()
 
@@ -31,9 +31,9 @@ const names = {
 const run = parseRunConfig({ ...config, model: 'own-layers', ...names })
 
 function start(page: Page, sent: Float32Array = values) {
-  world.pages.forEach(weightsRelayOf)
+  world.pages.forEach(getWeightsRelay)
   return Promise.all([
-    weightsRelayOf(page).start(run, { ...names, values: sent }),
+    getWeightsRelay(page).start(run, { ...names, values: sent }),
     world.settle(3_000),
   ])
 }
@@ -54,7 +54,7 @@ it.each([0, 2])(
       fraction: 1,
     })
     await pages[0].coordinator.stop()
-    await start(pages[1], weightsRelayOf(pages[1]).held?.values)
+    await start(pages[1], getWeightsRelay(pages[1]).cachedWeights?.values)
     expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
     const pieces = spies.flatMap(({ mock }) =>
       mock.calls.map(([, , piece]) => piece.byteLength - 4),
@@ -63,7 +63,7 @@ it.each([0, 2])(
   },
 )
 
-it('a host that does not train passes them on', async () => {
+it('a host that does not train forwards the weights', async () => {
   const [host, opener, other] = await world.join(3)
   host.coordinator.changePlan({ assignment: { ...host.state.assignment, sitOut: [host.id] } })
   await start(opener)
@@ -79,7 +79,7 @@ it('weights that do not have the run’s hash reach no other worker, and only th
   expect(byOther).not.toHaveBeenCalled()
 })
 
-it('nobody gets them once their run is over', async () => {
+it('no tab gets the weights once their run is over', async () => {
   const [host, other] = await world.join(2)
   await start(host)
   await host.coordinator.stop()

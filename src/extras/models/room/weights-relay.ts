@@ -1,8 +1,8 @@
 /*
  * Brings the weights of an imported model from the tab that has opened its file to the workers of a
  * run. The run's settings have their SHA-256, so a tab that has them from an earlier run asks for
- * nothing. The others ask the host for one piece after the other, and the host asks the tab that
- * has started the run. A piece is its offset as a little-endian u32, followed by its bytes.
+ * nothing. The others ask the room's host for one chunk after the other, and the host asks the tab
+ * that has started the run. A chunk is its offset as a little-endian u32, followed by its bytes.
  */
 
 import { z } from 'zod'
@@ -24,32 +24,34 @@ import {
 } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 
-/** The largest model then takes fewer requests than a tab may send at once. */
-const PIECE_BYTES = 2 ** 19
-/** A request or its answer is lost only with its channel. */
-const ASK_AGAIN_MS = 20_000
+/** With this size, the largest model needs fewer requests than a tab may send in a burst. */
+const CHUNK_BYTES = 2 ** 19
+const HEADER_BYTES = 4
+/** Retries can be rare, because a request or its answer is lost only if the channel breaks. */
+const RETRY_MS = 20_000
 
 /**
- * All tensors of an imported model, in the order of its graph, with the settings that say whose
- * they are.
+ * All tensors of an imported model, in the order of its graph, with the settings that identify the
+ * model.
  */
 export interface ImportedWeights extends Pick<RunConfig, 'layers' | 'parent'> {
   values: Float32Array
 }
 
-/** Asks for the piece that begins at this byte. */
-const request = z.object({
+/** The message that asks for the chunk that begins at byte `offset`. */
+const requestSchema = z.object({
   type: z.literal('askWeights'),
   run: z.string().max(64),
   offset: z.int().min(0),
 })
 
-const hashIn = ({ parent }: Pick<RunConfig, 'parent'>) => parseProvenance(parent)?.from?.sha256
+const readWeightsHash = ({ parent }: Pick<RunConfig, 'parent'>) =>
+  parseProvenance(parent)?.from?.sha256
 
 export class WeightsRelay {
-  /** the last weights that this tab has started a run with, or has received */
-  held: ImportedWeights | null = null
-  /** for the run that is being prepared */
+  /** The last weights that this tab has started a run with, or has received. */
+  cachedWeights: ImportedWeights | null = null
+  /** The state of the transfer for the run that is being prepared. */
   private transfer: {
     run: string
     weights: ImportedWeights
@@ -57,7 +59,10 @@ export class WeightsRelay {
     source: PeerId | null
     askedAtMs: number
   } | null = null
-  /** What each tab waits for. The host's request may come before its plan. */
+  /**
+   * The chunk that each tab waits for. The host's request may arrive before this tab learns of the
+   * run.
+   */
   private readonly requests = new Map<PeerId, { run: string; offset: number }>()
 
   constructor(
@@ -65,12 +70,12 @@ export class WeightsRelay {
     private readonly coordinator: RunCoordinator,
   ) {
     room.setReceiver('weights', {
-      allowedBytes: (from) => (from === this.transfer?.source ? 4 + PIECE_BYTES : 0),
-      onArrival: (from, piece) => this.receive(from, piece),
+      allowedBytes: (from) => (from === this.transfer?.source ? HEADER_BYTES + CHUNK_BYTES : 0),
+      onArrival: (from, chunk) => this.receiveChunk(from, chunk),
     })
-    room.onMessage((from, body) => this.answer(from, body))
-    room.subscribe(() => this.follow())
-    coordinator.onTick(() => this.follow())
+    room.onMessage((from, body) => this.handleRequest(from, body))
+    room.subscribe(() => this.syncTransfer())
+    coordinator.onTick(() => this.syncTransfer())
   }
 
   /**
@@ -79,49 +84,50 @@ export class WeightsRelay {
    * @throws RunRefused
    */
   start(config: RunConfigInput, weights: ImportedWeights): Promise<void> {
-    this.held = weights
+    this.cachedWeights = weights
     return this.coordinator.askHost({ type: 'start', config, hasWeights: true })
   }
 
-  private follow(): void {
+  /** Starts, retries or drops the transfer, according to the room's current run. */
+  private syncTransfer(): void {
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
-    const isConcerned =
+    const isInvolved =
       this.room.isHost ||
       run?.weightsFrom === state.selfId ||
       run?.roster.members.includes(state.selfId)
-    if (run?.phase !== 'preparing' || !run.weightsFrom || !isImported(run.config) || !isConcerned) {
+    if (run?.phase !== 'preparing' || !run.weightsFrom || !isImported(run.config) || !isInvolved) {
       this.transfer = null
       return
     }
     if (this.transfer?.run !== run.run) {
       const { layers, parent } = run.config
-      const known = this.held && hashIn(this.held) === hashIn(run.config) ? this.held.values : null
+      const cachedValues =
+        this.cachedWeights && readWeightsHash(this.cachedWeights) === readWeightsHash(run.config)
+          ? this.cachedWeights.values
+          : null
       const weights = {
         layers,
         parent,
-        values: known ?? new Float32Array(countImportedWeights(layers)),
+        values: cachedValues ?? new Float32Array(countImportedWeights(layers)),
       }
-      const receivedBytes = known?.byteLength ?? 0
+      const receivedBytes = cachedValues?.byteLength ?? 0
       this.transfer = { run: run.run, weights, receivedBytes, source: null, askedAtMs: 0 }
-      this.serve()
-      if (known) return this.giveToWorker(known)
+      this.serveRequests()
+      if (cachedValues) return this.giveToWorker(cachedValues)
     }
     const source = this.room.isHost ? run.weightsFrom : state.hostId
-    if (
-      source !== this.transfer.source ||
-      performance.now() - this.transfer.askedAtMs > ASK_AGAIN_MS
-    )
-      this.ask(source)
+    if (source !== this.transfer.source || performance.now() - this.transfer.askedAtMs > RETRY_MS)
+      this.requestChunk(source)
   }
 
-  /** Weights leave a tab only while a run with them is being prepared. */
-  private answer(to: PeerId, body: unknown): void {
+  /** Queues a request. It is answered only while a run with these weights is being prepared. */
+  private handleRequest(to: PeerId, body: unknown): void {
     if (Object(body).type !== 'askWeights') return
-    const { data } = request.safeParse(body)
+    const { data } = requestSchema.safeParse(body)
     if (!data) return this.room.banPeer(to, 'it sent a message about runs that makes no sense')
     this.requests.set(to, data)
-    this.serve()
+    this.serveRequests()
   }
 
   private giveToWorker(values: Float32Array): void {
@@ -135,7 +141,7 @@ export class WeightsRelay {
       )
   }
 
-  private ask(source: PeerId | null): void {
+  private requestChunk(source: PeerId | null): void {
     const { transfer } = this
     if (!transfer || !source || transfer.receivedBytes === transfer.weights.values.byteLength)
       return
@@ -150,52 +156,55 @@ export class WeightsRelay {
       type: 'askWeights',
       run: transfer.run,
       offset: transfer.receivedBytes,
-    } satisfies z.input<typeof request>)
+    } satisfies z.input<typeof requestSchema>)
   }
 
-  private serve(): void {
+  private serveRequests(): void {
     if (!this.transfer) return
     const { weights, receivedBytes } = this.transfer
     for (const [to, { run, offset }] of this.requests) {
       if (run !== this.transfer.run || offset >= receivedBytes) continue
-      const piece = new Uint8Array(4 + Math.min(PIECE_BYTES, receivedBytes - offset))
-      new DataView(piece.buffer).setUint32(0, offset, true)
-      piece.set(new Uint8Array(weights.values.buffer, offset, piece.length - 4), 4)
+      const chunk = new Uint8Array(HEADER_BYTES + Math.min(CHUNK_BYTES, receivedBytes - offset))
+      new DataView(chunk.buffer).setUint32(0, offset, true)
+      chunk.set(
+        new Uint8Array(weights.values.buffer, offset, chunk.length - HEADER_BYTES),
+        HEADER_BYTES,
+      )
       this.requests.delete(to)
-      this.room.sendData(to, 'weights', piece.buffer)
+      this.room.sendData(to, 'weights', chunk.buffer)
     }
   }
 
-  private receive(from: PeerId, piece: ArrayBuffer): void {
+  private receiveChunk(from: PeerId, chunk: ArrayBuffer): void {
     const { transfer } = this
     if (
       !transfer ||
-      piece.byteLength <= 4 ||
-      new DataView(piece).getUint32(0, true) !== transfer.receivedBytes
+      chunk.byteLength <= HEADER_BYTES ||
+      new DataView(chunk).getUint32(0, true) !== transfer.receivedBytes
     )
       return
     const { values } = transfer.weights
-    const end = transfer.receivedBytes + piece.byteLength - 4
+    const end = transfer.receivedBytes + chunk.byteLength - HEADER_BYTES
     if (end <= values.byteLength)
-      new Uint8Array(values.buffer).set(new Uint8Array(piece, 4), transfer.receivedBytes)
-    // The host passes the last piece on only after this check, so nobody blames it for another
-    // tab's weights.
+      new Uint8Array(values.buffer).set(new Uint8Array(chunk, HEADER_BYTES), transfer.receivedBytes)
+    // The host forwards the last chunk only after this check, so that it is not banned for another
+    // tab's wrong weights.
     if (
       end > values.byteLength ||
-      (end === values.byteLength && hashWeights(values) !== hashIn(transfer.weights))
+      (end === values.byteLength && hashWeights(values) !== readWeightsHash(transfer.weights))
     )
       return this.room.banPeer(from, 'it sent other weights than those of the run')
     transfer.receivedBytes = end
     this.coordinator.onTransferProgress(from, 'weights', end / values.byteLength)
-    this.serve()
-    if (end < values.byteLength) return this.ask(from)
-    this.held = transfer.weights
+    this.serveRequests()
+    if (end < values.byteLength) return this.requestChunk(from)
+    this.cachedWeights = transfer.weights
     this.giveToWorker(values)
   }
 }
 
-export const weightsRelayOf = createOncePerTab(
+export const getWeightsRelay = createOncePerTab(
   ({ room, coordinator }) => new WeightsRelay(room, coordinator),
 )
 
-export const modelsInRoom: RoomExtra = { open: weightsRelayOf }
+export const modelsRoomExtra: RoomExtra = { open: getWeightsRelay }

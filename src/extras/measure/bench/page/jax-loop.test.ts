@@ -6,7 +6,7 @@ import {
   type StoredImages,
   shapes10,
 } from '../../../../engine/index.ts'
-import { type EngineName, openLoop } from './port.ts'
+import { type EngineName, openEngineLoop } from './port.ts'
 
 /** A batch of one image. */
 const images: StoredImages = {
@@ -18,7 +18,7 @@ const images: StoredImages = {
   table: buildNormalizationTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] }),
 }
 const open = (engine: EngineName, name: ModelName) =>
-  openLoop(engine, buildModel(name, shapes10.manifest), { images, labels: Uint8Array.of(3) })
+  openEngineLoop(engine, buildModel(name, shapes10.manifest), { images, labels: Uint8Array.of(3) })
 
 // ResNet20 is not here, because it has the same layers as cnn. The bench also compares the losses
 // of every model that it measures.

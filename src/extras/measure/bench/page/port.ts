@@ -1,6 +1,7 @@
 /*
- * What `lab bench` can ask of a page or of its own process: open an engine, train for a while, and
- * measure the kernels of a step.
+ * The interface through which `lab bench` drives a page or its own process: open an engine, train
+ * for a while, and time the kernels of a step. An engine is a backend of the lab or another
+ * library.
  */
 
 import {
@@ -20,7 +21,7 @@ import {
   shapes10,
   type TrainingLoop,
 } from '../../../../engine/index.ts'
-import { batchOf, type StoredBatch } from '../../device/device-speed.ts'
+import { createBenchBatch, type StoredBatch } from '../../device/device-speed.ts'
 
 /** The lab's own engines, and those of other libraries. */
 export const engineNames = [
@@ -33,64 +34,67 @@ export const engineNames = [
 ] as const
 export type EngineName = (typeof engineNames)[number]
 
-/** The lab's backend that runs on the same device as this engine. */
-export function deviceOf(engine: EngineName): BackendName {
+/** Returns the lab's backend that runs on the same device as this engine. */
+export function getEngineBackend(engine: EngineName): BackendName {
   return engine.replace(/^(tfjs|jax-js)-/, '') as BackendName
 }
 
 /**
- * Prepares an engine for training. The lab's own normalize images themselves; the others get
- * normalized ones.
+ * Prepares an engine for training. The lab's own engines normalize images themselves, and the
+ * others get normalized images.
  */
-export async function openLoop(
+export async function openEngineLoop(
   engine: EngineName,
   model: Model,
   batch: StoredBatch,
 ): Promise<TrainingLoop> {
-  const normalized = { ...batch, images: normalizeImages(batch.images, model.imageShape) }
+  const normalizedBatch = { ...batch, images: normalizeImages(batch.images, model.imageShape) }
   switch (engine) {
     case 'jax-js-webgpu':
-      return (await import('./jax-loop.ts')).jaxLoop('webgpu', model, normalized)
+      return (await import('./jax-loop.ts')).createJaxLoop('webgpu', model, normalizedBatch)
     case 'jax-js-wasm':
-      return (await import('./jax-loop.ts')).jaxLoop('wasm', model, normalized)
+      return (await import('./jax-loop.ts')).createJaxLoop('wasm', model, normalizedBatch)
     default: {
-      const backend = await openBackend(await chooseBackend(deviceOf(engine)))
-      return createTrainingLoop(backend, model, engine === deviceOf(engine) ? batch : normalized)
+      const backend = await openBackend(await chooseBackend(getEngineBackend(engine)))
+      return createTrainingLoop(
+        backend,
+        model,
+        engine === getEngineBackend(engine) ? batch : normalizedBatch,
+      )
     }
   }
 }
 
 /** Measurements of an engine's first step. */
-export interface Started {
-  /** the WebGPU adapter; null if there is none */
+export interface FirstStepResult {
+  /** The name of the WebGPU adapter, or null if there is none. */
   adapter: string | null
-  /** loss of the first step */
   loss: number
-  /** from the page's start (in Node: from this call) to the end of the first step */
+  /** The time from the page's start (in Node: from opening the engine) to the step's end. */
   bootMs: number
 }
 
 /** Measurements of training for a while. */
 export interface TimedTraining {
   steps: number
-  /** time of all steps together, including reading each loss */
+  /** The time of all steps together, including reading each loss. */
   ms: number
-  /** time in JavaScript per step, without waiting for the device: median */
+  /** The median time in JavaScript per step, without waiting for the device. */
   jsMs: number
-  /** number of submissions to the device's queue */
+  /** The number of submissions to the device's queue. */
   submits: number
-  /** number of GPU buffers created */
+  /** The number of GPU buffers created. */
   buffers: number
-  /** size of all GPU buffers at the end */
+  /** The size of all GPU buffers at the end. */
   gpuBytes: number
-  /** loss of the first step */
+  /** The loss of the first of these steps. */
   loss: number
 }
 
 /** Measures engines in one page or process. */
 export interface BenchPort {
   /** Prepares an engine and takes the first step. @throws LabError `backend` */
-  open(engine: EngineName, model: ModelName, batch: number): Promise<Started>
+  open(engine: EngineName, model: ModelName, batch: number): Promise<FirstStepResult>
   /** Takes steps for this long, and at least one. */
   train(seconds: number): Promise<TimedTraining>
   /**
@@ -110,34 +114,39 @@ export function createBenchPort(): BenchPort {
 
   return {
     async open(engine, model, batch) {
-      const startedAt = typeof location === 'undefined' ? performance.now() : 0
-      const { adapter } = await chooseBackend(deviceOf(engine))
-      bytesBefore = gpuMeter().bytes
-      loop = await openLoop(engine, modelOf(model), await batchOf(batch, modelOf(model)))
+      const startedAtMs = typeof location === 'undefined' ? performance.now() : 0
+      const { adapter } = await chooseBackend(getEngineBackend(engine))
+      bytesBefore = readGpuMeter().bytes
+      loop = await openEngineLoop(
+        engine,
+        buildBenchModel(model),
+        await createBenchBatch(batch, buildBenchModel(model)),
+      )
       const loss = await loop.step()
-      return { adapter, loss, bootMs: performance.now() - startedAt }
+      return { adapter, loss, bootMs: performance.now() - startedAtMs }
     },
 
     async train(seconds) {
       if (!loop) throw new Error('open an engine first')
-      const before = gpuMeter()
+      const meterBefore = readGpuMeter()
       const jsMs: number[] = []
       let loss: number | null = null
-      const start = performance.now()
+      const trainingStartMs = performance.now()
       do {
-        const [startedAt, { waitingMs }] = [performance.now(), gpuMeter()]
-        const lossOfStep = await loop.step()
-        jsMs.push(performance.now() - startedAt - (gpuMeter().waitingMs - waitingMs))
-        loss ??= lossOfStep
-      } while (performance.now() - start < seconds * 1000)
-      const ms = performance.now() - start
-      const { submits, buffers, bytes } = gpuMeter()
+        const startedAtMs = performance.now()
+        const { waitingMs } = readGpuMeter()
+        const stepLoss = await loop.step()
+        jsMs.push(performance.now() - startedAtMs - (readGpuMeter().waitingMs - waitingMs))
+        loss ??= stepLoss
+      } while (performance.now() - trainingStartMs < seconds * 1000)
+      const ms = performance.now() - trainingStartMs
+      const { submits, buffers, bytes } = readGpuMeter()
       return {
         steps: jsMs.length,
         ms,
         jsMs: computeMedian(jsMs),
-        submits: submits - before.submits,
-        buffers: buffers - before.buffers,
+        submits: submits - meterBefore.submits,
+        buffers: buffers - meterBefore.buffers,
         gpuBytes: bytes - bytesBefore,
         loss,
       }
@@ -149,8 +158,8 @@ export function createBenchPort(): BenchPort {
         adapter: choice.adapter,
         ...(await profileStep(
           choice,
-          modelOf(model),
-          await batchOf(batch, modelOf(model)),
+          buildBenchModel(model),
+          await createBenchBatch(batch, buildBenchModel(model)),
           seconds,
         )),
       }
@@ -158,64 +167,66 @@ export function createBenchPort(): BenchPort {
   }
 }
 
-const modelOf = (name: ModelName) => buildModel(name, shapes10.manifest)
+const buildBenchModel = (name: ModelName) => buildModel(name, shapes10.manifest)
 
 /** Counts all WebGPU calls of this page or process, whichever library makes them. */
 interface GpuMeter {
   submits: number
-  /** number of buffers created */
+  /** The number of buffers created. */
   buffers: number
-  /** size of all buffers that have not been destroyed */
+  /** The size of all buffers that have not been destroyed. */
   bytes: number
-  /** time spent waiting for a buffer to be mapped, which is when JavaScript waits for the device */
+  /**
+   * The time spent waiting for buffers to be mapped, which is when JavaScript waits for the device.
+   */
   waitingMs: number
 }
 
 const meter: GpuMeter = { submits: 0, buffers: 0, bytes: 0, waitingMs: 0 }
-let counting = false
+let isCounting = false
 
 /**
- * Starts counting at the first call after WebGPU's classes exist, by wrapping their methods. In
- * Node they appear with the first adapter.
+ * Returns a snapshot of the counters. The first call after WebGPU's classes exist starts the
+ * counting; in Node they appear with the first adapter.
  */
-function gpuMeter(): Readonly<GpuMeter> {
-  if (!counting && typeof GPUQueue !== 'undefined') {
-    counting = true
-    wrap()
+function readGpuMeter(): Readonly<GpuMeter> {
+  if (!isCounting && typeof GPUQueue !== 'undefined') {
+    isCounting = true
+    instrumentWebGpu()
   }
   return { ...meter }
 }
 
-function wrap(): void {
+function instrumentWebGpu(): void {
   const { submit } = GPUQueue.prototype
   GPUQueue.prototype.submit = function (commands) {
     meter.submits++
     return submit.call(this, commands)
   }
 
-  const live = new WeakSet<GPUBuffer>()
+  const liveBuffers = new WeakSet<GPUBuffer>()
   const { createBuffer } = GPUDevice.prototype
   GPUDevice.prototype.createBuffer = function (descriptor) {
     const buffer = createBuffer.call(this, descriptor)
-    live.add(buffer)
+    liveBuffers.add(buffer)
     meter.buffers++
     meter.bytes += buffer.size
     return buffer
   }
   const { destroy, mapAsync } = GPUBuffer.prototype
   GPUBuffer.prototype.destroy = function () {
-    if (live.delete(this)) meter.bytes -= this.size
+    if (liveBuffers.delete(this)) meter.bytes -= this.size
     return destroy.call(this)
   }
 
-  let waiting = 0
-  let since = 0
+  let pendingMapCount = 0
+  let waitingSinceMs = 0
   GPUBuffer.prototype.mapAsync = async function (...range) {
-    if (waiting++ === 0) since = performance.now()
+    if (pendingMapCount++ === 0) waitingSinceMs = performance.now()
     try {
       return await mapAsync.apply(this, range)
     } finally {
-      if (--waiting === 0) meter.waitingMs += performance.now() - since
+      if (--pendingMapCount === 0) meter.waitingMs += performance.now() - waitingSinceMs
     }
   }
 }

@@ -1,3 +1,8 @@
+/*
+ * Draws the paths of the algorithms on the two-dimensional quadratic problem, over the contour
+ * lines of the global objective. k is the number of entries that top-k sparsification keeps.
+ */
+
 import { Group } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useId, useState } from 'react'
@@ -5,36 +10,35 @@ import { formatAxisValue } from '../../../../app/api/base.ts'
 import { Card, Choice, getWorkerColor, WorkerMarkers } from '../../../../app/api/widgets.ts'
 import { chooseAxisTicks } from '../../../../library/index.ts'
 import { quadraticMethodIds, quadraticMethods } from '../experiment.ts'
-import { optimum, type QuadraticProblem } from '../problem.ts'
+import { computeOptimum, type QuadraticProblem } from '../problem.ts'
 import {
-  contourAxes,
-  frameOf,
-  nearPart,
+  computeContourAxes,
+  computePlaneFrame,
   type PlaneFrame,
   type PlaneView,
   type Point,
+  takeSecondHalf,
 } from './plane-view.ts'
 import { texts } from './texts.ts'
 import type { ShownCurve } from './use-curves.ts'
 
 interface Props {
   problem: QuadraticProblem
-  /** values of k, ascending */
+  /** The experiment's values of k, in ascending order. The user chooses which one is drawn. */
   k: number[]
-  shown: ShownCurve[]
+  shownCurves: ShownCurve[]
 }
 
-/** The paths of the algorithms over the contour lines of the global objective. */
-export function PlaneCard({ problem, k, shown }: Props) {
+export function PlaneCard({ problem, k, shownCurves }: Props) {
   const [view, setView] = useState<PlaneView>('whole')
-  const [chosen, setChosen] = useState<number | null>(null)
+  const [selectedK, setSelectedK] = useState<number | null>(null)
   const { ref, width, height } = useElementSize()
-  const drawn = chosen !== null && k.includes(chosen) ? chosen : k[0]
-  const curves = shown.filter(({ curve }) => curve.k === null || curve.k === drawn)
+  const drawnK = selectedK !== null && k.includes(selectedK) ? selectedK : k[0]
+  const curves = shownCurves.filter(({ curve }) => curve.k === null || curve.k === drawnK)
   return (
     <Card
       title={texts.plane}
-      unit={`k = ${drawn}`}
+      unit={`k = ${drawnK}`}
       help={texts.planeHelp}
       className="plane-card"
       legend={
@@ -43,8 +47,8 @@ export function PlaneCard({ problem, k, shown }: Props) {
             <Choice
               label={texts.drawnK}
               options={Object.fromEntries(k.map((value) => [value, `k = ${value}`]))}
-              value={String(drawn)}
-              onChange={(value) => setChosen(Number(value))}
+              value={String(drawnK)}
+              onChange={(value) => setSelectedK(Number(value))}
             />
           )}
           <Choice
@@ -74,56 +78,61 @@ interface DrawingProps {
 }
 
 /** Space for the numbers along the axes, in pixels. */
-const LEFT = 44
-const BOTTOM = 20
+const LEFT_MARGIN = 44
+const BOTTOM_MARGIN = 20
 
 function Drawing({ problem, curves, view, width, height }: DrawingProps) {
-  const clip = useId()
-  const size = { width: width - LEFT, height: height - BOTTOM }
-  const frame = frameOf(view, problem, curves, size)
-  const best = optimum(problem)
-  const [cx, cy] = frame.place([best[0], best[1]])
-  const [ux] = frame.place([best[0] + 1, best[1]])
+  const clipId = useId()
+  const size = { width: width - LEFT_MARGIN, height: height - BOTTOM_MARGIN }
+  const frame = computePlaneFrame(view, problem, curves, size)
+  const optimum = computeOptimum(problem)
+  const [cx, cy] = frame.toPixels([optimum[0], optimum[1]])
+  const pixelsPerUnit = frame.toPixels([optimum[0] + 1, optimum[1]])[0] - cx
   return (
     <svg
       width={width}
       height={height}
       viewBox={`0 0 ${width} ${height}`}
       role="img"
-      aria-label={describe(curves)}
+      aria-label={describeEndpoints(curves)}
     >
-      <clipPath id={clip}>
+      <clipPath id={clipId}>
         <rect width={size.width} height={size.height} />
       </clipPath>
-      <g transform={`translate(${LEFT} 0)`}>
-        <g clipPath={`url(#${clip})`}>
-          {contourAxes(problem, frame).map(([a, b], i) => (
+      <g transform={`translate(${LEFT_MARGIN} 0)`}>
+        <g clipPath={`url(#${clipId})`}>
+          {computeContourAxes(problem, frame).map(([a, b], i) => (
             <ellipse
               // biome-ignore lint/suspicious/noArrayIndexKey: contours have no other identity
               key={i}
               className="contour"
               cx={cx}
               cy={cy}
-              rx={a * (ux - cx)}
-              ry={b * (ux - cx)}
+              rx={a * pixelsPerUnit}
+              ry={b * pixelsPerUnit}
             />
           ))}
           {/* The first algorithms in the list settle nearest to the optimum, so they are drawn on top. */}
-          {curves.toReversed().map((shown) => (
-            <Way key={shown.curve.method} shown={shown} frame={frame} view={view} />
+          {curves.toReversed().map((shownCurve) => (
+            <AlgorithmPath
+              key={shownCurve.curve.method}
+              shownCurve={shownCurve}
+              frame={frame}
+              view={view}
+            />
           ))}
           <Landmark
             frame={frame}
-            at={problem.start}
+            point={problem.start}
             label={[texts.start]}
             kind="start"
             width={size.width}
           />
-          {problem.minimizer.map((at, worker) => (
+          {problem.minimizer.map((point, worker) => (
             <Landmark
               key={texts.minimizer(worker)[1]}
               frame={frame}
-              at={at}
+              point={point}
               label={texts.minimizer(worker)}
               kind="minimizer"
               width={size.width}
@@ -131,7 +140,7 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
           ))}
           <Landmark
             frame={frame}
-            at={best}
+            point={optimum}
             label={[texts.optimum]}
             kind="optimum"
             width={size.width}
@@ -145,29 +154,30 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
 }
 
 /** Positions of the marks along a path, as shares of its steps. The last one is the end. */
-const MARKS = { whole: [0.01, 0.03, 0.06, 0.1, 0.2, 0.4, 1], near: [1] }
+const MARKER_FRACTIONS = { whole: [0.01, 0.03, 0.06, 0.1, 0.2, 0.4, 1], near: [1] }
 
-function Way({
-  shown: { curve },
+function AlgorithmPath({
+  shownCurve: { curve },
   frame,
   view,
 }: {
-  shown: ShownCurve
+  shownCurve: ShownCurve
   frame: PlaneFrame
   view: PlaneView
 }) {
+  // Algorithms borrow the colors and markers of workers, which are chosen by rank.
   const rank = quadraticMethodIds.indexOf(curve.method)
-  const places = (view === 'near' ? nearPart(curve.path) : curve.path).map(frame.place)
-  const last = places.length - 1
+  const pixels = (view === 'near' ? takeSecondHalf(curve.path) : curve.path).map(frame.toPixels)
+  const lastIndex = pixels.length - 1
   return (
     <g>
       <polyline
         className="way"
-        points={places.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')}
+        points={pixels.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join(' ')}
         stroke={getWorkerColor(rank)}
       />
-      {MARKS[view].map((share) => {
-        const [x, y] = places[Math.round(share * last)]
+      {MARKER_FRACTIONS[view].map((share) => {
+        const [x, y] = pixels[Math.round(share * lastIndex)]
         return (
           <WorkerMarkers
             key={share}
@@ -183,8 +193,8 @@ function Way({
 
 interface LandmarkProps {
   frame: PlaneFrame
-  at: readonly number[]
-  /** lines of text, above the mark, except for the optimum */
+  point: readonly number[]
+  /** The lines of the label. */
   label: readonly string[]
   kind: 'start' | 'minimizer' | 'optimum'
   width: number
@@ -192,13 +202,10 @@ interface LandmarkProps {
 
 const LINE_HEIGHT = 14
 
-function Landmark({ frame, at, label, kind, width }: LandmarkProps) {
-  const [x, y] = frame.place([at[0], at[1]])
-  // The label is beside the start, because the start may be at the upper edge.
-  const beside = kind === 'start'
-  const anchor = beside || x < width * 0.25 ? 'start' : x > width * 0.7 ? 'end' : 'middle'
-  const left = beside ? 10 : anchor === 'start' ? -6 : anchor === 'end' ? 6 : 0
-  const top = beside ? 4 : kind === 'optimum' ? 21 : -10 - (label.length - 1) * LINE_HEIGHT
+function Landmark({ frame, point, label, kind, width }: LandmarkProps) {
+  const [x, y] = frame.toPixels([point[0], point[1]])
+
+  const { anchor, left, top } = placeLabel(kind, x, width, label.length)
   return (
     <g
       className="landmark"
@@ -218,21 +225,31 @@ function Landmark({ frame, at, label, kind, width }: LandmarkProps) {
   )
 }
 
+/** Returns a label's anchor and its offset from the mark in pixels, so that it stays in view. */
+function placeLabel(kind: LandmarkProps['kind'], x: number, width: number, lineCount: number) {
+  // The start may be at the upper edge, so its label is beside it.
+  if (kind === 'start') return { anchor: 'start', left: 10, top: 4 } as const
+  const top = kind === 'optimum' ? 21 : -10 - (lineCount - 1) * LINE_HEIGHT
+  if (x < width * 0.25) return { anchor: 'start', left: -6, top } as const
+  if (x > width * 0.7) return { anchor: 'end', left: 6, top } as const
+  return { anchor: 'middle', left: 0, top } as const
+}
+
 function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
-  const inside = ([low, high]: [number, number], count: number) => {
+  const chooseVisibleTicks = ([low, high]: [number, number], count: number) => {
     const { ticks } = chooseAxisTicks({ min: low, max: high }, { log: false, count })
     return ticks.filter((tick) => tick >= low && tick <= high)
   }
-  const place = (x: number, y: number): Point => frame.place([x, y])
+  const toPixels = (x: number, y: number): Point => frame.toPixels([x, y])
   return (
     <g>
-      {inside(frame.x, 6).map((tick) => (
-        <text key={tick} x={place(tick, 0)[0]} y={height + 14} textAnchor="middle">
+      {chooseVisibleTicks(frame.x, 6).map((tick) => (
+        <text key={tick} x={toPixels(tick, 0)[0]} y={height + 14} textAnchor="middle">
           {formatAxisValue(tick)}
         </text>
       ))}
-      {inside(frame.y, 5).map((tick) => (
-        <text key={tick} x={-6} y={place(0, tick)[1] + 4} textAnchor="end">
+      {chooseVisibleTicks(frame.y, 5).map((tick) => (
+        <text key={tick} x={-6} y={toPixels(0, tick)[1] + 4} textAnchor="end">
           {formatAxisValue(tick)}
         </text>
       ))}
@@ -240,8 +257,8 @@ function Axes({ frame, height }: { frame: PlaneFrame; height: number }) {
   )
 }
 
-function describe(curves: ShownCurve[]): string {
-  const ends = curves.flatMap(({ curve }) => {
+function describeEndpoints(curves: ShownCurve[]): string {
+  const sentences = curves.flatMap(({ curve }) => {
     const end = curve.path.at(-1)
     return end
       ? [
@@ -249,5 +266,5 @@ function describe(curves: ShownCurve[]): string {
         ]
       : []
   })
-  return `${texts.plane}: ${ends.join('; ')}`
+  return `${texts.plane}: ${sentences.join('; ')}`
 }

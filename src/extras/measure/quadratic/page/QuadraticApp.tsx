@@ -1,3 +1,9 @@
+/*
+ * The page of the toy experiment of the GMC paper (global momentum compression): settings, paths in
+ * the plane, distances to the optimum, and a summary table. k is the number of entries that top-k
+ * sparsification keeps. The page's URL contains its state.
+ */
+
 import { Box, Stack } from '@mantine/core'
 import { readPageQuery } from '../../../../app/api/base.ts'
 import './quadratic.css'
@@ -14,113 +20,117 @@ import {
   Marker,
   SectionBoundary,
 } from '../../../../app/api/widgets.ts'
-import type { ConfigIssue } from '../../../../engine/index.ts'
 import {
   checkExperiment,
   type ExperimentText,
   quadraticMethodIds,
   quadraticMethods,
 } from '../experiment.ts'
-import { quadraticPresets, quadraticProblem } from '../problem.ts'
-import { parseAddress, writeAddress } from './address.ts'
+import { createQuadraticProblem, quadraticPresets } from '../problem.ts'
+import { parseExperimentQuery, toExperimentQuery } from './address.ts'
 import { PlaneCard } from './PlaneCard.tsx'
 import { Settings } from './Settings.tsx'
-import { figureRows, sentence, texts } from './texts.ts'
+import { buildSummaryRows, summarizeComparison, texts } from './texts.ts'
 import { type ShownCurve, useCurves } from './use-curves.ts'
 
-/**
- * The page of the GMC paper's quadratic: controls, paths in the plane, distances and figures. The
- * page's address contains its state.
- */
 export function QuadraticApp() {
-  const [typed, setTyped, problems, dismiss] = useAddress()
-  const { experiment, issues } = useMemo(() => checkExperiment(typed), [typed])
-  const { shown, busy } = useCurves(experiment)
-  const preset = quadraticPresets.find((name) => name === typed.preset) ?? 'plane'
-  const current = shown[0]?.experiment
-  const k = experiment?.k ?? current?.k ?? []
-  const problem = useMemo(() => quadraticProblem('plane', 0), [])
+  const { fieldTexts, setFieldTexts, problems, dismissProblems } = useExperimentQuery()
+  const { experiment, issues } = useMemo(() => checkExperiment(fieldTexts), [fieldTexts])
+  const { shownCurves, isBusy } = useCurves(experiment)
+  const preset = quadraticPresets.find((name) => name === fieldTexts.preset) ?? 'plane'
+  const shownExperiment = shownCurves[0]?.experiment
+  const k = experiment?.k ?? shownExperiment?.k ?? []
+  const problem = useMemo(() => createQuadraticProblem('plane', 0), [])
   return (
     <Page title={texts.title} subtitle={texts.subtitle} className="quadratic" wide>
-      <AddressProblems problems={problems} onDismiss={dismiss} />
+      <AddressProblems problems={problems} onDismiss={dismissProblems} />
       <div className="quadratic-settings">
-        <Settings typed={typed} preset={preset} issues={issues} onChange={setTyped} />
+        <Settings
+          fieldTexts={fieldTexts}
+          preset={preset}
+          issues={issues}
+          onChange={setFieldTexts}
+        />
       </div>
       <Stack className="quadratic-results" gap={12}>
         <div className="card words">
           <Box component="p" mih="1.4em" fz={15} fw={600} role="status">
-            {shown.length === 0 || busy ? texts.computing : sentence(shown)}
+            {shownCurves.length === 0 || isBusy
+              ? texts.computing
+              : summarizeComparison(shownCurves)}
           </Box>
-          <p>{texts.seen}</p>
-          <p className="dim">{texts.chosen}</p>
+          <p>{texts.explanation}</p>
+          <p className="dim">{texts.caveat}</p>
         </div>
-        <SectionBoundary name={texts.results} resetKeys={[shown]}>
-          <div className="plots" data-busy={busy || undefined}>
+        <SectionBoundary name={texts.results} resetKeys={[shownCurves]}>
+          <div className="plots" data-busy={isBusy || undefined}>
             {preset === 'plane' && k.length > 0 && (
-              <PlaneCard problem={problem} k={k} shown={shown} />
+              <PlaneCard problem={problem} k={k} shownCurves={shownCurves} />
             )}
             {k.map((value) => (
-              <DistanceCard key={value} k={value} shown={shown} />
+              <DistanceCard key={value} k={value} shownCurves={shownCurves} />
             ))}
           </div>
-          <FiguresCard shown={shown} busy={busy} />
+          <SummaryCard shownCurves={shownCurves} isBusy={isBusy} />
         </SectionBoundary>
       </Stack>
     </Page>
   )
 }
 
-function useAddress(): [
-  ExperimentText,
-  (texts: ExperimentText) => void,
-  ConfigIssue[],
-  () => void,
-] {
-  const [{ texts: typed, problems }, setAddress] = useState(() => parseAddress(readPageQuery()))
+/** Keeps the texts of the settings in the URL. `problems` are those of the URL at page load. */
+function useExperimentQuery() {
+  const [{ texts: fieldTexts, problems }, setQueryState] = useState(() =>
+    parseExperimentQuery(readPageQuery()),
+  )
   useEffect(() => {
-    // Safari allows only a hundred changes in half a minute, and a slider makes more.
+    // Safari allows only 100 history changes in 30 seconds, and a slider makes more.
     const timer = setTimeout(
       () =>
         history.replaceState(
           null,
           '',
-          `${location.pathname}${writeAddress(typed) || '?preset=plane'}`,
+          `${location.pathname}${toExperimentQuery(fieldTexts) || '?preset=plane'}`,
         ),
       200,
     )
     return () => clearTimeout(timer)
-  }, [typed])
-  const setTyped = (texts: ExperimentText) =>
-    setAddress(({ problems }) => ({
+  }, [fieldTexts])
+  const setFieldTexts = (texts: ExperimentText) =>
+    setQueryState(({ problems }) => ({
       problems,
       texts: Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined)),
     }))
-  return [typed, setTyped, problems, () => setAddress({ texts: typed, problems: [] })]
+  const dismissProblems = () => setQueryState({ texts: fieldTexts, problems: [] })
+  return { fieldTexts, setFieldTexts, problems, dismissProblems }
 }
 
-/** Most points of one line, so few that drawing does not delay the controls. */
+/** The most points in one line of a chart, so that drawing does not delay the controls. */
 const MAX_ROWS = 200
 /** Replaces a distance of zero, which a logarithmic axis cannot show. */
 const MIN_DISTANCE = 1e-9
 
-interface Props {
+interface DistanceCardProps {
   k: number
-  shown: ShownCurve[]
+  shownCurves: ShownCurve[]
 }
 
-const ofK = ({ shown, k }: Props) => shown.filter(({ curve }) => curve.k === null || curve.k === k)
+const selectCurvesWithK = ({ shownCurves, k }: DistanceCardProps) =>
+  shownCurves.filter(({ curve }) => curve.k === null || curve.k === k)
 
-/** Whether the curves with this chart's k are the same. Others do not require a new drawing. */
-function isSame(a: Props, b: Props): boolean {
-  const [before, after] = [ofK(a), ofK(b)]
+/** Compares the props of a chart for `memo`. Only the curves with its k require a redraw. */
+function hasSameCurves(a: DistanceCardProps, b: DistanceCardProps): boolean {
+  const [before, after] = [selectCurvesWithK(a), selectCurvesWithK(b)]
   return (
-    a.k === b.k && before.length === after.length && before.every((shown, i) => shown === after[i])
+    a.k === b.k &&
+    before.length === after.length &&
+    before.every((shownCurve, i) => shownCurve === after[i])
   )
 }
 
 /** Distance to the optimum over the steps, for all algorithms with the same k. */
-const DistanceCard = memo(function DistanceCard(props: Props) {
-  const { rows, lines } = chartOf(ofK(props))
+const DistanceCard = memo(function DistanceCard(props: DistanceCardProps) {
+  const { rows, lines } = buildChartData(selectCurvesWithK(props))
   return (
     <LineChartCard
       title={texts.distance(props.k)}
@@ -129,29 +139,29 @@ const DistanceCard = memo(function DistanceCard(props: Props) {
       rows={rows}
       lines={lines}
       format={formatNumber}
-      formatTick={powerTick}
+      formatTick={formatLogTick}
       logY
       emptyText={texts.computing}
       isStale={false}
     />
   )
-}, isSame)
+}, hasSameCurves)
 
-const powerTick = (value: number) =>
+const formatLogTick = (value: number) =>
   value < 1e-2 || value >= 1e4 ? value.toExponential() : formatNumber(value)
 
-function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } {
-  const steps = Math.max(0, ...shown.map(({ experiment }) => experiment.steps))
-  const every = Math.max(1, Math.ceil(steps / MAX_ROWS))
+function buildChartData(shownCurves: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } {
+  const steps = Math.max(0, ...shownCurves.map(({ experiment }) => experiment.steps))
+  const stepStride = Math.max(1, Math.ceil(steps / MAX_ROWS))
   const rows: ChartRow[] = []
-  for (let step = 0; step <= steps; step += every) {
+  for (let step = 0; step <= steps; step += stepStride) {
     const row: ChartRow = { x: step, step }
-    for (const { curve } of shown)
+    for (const { curve } of shownCurves)
       if (step < curve.distances.length)
         row[curve.method] = Math.max(MIN_DISTANCE, curve.distances[step])
     rows.push(row)
   }
-  const lines = shown.map(({ curve }) => {
+  const lines = shownCurves.map(({ curve }) => {
     const rank = quadraticMethodIds.indexOf(curve.method)
     return {
       key: curve.method,
@@ -164,32 +174,32 @@ function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } 
   return { rows, lines }
 }
 
-const distance = (value: number | null | undefined) =>
+const formatDistance = (value: number | null | undefined) =>
   value == null ? texts.diverged : formatNumber(value)
 
-/** A table with the figures of every curve. */
-function FiguresCard({ shown, busy }: { shown: ShownCurve[]; busy: boolean }) {
+/** Shows a table with the summary of every curve. */
+function SummaryCard({ shownCurves, isBusy }: { shownCurves: ShownCurve[]; isBusy: boolean }) {
   return (
     <Card
       title={texts.figures}
       help={texts.figuresHelp}
-      legend={busy && <span className="dim">{texts.computing}</span>}
+      legend={isBusy && <span className="dim">{texts.computing}</span>}
     >
       <div className="figures">
-        <HeadedTable aria-busy={busy} heads={Object.values(texts.columns)}>
-          {figureRows(shown).map(({ method, k, figures }) => (
+        <HeadedTable aria-busy={isBusy} heads={Object.values(texts.columns)}>
+          {buildSummaryRows(shownCurves).map(({ method, k, milestones }) => (
             <tr key={`${method} ${k}`}>
               <th scope="row">
                 <Marker rank={quadraticMethodIds.indexOf(method)} />
                 {quadraticMethods[method].title}
               </th>
               <td>{k ?? texts.all}</td>
-              <td>{distance(figures.distances.at(-1)?.distance)}</td>
-              <td>{distance(figures.tailDistance)}</td>
+              <td>{formatDistance(milestones.distances.at(-1)?.distance)}</td>
+              <td>{formatDistance(milestones.tailDistance)}</td>
               <td>
-                {figures.firstWithinFifth === null
+                {milestones.firstWithinFifth === null
                   ? texts.never
-                  : formatCount(figures.firstWithinFifth)}
+                  : formatCount(milestones.firstWithinFifth)}
               </td>
             </tr>
           ))}

@@ -1,12 +1,17 @@
+/*
+ * The settings form of the quadratic experiment. It keeps each field as the text that was typed,
+ * and changes take effect at once.
+ */
+
 import '../../../../app/dashboard/run/form.css'
 import { Button, Checkbox, Slider, Stack, TextInput } from '@mantine/core'
 import { Choice, Marker } from '../../../../app/api/widgets.ts'
 import { type ConfigIssue, extractAdvice, readNumber } from '../../../../engine/index.ts'
 import {
-  defaultTexts,
   type Experiment,
   type ExperimentText,
-  experimentNote,
+  explainAmbiguousNumber,
+  getDefaultExperimentTexts,
   quadraticMethodIds,
   quadraticMethods,
 } from '../experiment.ts'
@@ -14,30 +19,36 @@ import type { QuadraticPreset } from '../problem.ts'
 import { texts } from './texts.ts'
 
 interface Props {
-  typed: ExperimentText
+  fieldTexts: ExperimentText
   preset: QuadraticPreset
   issues: ConfigIssue[]
   onChange(texts: ExperimentText): void
 }
 
-/** The controls of the experiment, which take effect at once. */
-export function Settings({ typed, preset, issues, onChange }: Props) {
-  const filled = { ...defaultTexts(preset), ...typed }
-  const issueOf = (field: keyof Experiment) => {
+export function Settings({ fieldTexts, preset, issues, onChange }: Props) {
+  const textsWithDefaults = { ...getDefaultExperimentTexts(preset), ...fieldTexts }
+  const findFieldError = (field: keyof Experiment) => {
     const issue = issues.find((issue) => issue.field === field)
     return issue && extractAdvice(issue.message)
   }
-  const change = (field: keyof Experiment, text: string) => onChange({ ...typed, [field]: text })
-  const text = (field: 'k' | 'beta' | 'learningRate' | 'steps' | 'seed', description?: string) => (
+  const setFieldText = (field: keyof Experiment, text: string) =>
+    onChange({ ...fieldTexts, [field]: text })
+  const renderTextField = (
+    field: 'k' | 'beta' | 'learningRate' | 'steps' | 'seed',
+    description?: string,
+  ) => (
     <TextInput
       name={field}
       label={texts.fields[field]}
-      description={(issueOf(field) ? null : experimentNote(field, filled[field])) ?? description}
+      description={
+        (findFieldError(field) ? null : explainAmbiguousNumber(field, textsWithDefaults[field])) ??
+        description
+      }
       inputMode={field === 'steps' || field === 'seed' ? 'numeric' : 'text'}
       autoComplete="off"
-      value={filled[field]}
-      error={issueOf(field)}
-      onChange={(event) => change(field, event.currentTarget.value)}
+      value={textsWithDefaults[field]}
+      error={findFieldError(field)}
+      onChange={(event) => setFieldText(field, event.currentTarget.value)}
     />
   )
   return (
@@ -54,7 +65,7 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
           value={preset}
           // k and steps mean something else in another number of dimensions.
           onChange={(value) =>
-            onChange({ ...typed, preset: value, k: undefined, steps: undefined })
+            onChange({ ...fieldTexts, preset: value, k: undefined, steps: undefined })
           }
         />
         <p className="dim small">{texts.presetHelp[preset]}</p>
@@ -62,44 +73,44 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
       <fieldset>
         <legend className="caption">{texts.methods}</legend>
         <MethodChoice
-          text={filled.methods}
-          issue={issueOf('methods')}
-          onChange={(methods) => change('methods', methods)}
+          text={textsWithDefaults.methods}
+          issue={findFieldError('methods')}
+          onChange={(methods) => setFieldText('methods', methods)}
         />
       </fieldset>
       <fieldset>
         <legend className="caption">{texts.settings}</legend>
         <Stack gap={12}>
-          {text('k', texts.kHelp)}
+          {renderTextField('k', texts.kHelp)}
           <div>
-            {text('beta')}
+            {renderTextField('beta')}
             <Slider
               min={0}
               max={0.99}
               m="8px 4px 0"
               step={0.01}
-              value={numberOr(filled.beta, 0.9)}
-              onChange={(value) => change('beta', String(Number(value.toFixed(2))))}
+              value={parseSliderValue(textsWithDefaults.beta, 0.9)}
+              onChange={(value) => setFieldText('beta', String(Number(value.toFixed(2))))}
               thumbLabel={texts.fields.beta}
             />
           </div>
           <div>
-            {text('learningRate')}
+            {renderTextField('learningRate')}
             <Slider
               min={-4}
               max={-1}
               m="8px 4px 0"
               step={0.05}
-              value={Math.log10(numberOr(filled.learningRate, 0.005))}
-              onChange={(power) =>
-                change('learningRate', String(Number((10 ** power).toPrecision(2))))
+              value={Math.log10(parseSliderValue(textsWithDefaults.learningRate, 0.005))}
+              onChange={(exponent) =>
+                setFieldText('learningRate', String(Number((10 ** exponent).toPrecision(2))))
               }
               thumbLabel={texts.fields.learningRate}
-              thumbProps={{ 'aria-valuetext': filled.learningRate }}
+              thumbProps={{ 'aria-valuetext': textsWithDefaults.learningRate }}
             />
           </div>
-          {text('steps')}
-          {preset === 'large' && text('seed')}
+          {renderTextField('steps')}
+          {preset === 'large' && renderTextField('seed')}
         </Stack>
       </fieldset>
       <Button variant="default" onClick={() => onChange({ preset })}>
@@ -109,10 +120,10 @@ export function Settings({ typed, preset, issues, onChange }: Props) {
   )
 }
 
-/** The number in a field for its slider, or `otherwise` while the field has none. */
-function numberOr(text: string, otherwise: number): number {
+/** Returns a field's number for its slider, or `fallback` while the text is no positive number. */
+function parseSliderValue(text: string, fallback: number): number {
   const { value } = readNumber(text)
-  return value !== null && value > 0 ? value : otherwise
+  return value !== null && value > 0 ? value : fallback
 }
 
 function MethodChoice({
@@ -124,11 +135,11 @@ function MethodChoice({
   issue?: string
   onChange(text: string): void
 }) {
-  const chosen = text.split(',').map((part) => part.trim())
+  const selectedIds = text.split(',').map((part) => part.trim())
   return (
     <Checkbox.Group
       aria-label={texts.methods}
-      value={chosen}
+      value={selectedIds}
       error={issue}
       onChange={(values) =>
         onChange(quadraticMethodIds.filter((id) => values.includes(id)).join(','))

@@ -1,28 +1,31 @@
+/*
+ * Reads and writes the settings of the quadratic experiment as a URL query.
+ */
+
 import type { ConfigIssue } from '../../../../engine/index.ts'
 import {
   checkExperiment,
-  defaultTexts,
   type ExperimentText,
   experimentFields,
+  getDefaultExperimentTexts,
 } from '../experiment.ts'
 import { quadraticPresets } from '../problem.ts'
 
-/** The experiment in an address. */
-export interface QuadraticAddress {
+export interface ExperimentQuery {
   texts: ExperimentText
-  /** what was wrong with the address; those fields keep their defaults */
+  /** The errors in the query. Those fields keep their defaults. */
   problems: ConfigIssue[]
 }
 
-const MAX_LENGTH = 200
+const MAX_FIELD_LENGTH = 200
 
-/** Reads an address, which anybody may have written. Never throws. */
-export function parseAddress(query: URLSearchParams): QuadraticAddress {
+/** Parses an untrusted query. Never throws. */
+export function parseExperimentQuery(query: URLSearchParams): ExperimentQuery {
   const texts: ExperimentText = {}
   const problems: ConfigIssue[] = []
   for (const [name, text] of query) {
-    const field = experimentFields.find((known) => known === name)
-    if (field) texts[field] = text.slice(0, MAX_LENGTH)
+    const field = experimentFields.find((candidate) => candidate === name)
+    if (field) texts[field] = text.slice(0, MAX_FIELD_LENGTH)
     else
       problems.push({
         field: name.slice(0, 60),
@@ -31,11 +34,9 @@ export function parseAddress(query: URLSearchParams): QuadraticAddress {
   }
   // Removing an invalid field may make another one invalid: the range of k, for example, depends on
   // the preset.
-  for (
-    let { issues } = checkExperiment(texts);
-    issues.length > 0;
-    { issues } = checkExperiment(texts)
-  ) {
+  while (true) {
+    const { issues } = checkExperiment(texts)
+    if (issues.length === 0) break
     const { field, message } = issues[0]
     problems.push({ field, message })
     delete texts[field as keyof ExperimentText]
@@ -44,14 +45,14 @@ export function parseAddress(query: URLSearchParams): QuadraticAddress {
 }
 
 /** Returns a query that restores these texts. It contains only what differs from the defaults. */
-export function writeAddress(texts: ExperimentText): string {
+export function toExperimentQuery(texts: ExperimentText): string {
   const preset = quadraticPresets.find((name) => name === texts.preset) ?? 'plane'
-  const initial = { ...defaultTexts(preset), preset: 'plane' }
+  const defaults = { ...getDefaultExperimentTexts(preset), preset: 'plane' }
   const query = new URLSearchParams()
   for (const field of experimentFields) {
     const text = texts[field]
-    if (text !== undefined && text !== initial[field]) query.set(field, text)
+    if (text !== undefined && text !== defaults[field]) query.set(field, text)
   }
-  const written = query.toString().replaceAll('%2C', ',')
-  return written === '' ? '' : `?${written}`
+  const queryString = query.toString().replaceAll('%2C', ',')
+  return queryString === '' ? '' : `?${queryString}`
 }

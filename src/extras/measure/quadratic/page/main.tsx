@@ -1,3 +1,8 @@
+/*
+ * Serves two pages under one URL: the quadratic experiment if the query has one of its fields, and
+ * the playground otherwise.
+ */
+
 import { readPageQuery } from '../../../../app/api/base.ts'
 import { mountPage } from '../../../../app/api/side-page.ts'
 import { Playground } from '../../playground/Playground.tsx'

@@ -1,4 +1,9 @@
-import { meanCurvature, optimum, type QuadraticProblem } from '../problem.ts'
+/*
+ * The geometry of the drawing of the two-dimensional quadratic problem. The view `whole` shows the
+ * entire paths, and `near` zooms in on their second halves, around the optimum.
+ */
+
+import { computeMeanCurvature, computeOptimum, type QuadraticProblem } from '../problem.ts'
 import type { ShownCurve } from './use-curves.ts'
 
 export type PlaneView = 'whole' | 'near'
@@ -9,87 +14,97 @@ export type Point = readonly [x: number, y: number]
 export interface PlaneFrame {
   x: [low: number, high: number]
   y: [low: number, high: number]
-  /** position in the drawing, in pixels from its upper left corner */
-  place(point: Point): Point
+  /** Converts a point to pixels from the drawing's upper left corner. */
+  toPixels(point: Point): Point
 }
 
 /** Factor by which the view is larger than what must be visible. */
-const MARGIN = 1.12
-/** Smallest extent of the near view. Anything smaller is noise of float32. */
+const MARGIN_FACTOR = 1.12
+/** The smallest extent of the near view. Anything smaller is float32 rounding noise. */
 const MIN_EXTENT = 1e-6
-const CONTOURS = 14
+const CONTOUR_COUNT = 14
 
 /**
- * The part of the plane that a view shows.
- * @param size size of the drawing in pixels
+ * Returns the part of the plane that a view shows.
+ * @param size the size of the drawing in pixels
  */
-export function frameOf(
+export function computePlaneFrame(
   view: PlaneView,
   problem: QuadraticProblem,
-  shown: ShownCurve[],
+  shownCurves: ShownCurve[],
   size: { width: number; height: number },
 ): PlaneFrame {
-  const [low, high] = view === 'whole' ? wholeBox(problem) : nearBox(problem, shown)
+  const [low, high] =
+    view === 'whole' ? computeWholeBox(problem) : computeNearBox(problem, shownCurves)
   const center: Point = [(low[0] + high[0]) / 2, (low[1] + high[1]) / 2]
-  // Units of the plane per pixel.
-  const unit = MARGIN * Math.max((high[0] - low[0]) / size.width, (high[1] - low[1]) / size.height)
-  const [halfWidth, halfHeight] = [(unit * size.width) / 2, (unit * size.height) / 2]
+  const unitsPerPixel =
+    MARGIN_FACTOR * Math.max((high[0] - low[0]) / size.width, (high[1] - low[1]) / size.height)
+  const halfWidth = (unitsPerPixel * size.width) / 2
+  const halfHeight = (unitsPerPixel * size.height) / 2
   return {
     x: [center[0] - halfWidth, center[0] + halfWidth],
     y: [center[1] - halfHeight, center[1] + halfHeight],
-    place: ([x, y]) => [
-      size.width / 2 + (x - center[0]) / unit,
-      size.height / 2 - (y - center[1]) / unit,
+    toPixels: ([x, y]) => [
+      size.width / 2 + (x - center[0]) / unitsPerPixel,
+      size.height / 2 - (y - center[1]) / unitsPerPixel,
     ],
   }
 }
 
 /**
- * The start, the minimizers, and their mirror images at the optimum, because momentum overshoots.
+ * Returns a box around the start, the minimizers, and their reflections through the optimum,
+ * because momentum overshoots.
  */
-function wholeBox(problem: QuadraticProblem): [Point, Point] {
-  const best = optimum(problem)
+function computeWholeBox(problem: QuadraticProblem): [Point, Point] {
+  const optimum = computeOptimum(problem)
   const points = [problem.start, ...problem.minimizer]
-  const reach = [0, 1].map((d) => Math.max(...points.map((point) => Math.abs(point[d] - best[d]))))
+  const halfExtent = [0, 1].map((d) =>
+    Math.max(...points.map((point) => Math.abs(point[d] - optimum[d]))),
+  )
   return [
-    [best[0] - reach[0], best[1] - reach[1]],
-    [best[0] + reach[0], best[1] + reach[1]],
+    [optimum[0] - halfExtent[0], optimum[1] - halfExtent[1]],
+    [optimum[0] + halfExtent[0], optimum[1] + halfExtent[1]],
   ]
 }
 
-/** The second half of the steps, which the near view shows. The first half would cover it. */
-export const nearPart = <T>(values: T[]): T[] => values.slice(Math.floor(values.length / 2))
+/** Returns the steps that the near view shows. The first half of a path would hide them. */
+export const takeSecondHalf = <T>(values: T[]): T[] => values.slice(Math.floor(values.length / 2))
 
-function nearBox(problem: QuadraticProblem, shown: ShownCurve[]): [Point, Point] {
-  const [x, y] = optimum(problem)
-  let reach = MIN_EXTENT
-  for (const { curve } of shown) {
+function computeNearBox(problem: QuadraticProblem, shownCurves: ShownCurve[]): [Point, Point] {
+  const [x, y] = computeOptimum(problem)
+  let halfExtent = MIN_EXTENT
+  for (const { curve } of shownCurves) {
     if (curve.diverged) continue
-    for (const distance of nearPart(curve.distances)) if (distance > reach) reach = distance
+    for (const distance of takeSecondHalf(curve.distances))
+      if (distance > halfExtent) halfExtent = distance
   }
   return [
-    [x - reach, y - reach],
-    [x + reach, y + reach],
+    [x - halfExtent, y - halfExtent],
+    [x + halfExtent, y + halfExtent],
   ]
 }
 
 /**
- * Semi-axes of evenly spaced contour ellipses of F around the optimum, enough to fill the frame.
+ * Returns the semi-axes of evenly spaced contour ellipses of the global objective, enough to fill
+ * the frame.
  */
-export function contourAxes(problem: QuadraticProblem, frame: PlaneFrame): Point[] {
-  const curvature = meanCurvature(problem)
-  const best = optimum(problem)
-  const gentlest = Math.min(...curvature)
-  const far = Math.max(
-    ...frame.x.map((x) => Math.abs(x - best[0])),
-    ...frame.y.map((y) => Math.abs(y - best[1])),
+export function computeContourAxes(problem: QuadraticProblem, frame: PlaneFrame): Point[] {
+  const curvature = computeMeanCurvature(problem)
+  const optimum = computeOptimum(problem)
+  const minCurvature = Math.min(...curvature)
+  const maxOffset = Math.max(
+    ...frame.x.map((x) => Math.abs(x - optimum[0])),
+    ...frame.y.map((y) => Math.abs(y - optimum[1])),
   )
-  return Array.from({ length: CONTOURS }, (_, i) => {
+  return Array.from({ length: CONTOUR_COUNT }, (_, i) => {
     const radius =
-      ((i + 1) / CONTOURS) * far * Math.SQRT2 * Math.sqrt(Math.max(...curvature) / gentlest)
+      ((i + 1) / CONTOUR_COUNT) *
+      maxOffset *
+      Math.SQRT2 *
+      Math.sqrt(Math.max(...curvature) / minCurvature)
     return [
-      radius * Math.sqrt(gentlest / curvature[0]),
-      radius * Math.sqrt(gentlest / curvature[1]),
+      radius * Math.sqrt(minCurvature / curvature[0]),
+      radius * Math.sqrt(minCurvature / curvature[1]),
     ] as const
   })
 }

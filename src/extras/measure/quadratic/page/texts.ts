@@ -1,15 +1,20 @@
+/*
+ * The texts of the page of the quadratic experiment. It compares GMC (global momentum compression)
+ * with DGC (deep gradient compression), both of which send only the k largest entries.
+ */
+
 import { formatNumber } from '../../../../app/api/base.ts'
-import { type Milestones, milestonesOf } from '../curve.ts'
+import { computeMilestones, type Milestones } from '../curve.ts'
 import { type Experiment, type QuadraticMethodId, quadraticMethods } from '../experiment.ts'
 import type { QuadraticPreset } from '../problem.ts'
 import type { ShownCurve } from './use-curves.ts'
 
-/** The fixed texts of the page. */
 export const texts = {
   title: 'Compression in 2D',
   subtitle: "the small experiment of the GMC paper's section 3.2",
-  seen: 'Every worker pulls towards its own minimizer, and sends only the k largest entries. In DGC each worker keeps a momentum of its own, so what it has not sent yet swings the common model round the optimum. In GMC the momentum is the common model’s, and it settles much nearer.',
-  chosen:
+  explanation:
+    'Every worker pulls towards its own minimizer, and sends only the k largest entries. In DGC each worker keeps a momentum of its own, so what it has not sent yet swings the common model round the optimum. In GMC the momentum is the common model’s, and it settles much nearer.',
+  caveat:
     'The constants are chosen to show this, because the paper’s are lost. That GMC is also faster, as the paper says, does not show: where k is very small it settles nearest but comes near later than DGC.',
   settings: 'Experiment',
   results: 'Results',
@@ -53,40 +58,44 @@ export const texts = {
 } as const
 
 /** Distances within this factor count as equal. */
-const EQUAL = 1.25
+const EQUALITY_FACTOR = 1.25
 
 /** Compares GMC with DGC without masking, at the smallest k. */
-export function sentence(shown: ShownCurve[]): string {
-  const diverged = shown.find(({ curve }) => curve.diverged)
-  if (diverged)
-    return `${quadraticMethods[diverged.curve.method].title} diverges: try a smaller learning rate or less momentum.`
-  const gmc = shown.find(({ curve }) => curve.method === 'gmc')
-  const dgc = shown.find(
+export function summarizeComparison(shownCurves: ShownCurve[]): string {
+  const divergedCurve = shownCurves.find(({ curve }) => curve.diverged)
+  if (divergedCurve)
+    return `${quadraticMethods[divergedCurve.curve.method].title} diverges: try a smaller learning rate or less momentum.`
+  const gmc = shownCurves.find(({ curve }) => curve.method === 'gmc')
+  const dgc = shownCurves.find(
     ({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmc?.curve.k,
   )
   if (!gmc || !dgc) return 'Choose GMC and DGC without masking to see them side by side.'
-  const [near, far] = [tailOf(gmc), tailOf(dgc)]
-  const words = `At k = ${gmc.curve.k} GMC settles ${formatNumber(near)} from the optimum and DGC without masking ${formatNumber(far)}`
-  if (far > near * EQUAL) return `${words}: ${timesFarther(far / near)} as far.`
-  return near > far * EQUAL ? `${words}: here DGC ends nearer.` : `${words}: about the same.`
+  const gmcDistance = computeTailDistance(gmc)
+  const dgcDistance = computeTailDistance(dgc)
+  const opening = `At k = ${gmc.curve.k} GMC settles ${formatNumber(gmcDistance)} from the optimum and DGC without masking ${formatNumber(dgcDistance)}`
+  if (dgcDistance > gmcDistance * EQUALITY_FACTOR)
+    return `${opening}: ${formatRatio(dgcDistance / gmcDistance)} as far.`
+  return gmcDistance > dgcDistance * EQUALITY_FACTOR
+    ? `${opening}: here DGC ends nearer.`
+    : `${opening}: about the same.`
 }
 
-const timesFarther = (ratio: number) =>
+const formatRatio = (ratio: number) =>
   ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`
 
-const tailOf = ({ curve, experiment }: ShownCurve): number =>
-  milestonesOf(curve, experiment.steps).tailDistance ?? Number.NaN
+const computeTailDistance = ({ curve, experiment }: ShownCurve): number =>
+  computeMilestones(curve, experiment.steps).tailDistance ?? Number.NaN
 
-/** One row of the table. */
-export interface FigureRow {
+/** One row of the summary table. */
+export interface SummaryRow {
   method: QuadraticMethodId
   k: number | null
-  figures: Milestones
+  milestones: Milestones
 }
 
-export const figureRows = (shown: ShownCurve[]): FigureRow[] =>
-  shown.map(({ curve, experiment }) => ({
+export const buildSummaryRows = (shownCurves: ShownCurve[]): SummaryRow[] =>
+  shownCurves.map(({ curve, experiment }) => ({
     method: curve.method,
     k: curve.k,
-    figures: milestonesOf(curve, experiment.steps),
+    milestones: computeMilestones(curve, experiment.steps),
   }))

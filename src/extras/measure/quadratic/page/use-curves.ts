@@ -1,5 +1,10 @@
+/*
+ * Computes and caches the curves of the quadratic experiment for its page. A curve is one
+ * algorithm's distance to the optimum over the steps, for one k of top-k sparsification.
+ */
+
 import { startTransition, useEffect, useRef, useState } from 'react'
-import { type Curve, curvesOf, runCurve } from '../curve.ts'
+import { type Curve, listExperimentCurves, runCurve } from '../curve.ts'
 import type { Experiment } from '../experiment.ts'
 
 /**
@@ -14,67 +19,72 @@ export interface ShownCurve {
  * Computation starts this long after a change, so that it does not start at every position of a
  * dragged slider.
  */
-const SETTLE_MS = 120
-const MAX_KEPT = 100
+const DEBOUNCE_MS = 120
+const MAX_CACHED_CURVES = 100
 
-const nameOf = ({ method, k }: Pick<Curve, 'method' | 'k'>) => `${method} ${k}`
+interface CurvesState {
+  shownCurves: ShownCurve[]
+  isBusy: boolean
+}
 
-/** A key made of everything that a curve depends on. */
-function keyOf(
+const getCurveName = ({ method, k }: Pick<Curve, 'method' | 'k'>) => `${method} ${k}`
+
+/** Returns a cache key made of everything that a curve depends on. */
+function getCacheKey(
   { preset, beta, learningRate, steps, seed }: Experiment,
   curve: Pick<Curve, 'method' | 'k'>,
 ): string {
-  return JSON.stringify([preset, beta, learningRate, steps, seed, nameOf(curve)])
+  return JSON.stringify([preset, beta, learningRate, steps, seed, getCurveName(curve)])
 }
 
 /**
- * The curves of an experiment, in its order, as soon as each is computed.
- * @param experiment null keeps the curves that are there
+ * Returns the curves of an experiment in its order, each as soon as it is computed.
+ * @param experiment null keeps the current curves
  */
-export function useCurves(experiment: Experiment | null): { shown: ShownCurve[]; busy: boolean } {
-  const kept = useRef(new Map<string, ShownCurve>())
-  const [state, setState] = useState<{ shown: ShownCurve[]; busy: boolean }>({
-    shown: [],
-    busy: true,
-  })
+export function useCurves(experiment: Experiment | null): CurvesState {
+  const cacheRef = useRef(new Map<string, ShownCurve>())
+  const [state, setState] = useState<CurvesState>({ shownCurves: [], isBusy: true })
   useEffect(() => {
     if (!experiment) return
-    const wanted = curvesOf(experiment)
-    const keep = kept.current
-    // A transition lets drawing give way to the controls, as computing does.
-    const show = (busy: boolean) =>
+    const requestedCurves = listExperimentCurves(experiment)
+    const cache = cacheRef.current
+    // React renders a transition with low priority, so drawing does not block the controls.
+    const publishCurves = (isBusy: boolean) =>
       startTransition(() =>
-        setState(({ shown }) => ({
-          busy,
-          shown: wanted.flatMap((curve) => {
-            const old = shown.find(
+        setState(({ shownCurves }) => ({
+          isBusy,
+          shownCurves: requestedCurves.flatMap((curve) => {
+            const staleCurve = shownCurves.find(
               (other) =>
                 other.experiment.preset === experiment.preset &&
-                nameOf(other.curve) === nameOf(curve),
+                getCurveName(other.curve) === getCurveName(curve),
             )
-            return keep.get(keyOf(experiment, curve)) ?? old ?? []
+            return cache.get(getCacheKey(experiment, curve)) ?? staleCurve ?? []
           }),
         })),
       )
-    const missing = wanted.filter((curve) => !keep.has(keyOf(experiment, curve)))
-    show(missing.length > 0)
-    if (missing.length === 0) return
+    const missingCurves = requestedCurves.filter(
+      (curve) => !cache.has(getCacheKey(experiment, curve)),
+    )
+    publishCurves(missingCurves.length > 0)
+    if (missingCurves.length === 0) return
     const controller = new AbortController()
     const compute = async () => {
-      for (const [i, curve] of missing.entries()) {
-        const run = await runCurve(experiment, curve, controller.signal)
+      for (const [i, curve] of missingCurves.entries()) {
+        const computedCurve = await runCurve(experiment, curve, controller.signal)
         if (controller.signal.aborted) return
-        keep.set(keyOf(experiment, curve), { experiment, curve: run })
-        for (const oldest of keep.keys()) if (keep.size > MAX_KEPT) keep.delete(oldest)
-        show(i + 1 < missing.length)
+        cache.set(getCacheKey(experiment, curve), { experiment, curve: computedCurve })
+        for (const oldestKey of cache.keys())
+          if (cache.size > MAX_CACHED_CURVES) cache.delete(oldestKey)
+        publishCurves(i + 1 < missingCurves.length)
       }
     }
     const timer = setTimeout(() => {
       compute().catch((error: unknown) => {
-        // Abandoned computations are no errors. All other errors go to the page's console.
+        // An aborted computation is no error. All other errors go to the page's console.
         if (!controller.signal.aborted) reportError(error)
       })
-    }, SETTLE_MS)
+    }, DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       controller.abort()
