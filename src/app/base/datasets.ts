@@ -102,10 +102,10 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
 
 /** Returns the names of the first `count` classes of a run, indexed by label. */
 export function listClassNames(config: InputSettings, count: number): string[] {
-  const { classNames: names } = resolveInputFormat(config)
-  if (findUserData(config)) return names
+  const { classNames } = resolveInputFormat(config)
+  if (findUserData(config)) return classNames
   return Array.from(
     { length: count },
-    (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`,
+    (_, label) => classNames[label]?.replaceAll('_', ' ') ?? `class ${label}`,
   )
 }

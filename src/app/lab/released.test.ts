@@ -35,12 +35,13 @@ describe('the page opens what releases have stored', () => {
       },
     ],
   ])('recordings of %s', async (release, config) => {
-    const {
-      header,
-      metrics,
-      isTruncated: cutOff,
-    } = await readMetrics(new Blob([stored(`${release}/metrics.jsonl`)]))
-    expect({ cutOff, events: metrics.eventCount }).toEqual({ cutOff: false, events: 14 })
+    const { header, metrics, isTruncated } = await readMetrics(
+      new Blob([stored(`${release}/metrics.jsonl`)]),
+    )
+    expect({ cutOff: isTruncated, events: metrics.eventCount }).toEqual({
+      cutOff: false,
+      events: 14,
+    })
     const run = toReplayedRun(toImportedRun(header, metrics, 0))
     expect(run.config).toMatchObject(config)
     expect(Object.keys(run.config)).toEqual(Object.keys(parseRunConfig({})))
@@ -56,11 +57,11 @@ describe('the page opens what releases have stored', () => {
   })
 
   it('checkpoints', async () => {
-    const { checkpoint: saved, metrics } = await readRunFile(
+    const { checkpoint, metrics } = await readRunFile(
       new File([stored('41407ff/saved-run.npz')], 'saved-run.npz'),
     )
-    expect(saved.workers.map(({ steps }) => steps)).toEqual([3])
-    expect(saved.config).toMatchObject({ algorithm: { id: 'local' }, steps: 6 })
+    expect(checkpoint.workers.map(({ steps }) => steps)).toEqual([3])
+    expect(checkpoint.config).toMatchObject({ algorithm: { id: 'local' }, steps: 6 })
     expect(metrics.maxStep).toBe(3)
   })
 

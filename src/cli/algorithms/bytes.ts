@@ -29,13 +29,13 @@ export const referenceSetup = {
 /** Returns the values of the variables that an algorithm's formula `bytesPerStep` may use. */
 const getFormulaVariables = ({
   dimension,
-  topK: kept,
+  topK,
   workers,
   degree,
   localSteps,
 }: typeof referenceSetup): Readonly<Record<string, number>> => ({
   D: dimension,
-  k: kept,
+  k: topK,
   N: workers,
   deg: degree,
   K: localSteps,

@@ -90,12 +90,9 @@ async function serve(options: ServeOptions): Promise<void> {
   const ports = { port: port ?? DEFAULT_PORT, extraPorts: port === undefined ? 50 : 0 }
   await ensurePrerequisites({ build: true })
   // These modules are slow to load, and other commands do not need them.
-  const {
-    formatLanAnnouncement: announcement,
-    listLanAddresses,
-    prepareLan,
-    listOwnHostNames,
-  } = await import('../lan/index.ts')
+  const { formatLanAnnouncement, listLanAddresses, prepareLan, listOwnHostNames } = await import(
+    '../lan/index.ts'
+  )
   const { loadOrCreateRoomSecret, startServer } = await import('../server/server.ts')
   const network = servesLan ? await prepareLan(host, undefined, undefined, address) : null
   const relay = network && usesRelay ? await openRelay(network.addresses, relayPort) : undefined
@@ -128,7 +125,7 @@ async function serve(options: ServeOptions): Promise<void> {
     const { addresses, certificate } = network
     const urls = [...new Set([address ?? addresses[0], ...addresses])].map(server.getUrlForHost)
     process.stdout.write(
-      announcement({
+      formatLanAnnouncement({
         urls,
         localUrl,
         certificate,

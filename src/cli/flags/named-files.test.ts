@@ -7,7 +7,7 @@ import { resolveConfig, toStoredConfig } from '../../engine/index.ts'
 import { exportPartitionJson } from '../../extras/experiments/commands/partition-file.ts'
 import { readSweepFile } from '../../extras/experiments/commands/sweep/read.ts'
 import { planSweep } from '../../extras/experiments/sweep/plan.ts'
-import { preparedBy } from '../../extras/own-data/commands/user-data.fixture.ts'
+import { prepareRunFromFlags } from '../../extras/own-data/commands/user-data.fixture.ts'
 import { buildRepeatCommand } from '../../library/index.ts'
 import { refuseChangesToResumedRun, resolveFlags } from './config-flags.ts'
 
@@ -73,7 +73,7 @@ describe('--topology FILE', () => {
       { topology },
       { topology: other },
     ])
-    expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config.graph)).toEqual([
+    expect(rows.map(({ candidates }) => candidates[0].runs[0].config.graph)).toEqual([
       '',
       '0 1;1 2',
       '0 2;1 2',
@@ -130,7 +130,7 @@ describe('--partition FILE', () => {
       `axes: ${JSON.stringify({ partition: [partition] })}\ncontrols: [iid, centralized, no-communication]`,
     )
     expect(rows[0].settings).toEqual({ partition })
-    expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config)).toMatchObject([
+    expect(rows.map(({ candidates }) => candidates[0].runs[0].config)).toMatchObject([
       { workers: 3 },
       { workers: 3, partition: 'iid', trainImages: 10_000 },
       {
@@ -151,12 +151,12 @@ describe('--partition FILE', () => {
       }).toFile(path.join(place, `${i}.png`))
     }
     const dataset = `folder:${path.join(folder, 'pets')}`
-    const first = await preparedBy({ dataset, partition: 'owners' })
+    const first = await prepareRunFromFlags({ dataset, partition: 'owners' })
     fileWith('config.json', JSON.stringify(toStoredConfig(first.config)))
     await expect(exportPartitionJson(folder, {})).rejects.toThrow(
       '--dataset: got nothing; allowed: folder:PATH',
     )
-    const again = await preparedBy({
+    const again = await prepareRunFromFlags({
       dataset,
       partition: fileWith('pets.json', await exportPartitionJson(folder, { dataset })),
     })

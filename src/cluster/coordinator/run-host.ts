@@ -118,9 +118,9 @@ export class RunHost {
    * as host and keeps the run going, but does not get its rights.
    */
   private checkLock(requesterId: PeerId, action: string): Refusal {
-    const { locked, isInterimHost: standsIn, hostId } = this.room.getState()
+    const { locked, isInterimHost, hostId } = this.room.getState()
     if (!locked) return null
-    if (standsIn)
+    if (isInterimHost)
       return `The room is locked: only whoever locked it, and is away for a moment, can ${action}.`
     if (requesterId === hostId) return null
     return `The room is locked: only its host (${findTabName(this.room, hostId)}) can ${action}.`

@@ -93,9 +93,7 @@ export async function prepareImages(
   const trainBytes = new Uint8Array(trainRecords * exampleBytes)
   const originalRecords = new Uint8Array(trainRecords * 4)
   const originalRecordsView = new DataView(originalRecords.buffer)
-  const owners = train.every(({ getOwner: ownerOf }) => ownerOf)
-    ? new Uint32Array(trainRecords)
-    : null
+  const owners = train.every(({ getOwner }) => getOwner) ? new Uint32Array(trainRecords) : null
   /** Owners are numbered in the order in which they appear. */
   const indexByOwner = new Map<number, number>()
   let firstRecord = 0

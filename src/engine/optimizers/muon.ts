@@ -62,7 +62,7 @@ interface MuonForm {
 function createMuon(
   beta: number,
   { memory, matrices, inFloat32 }: OptimizerParts,
-  { others, iterations, decayInGradient, getStepScale: factorOf, move }: MuonForm,
+  { others, iterations, decayInGradient, getStepScale, move }: MuonForm,
 ): Optimizer {
   const b = memory.vector('momentum of matrices')
   const direction = memory.scratch()
@@ -72,12 +72,12 @@ function createMuon(
       if (decayInGradient) direction.add(-decayInGradient, x)
       direction.add(beta, b.scale(beta).add(1, direction))
       if (direction.gpu)
-        direction.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
+        direction.gpu.orthogonalize(matrices, (matrix) => getStepScale(matrix, eta), iterations)
       else if (inFloat32 && memory.space.orthogonalize)
         memory.space.orthogonalize(
           direction,
           matrices,
-          (matrix) => factorOf(matrix, eta),
+          (matrix) => getStepScale(matrix, eta),
           iterations,
         )
       else {
@@ -86,7 +86,7 @@ function createMuon(
         for (const matrix of matrices) {
           const { offset, rows, columns } = matrix
           steps.set(values.subarray(offset, offset + rows * columns), offset)
-          orthogonalize(steps, matrix, factorOf(matrix, eta), { ...memory.space, iterations })
+          orthogonalize(steps, matrix, getStepScale(matrix, eta), { ...memory.space, iterations })
         }
         direction.write(steps)
       }

@@ -214,19 +214,14 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDa
     }
   }
   const tables = parts.flatMap((part) => ('table' in part ? [part.table] : []))
-  const {
-    wanted,
-    problem,
-    exclusionNotes: outside,
-    leftOut,
-  } = matchTables(
+  const { wanted, problem, exclusionNotes, leftOut } = matchTables(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     firstPart.choice,
   )
   // Parts that do not go together are a mistake of the program.
   const incompatibleTable = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
   const message =
-    (wanted ? outside[0] : problem) ??
+    (wanted ? exclusionNotes[0] : problem) ??
     (incompatibleTable && `“${incompatibleTable.name}” ${incompatibleTable.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
   return {

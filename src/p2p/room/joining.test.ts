@@ -103,7 +103,7 @@ describe('joining', () => {
         onData: () => {},
         onClose: () => {},
       })
-    const { rendezvousId: rendezvous } = deriveRoomKey('lobby', 'secret')
+    const { rendezvousId } = deriveRoomKey('lobby', 'secret')
 
     it.each([
       [
@@ -122,7 +122,7 @@ describe('joining', () => {
         world.network
           .addPage()
           .register('tab-other', { onState: () => {}, onConnection: () => {} })
-          .dial(rendezvous),
+          .dial(rendezvousId),
       )
       await advanceTime(3_000)
       expect(host.getState().errors).toEqual([sentence])
@@ -140,7 +140,7 @@ describe('joining', () => {
       world = new RoomWorld()
       world.network
         .addPage()
-        .register(rendezvous, { onState: () => {}, onConnection: greets(protocol) })
+        .register(rendezvousId, { onState: () => {}, onConnection: greets(protocol) })
       await advanceTime(500)
       const newcomer = world.join()
       await advanceTime(3_000)

@@ -139,14 +139,12 @@ it.each([
   ['in UTF-16, as Windows does', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['with a byte-order mark', (text: string) => Buffer.from(`\ufeff${text}`)],
 ])('reads what an editor has saved %s', { tags: 'long' }, async (_, saved) => {
-  const {
-    header,
-    metrics,
-    isTruncated: cutOff,
-  } = await readMetrics(new Blob([saved(formatMetricLines(toMetricHeader(run), events))]))
+  const { header, metrics, isTruncated } = await readMetrics(
+    new Blob([saved(formatMetricLines(toMetricHeader(run), events))]),
+  )
   expect(header.facts?.names).toEqual(['Ann', 'Bo'])
   expect(metrics.events()).toEqual(events)
-  expect(cutOff).toBe(false)
+  expect(isTruncated).toBe(false)
 })
 
 it('says where a file is damaged', async () => {

@@ -35,10 +35,10 @@ function sumsOf(metrics: MetricsStore) {
       means.mean(row, 'loss'),
       means.mean(row, 'bytes'),
     ]),
-    workers: metrics.listWorkers().map(({ rank, step, classAccuracies: byClass, finished }) => ({
+    workers: metrics.listWorkers().map(({ rank, step, classAccuracies, finished }) => ({
       rank,
       step,
-      evaluations: byClass.length,
+      evaluations: classAccuracies.length,
       finished,
     })),
   }

@@ -20,8 +20,8 @@ import { storeCheckpointPart } from '../../lab/threads/common-checkpoint-store.t
 
 export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator'>) {
   const tab = { room, coordinator } as Tab
-  const launch = ({ config, savedWorkers: saved, earlierEvents }: LaunchRequest) =>
-    coordinator.start(config, saved, earlierEvents)
+  const launch = ({ config, savedWorkers, earlierEvents }: LaunchRequest) =>
+    coordinator.start(config, savedWorkers, earlierEvents)
   const worker = { post() {}, follow() {}, leave() {} }
   storeRunsAutomatically()
   watchInterruptedRuns()

@@ -86,8 +86,8 @@ export function withCompressedGossip(
                   sent,
                   round.map(({ kind }) => kind),
                 )
-            for (const [k, { applyRound: take, vector }] of round.entries())
-              await take(vector, sent[k], mixed[k], context)
+            for (const [k, { applyRound, vector }] of round.entries())
+              await applyRound(vector, sent[k], mixed[k], context)
           }
           await context.mixSideData?.()
         },

@@ -120,7 +120,7 @@ export class PartComputer {
 
   /** Writes a batch into the plan's memory, and returns the steps to run with their addresses. */
   private loadBatch(
-    { layout, plan, scratchAddress: scratch, steps }: CpuPlan,
+    { layout, plan, scratchAddress, steps }: CpuPlan,
     parameters: SimdVector,
     batch: Batch,
     gradient: number,
@@ -149,7 +149,7 @@ export class PartComputer {
       parameters: parameters.address,
       gradient,
       state: this.state?.address ?? 0,
-      scratch,
+      scratch: scratchAddress,
     }
     // The first step creates normalized images from stored ones.
     return { steps: areNormalized ? steps.slice(1) : steps, places: addresses }

@@ -42,17 +42,13 @@ export async function profileStep(
   const [x, gradient, state] = [runner.space.zeros(), runner.space.zeros(), runner.state]
   x.write(initialParameters(model, 0))
   await runner.gradient(x, batch, gradient)
-  const { steps, scratchAddress: scratch } = await plans.get(
-    model,
-    countExamples(model, batch),
-    'gradient',
-  )
+  const { steps, scratchAddress } = await plans.get(model, countExamples(model, batch), 'gradient')
   const getAddress = (vector: unknown) => (vector as { address: number } | null)?.address ?? 0
   const addresses = {
     parameters: getAddress(x),
     gradient: getAddress(gradient),
     state: getAddress(state),
-    scratch,
+    scratch: scratchAddress,
   }
 
   const peakGflopsBefore = measurePeakGflops(heap, seconds)

@@ -332,7 +332,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
         channels,
       ),
   }),
-  copy({ box, clearsRest: clears, x, y }, kernels, { addressOf }) {
+  copy({ box, clearsRest, x, y }, kernels, { addressOf }) {
     const unitAxis = { count: 1, from: 0, to: 0 }
     const axes = [unitAxis, unitAxis, ...mergeBoxAxes(box)]
     const [a, b, c] = axes.splice(-3)
@@ -358,7 +358,7 @@ const binders: { [K in Operation['op']]: Binder<K> } = {
     }
     return {
       run() {
-        if (clears && countBoxValues(box) < y.size) kernels.fillWith(addressOf(y), 0, y.size)
+        if (clearsRest && countBoxValues(box) < y.size) kernels.fillWith(addressOf(y), 0, y.size)
         copyFrom(0, box.from, box.to)
       },
     }

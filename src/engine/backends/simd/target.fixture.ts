@@ -9,7 +9,7 @@ export function targetOf(name: 'simd' | 'fma'): Target {
     async run(plan, { regions, parameters, gradient, state, labels }) {
       const { heap } = await parts
       const compiled = compileForCpu(plan, heap)
-      const { layout, scratchAddress: scratch, steps } = compiled
+      const { layout, scratchAddress, steps } = compiled
       const vectors = [parameters, gradient, state].map((values) => ({
         values,
         address: heap.allocate(values.length),
@@ -21,7 +21,12 @@ export function targetOf(name: 'simd' | 'fma'): Target {
           heap.floats(layout.addressOf(region), values.length).set(values)
         heap.bytes(layout.labels, labels.length).set(labels)
         for (const step of steps)
-          step.run({ parameters: atParameters, gradient: atGradient, state: atState, scratch })
+          step.run({
+            parameters: atParameters,
+            gradient: atGradient,
+            state: atState,
+            scratch: scratchAddress,
+          })
       }
       const read = (address: number, size: number) => heap.floats(address, size).slice()
       const found: Contents = {

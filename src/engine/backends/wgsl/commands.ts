@@ -304,7 +304,7 @@ export class Commands {
     this.copy(from, { buffer: readBack.staging }, readBack.bytes)
   }
 
-  private async fetchResults({ staging, results: wanted, bytes }: ReadBack): Promise<void> {
+  private async fetchResults({ staging, results, bytes }: ReadBack): Promise<void> {
     if (!staging) throw new Error('a result was read before its submission')
     const firefoxPolling = isFirefox
       ? setInterval(() => this.device.queue.submit([]), FIREFOX_POLL_MS)
@@ -323,7 +323,7 @@ export class Commands {
     }
     if (this.failure) throw new LabError('backend', this.failure)
     const mappedBytes = staging.getMappedRange(0, bytes)
-    for (const part of wanted)
+    for (const part of results)
       part.values = mappedBytes.slice(part.offset, part.offset + part.bytes)
     staging.unmap()
     this.recycleStaging(staging)

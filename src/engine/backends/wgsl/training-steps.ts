@@ -84,8 +84,8 @@ export class StepBatcher {
       const steps = waiting.map(({ step }) => step)
       recordNetworks(commands, compiled, steps)
       const { size, stateSize } = compiled.plan.model
-      steps.forEach(({ gradient: into, state }, network) => {
-        commands.copy(compiled.locate('gradient', network), into, size * 4)
+      steps.forEach(({ gradient, state }, network) => {
+        commands.copy(compiled.locate('gradient', network), gradient, size * 4)
         if (state) commands.copy(compiled.locate('state', network), state, stateSize * 4)
       })
       waiting.forEach(({ step, resolve }, network) => {
@@ -100,21 +100,21 @@ export class StepBatcher {
 /** Records the upload of a batch for each network, and all dispatches of their plan. */
 export function recordNetworks(
   commands: Commands,
-  { plan, locate: placeOf, dispatches }: GpuPlan,
+  { plan, locate, dispatches }: GpuPlan,
   inputs: readonly NetworkInput[],
 ): void {
   const { size, stateSize } = plan.model
-  inputs.forEach(({ parameters: at, state, batch }, network) => {
+  inputs.forEach(({ parameters, state, batch }, network) => {
     const { images, labels, targets } = batch
-    commands.copy(at, placeOf('parameters', network), size * 4)
-    if (state) commands.copy(state, placeOf('state', network), stateSize * 4)
-    commands.write(targets?.slice() ?? Uint32Array.from(labels), placeOf('labels', network))
+    commands.copy(parameters, locate('parameters', network), size * 4)
+    if (state) commands.copy(state, locate('state', network), stateSize * 4)
+    commands.write(targets?.slice() ?? Uint32Array.from(labels), locate('labels', network))
     const seeds = getDropoutSeeds(plan, batch)
-    if (seeds) commands.write(seeds, placeOf('seeds', network))
+    if (seeds) commands.write(seeds, locate('seeds', network))
     if (images instanceof Float32Array) return
-    commands.write(images.bytes, placeOf('pixels', network))
-    commands.write(Int32Array.from(images.crops), placeOf('crops', network))
-    commands.write(images.table, placeOf('table', network))
+    commands.write(images.bytes, locate('pixels', network))
+    commands.write(Int32Array.from(images.crops), locate('crops', network))
+    commands.write(images.table, locate('table', network))
   })
   const dispatch = ({ pipeline, group, grid, flops }: GpuPlan['dispatches'][number]) => {
     commands.dispatch(pipeline, group, grid, undefined, inputs.length)
@@ -124,7 +124,7 @@ export function recordNetworks(
   const [normalize, ...otherDispatches] = dispatches
   if (inputs.some(({ batch: { images } }) => !(images instanceof Float32Array))) dispatch(normalize)
   inputs.forEach(({ batch: { images } }, network) => {
-    if (images instanceof Float32Array) commands.write(images, placeOf(plan.images, network))
+    if (images instanceof Float32Array) commands.write(images, locate(plan.images, network))
   })
   otherDispatches.forEach(dispatch)
 }
@@ -132,13 +132,13 @@ export function recordNetworks(
 /** Records the reading of a plan's results for this batch, which can be smaller than the plan. */
 export function recordResultsRead(
   commands: Commands,
-  { plan, locate: placeOf }: GpuPlan,
+  { plan, locate }: GpuPlan,
   { labels }: Batch,
   network = 0,
 ): PendingRead {
   if (!plan.results) throw new Error('a plan for logits has no results')
   return commands.readLater(
-    placeOf(plan.results, network),
+    locate(plan.results, network),
     labels.length * RESULTS_PER_PREDICTION * 4,
   )
 }

@@ -58,8 +58,8 @@ export function mergeWithRecipes(
   let merged = mergeLayers(layers, droppedPaths)
   const getSuggestedConfig = () => mergeLayers(layers.slice(userLayers.length)).config
   for (const stage of stages) {
-    const { config: run, layerValues } = merged
-    const newLayers = stage({ ...context, run, layerValues, getSuggestedConfig })
+    const { config, layerValues } = merged
+    const newLayers = stage({ ...context, run: config, layerValues, getSuggestedConfig })
       .filter((layer): layer is SettingsLayer => Boolean(layer))
       .filter(({ omissionNote = '' }) => !omittedLayers.includes(omissionNote))
     layers.push(...newLayers)

@@ -48,9 +48,7 @@ describe('tiles', () => {
       null,
       new MetricsStore(),
     )
-    expect(
-      tiles.map(({ id, rank, status, nextRun: next }) => [id, rank, status.text, next]),
-    ).toEqual([
+    expect(tiles.map(({ id, rank, status, nextRun }) => [id, rank, status.text, nextRun])).toEqual([
       ['c', 0, 'in the room', null],
       ['a', 1, 'in the room', null],
       ['b', null, 'sits out', null],
@@ -115,7 +113,7 @@ describe('tiles', () => {
       member('d', 1),
     )
     const tiles = buildClassTiles(room, runOf(['a', 'b', 'c'], 'finished'), new MetricsStore())
-    expect(tiles.map(({ id, nextRun: next }) => [id, next])).toEqual([
+    expect(tiles.map(({ id, nextRun }) => [id, nextRun])).toEqual([
       ['a', null],
       ['b', { rank: 2 }],
       ['c', 'out'],
@@ -136,7 +134,7 @@ describe('tiles', () => {
       simulation: { backend: null, preparing: null },
     }
     const tiles = buildClassTiles(roomOf(member('a', 0), member('b', 1)), run, new MetricsStore())
-    expect(tiles.map(({ id, progress: trains }) => [id, trains])).toEqual([
+    expect(tiles.map(({ id, progress }) => [id, progress])).toEqual([
       ['a', null],
       ['b', null],
     ])

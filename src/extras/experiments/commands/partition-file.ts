@@ -119,7 +119,7 @@ async function listOwnImageShards(
       `got ${quoteValue(dataFlags.dataset)}; allowed: folder:PATH, with the images of the run`,
     )
   // The partition does not depend on embeddings, so none are computed.
-  const { getIndices: indices, provenance } = partitionExamples(
+  const { getIndices, provenance } = partitionExamples(
     await files.source.load({ ...config, startFrom: 'scratch' }),
     config,
   )
@@ -134,5 +134,5 @@ async function listOwnImageShards(
       '--dataset',
       `got ${quoteValue(dataFlags.dataset)}, whose images differ from those of the run; allowed: the same ones`,
     )
-  return indices()
+  return getIndices()
 }

@@ -303,8 +303,8 @@ const mergeDrafts = (entries: readonly SweepEntry[]): Draft =>
 
 /** The keys of all runs in the plan's grids. */
 export const listPlanKeys = ({ rows }: SweepPlan): string[] =>
-  rows.flatMap(({ candidates: choices }) =>
-    choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
+  rows.flatMap(({ candidates }) =>
+    candidates.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]),
   )
 
 /** The length of a trial, in place of that of its run. */

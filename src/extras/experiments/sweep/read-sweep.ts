@@ -125,10 +125,10 @@ class SweepReader {
       }
     const name = parts.get('name')
     const { onnx, others: settings } = this.extractOnnx(this.readPartPairs('base', parts))
-    const { quoteNode: source, others } = this.extractDataSource(settings)
+    const { quoteNode, others } = this.extractDataSource(settings)
     const sweep = {
       name: isScalar(name) ? String(name.value) : this.file.replace(/^.*[\\/]|\.ya?ml$/g, ''),
-      ...(source && { source }),
+      ...(quoteNode && { source: quoteNode }),
       ...(onnx && { onnx }),
       base: others.flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? []),
       axes: this.readAxes('axes', parts),

@@ -57,7 +57,7 @@ export function applyRuleNumbers(draft: Draft): Draft {
   const assignedNames = listRuleNumbers(rule).map(({ name }) => name)
   const newRule = numbers.reduce((text, [path, typed]) => {
     const name = assignedNames.find((name) => toNumberPath(name) === path)
-    const { value, message: said } = readNumberInRange(String(typed), {})
+    const { value, message } = readNumberInRange(String(typed), {})
     if (name !== undefined && value !== null) return setRuleNumber(text, name, String(value))
     const allowed =
       assignedNames.length > 0
@@ -67,7 +67,9 @@ export function applyRuleNumbers(draft: Draft): Draft {
       {
         field: path,
         message:
-          name === undefined ? `the rule sets no such number; allowed: ${allowed}` : String(said),
+          name === undefined
+            ? `the rule sets no such number; allowed: ${allowed}`
+            : String(message),
       },
     ])
   }, rule)

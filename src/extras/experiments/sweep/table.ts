@@ -16,9 +16,7 @@ export type TableRow = SweepSummary['table'][number]
 export type Estimate = NonNullable<TableRow['accuracy']>
 
 export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
-  const isPersonal = rows.some(({ candidates: choices }) =>
-    isPersonalized(choices[0].runs[0].config),
-  )
+  const isPersonal = rows.some(({ candidates }) => isPersonalized(candidates[0].runs[0].config))
   return rows.map((row) => {
     const chosen = findBestCandidate(row, records)
     const rowRecords = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []

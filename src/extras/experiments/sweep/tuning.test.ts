@@ -98,7 +98,7 @@ it('controls freeze BatchNorm when their run does', () => {
   const { rows } = planOf(
     'base: { recipe: cifar10-resnet20 }\naxes: { seed: [1] }\ncontrols: [iid, centralized, no-communication]',
   )
-  expect(rows.map(({ candidates: choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([
+  expect(rows.map(({ candidates }) => candidates[0].runs[0].config.freezeBatchNorm)).toEqual([
     0.75, 0.75, 0.75, 0.75,
   ])
 })

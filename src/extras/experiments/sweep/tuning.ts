@@ -20,11 +20,11 @@ const noRecords: Records = new Map()
  * or if all have failed.
  */
 export function evaluateTuning(
-  { candidates: choices, targetLoss }: PlannedRow,
+  { candidates, targetLoss }: PlannedRow,
   records = noRecords,
 ): { tried: TuningCandidate[]; chosen: TuningCandidate | null } {
-  if (choices.length === 1) return { tried: [], chosen: choices[0] }
-  const tried = [...choices]
+  if (candidates.length === 1) return { tried: [], chosen: candidates[0] }
+  const tried = [...candidates]
   for (;;) {
     const trials = tried.flatMap(({ trial }) => records.get(trial.key) ?? [])
     if (trials.length < tried.length) return { tried, chosen: null }
@@ -55,7 +55,7 @@ export const findBestCandidate = (row: PlannedRow, records: Records): TuningCand
 export function listPossibleCandidates({ rows }: SweepPlan): TuningCandidate[] {
   const withSuccessors = (candidate?: TuningCandidate | null): TuningCandidate[] =>
     candidate ? [candidate, ...withSuccessors(candidate.beyond?.())] : []
-  return rows.flatMap(({ candidates: choices }) => choices.flatMap(withSuccessors))
+  return rows.flatMap(({ candidates }) => candidates.flatMap(withSuccessors))
 }
 
 export interface NeededRun extends PlannedRun {

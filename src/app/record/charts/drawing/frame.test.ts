@@ -6,21 +6,17 @@ const rowsOf = (values: number[]) =>
   values.map((distance, i) => ({ x: i + 1, step: i + 1, distance }))
 
 it('draws 0 at the bottom of a log axis, below all other values', () => {
-  const {
-    x,
-    y,
-    toPixels: point,
-  } = computeFrame(
+  const { x, y, toPixels } = computeFrame(
     { rows: rowsOf([0.4, 0, 0.1]), lines: [line], earlierLines: [], logY: true },
     { width: 100, height: 70 },
   )
   expect(x.domain).toEqual([0, 3])
   expect(y.zeroAt).toBe(y.ticks[0])
   expect(y.domain[0]).toBe(y.zeroAt)
-  expect(point(2, 0)).toEqual([expect.closeTo(66.7, 0), 70])
-  expect(point(0, y.zeroAt)).toEqual([0, 70])
-  expect(point(0, 0.1)).toEqual([0, expect.closeTo(60)])
-  expect(point(0, y.domain[1])).toEqual([0, 0])
+  expect(toPixels(2, 0)).toEqual([expect.closeTo(66.7, 0), 70])
+  expect(toPixels(0, y.zeroAt)).toEqual([0, 70])
+  expect(toPixels(0, 0.1)).toEqual([0, expect.closeTo(60)])
+  expect(toPixels(0, y.domain[1])).toEqual([0, 0])
   const without = computeFrame(
     { rows: rowsOf([0.4, 0.1]), lines: [line], earlierLines: [], logY: true },
     { width: 100, height: 70 },
@@ -30,12 +26,12 @@ it('draws 0 at the bottom of a log axis, below all other values', () => {
 })
 
 it('returns no point for a missing value', () => {
-  const { toPixels: point } = computeFrame(
+  const { toPixels } = computeFrame(
     { rows: rowsOf([1, 2]), lines: [line], earlierLines: [] },
     { width: 100, height: 70 },
   )
-  expect(point(1, undefined)).toBeNull()
-  expect(point(1, Number.NaN)).toBeNull()
+  expect(toPixels(1, undefined)).toBeNull()
+  expect(toPixels(1, Number.NaN)).toBeNull()
 })
 
 test('a line is one path from point to point', () => {

@@ -12,7 +12,7 @@ import { chooseVectorWidth, type Kernel, repeatLines, vectorType } from '../kern
  * Each thread writes one vector. A copy that clears has a thread for all of y, which finds out
  * whether it is in the box.
  */
-export function copy({ box, clearsRest: clears, x, y }: OperationOf<'copy'>): Kernel {
+export function copy({ box, clearsRest, x, y }: OperationOf<'copy'>): Kernel {
   const axes = mergeBoxAxes(box)
   const innermostAxis = axes[axes.length - 1]
   const outerStrides = axes.slice(0, -1).flatMap(({ from, to }) => [from, to])
@@ -41,7 +41,7 @@ export function copy({ box, clearsRest: clears, x, y }: OperationOf<'copy'>): Ke
         memory: y,
         type: vectorType(width),
         writes: true,
-        floats: clears ? y.size : countBoxValues(box),
+        floats: clearsRest ? y.size : countBoxValues(box),
       },
     },
     integers: {
@@ -49,8 +49,8 @@ export function copy({ box, clearsRest: clears, x, y }: OperationOf<'copy'>): Ke
       toStart: box.to / width,
       ...Object.fromEntries(integers),
     },
-    threads: (clears ? y.size : countBoxValues(box)) / width,
-    body: clears
+    threads: (clearsRest ? y.size : countBoxValues(box)) / width,
+    body: clearsRest
       ? `
 var rest = i - g.toStart;
 ${repeatLines(axes.length, (k) => `let j${k} = rest / g.to${k};\nrest -= j${k} * g.to${k};`)}

@@ -142,10 +142,10 @@ describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, mo
       const buffer = (at: KernelMemory) =>
         typeof at === 'string' ? at : memory.slotByRegion.get(at.id)
       const bindings = Object.values(kernel.buffers)
-      for (const { memory: at, writes } of bindings)
+      for (const { memory, writes } of bindings)
         if (writes)
           expect(
-            bindings.filter((other) => buffer(other.memory) === buffer(at)).length,
+            bindings.filter((other) => buffer(other.memory) === buffer(memory)).length,
             kernel.name,
           ).toBe(1)
     }

@@ -118,7 +118,7 @@ it('all rows keep their runs, also with more seeds than the command allows', asy
     only: parseRowFilter('algorithm=gt-muon'),
     known,
   })
-  const counts = rows.map(({ candidates: choices }) => choices[0].runs.length)
+  const counts = rows.map(({ candidates }) => candidates[0].runs.length)
   expect(Math.max(...counts)).toBe(3)
   expect(counts.reduce((sum, count) => sum + count)).toBe(
     known.filter(({ purpose }) => purpose === 'result').length,

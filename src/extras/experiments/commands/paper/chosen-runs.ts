@@ -83,7 +83,7 @@ export class SeedCounts {
   ): boolean {
     const undecidedRows = compared
       .filter(({ verdict }) => verdict === 'not decided')
-      .flatMap(({ comparison: { plus: more, minus: less } }) => [...more, ...less])
+      .flatMap(({ comparison: { plus, minus } }) => [...plus, ...minus])
     const rowsToExtend = table.filter(
       ({ settings }) =>
         this.getCount(settings) < this.maxCount &&

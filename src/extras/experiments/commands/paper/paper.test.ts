@@ -69,7 +69,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
       ).toEqual([])
       expect(comparisons.length + speedups.length + published.length).toBeGreaterThan(0)
       const needed = [
-        ...comparisons.flatMap(({ plus: more, minus: less }) => [...more, ...less]),
+        ...comparisons.flatMap(({ plus, minus }) => [...plus, ...minus]),
         ...speedups.flatMap(({ row, oneWorker }) => [row, oneWorker]),
         ...published.map(({ row }) => row),
       ]
@@ -259,14 +259,14 @@ it('a claim holds when all of its comparisons do', () => {
 it('a fixed design has its own seeds, and gets further ones only on request', () => {
   const claim = claims.find(({ name }) => name === 'gmc-resnet20') ?? expect.fail()
   expect(getDefaultSeedCounts(claim, 'night')).toEqual({ first: 4, most: 4 })
-  const [{ candidates: choices }] = planClaim(claim, 'night', 6).rows
-  expect(choices[0].runs.map(({ config }) => config.seed)).toEqual([42, 1, 2, 3, 4, 5])
+  const [{ candidates }] = planClaim(claim, 'night', 6).rows
+  expect(candidates[0].runs.map(({ config }) => config.seed)).toEqual([42, 1, 2, 3, 4, 5])
 })
 
 it('the full runs of UMP train as on the start page, and test local models right after gossip', () => {
   const claim = claims.find(({ name }) => name === 'ump') ?? expect.fail()
-  const [{ candidates: choices }] = planClaim(claim, 'night', 1).rows
-  const { config } = choices[0].runs[0]
+  const [{ candidates }] = planClaim(claim, 'night', 1).rows
+  const { config } = candidates[0].runs[0]
   const { evaluateEvery, evaluateAveraged, ownModelTests, backend } = config
   const measuring = { evaluateEvery, evaluateAveraged, ownModelTests, backend }
   const onStartPage = parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id: 'gt-dsum' } })

@@ -56,13 +56,13 @@ export function listBenchmarkRows(
  * took here.
  */
 export const formatBenchmarkCells = ({
-  published: { title: says, accuracy },
+  published: { title, accuracy },
   accuracy: measured,
   seeds,
   diverged,
   seconds,
 }: BenchmarkRow): string[] => [
-  says,
+  title,
   `${formatEstimate(measured)}${describeDivergence(diverged, seeds)}`,
   accuracy,
   seconds === null ? '-' : formatRoughDuration(seconds),

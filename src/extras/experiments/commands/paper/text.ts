@@ -9,16 +9,14 @@ import type { ComparisonResult, Difference } from './verdict.ts'
 
 const formatSigned = (points: number) => `${points < 0 ? '-' : '+'}${Math.abs(points).toFixed(1)}`
 
-export const computePublishedDifference = ({
-  plus: more,
-  minus: less,
-}: NonNullable<Comparison['published']>) => sum(more) - sum(less)
+export const computePublishedDifference = ({ plus, minus }: NonNullable<Comparison['published']>) =>
+  sum(plus) - sum(minus)
 
 /** The published difference: `+4.6 (86.51 - 81.93, Table 2)` */
 export function formatPublishedDifference({ published }: Comparison): string {
   if (!published) return '-'
-  const { plus: more, minus: less, place } = published
-  return `${formatSigned(computePublishedDifference(published))} (${more.join(' + ')} - ${less.join(' - ')}, ${place})`
+  const { plus, minus, place } = published
+  return `${formatSigned(computePublishedDifference(published))} (${plus.join(' + ')} - ${minus.join(' - ')}, ${place})`
 }
 
 /**

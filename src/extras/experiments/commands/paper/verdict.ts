@@ -36,7 +36,7 @@ function evaluateComparisons(
   const hasRow = (selector: RowSelector) =>
     table.some(({ settings }) => matchesRow(settings, selector))
   return comparisons
-    .filter(({ plus: more, minus: less }) => [...more, ...less].every(hasRow))
+    .filter(({ plus, minus }) => [...plus, ...minus].every(hasRow))
     .map((comparison) => {
       const difference = computePairedDifference(comparison, runs)
       return {
@@ -68,12 +68,12 @@ export function evaluateClaim(claim: Claim, results: Results): ClaimResults {
  * of the randomness cancels out.
  */
 export function computePairedDifference(
-  { plus: more, minus: less, localModelsAt }: Pick<Comparison, 'plus' | 'minus' | 'localModelsAt'>,
+  { plus, minus, localModelsAt }: Pick<Comparison, 'plus' | 'minus' | 'localModelsAt'>,
   runs: readonly Run[],
 ): Difference {
   const bySeed = (selector: RowSelector) => readAccuracies(runs, selector, localModelsAt)
-  const addedRows = more.map(bySeed)
-  const subtractedRows = less.map(bySeed)
+  const addedRows = plus.map(bySeed)
+  const subtractedRows = minus.map(bySeed)
   const differences = [...addedRows[0].keys()].flatMap((seed) => {
     const parts = [
       ...addedRows.map((row) => row.get(seed)),
@@ -115,15 +115,15 @@ export function readAccuracies(runs: readonly Run[], row: RowSelector, localMode
  */
 function decideComparison(
   {
-    minPoints: from = Number.NEGATIVE_INFINITY,
-    maxPoints: to = Number.POSITIVE_INFINITY,
+    minPoints = Number.NEGATIVE_INFINITY,
+    maxPoints = Number.POSITIVE_INFINITY,
   }: Pick<Comparison, 'minPoints' | 'maxPoints'>,
   difference: Estimate | null,
 ): Verdict {
   if (!difference?.interval) return 'not decided'
   const [low, high] = difference.interval
-  if (low >= from && high <= to) return 'holds'
-  return high < from || low > to ? 'does not hold' : 'not decided'
+  if (low >= minPoints && high <= maxPoints) return 'holds'
+  return high < minPoints || low > maxPoints ? 'does not hold' : 'not decided'
 }
 
 /** A claim holds when all of its comparisons do. */

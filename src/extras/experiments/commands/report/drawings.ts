@@ -19,10 +19,10 @@ const SIDE_MARGIN = 12
 export function drawDifferences(compared: readonly ComparisonResult[]): Drawing {
   const ROW_HEIGHT = 30
   const plottedValues = compared.flatMap(
-    ({ difference, comparison: { minPoints: from, maxPoints: to, published } }) => [
+    ({ difference, comparison: { minPoints, maxPoints, published } }) => [
       ...(difference ? [difference.mean, ...(difference.interval ?? [])] : []),
-      from ?? 0,
-      to ?? 0,
+      minPoints ?? 0,
+      maxPoints ?? 0,
       ...(published ? [computePublishedDifference(published)] : []),
     ],
   )
@@ -45,20 +45,18 @@ export function drawDifferences(compared: readonly ComparisonResult[]): Drawing 
   const rows = compared.flatMap(
     (
       {
-        comparison: {
-          statement: says,
-          minPoints: from = domain[0],
-          maxPoints: to = domain[1],
-          published,
-        },
+        comparison: { statement, minPoints = domain[0], maxPoints = domain[1], published },
         difference,
       },
       i,
     ) => {
       const y = i * ROW_HEIGHT + 25
       return [
-        { ...createRectangle('#cfe8d5', [toX(from), y - 5], [toX(to), y + 5]), opacity: 0.7 },
-        createText(says, [SIDE_MARGIN, y - 10], FONT_SIZE, 'start'),
+        {
+          ...createRectangle('#cfe8d5', [toX(minPoints), y - 5], [toX(maxPoints), y + 5]),
+          opacity: 0.7,
+        },
+        createText(statement, [SIDE_MARGIN, y - 10], FONT_SIZE, 'start'),
         ...(published
           ? [publishedStyle.markAt([toX(computePublishedDifference(published)), y])]
           : []),

@@ -27,8 +27,8 @@ async function writeSweep(name: string): Promise<void> {
   const plan = planClaim(claim, listClaimScales(claim)[0], SEEDS)
   const sentBytes = { payload: 2e6, framing: 0, control: 0 }
   const accuracyAt = (row: number, seed: number) => 0.6 - row / 100 + seed / 50
-  const runs = plan.rows.flatMap(({ candidates: choices }, row) =>
-    choices[0].runs.map(({ key, settings }, seed) => {
+  const runs = plan.rows.flatMap(({ candidates }, row) =>
+    candidates[0].runs.map(({ key, settings }, seed) => {
       const averaged = accuracyAt(row, seed)
       return {
         key,
@@ -71,7 +71,7 @@ async function writeSweep(name: string): Promise<void> {
     table,
     runs,
   }
-  for (const { key, config } of plan.rows.flatMap(({ candidates: choices }) => choices[0].runs)) {
+  for (const { key, config } of plan.rows.flatMap(({ candidates }) => candidates[0].runs)) {
     await mkdir(path.join(folder, plan.name, 'runs', key), { recursive: true })
     await writeFile(
       path.join(folder, plan.name, 'runs', key, 'config.json'),

@@ -65,11 +65,11 @@ export async function findEarlierPlanInQueue(
  */
 export function describeSweepDefaults(
   sweep: SweepFile,
-  { defaults, changedDefaults: corrected }: SweepPlan,
+  { defaults, changedDefaults }: SweepPlan,
 ): string | null {
-  if (sweep.defaults !== undefined || corrected.length === 0) return null
+  if (sweep.defaults !== undefined || changedDefaults.length === 0) return null
   const listDefaults = (which: 'before' | 'now') =>
-    corrected.map((change) => `${change.path} ${change[which]}`).join(', ')
+    changedDefaults.map((change) => `${change.path} ${change[which]}`).join(', ')
   return defaults === CONFIG_VERSION
     ? `This sweep has ${listDefaults('now')}; in earlier releases it was ${listDefaults('before')}, which "defaults: 1" in the file brings back.`
     : `This sweep began with the defaults of an earlier release, and keeps them: ${listDefaults('before')}. Today's are ${listDefaults('now')}; "defaults: ${CONFIG_VERSION}" in the file takes them.`

@@ -28,19 +28,19 @@ export async function estimateSeconds(
 
 /** Lists the runs of a sweep, and estimates how long they take. */
 export async function describeDryRun(plan: SweepPlan, threads: number): Promise<string> {
-  const lines = plan.rows.flatMap(({ candidates: choices }) => [
-    ...(choices.length > 1
-      ? choices.map(
+  const lines = plan.rows.flatMap(({ candidates }) => [
+    ...(candidates.length > 1
+      ? candidates.map(
           ({ trial }) => `${formatRowSettings(trial.settings)}: a trial, on held-out images`,
         )
       : []),
-    ...choices[0].runs.map(({ settings }) =>
-      choices.length > 1
-        ? `${formatRowSettings({ ...settings, ...toPlaceholders(choices[0].tuned) })}`
+    ...candidates[0].runs.map(({ settings }) =>
+      candidates.length > 1
+        ? `${formatRowSettings({ ...settings, ...toPlaceholders(candidates[0].tuned) })}`
         : formatRowSettings(settings),
     ),
   ])
-  if (plan.rows.some(({ candidates: choices }) => choices.some(({ beyond }) => beyond)))
+  if (plan.rows.some(({ candidates }) => candidates.some(({ beyond }) => beyond)))
     lines.push('more trials where the best learning rate lies at an edge')
   const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
   return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${formatRoughDuration(seconds)} on ${threads} threads of this machine\n`

@@ -76,7 +76,7 @@ describe('the numbers of a typed rule', () => {
     const tuned = await planned(
       'axes: { algorithm: [own-rule, d-psgd] }\ntune: { algorithm.rule.K: [2, 8] }',
     )
-    expect(tuned.rows.map(({ candidates: choices }) => choices.map(({ tuned }) => tuned))).toEqual([
+    expect(tuned.rows.map(({ candidates }) => candidates.map(({ tuned }) => tuned))).toEqual([
       [{ 'algorithm.rule.K': 2 }, { 'algorithm.rule.K': 8 }],
       [{}],
     ])
@@ -110,16 +110,16 @@ describe('a sweep', () => {
       ),
     )
     expect(countRuns(plan)).toBe(6 * (3 + 5))
-    const [{ candidates: choices }] = plan.rows
-    expect(choices.map(({ tuned }) => tuned)).toEqual(
+    const [{ candidates }] = plan.rows
+    expect(candidates.map(({ tuned }) => tuned)).toEqual(
       [0.005, 0.01, 0.02].map((learningRate) => ({ learningRate })),
     )
-    expect(choices[1].trial.config).toMatchObject({
+    expect(candidates[1].trial.config).toMatchObject({
       learningRate: 0.01,
       seed: 1,
       heldOutImages: 1_000,
     })
-    expect(choices[1].runs.map(({ config }) => [config.seed, config.heldOutImages])).toEqual(
+    expect(candidates[1].runs.map(({ config }) => [config.seed, config.heldOutImages])).toEqual(
       [1, 2, 3, 4, 5].map((seed) => [seed, 0]),
     )
   })
@@ -296,7 +296,7 @@ it('knows the runs of a sweep that version 1 has computed: whatever a run can ha
   const plan = planSweep(await readSweepFile(stored('sweep.yaml')))
   const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
   expect(
-    plan.rows.flatMap(({ candidates: choices }) => choices[0].runs.map(({ key }) => key)).sort(),
+    plan.rows.flatMap(({ candidates }) => candidates[0].runs.map(({ key }) => key)).sort(),
   ).toEqual(runs.map(({ key }) => key).sort())
 })
 
@@ -444,7 +444,7 @@ it('a compressor for GMC leaves its baselines dense, with a note, while bits alo
       readSweep('s', JSON.stringify({ base, axes: { algorithm: ['gmc', 'dmsgd', 'fedavg'] } })),
     )
   const bitsIn = ({ rows }: ReturnType<typeof planned>) =>
-    rows.map(({ candidates: choices }) => choices[0].runs[0].config.valueBits)
+    rows.map(({ candidates }) => candidates[0].runs[0].config.valueBits)
   const named = planned({ compressor: 'block', valueBits: 8 })
   expect(bitsIn(named)).toEqual([8, 32, 32])
   expect(named.notes).toContain(
@@ -456,7 +456,7 @@ it('a compressor for GMC leaves its baselines dense, with a note, while bits alo
 it('recipes can be an axis', () => {
   const { rows } = planSweep(readSweep('s', 'axes: { recipe: [cifar10-vit, cifar10-lora] }'))
   expect(
-    rows.map(({ settings, candidates: choices }) => [settings, choices[0].runs[0].config.model]),
+    rows.map(({ settings, candidates }) => [settings, candidates[0].runs[0].config.model]),
   ).toEqual([
     [{ recipe: 'cifar10-vit' }, 'vit'],
     [{ recipe: 'cifar10-lora' }, 'dinov2-small'],

@@ -88,7 +88,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     parallel = threads,
     lease,
     known = [],
-    resumeCommand: again,
+    resumeCommand,
     signal: interrupted,
   } = options
   await makeResultsFolder(getRunsFolder(folder))
@@ -153,7 +153,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     )
     if (summary.status === 'stopped')
       progress.print(
-        `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${again}${url ? ' --queue ...' : ''}`,
+        `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${resumeCommand}${url ? ' --queue ...' : ''}`,
       )
     return summary
   } finally {

@@ -30,8 +30,8 @@ beforeAll(async () => {
   const place = path.join(await mkdtemp(path.join(tmpdir(), 'tabswarm-sweep-')), 'sweep.yaml')
   await writeFile(place, sweep)
   const backend = await openBackend(await chooseBackend('simd'))
-  for (const { candidates: choices } of planSweep(await readSweepFile(place)).rows)
-    for (const { key, config } of choices[0].runs) {
+  for (const { candidates } of planSweep(await readSweepFile(place)).rows)
+    for (const { key, config } of candidates[0].runs) {
       const { summary } = await simulate({ run: key, config, backend })
       expected.set(key, summary.parametersSha256)
     }

@@ -34,7 +34,7 @@ export async function attachUserData(
   defaults = sweep.defaults,
 ): Promise<SweepFile> {
   if (!sweep.source) return sweep
-  const { prefix, place, tableFlags: words, tableFlagPlaces: placesOfWords } = sweep.source
+  const { prefix, place, tableFlags, tableFlagPlaces } = sweep.source
   const firstRunDraft: Draft = Object.assign(
     {},
     ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(
@@ -48,7 +48,7 @@ export async function attachUserData(
     ...(indices && { indices }),
   }
   const files = await findUserFiles({
-    ...words,
+    ...tableFlags,
     dataset: prefix + resolveInputPath(place),
     defaults,
     pipelineVersion,
@@ -56,7 +56,7 @@ export async function attachUserData(
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const locateInFile = (flag: string) =>
-      Object.entries(placesOfWords).find(([word]) => toFlag(word) === flag)?.[1] ??
+      Object.entries(tableFlagPlaces).find(([word]) => toFlag(word) === flag)?.[1] ??
       `${sweep.name}: base.${flag.slice(2)}`
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({ field: locateInFile(field), message })),

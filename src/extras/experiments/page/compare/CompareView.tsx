@@ -38,8 +38,8 @@ function ManualRuns() {
   const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const chartedRunIds = useLab(
-    useShallow(({ run, earlierRuns: earlier, runIdBeforeLesson, lesson }) =>
-      [run, ...earlier]
+    useShallow(({ run, earlierRuns, runIdBeforeLesson, lesson }) =>
+      [run, ...earlierRuns]
         .map((shownRun) => shownRun?.id)
         .filter((id) => !lesson || id !== runIdBeforeLesson),
     ),

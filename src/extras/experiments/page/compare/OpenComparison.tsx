@@ -169,11 +169,11 @@ function readReported(
  * @param firstConfig settings to put into the form, since a comparison from a link did not start
  * there
  */
-function CloseButton({ firstConfig: first }: { firstConfig?: RunConfig }) {
+function CloseButton({ firstConfig }: { firstConfig?: RunConfig }) {
   const close = () => {
     document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
     closeComparison()
-    if (first) copySettingsToForm({ config: first, simulated: true })
+    if (firstConfig) copySettingsToForm({ config: firstConfig, simulated: true })
   }
   return (
     <Button variant="default" onClick={close}>

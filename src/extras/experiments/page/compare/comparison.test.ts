@@ -43,7 +43,7 @@ function planFor(config: RunConfig, variation: Partial<Variation>): SweepPlan {
   return plan as SweepPlan
 }
 const firstRuns = ({ rows }: SweepPlan) =>
-  rows.map(({ candidates: choices }) => choices[0].runs[0].config)
+  rows.map(({ candidates }) => candidates[0].runs[0].config)
 const mainJob = resolveConfig({ recipe: 'cifar10-resnet20' }).config
 
 it('repeats the run itself, and gives another algorithm its own learning rate', () => {
@@ -132,7 +132,7 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
   })
   const plan = planFor(config, { path: 'valueBits', values: ['32', '2'], seeds: 2 })
   for (const [i, { key, config }] of plan.rows
-    .flatMap(({ candidates: choices }) => choices[0].runs)
+    .flatMap(({ candidates }) => candidates[0].runs)
     .entries()) {
     const metrics = new MetricsStore()
     for (const event of (await runCluster(config)).events) metrics.add(event)
@@ -177,7 +177,7 @@ it.each([
 ])('compares seed by seed: %j', (accuracies, verdict) => {
   const plan = planFor(parseRunConfig({}), { values: ['d-sum', 'gmc'], seeds: 3 })
   const records = plan.rows
-    .flatMap(({ candidates: choices }) => choices[0].runs)
+    .flatMap(({ candidates }) => candidates[0].runs)
     .map(({ key, settings }, i): [string, RunRecord] => [
       key,
       {

@@ -106,9 +106,7 @@ export function buildPlanCurves(
     runs: listNeededRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []),
   })
   const varied = plan.rows.filter(({ settings }) => !settings.control)
-  const names = nameByDifferences(
-    varied.map(({ candidates: choices }) => choices[0].runs[0].config),
-  )
+  const names = nameByDifferences(varied.map(({ candidates }) => candidates[0].runs[0].config))
   return toBytesPerWorker(
     curves.map((curve, i) => ({
       ...curve,

@@ -52,13 +52,13 @@ export const isRecord = (json: unknown): boolean =>
  * @throws ConfigError
  */
 export async function openRecord(json: unknown): Promise<void> {
-  const [{ readRecord }, { checkRecordSettings: verdictOfSettings }] = await Promise.all([
+  const [{ readRecord }, { checkRecordSettings }] = await Promise.all([
     import('../../leaderboard/record.ts'),
     import('../../leaderboard/outcome.ts'),
   ])
   const record = readRecord(json)
   useRecord.setState({
-    shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' },
+    shown: { kind: 'opened', record, check: checkRecordSettings(record) ?? 'waiting' },
   })
   leaveStartPage()
 }

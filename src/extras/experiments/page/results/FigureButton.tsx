@@ -53,11 +53,11 @@ interface Props {
 }
 
 /** A button that shows a figure for a paper, with its caption, and saves it as SVG or PDF. */
-export function FigureButton({ name, getMethods: find, size }: Props) {
+export function FigureButton({ name, getMethods, size }: Props) {
   const [opened, setOpened] = useState(false)
   const [methods, setMethods] = useState<readonly Method[]>([])
   const open = () => {
-    setMethods(find().filter(({ runs }) => runs.some(({ curve }) => curve.length > 0)))
+    setMethods(getMethods().filter(({ runs }) => runs.some(({ curve }) => curve.length > 0)))
     setOpened(true)
   }
   return (

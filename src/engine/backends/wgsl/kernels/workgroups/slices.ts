@@ -85,7 +85,7 @@ export class GradientSlices {
 
   /** Returns the final sum, which is empty if no kernel has left slices. */
   generateFinalSum(): Kernel[] {
-    const { lanesPerVector: rows } = this
+    const { lanesPerVector } = this
     const groups = this.entries.length / ENTRY_INTEGERS
     if (groups === 0) return []
     return [
@@ -102,8 +102,11 @@ export class GradientSlices {
           },
         },
         integers: {},
-        threads: groups * COLUMNS * rows,
-        workgroup: { size: COLUMNS * rows, shared: { rows: arrayType('vec4f', COLUMNS * rows) } },
+        threads: groups * COLUMNS * lanesPerVector,
+        workgroup: {
+          size: COLUMNS * lanesPerVector,
+          shared: { rows: arrayType('vec4f', COLUMNS * lanesPerVector) },
+        },
         loops: [this.rounds / groups],
         body: `
 let entry = group * ${ENTRY_INTEGERS};
@@ -111,12 +114,12 @@ let column = lane % ${COLUMNS};
 let left = load_sums(entry + 4) - column * 4;
 var sum = vec4f();
 if (left > 0) {
-  for (var slice = lane / ${COLUMNS}; slice < load_sums(entry + 2); slice += ${rows}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
+  for (var slice = lane / ${COLUMNS}; slice < load_sums(entry + 2); slice += ${lanesPerVector}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
 }
 rows[lane] = sum;
 workgroupBarrier();
 if (lane < ${COLUMNS} && left > 0) {
-  for (var row = 1; row < ${rows}; row++) { sum += rows[lane + row * ${COLUMNS}]; }
+  for (var row = 1; row < ${lanesPerVector}; row++) { sum += rows[lane + row * ${COLUMNS}]; }
   for (var c = 0; c < min(left, 4); c++) { store_gradient(load_sums(entry + 3) + lane * 4 + c, sum[c]); }
 }`,
       },
