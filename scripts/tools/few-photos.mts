@@ -26,8 +26,11 @@ import {
 } from '../../src/extras/own-data/images/own-images.ts'
 import { classify } from '../../src/extras/own-data/inference/classify.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
-import { drawers } from '../../src/extras/own-data/page/images/drawings.ts'
-import { photoRun, teachingRun } from '../../src/extras/own-data/page/images/teaching-run.ts'
+import { sketchGenerators } from '../../src/extras/own-data/page/images/drawings.ts'
+import {
+  buildLinearProbeSettings,
+  buildScratchSettings,
+} from '../../src/extras/own-data/page/images/teaching-run.ts'
 import { partitionExamples as dealPool } from '../../src/extras/own-data/pipeline/partition-examples.ts'
 
 const DRAWS = 5
@@ -94,7 +97,7 @@ async function measure(rowsOf: EmbedAll): Promise<void> {
         return {
           settings: { workers: 3, seed },
           deal,
-          tested: Object.keys(drawers).map((name) => drawn(name, 10, SHAKE, 'test')),
+          tested: Object.keys(sketchGenerators).map((name) => drawn(name, 10, SHAKE, 'test')),
         }
       },
     )
@@ -137,7 +140,7 @@ function drawings(
       0.5 + size * (y - 0.5) + off(),
     ]
     return rasterizeStrokes(
-      drawers[name](() => stream.uniform()).map((line) => line.map(moved)),
+      sketchGenerators[name](() => stream.uniform()).map((line) => line.map(moved)),
       64,
     )
   })
@@ -173,7 +176,10 @@ async function compare(
       number,
     ]
     const [side] = getStoredImageShape(tested[0][0])
-    const inputs = [{ ...photoRun(...run), pictureSize: side }, teachingRun(...run)]
+    const inputs = [
+      { ...buildLinearProbeSettings(...run), pictureSize: side },
+      buildScratchSettings(...run),
+    ]
     for (const [i, input] of inputs.entries())
       accuracies[i].push(
         await accuracyOf(

@@ -5,8 +5,8 @@ import type { PartitionedExamples } from '../pipeline/partition-examples.ts'
 import type { UserFiles } from './images/folder-dataset.ts'
 import { findUserFiles, toUserDataFiles } from './user-data.ts'
 
-/** What a command makes of these flags, without printing it. */
-export async function preparedBy(flags: Record<string, unknown>, earlier?: RunStart) {
+/** Prepares a run from these flags as a command would, without printing anything. */
+export async function prepareRunFromFlags(flags: Record<string, unknown>, earlier?: RunStart) {
   let files: UserFiles | null = null
   const findData: CommandExtra['findData'] = async (...given) => {
     files = await findUserFiles(...given)

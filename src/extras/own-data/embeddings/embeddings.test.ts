@@ -76,7 +76,7 @@ async function run(input: RunConfigInput, more: { brought?: Examples[] } = {}) {
   }
 }
 
-it('looks at each image once, for all workers and runs, and shows the images instead of their rows', async () => {
+it('embeds each image once for all workers and runs, and displays the images instead of their embeddings', async () => {
   const settings = { trainImages: 40, testImages: 10 }
   const first = await run(settings)
   expect(first.counts).toEqual({ opened: 1, looked: 50, ended: 1 })
@@ -100,7 +100,7 @@ it('looks at each image once, for all workers and runs, and shows the images ins
   expect([withClients.summary.status, withClients.counts.looked]).toEqual(['finished', 0])
 })
 
-it('learns from the rows that come with own images', async () => {
+it('trains on the precomputed embeddings that come with own images', async () => {
   const labels = Uint8Array.from({ length: 20 }, (_, i) => i % 2)
   // The pictures are all alike, so only the rows tell the classes apart.
   const own = {
@@ -117,7 +117,7 @@ it('learns from the rows that come with own images', async () => {
   expect([summary.accuracy?.averaged, counts.opened]).toEqual([1, 0])
 })
 
-it('keeps in the file that a model needs the network', () => {
+it('records in the model’s file that it needs the backbone', () => {
   const own = { dataset: 'own', classNames: ['a', 'b'], model: 'logistic' }
   const trained = readSafetensors(
     writeSafetensors(

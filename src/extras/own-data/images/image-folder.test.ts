@@ -42,7 +42,7 @@ describe('the classes in a folder', () => {
     ).toEqual(['cat'])
   })
 
-  it('are put together from the parts of a divided data set', () => {
+  it('are merged across the splits of a data set', () => {
     const pictures = [
       'train/cat/1.png',
       'train/dog/1.png',
@@ -65,7 +65,7 @@ describe('the classes in a folder', () => {
     )
   })
 
-  it('are never one class for two folders of the same name', () => {
+  it('are refused if two folders have the same name', () => {
     expect(() => findClassesInFolders(['cat/2023/1.png', 'dog/2023/1.png'])).toThrow(
       'cat/2023 and dog/2023 have the same name.',
     )
@@ -80,7 +80,7 @@ describe('the classes in a folder', () => {
   })
 })
 
-it('names that differ only in letter case or in the form of accents are told', () => {
+it('reports names that differ only in letter case or Unicode normalization', () => {
   expect(describeNameClash(['Cat', 'cap', 'cat'])).toBe(
     'The classes Cat and cat differ only in letter case',
   )
@@ -114,7 +114,7 @@ it('one line says how many files were left out, and which', () => {
   ])
 })
 
-it('HEIC photos are known by their first bytes, and AVIF images are none', () => {
+it('recognizes HEIC files by their first bytes, and does not mistake AVIF for them', () => {
   const start = (brands: string) => new TextEncoder().encode(`\0\0\0\x1cftyp${brands}`)
   expect(
     ['heic\0\0\0\0mif1heic', 'mif1\0\0\0\0mif1heix', 'mif1\0\0\0\0avifmif1', 'isom'].map((brands) =>

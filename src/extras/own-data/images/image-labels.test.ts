@@ -39,7 +39,7 @@ describe('a table of labels', () => {
     ],
     ['as pandas writes it', ',Image,Id\n0,a1.jpg,cat\n1,b2.JPG,dog\n2,c3.jpg,cat'],
     ['without a header', 'a1,cat\nb2,dog\nc3,cat'],
-  ])('says the classes of images in one folder: %s', async (_, table) => {
+  ])('gives the classes of the images in one folder: %s', async (_, table) => {
     const found = await classesOf(flat, { 'train.csv': table })
     expect(found).toMatchObject({ classes, outside: ['test/d4.jpg'] })
     expect(found.notes).toEqual([
@@ -47,7 +47,7 @@ describe('a table of labels', () => {
     ])
   })
 
-  it('means the images in the folder of its name, and numbers that have lost their zeros', async () => {
+  it('refers to the images in the folder of its own name, and matches numbers without their leading zeros', async () => {
     const pictures = ['test/001.png', 'test/002.png', 'train/001.png', 'train/002.png']
     const table = 'id,label\n1,cat\n2,dog'
     expect((await classesOf(pictures, { 'train.csv': table })).classes).toEqual({
@@ -70,7 +70,7 @@ describe('a table of labels', () => {
     await expect(classesOf(flat, { 'train.csv': table })).rejects.toThrow(message)
   })
 
-  it('may have a column of 0 and 1 for each class', async () => {
+  it('may be one-hot encoded', async () => {
     const table = 'id,healthy,rust\na1,0,1\nb2,1,0'
     expect(await classesOf(flat, { 'train.csv': table })).toMatchObject({
       classes: { healthy: 'train/b2.JPG', rust: 'train/a1.jpg' },
@@ -106,7 +106,7 @@ describe('a table of labels', () => {
     expect(found.notes?.[1]).toBe('Took cat and Cat for one class')
   })
 
-  it('does not overrule folders, but a sentence says so', async () => {
+  it('does not override class folders, and a note says so', async () => {
     const pictures = ['part 1/a.png', 'part 1/b.png', 'part 2/c.png']
     const found = await classesOf(pictures, { 'labels.csv': 'file,label\na,cat\nb,dog\nc,cat' })
     expect(Object.keys(found.classes)).toEqual(['part 1', 'part 2'])
@@ -121,7 +121,7 @@ describe('a table of labels', () => {
   })
 })
 
-it('names of files can begin with the class, but not with what cameras write', async () => {
+it('finds classes in the prefixes of file names, except those that cameras write', async () => {
   const kaggle = [
     'train/cat.0.jpg',
     'train/cat.1.jpg',

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { parseRunConfig, shapes10 } from '../../../engine/index.ts'
 import { getStoredImageShape, resizeStoredImage } from './own-images.ts'
 
-it('an image can be had in each size, and a small one is the same again after it was enlarged', async () => {
+it('resizes an image to each size, and restores a small one exactly after enlarging it', async () => {
   const small = await shapes10.testImages(1)
   const large = resizeStoredImage(small, 64)
   expect(getStoredImageShape(large)).toEqual([64, 64, 3])
@@ -20,7 +20,7 @@ it('an image can be had in each size, and a small one is the same again after it
   expect(new Set(resizeStoredImage(checkered, 32))).toEqual(new Set([100]))
 })
 
-it('only own images are scaled, and the trained start knows those of 32 x 32 pixels', () => {
+it('scales only own images, and allows the pretrained weights only for 32 x 32 pixels', () => {
   const own = { dataset: 'own', classNames: ['cat', 'dog'], model: 'cnn' }
   expect(parseRunConfig(own)).toMatchObject({ pictureSize: 32, startFrom: 'cifar10' })
   expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({

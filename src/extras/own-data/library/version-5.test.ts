@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { scaleImageAsInVersion5 } from './version-5.ts'
 
-it('scales the middle of an image, on white', () => {
+it('center-crops and scales an image, on a white background', () => {
   const pixels = [
     [9, 9, 9, 255],
     [0, 0, 0, 255],

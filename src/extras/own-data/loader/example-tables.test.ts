@@ -32,7 +32,9 @@ it.each([
   })
 })
 
-it('each made-up hospital does better together than alone', { timeout: 120_000 }, async () => {
+it('each synthetic hospital scores better with federated training than alone', {
+  timeout: 120_000,
+}, async () => {
   const [{ loadFile: file, label, owners = '' }] = exampleTables
   const table = await readTable(await file(), 'hospitals')
   const parts = splitTableByOwner(table, createNameLookup(table.columns)(owners) as Column, [

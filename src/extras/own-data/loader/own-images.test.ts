@@ -59,7 +59,7 @@ async function train(brought: (Examples | null)[]) {
   return { ...(await simulateWithEvents(simulate, options)), insights }
 }
 
-it('workers learn together from images that they bring, and are measured by sums over their own test images', async () => {
+it('workers train together on their own images, and metrics are pooled over their own test images', async () => {
   const brought = [
     await picturesOf(0, [20, 3, 3]),
     await picturesOf(1, [0, 25, 4]),

@@ -30,11 +30,15 @@ import {
   type TableModel,
 } from '../tables/findings.ts'
 import type { ColumnChoice } from '../tables/match-tables.ts'
-import { flats } from '../tables/tables.fixture.ts'
+import { generateFlats } from '../tables/tables.fixture.ts'
 import { ownDataSource } from './index.ts'
 
 /** Three towns, with flats of different sizes. */
-const towns = [flats('Ada', 300, 1), flats('Ben', 200, 2, 50), flats('Cem', 250, 3, 80)]
+const towns = [
+  generateFlats('Ada', 300, 1),
+  generateFlats('Ben', 200, 2, 50),
+  generateFlats('Cem', 250, 3, 80),
+]
 
 async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
   const { layout } = agreeOnLayoutLocally(towns, choice)
@@ -56,7 +60,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
   return { config, layout, trained, accuracy, insights }
 }
 
-const fresh = flats('new', 500, 4)
+const fresh = generateFlats('new', 500, 4)
 
 it.each(['logistic', 'mlp'] as const)(
   '%s learns a class from three tables, and its file knows their columns',
@@ -82,7 +86,7 @@ it.each(['logistic', 'mlp'] as const)(
   },
 )
 
-it('compares each owner alone with all together, on the rows that it has set aside', async () => {
+it('compares training alone and together on each owner’s held-out rows', async () => {
   const { config, trained } = await train({ label: 'rent', ignored: ['dear'] })
   const { all, owners, columns } = await compareAloneAndTogether(trained, config, towns)
   expect(owners.map(({ name }) => name)).toEqual(['Ada', 'Ben', 'Cem'])

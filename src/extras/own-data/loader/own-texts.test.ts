@@ -52,7 +52,7 @@ async function train(brought: (Examples | null)[]) {
   return { ...(await simulateWithEvents(simulate, options)), insights }
 }
 
-it('workers with much and little text learn what all of them say, and are tested on texts that none of them has learned from', {
+it('workers with much and little text learn from all texts, and are tested on held-out passages', {
   tags: 'long',
 }, async () => {
   const { summary, events, insights } = await train([
@@ -74,7 +74,7 @@ it('workers with much and little text learn what all of them say, and are tested
   ])
 })
 
-it('of a long text, only as much is set aside as is tested', () => {
+it('holds out only as many passages of a long text as are evaluated', () => {
   const { shard, test } = splitExamples(
     textOf('long ', 1_000),
     parseRunConfig({ ...config, testImages: 60 }),

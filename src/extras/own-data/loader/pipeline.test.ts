@@ -90,7 +90,7 @@ describe('regression', () => {
   })
 })
 
-it('says that a rare class is never found', async () => {
+it('warns that a rare class is never predicted', async () => {
   const { summary, config } = await train(
     await owners((_, __, chance) => (chance < 0.07 ? 'fraud' : 'fine')),
     { steps: 100 },
@@ -102,7 +102,7 @@ it('says that a rare class is never found', async () => {
   ])
 })
 
-it('takes the MLP where validation says so, and only there', async () => {
+it('chooses the MLP only if it wins the cross-validation', async () => {
   const tables = await owners((a, b) => a * b, [400, 300])
   for (const given of [{ optimizer: { id: 'adamw' } }, { steps: 20 }] as const)
     expect((await prepared(tables, given)).config.model).toBe('logistic')
@@ -141,7 +141,7 @@ describe('the split', () => {
     }
   }
 
-  it('keeps duplicates on one side, also when rows are dealt to several workers', async () => {
+  it('keeps duplicates on one side, also when rows are partitioned among several workers', async () => {
     const thrice = await tableOf(150, (a) => a, 3)
     const { leaked, tested, notes } = await sides([thrice])
     expect([leaked, notes.at(-1)]).toEqual([
@@ -206,7 +206,7 @@ it.each([
   ['a number', (a: number, b: number) => 7 + a + b, false],
   ['a number in version 1', (a: number, b: number) => 7 + a + b, true],
 ])(
-  'the ONNX file of a model for %s takes cells, and answers like the lab',
+  'the ONNX file of a model for %s takes raw cells, and predicts the same as the lab',
   async (_, target, isLegacy) => {
     const tables = (await owners(target)).map((table) => ({ ...table, isLegacy }))
     const { trained } = await train(tables, { model: 'mlp-ple', steps: 20, learningRate: 0.05 })

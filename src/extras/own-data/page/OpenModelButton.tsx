@@ -6,15 +6,16 @@ import { LabError, type TrainedModel } from '../../../engine/index.ts'
 import { teachTexts as words } from './images/texts.ts'
 
 /**
- * Opens a model from a safetensors file.
- * @param onOpen may throw a LabError whose message goes on from the file's name
+ * A button that opens a model from a safetensors file.
+ * @param onOpen may throw a LabError whose message continues a sentence that begins with the file's
+ * name
  */
 export function OpenModelButton({
   onOpen,
 }: {
   onOpen(trained: TrainedModel, name: string): Promise<void> | void
 }) {
-  const take = async (file: File | null) => {
+  const openFile = async (file: File | null) => {
     if (!file) return
     try {
       await onOpen(readSafetensors(new Uint8Array(await file.arrayBuffer())), file.name)
@@ -28,7 +29,11 @@ export function OpenModelButton({
     }
   }
   return (
-    <FileButton accept=".safetensors" onChange={take} inputProps={{ 'aria-label': words.openFile }}>
+    <FileButton
+      accept=".safetensors"
+      onChange={openFile}
+      inputProps={{ 'aria-label': words.openFile }}
+    >
       {(props) => (
         <Button {...props} variant="subtle" leftSection={<FileUpIcon />}>
           {words.openModel}

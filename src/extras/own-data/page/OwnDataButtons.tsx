@@ -6,38 +6,41 @@ import { prepareLanguageModelRun, showScreen, useLab } from '../../../app/api/la
 import { entryTexts } from './entry-texts.ts'
 
 /**
- * Leads to “Teach it together”, “Learn from a table”, “Write together” and people's own texts. A
- * lesson needs the room for itself. In a room that another tab has locked, this only leads back to
- * what that tab has begun.
+ * The buttons that open the screens for the user's own images, tables and texts, and for the
+ * language model of speeches. They are hidden during a lesson. In a room that another tab has
+ * locked, they lead only to what that tab has begun.
  */
 export function OwnDataButtons() {
   const isShown = useLab(({ lesson, composing }) => !lesson && !composing)
-  // It stays where it is during a run, so that the form below does not jump.
-  const disabled = useLab(({ run }) => isActive(run))
-  const steered = useLab(({ room }) => isLockedByOtherTab(room))
-  const teaches = useLab(({ room }) => room.classes.length > 0)
+  // During a run the buttons are disabled and not hidden, so that the form below does not jump.
+  const isDisabled = useLab(({ run }) => isActive(run))
+  const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
+  const hasClasses = useLab(({ room }) => room.classes.length > 0)
   const hasTables = useLab(({ room }) => room.tabs.some(({ table }) => table))
-  if (!isShown || (steered && !teaches && !hasTables)) return null
-  const way = (
+  if (!isShown || (isLockedByOther && !hasClasses && !hasTables)) return null
+  const renderButton = (
     icon: ReactNode,
-    { begin, summary }: { begin: string; summary: string },
-    go: () => void,
+    { buttonLabel, summary }: { buttonLabel: string; summary: string },
+    onClick: () => void,
   ) => (
     <Tooltip label={summary} position="right">
-      <Button variant="subtle" disabled={disabled} leftSection={icon} onClick={go}>
-        {begin}
+      <Button variant="subtle" disabled={isDisabled} leftSection={icon} onClick={onClick}>
+        {buttonLabel}
       </Button>
     </Tooltip>
   )
   return (
     <Stack className="own-data-buttons" gap={2} align="start">
-      {(!steered || teaches) &&
-        way(<UsersRoundIcon />, entryTexts.images, () => showScreen('teach'))}
-      {(!steered || hasTables) && way(<Table2Icon />, entryTexts.table, () => showScreen('table'))}
-      {!steered &&
-        way(<PencilIcon />, entryTexts.speeches, () => prepareLanguageModelRun('speeches'))}
-      {!steered &&
-        way(<FileUpIcon />, entryTexts.texts, () => prepareLanguageModelRun('own-texts'))}
+      {(!isLockedByOther || hasClasses) &&
+        renderButton(<UsersRoundIcon />, entryTexts.images, () => showScreen('teach'))}
+      {(!isLockedByOther || hasTables) &&
+        renderButton(<Table2Icon />, entryTexts.table, () => showScreen('table'))}
+      {!isLockedByOther &&
+        renderButton(<PencilIcon />, entryTexts.speeches, () =>
+          prepareLanguageModelRun('speeches'),
+        )}
+      {!isLockedByOther &&
+        renderButton(<FileUpIcon />, entryTexts.texts, () => prepareLanguageModelRun('own-texts'))}
     </Stack>
   )
 }

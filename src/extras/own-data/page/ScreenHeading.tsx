@@ -2,8 +2,8 @@ import { Group } from '@mantine/core'
 import { LockIcon } from 'lucide-react'
 
 /**
- * The first line of a screen for people's own data: what it is for, and that the data stays with
- * them.
+ * The heading of a screen for the user's own data: its title, its purpose, and the promise that the
+ * data stays in the tab.
  */
 export function ScreenHeading({
   words,

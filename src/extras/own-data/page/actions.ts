@@ -9,15 +9,15 @@ import type { ColumnChoice } from '../tables/match-tables.ts'
 import { configureTables, useNextTables } from './tables/room-tables.ts'
 
 /**
- * What a user can ask of the room with own data. Refusals appear in the log, and functions that
- * return a promise also reject with them.
+ * Returns the actions of the screens for own data. If the room's host refuses one, the reason
+ * appears in the log, and functions that return a promise also reject with it.
  */
 export function useDataActions() {
   const actions = useActions()
-  return useMemo(() => dataActionsOf(actions), [actions])
+  return useMemo(() => createDataActions(actions), [actions])
 }
 
-const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
+const createDataActions = ({ tab, launch, start }: LabActions) => ({
   start,
 
   nameClass: (key: string, name: string) =>
@@ -25,12 +25,12 @@ const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
   removeClass: (key: string) => logErrors(() => removeClass(tab.coordinator, key)),
   chooseColumns: (choice: ColumnChoice) => logErrors(() => chooseColumns(tab.coordinator, choice)),
 
-  /** Starts a run with the usual settings for tables. */
-  learnFromTables: (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
+  /** Starts a run with the default settings for tables. */
+  learnFromTables: (options: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
     logAndRethrow(async () => {
       const { isSimulated } = useNextTables.getState()
       return launch({
-        config: await configureTables(tab, wishes),
+        config: await configureTables(tab, options),
         simulated: isSimulated,
         kind: 'agreed',
       })

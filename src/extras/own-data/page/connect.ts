@@ -3,31 +3,31 @@ import type { Session } from '../../../app/api/lab.ts'
 import { getModelModality } from '../../../engine/index.ts'
 import { getModelRelay } from '../room/model-relay.ts'
 import type { TableModel } from '../tables/findings.ts'
-import { keepTeaching, takeShared } from './images/teaching.ts'
-import { ownExamplesFor } from './own-examples.ts'
-import { keepTables, takeTableModel } from './tables/learning.ts'
-import { keepOwnTexts } from './text/share-own-texts.ts'
-import { keepTextSamples } from './text/text-samples.ts'
-import { takeWriter } from './text/writing-store.ts'
+import { receiveImageModel, startTeachingSync } from './images/teaching.ts'
+import { buildTabExamples } from './own-examples.ts'
+import { receiveTableModel, startTableSync } from './tables/learning.ts'
+import { startOwnTextsSync } from './text/share-own-texts.ts'
+import { startTextSampling } from './text/text-samples.ts'
+import { receiveLanguageModel } from './text/writing-store.ts'
 
 /**
- * From now on, the page tells its room what it has of own data, keeps that for a reload, and takes
- * the models that others have trained.
+ * Starts the background work for the user's own data: announcing to the room how much this tab has,
+ * storing it for a reload, and receiving the models that other tabs have trained.
  */
 export function connectOwnData({ tab, createBackgroundRun }: Session): void {
-  tab.offerExamples(ownExamplesFor)
-  keepTextSamples()
+  tab.offerExamples(buildTabExamples)
+  startTextSampling()
   if (isEmbedded) return
-  void keepTeaching(tab, createBackgroundRun())
-  keepOwnTexts(tab)
-  keepTables(tab)
-  const takers = {
-    images: takeShared,
-    embeddings: takeShared,
-    text: takeWriter,
-    tabular: takeTableModel,
+  void startTeachingSync(tab, createBackgroundRun())
+  startOwnTextsSync(tab)
+  startTableSync(tab)
+  const receiverByModality = {
+    images: receiveImageModel,
+    embeddings: receiveImageModel,
+    text: receiveLanguageModel,
+    tabular: receiveTableModel,
   }
   getModelRelay(tab).listen((trained) =>
-    takers[getModelModality(trained).id](trained as TableModel),
+    receiverByModality[getModelModality(trained).id](trained as TableModel),
   )
 }

@@ -1,3 +1,9 @@
+/*
+ * Plugs the user's own data into the page: the screens for images and tables, the view for language
+ * models, buttons in the page's slots, and handlers for dropped files. Most of the code is loaded
+ * only when it is first needed.
+ */
+
 import { Menu } from '@mantine/core'
 import { UsersRoundIcon } from 'lucide-react'
 import { lazy } from 'react'
@@ -31,7 +37,7 @@ import {
 import { getModelRelay } from '../room/model-relay.ts'
 import { entryTexts } from './entry-texts.ts'
 import { OwnDataButtons } from './OwnDataButtons.tsx'
-import { savePageLater, TakeAlong } from './TakeAlong.tsx'
+import { SaveModelPageButton, saveModelPageLazily } from './SaveModelPageButton.tsx'
 import { hasStoredData } from './tab-store.ts'
 
 declare module '../../../app/lab/page-state.ts' {
@@ -47,40 +53,44 @@ declare module '../../../app/lab/extras.ts' {
   }
 }
 
-/** Connects this extra with the page's tab. Set by `start`; only the first call does anything. */
+/**
+ * Loads and starts the background work (connect.ts). It is set by `start`, and only its first call
+ * does anything.
+ */
 let connect: () => Promise<void>
 
-/** Loads a module of this extra, once the extra follows the page. */
-const connected =
+/** Wraps the import of a module, so that it also waits for `connect`. */
+const withConnection =
   <Module,>(load: () => Promise<Module>) =>
   async () =>
     (await Promise.all([load(), connect()]))[0]
 
-const textsCard = connected(() => import('./text/OwnTextsCard.tsx'))
+const loadTextsCard = withConnection(() => import('./text/OwnTextsCard.tsx'))
 const openTables = async (files: File[]) =>
-  (await connected(() => import('./tables/own-table.ts'))()).openTables(files)
+  (await withConnection(() => import('./tables/own-table.ts'))()).openTables(files)
 /**
- * A checkpoint is an .npz file too, but begins with `short.npy` or a folder. The name of a ZIP
- * file's first entry begins at byte 30.
+ * Returns whether the files include a data set as .npz or Parquet. A checkpoint is an .npz file
+ * too, but its first entry is `short.npy` or a folder. In a ZIP file, that name begins at byte 30.
  */
-async function hasPacked(files: File[]) {
+async function hasPackedImages(files: File[]) {
   const npz = files.find(({ name }) => /\.npz$/i.test(name))
   return npz
     ? /^(?!short\.)\w+\.npy/.test(await npz.slice(30, 130).text())
     : files.some(({ name }) => /\.parquet$/i.test(name))
 }
-async function openPacked(files: File[]) {
-  const { waitingFiles } = await import('./images/folder-classes.ts')
-  waitingFiles.push(...files)
+async function openPackedImages(files: File[]) {
+  const { pendingDroppedFiles } = await import('./images/folder-classes.ts')
+  pendingDroppedFiles.push(...files)
   showScreen('teach')
 }
-const collectsTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
-const isOfUse = (dataset: unknown) => findUserData({ dataset }) !== undefined || isText(dataset)
+const isCollectingTexts = ({ draft }: PageState) => draft.dataset === 'own-texts'
+const isHandledDataset = (dataset: unknown) =>
+  findUserData({ dataset }) !== undefined || isText(dataset)
 
-/** Whether this tab or another one in its room has begun anything with own data. */
-const isWanted = ({ screen, room, draft, run }: PageState) =>
+/** Returns whether this tab or another one in its room has begun anything with own data. */
+const isOwnDataInUse = ({ screen, room, draft, run }: PageState) =>
   isUserDataScreen(screen) ||
-  [draft.dataset, run?.config.dataset].some(isOfUse) ||
+  [draft.dataset, run?.config.dataset].some(isHandledDataset) ||
   room.classes.length > 0 ||
   room.tabs.some(({ table, passages }) => table !== null || passages !== null)
 
@@ -89,7 +99,7 @@ export const ownDataPage: PageExtra = {
     {
       name: 'teach',
       title: entryTexts.images.title,
-      Content: lazy(connected(() => import('./images/Teach.tsx'))),
+      Content: lazy(withConnection(() => import('./images/Teach.tsx'))),
       protectedActivity: 'pictures',
       showsRun: ({ dataset }) => dataset === 'own',
       hasOwnSettings: true,
@@ -97,7 +107,7 @@ export const ownDataPage: PageExtra = {
     {
       name: 'table',
       title: entryTexts.table.title,
-      Content: lazy(connected(() => import('./tables/TableScreen.tsx'))),
+      Content: lazy(withConnection(() => import('./tables/TableScreen.tsx'))),
       protectedActivity: 'table',
       showsRun: ({ dataset }) => dataset === 'own-table',
     },
@@ -106,7 +116,7 @@ export const ownDataPage: PageExtra = {
     {
       name: 'predictions',
       label: pageTexts.views.writing,
-      Content: lazy(connected(() => import('./text/Writing.tsx'))),
+      Content: lazy(withConnection(() => import('./text/Writing.tsx'))),
       when: isShowingTextRun,
     },
   ],
@@ -115,7 +125,7 @@ export const ownDataPage: PageExtra = {
       Content: () => (
         <StartPageButton
           icon={<UsersRoundIcon />}
-          text={entryTexts.door}
+          text={entryTexts.startPageButton}
           onClick={() => showScreen('teach')}
         />
       ),
@@ -127,11 +137,11 @@ export const ownDataPage: PageExtra = {
       when: (_, { config }) => getModality(config).needsBackbone && !findUserData(config),
     },
     belowCharts: {
-      Content: TakeAlong,
+      Content: SaveModelPageButton,
       when: (state) => getShownOutcome(state) === 'finished' && !isText(state.run?.config.dataset),
     },
     shards: {
-      Content: lazyExport(textsCard, 'OwnTextsCard'),
+      Content: lazyExport(loadTextsCard, 'OwnTextsCard'),
       when: (_, { dataset }) => dataset === 'own-texts',
     },
     lessonMenu: {
@@ -144,46 +154,48 @@ export const ownDataPage: PageExtra = {
     },
     modelExports: {
       Content: ({ config, model }) => (
-        <ModelItem model={model} save={savePageLater}>
-          {entryTexts.pages[getModality(config).id]}
+        <ModelItem model={model} save={saveModelPageLazily}>
+          {entryTexts.exportLabels[getModality(config).id]}
         </ModelItem>
       ),
     },
   },
   fileTypes: [
-    // “Teach it together” accepts images on a class only. Dropped elsewhere, they are ignored.
+    // “Teach it together” accepts images only on the card of a class. Dropped elsewhere, they are
+    // ignored.
     { priority: 100, accepts: (_, { screen }) => screen === 'teach', open() {} },
     { priority: 80, accepts: (_, { screen }) => screen === 'table', open: openTables },
     {
       priority: 60,
-      accepts: (_, state) => collectsTexts(state),
-      open: async (files) => (await textsCard()).takeTextFiles(files),
+      accepts: (_, state) => isCollectingTexts(state),
+      open: async (files) => (await loadTextsCard()).addTextFilesAndLog(files),
     },
-    { priority: 75, accepts: hasPacked, open: openPacked },
+    { priority: 75, accepts: hasPackedImages, open: openPackedImages },
     {
       priority: 10,
       accepts: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)),
       open: openTables,
     },
   ],
-  hasActivityBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),
+  hasActivityBegun: (state) => state.room.classes.length > 0 || isCollectingTexts(state),
   beforeRun: (launch, tab) =>
     findUserData(launch.config) &&
-    connected(() => import('./own-examples.ts'))().then(({ withOwnData }) =>
-      withOwnData(launch, tab),
+    withConnection(() => import('./own-examples.ts'))().then(({ prepareOwnDataLaunch }) =>
+      prepareOwnDataLaunch(launch, tab),
     ),
   start(session) {
     let connecting: Promise<void> | undefined
     connect = () =>
       (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
-    void waitForState(isWanted).then(connect)
+    void waitForState(isOwnDataInUse).then(connect)
     if (isEmbedded) return
     // A latecomer may be sent the model of a run that it has not seen.
     getModelRelay(session.tab).listen(() => void connect())
     void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
-    // The views have the place for people's own texts.
+    // The card for adding texts is among the views, so they must be visible.
     useLab.subscribe(
-      (state, before) => collectsTexts(state) && !collectsTexts(before) && revealViews(),
+      (state, previous) =>
+        isCollectingTexts(state) && !isCollectingTexts(previous) && revealViews(),
     )
     if (Object(history.state).screen === 'table' && !useLab.getState().lesson) showScreen('table')
   },

@@ -1,4 +1,8 @@
-/* Work with own data that would keep a page waiting. See app/lab/threads/jobs.ts. */
+/*
+ * The work with own data that runs in a thread, because it would block the page. See
+ * app/lab/threads/jobs.ts. Progress callbacks are asynchronous messages, so a job waits for the
+ * last one before it returns.
+ */
 
 import { transfer } from 'comlink'
 import { groupIntoWords } from '../../../app/api/base.ts'
@@ -11,33 +15,34 @@ import type { Table } from '../tables/table.ts'
 import { continueText, type SamplingOptions } from '../text/continue-text.ts'
 import { measureExposure } from '../text/exposure.ts'
 
-/** What a model is to write. */
-export interface WritingOrder extends SamplingOptions {
+/** A request to generate text. `beginning` is the prompt. */
+export interface GenerationRequest extends SamplingOptions {
   trained: TrainedModel
   beginning: string
-  /** the most characters to write */
-  most: number
-  /** tells afterwards how much the model gives away of it */
+  maxCharacters: number
+  /** a canary whose exposure is measured after the generation */
   secret?: Canary | null
 }
 
 let embed: Embed
 
 export const jobs = {
-  aloneAndTogether: compareAloneAndTogether,
+  compareAloneAndTogether,
 
   async readTables(
     files: readonly File[],
     options: ReadOptions,
-    tell: (fraction: number) => unknown,
+    reportProgress: (fraction: number) => unknown,
   ) {
-    let told: unknown
+    let lastReport: unknown
     const tables: Table[] = []
     for (const file of files) {
       const onProgress = (fraction: number) => {
-        told = tell((tables.length + fraction) / files.length)
+        lastReport = reportProgress((tables.length + fraction) / files.length)
       }
-      tables.push(await readTable(file, file.name, { ...options, onProgress }).finally(() => told))
+      tables.push(
+        await readTable(file, file.name, { ...options, onProgress }).finally(() => lastReport),
+      )
     }
     const cells = tables.flatMap(({ columns }) =>
       columns.flatMap((column) =>
@@ -47,29 +52,38 @@ export const jobs = {
     return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
   },
 
-  /** Gets the backbone and opens it for `embed`. Tells of each percent of a download. */
-  async openBackbone(datasetsUrl: string, tell: (got: number, bytes: number) => unknown) {
-    let told: unknown
+  /**
+   * Downloads the pretrained backbone and opens it for `embed`. Reports each percent of the
+   * download.
+   */
+  async openBackbone(
+    datasetsUrl: string,
+    reportProgress: (loadedBytes: number, totalBytes: number) => unknown,
+  ) {
+    let lastReport: unknown
     let percent = -1
-    const onBytes = (got: number, bytes: number) => {
-      const now = Math.floor((100 * got) / bytes)
-      if (now !== percent) told = tell(got, bytes)
-      percent = now
+    const onBytes = (loadedBytes: number, totalBytes: number) => {
+      const newPercent = Math.floor((100 * loadedBytes) / totalBytes)
+      if (newPercent !== percent) lastReport = reportProgress(loadedBytes, totalBytes)
+      percent = newPercent
     }
-    embed = await openBackbone(await fetchBackbone(datasetsUrl, onBytes).finally(() => told))
+    embed = await openBackbone(await fetchBackbone(datasetsUrl, onBytes).finally(() => lastReport))
   },
 
   embed: (image: Uint8Array, shape: ImageShape) => embed(image, shape),
 
   /**
-   * Continues a text for as long as `onWord` answers true. Returns how much the model gives away of
-   * the secret, if it wrote to the end.
+   * Generates text for as long as `onWord` returns true. Returns the exposure of the canary, if
+   * there is one and the text was completed.
    */
   async write(
-    { trained, beginning, most, secret, ...options }: WritingOrder,
+    { trained, beginning, maxCharacters, secret, ...options }: GenerationRequest,
     onWord: (word: string) => boolean | Promise<boolean>,
   ) {
-    for await (const word of groupIntoWords(continueText(trained, beginning, options), most))
+    for await (const word of groupIntoWords(
+      continueText(trained, beginning, options),
+      maxCharacters,
+    ))
       if (!(await onWord(word))) return null
     return secret ? measureExposure(trained, secret) : null
   },

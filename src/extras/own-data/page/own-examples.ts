@@ -1,3 +1,9 @@
+/*
+ * Turns the images, texts or table that the user has added to the page into the examples of a run,
+ * and divides them among simulated workers. "Friends" are simulated workers with generated
+ * sketches.
+ */
+
 import type { LaunchRequest } from '../../../app/api/lab.ts'
 import { addToLog, pastRunTexts, useLab } from '../../../app/api/lab.ts'
 import { RunRefused, type Tab } from '../../../cluster/index.ts'
@@ -14,123 +20,143 @@ import {
 import { getStoredImageShape } from '../images/own-images.ts'
 import { partitionExamples } from '../pipeline/partition-examples.ts'
 import { measureImageStatistics, sampleForStatistics } from '../pipeline/statistics.ts'
-import { picturesOfFriends } from './images/friends.ts'
-import { inShape, isUsualSize, ownerOf, ownPicturesFor, picturesOf } from './images/own-images.ts'
+import { buildFriendShards } from './images/friends.ts'
+import {
+  buildOwnImageExamples,
+  isStandardImageSize,
+  listLabeledImages,
+  ownerByImage,
+  reshapeStoredImage,
+} from './images/own-images.ts'
 import { teachTexts } from './images/texts.ts'
-import { ownRowsFor } from './tables/own-table.ts'
-import { layoutFor, tablesIn } from './tables/room-tables.ts'
-import { ownPassages } from './text/own-texts.ts'
+import { buildOwnRowExamples } from './tables/own-table.ts'
+import { agreeOnLayout, getWorkerTables } from './tables/room-tables.ts'
+import { buildOwnTextExamples } from './text/own-texts.ts'
 
-/** How the page handles a kind of own data. */
-interface OwnKind {
-  /** what this tab brings to a run */
-  examplesFor(config: RunConfig): Examples
-  /** the shard of each simulated worker, if the page knows whose the examples are */
-  ownedShards(config: RunConfig): Examples[] | null
+interface ModalityHandler {
+  /** Returns this tab's examples for a run. */
+  buildExamples(config: RunConfig): Examples
+  /** Returns the shard of each simulated worker, or null if the examples have no known owners. */
+  buildOwnerShards(config: RunConfig): Examples[] | null
 }
 
-const kinds: Readonly<Record<UserData['presenceField'], OwnKind>> = {
+const handlers: Readonly<Record<UserData['presenceField'], ModalityHandler>> = {
   pictures: {
-    examplesFor: ownPicturesFor,
-    ownedShards(config) {
-      const friends = picturesOfFriends(useLab.getState().room, config)
-      // Friends have pictures of their own, so those of this tab need not be dealt. With too few of
-      // them, this tab only watches.
+    buildExamples: buildOwnImageExamples,
+    buildOwnerShards(config) {
+      const friends = buildFriendShards(useLab.getState().room, config)
+      // Friends have their own images, so those of this tab are not divided. If it has too few to
+      // be a worker, the slice leaves it out.
       return friends.length > 0 && config.workers <= friends.length + 1
-        ? [ownPicturesFor(config), ...friends].slice(-config.workers)
+        ? [buildOwnImageExamples(config), ...friends].slice(-config.workers)
         : null
     },
   },
   table: {
-    examplesFor: ownRowsFor,
-    ownedShards: (config) =>
-      tablesIn(config.workers)?.map((table) => ownRowsFor(config, table)) ?? null,
+    buildExamples: buildOwnRowExamples,
+    buildOwnerShards: (config) =>
+      getWorkerTables(config.workers)?.map((table) => buildOwnRowExamples(config, table)) ?? null,
   },
-  passages: { examplesFor: ownPassages, ownedShards: () => null },
+  passages: { buildExamples: buildOwnTextExamples, buildOwnerShards: () => null },
 }
 
-const kindOf = (config: RunConfig) => kinds[getModality(config).user.presenceField]
+const getHandler = (config: RunConfig) => handlers[getModality(config).user.presenceField]
 
-/** What this tab brings to a run with own data: its pictures, its texts or its rows. */
-export const ownExamplesFor = (config: RunConfig): Examples => kindOf(config).examplesFor(config)
+/** Returns this tab's examples for a run with own data: its images, its texts or its rows. */
+export const buildTabExamples = (config: RunConfig): Examples =>
+  getHandler(config).buildExamples(config)
 
-/** All examples from which the simulated workers of a run learn. */
-export const simulatedExamplesFor = (config: RunConfig): Examples[] =>
-  kindOf(config).ownedShards(config) ?? [ownExamplesFor(config)]
+/** Returns all examples from which the simulated workers of a run learn. */
+export const buildSimulatedExamples = (config: RunConfig): Examples[] =>
+  getHandler(config).buildOwnerShards(config) ?? [buildTabExamples(config)]
 
 /**
- * What each simulated worker gets of them. If nobody says whose they are, they cannot be divided by
- * owner.
+ * Returns the shard of each simulated worker. The partition `owners` falls back to IID if the
+ * examples have no owners.
  */
-export function dealtShards(config: RunConfig): Examples[] | undefined {
+export function buildSimulatedShards(config: RunConfig): Examples[] | undefined {
   if (!findUserData(config)) return undefined
-  const owned = kindOf(config).ownedShards(config)
-  if (owned) return owned
-  const owners = config.dataset === 'own' ? ownersOfPictures(config) : undefined
+  const ownerShards = getHandler(config).buildOwnerShards(config)
+  if (ownerShards) return ownerShards
+  const owners = config.dataset === 'own' ? listImageOwners(config) : undefined
   const { shards, notes } = partitionExamples(
-    { parts: [ownExamplesFor(config)], areShards: false, owners },
+    { parts: [buildTabExamples(config)], areShards: false, owners },
     config.partition === 'owners' && !owners ? { ...config, partition: 'iid' } : config,
   )
   for (const note of notes) addToLog('warning', note)
   return shards
 }
 
-function ownersOfPictures({ classNames }: RunConfig): Uint32Array | undefined {
-  const names = picturesOf(classNames).map(({ bytes }) => ownerOf.get(bytes))
-  const numbers = new Map([...new Set(names)].map((name, number) => [name, number]))
-  return numbers.size > 1 ? Uint32Array.from(names, (name) => numbers.get(name) ?? 0) : undefined
+function listImageOwners({ classNames }: RunConfig): Uint32Array | undefined {
+  const names = listLabeledImages(classNames).map(({ bytes }) => ownerByImage.get(bytes))
+  const indexByName = new Map([...new Set(names)].map((name, number) => [name, number]))
+  return indexByName.size > 1
+    ? Uint32Array.from(names, (name) => indexByName.get(name) ?? 0)
+    : undefined
 }
 
-/** Settings go to everybody in a room, so only a simulation measures this tab's pictures. */
-async function formatOfPictures(
+/**
+ * Resolves `imageStatistics: 'auto'`. Only a simulation measures this tab's images, because the
+ * settings of a real run are sent to every tab.
+ */
+async function resolveImageStatistics(
   { classNames = [], pictureSize = 32, imageStatistics }: LaunchRequest['config'],
-  simulated: boolean,
+  isSimulated: boolean,
 ) {
-  const pictures = picturesOf(classNames).map(({ bytes }) => bytes)
-  const others = isUsualSize(pictureSize)
+  const images = listLabeledImages(classNames).map(({ bytes }) => bytes)
+  const rescaledCount = isStandardImageSize(pictureSize)
     ? 0
-    : pictures.filter((bytes) => getStoredImageShape(bytes)[0] !== pictureSize).length
-  if (others > 0) addToLog('warning', teachTexts.scaledTwice(others, pictureSize))
+    : images.filter((bytes) => getStoredImageShape(bytes)[0] !== pictureSize).length
+  if (rescaledCount > 0) addToLog('warning', teachTexts.scaledTwice(rescaledCount, pictureSize))
   if (imageStatistics !== 'auto') return {}
-  if (!simulated) addToLog('info', teachTexts.notMeasured)
-  const measured = simulated ? sampleForStatistics(pictures) : []
+  if (!isSimulated) addToLog('info', teachTexts.notMeasured)
+  const sampleImages = isSimulated ? sampleForStatistics(images) : []
   return {
     imageStatistics: await measureImageStatistics(
-      (shape) => measured.map((bytes) => inShape(bytes, shape)),
+      (shape) => sampleImages.map((bytes) => reshapeStoredImage(bytes, shape)),
       pictureSize,
     ),
   }
 }
 
 /**
- * As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset`
+ * Completes the launch of a run with own data: adds the table layout or the image statistics to its
+ * settings, and the shards if it is simulated.
+ * @throws RunRefused, LabError `dataset`
  */
-export async function withOwnData(launch: LaunchRequest, tab: Tab): Promise<LaunchRequest> {
-  const { simulated, kind, earlierShards } = launch
+export async function prepareOwnDataLaunch(
+  launch: LaunchRequest,
+  tab: Tab,
+): Promise<LaunchRequest> {
+  const { simulated: isSimulated, kind, earlierShards } = launch
   let { config } = launch
-  if (config.dataset === 'own-table' && kind === 'new' && (simulated || !tab.haveShards))
+  if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.haveShards))
     config = {
       ...config,
       table: JSON.stringify(
-        await layoutFor(tab, simulated ? parseRunConfig(config).workers : null),
+        await agreeOnLayout(tab, isSimulated ? parseRunConfig(config).workers : null),
       ),
     }
   if (config.dataset === 'own' && kind === 'new' && !tab.haveShards)
-    config = { ...config, ...(await formatOfPictures(config, simulated)) }
-  if (!simulated) return { ...launch, config }
-  const whole = parseRunConfig(config)
-  if (earlierShards) refuseOtherData(whole, sum(earlierShards.flat()))
-  return { ...launch, config, userExamples: dealtShards(whole) }
+    config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
+  if (!isSimulated) return { ...launch, config }
+  const fullConfig = parseRunConfig(config)
+  if (earlierShards) checkSameExampleCount(fullConfig, sum(earlierShards.flat()))
+  return { ...launch, config, userExamples: buildSimulatedShards(fullConfig) }
 }
 
 /**
  * @throws RunRefused if this page has other data than that from which the workers of an interrupted
  * run learned
  */
-function refuseOtherData(config: RunConfig, before: number): void {
-  const now = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
-  if (now !== before)
+function checkSameExampleCount(config: RunConfig, earlierCount: number): void {
+  const currentCount = sum(buildSimulatedExamples(config).map(({ labels }) => labels.length))
+  if (currentCount !== earlierCount)
     throw new RunRefused(
-      pastRunTexts.interrupted.dataMissing(getDataNouns(config.dataset).examples, before, now),
+      pastRunTexts.interrupted.dataMissing(
+        getDataNouns(config.dataset).examples,
+        earlierCount,
+        currentCount,
+      ),
     )
 }

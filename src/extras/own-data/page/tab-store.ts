@@ -1,3 +1,8 @@
+/*
+ * Stores data in IndexedDB for one browser tab, so that it survives a reload, but other tabs do not
+ * see it. Each tab has a random id, and holds a Web Lock on it while it is open.
+ */
+
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { type DBSchema, openDB } from 'idb'
 import {
@@ -15,7 +20,7 @@ import { logIgnored } from '../../../engine/index.ts'
 
 const TAB_KEY = 'tabswarm-pictures'
 /** What a closed tab has stored is deleted after this time, when another tab opens. */
-const FORGOTTEN_AFTER_MS = 24 * 60 * 60 * 1_000
+const EXPIRY_MS = 24 * 60 * 60 * 1_000
 
 let ownId: Promise<string> | undefined
 
@@ -23,35 +28,35 @@ let ownId: Promise<string> | undefined
  * Returns the id of this tab. A duplicated tab starts with the id of the original, which is still
  * open, so it gets a new id and finds nothing stored.
  */
-async function findId(): Promise<string> {
-  const known = tabStorage.getItem(TAB_KEY)
-  if (known && (await take(known))) return known
+async function claimTabId(): Promise<string> {
+  const storedId = tabStorage.getItem(TAB_KEY)
+  if (storedId && (await tryLockId(storedId))) return storedId
   const id = bytesToHex(randomBytes(16))
   tabStorage.setItem(TAB_KEY, id)
-  await take(id)
+  await tryLockId(id)
   return id
 }
 
-/** The lock that a tab has until its page closes. */
-const lockOf = (id: string) => `${TAB_KEY} ${id}`
+/** Returns the name of the lock that a tab holds until its page closes. */
+const toLockName = (id: string) => `${TAB_KEY} ${id}`
 
 /** Reserves an id until the page closes. Returns false if another page has it. */
-const take = async (id: string): Promise<boolean> => (await takeLock(lockOf(id))) !== null
+const tryLockId = async (id: string): Promise<boolean> => (await takeLock(toLockName(id))) !== null
 
-const tabId = (): Promise<string> => (ownId ??= findId())
+const getTabId = (): Promise<string> => (ownId ??= claimTabId())
 
-interface Tables<Value> extends DBSchema {
+interface Schema<Value> extends DBSchema {
   tabs: { key: string; value: Value & { keptAtMs: number } }
 }
 
 /** Stores one value of each tab in a database of its own, for a reload of the tab. */
 export class TabStore<Value extends object> {
-  private hasRefused = false
+  private hasFailed = false
 
-  /** @param what names the value in a sentence for the user, such as "your texts" */
+  /** @param description names the value in a sentence for the user, such as "your texts" */
   constructor(
     private readonly name: string,
-    private readonly what: string,
+    private readonly description: string,
   ) {}
 
   /**
@@ -59,20 +64,20 @@ export class TabStore<Value extends object> {
    * browser stores nothing.
    */
   async get(): Promise<Value | undefined> {
-    const tabs = await this.open()
+    const database = await this.open()
     try {
-      const own = await tabId()
-      const taken = await listExclusiveLocks()
-      for (const key of await tabs.getAllKeys('tabs')) {
-        // Open tabs may have slept for days, or stored something while the clock of their device
-        // was wrong.
-        if (key === own || taken.has(lockOf(key))) continue
-        const kept = await tabs.get('tabs', key)
-        if (kept && Date.now() - kept.keptAtMs > FORGOTTEN_AFTER_MS) await tabs.delete('tabs', key)
+      const currentId = await getTabId()
+      const heldLocks = await listExclusiveLocks()
+      for (const key of await database.getAllKeys('tabs')) {
+        // The data of open tabs is never deleted: they may have slept for days, or stored it while
+        // the device's clock was wrong.
+        if (key === currentId || heldLocks.has(toLockName(key))) continue
+        const entry = await database.get('tabs', key)
+        if (entry && Date.now() - entry.keptAtMs > EXPIRY_MS) await database.delete('tabs', key)
       }
-      return await tabs.get('tabs', own)
+      return await database.get('tabs', currentId)
     } finally {
-      tabs.close()
+      database.close()
     }
   }
 
@@ -83,35 +88,38 @@ export class TabStore<Value extends object> {
   async put(value: Value | null): Promise<void> {
     try {
       await this.replace(value)
-      this.hasRefused = false
+      this.hasFailed = false
     } catch (error) {
       // Where the browser blocks site data, the page has said so at its start.
-      if (!this.hasRefused && canStoreData())
+      if (!this.hasFailed && canStoreData())
         addToLog(
           'warning',
-          pageTexts.notStored(this.what, await describeStorageError(error, estimateBytes(value))),
+          pageTexts.notStored(
+            this.description,
+            await describeStorageError(error, estimateBytes(value)),
+          ),
         )
-      this.hasRefused = true
+      this.hasFailed = true
     }
   }
 
   private async replace(value: Value | null): Promise<void> {
-    const tabs = await this.open()
+    const database = await this.open()
     try {
-      const id = await tabId()
-      const transaction = tabs.transaction('tabs', 'readwrite')
+      const id = await getTabId()
+      const transaction = database.transaction('tabs', 'readwrite')
       const { store } = transaction
       await awaitTransaction(transaction, [
         value ? store.put({ ...value, keptAtMs: Date.now() }, id) : store.delete(id),
       ])
     } finally {
-      tabs.close()
+      database.close()
     }
   }
 
   private open() {
-    return openDB<Tables<Value>>(this.name, 1, {
-      upgrade: (fresh) => void fresh.createObjectStore('tabs'),
+    return openDB<Schema<Value>>(this.name, 1, {
+      upgrade: (newDatabase) => void newDatabase.createObjectStore('tabs'),
     })
   }
 }
@@ -127,10 +135,10 @@ export const storeNames = {
  * long ago.
  */
 export async function hasStoredData(): Promise<boolean> {
-  const kept = await Promise.all(
+  const values = await Promise.all(
     Object.values(storeNames).map((name) =>
       new TabStore(name, '').get().catch(logIgnored('storage', 'looking for stored data')),
     ),
   )
-  return kept.some((value) => value !== undefined)
+  return values.some((value) => value !== undefined)
 }

@@ -65,7 +65,7 @@ export async function prepareUserDataRun(
   const {
     config: baseConfig,
     notes,
-    resolved,
+    resolved: resolvedSettings,
   } = await configureUserDataRun(source, settings, options, validate)
   const statistics =
     baseConfig.imageStatistics === 'auto' &&
@@ -74,7 +74,12 @@ export async function prepareUserDataRun(
   const config = statistics ? { ...baseConfig, imageStatistics: statistics } : baseConfig
   if (statistics) notes.unshift(describeImageStatistics(config))
   const partition = await getPartition(config)
-  return { ...partition, config, resolved, notes: [...source.notes, ...partition.notes, ...notes] }
+  return {
+    ...partition,
+    config,
+    resolved: resolvedSettings,
+    notes: [...source.notes, ...partition.notes, ...notes],
+  }
 }
 
 /**
@@ -88,23 +93,31 @@ export async function configureUserDataRun(
   options: ResolveOptions = {},
   validate?: (config: RunConfig) => Promise<bigint[]>,
 ) {
-  let resolved = resolveConfig(settings, { ...options, data })
-  const notes = describeSurprisingDefaults(data, resolved, options)
+  let resolvedSettings = resolveConfig(settings, { ...options, data })
+  const notes = describeSurprisingDefaults(data, resolvedSettings, options)
   if (
     validate &&
-    canChooseModel({ ...options.file?.values, ...resolved.choices }) &&
+    canChooseModel({ ...options.file?.values, ...resolvedSettings.choices }) &&
     data.modality === 'tabular' &&
     shouldCrossValidate(data.layout)
   ) {
-    const { model, rows } = chooseValidatedModel(await validate(resolved.config))
-    if (model !== resolved.config.model) {
+    const { model, rows } = chooseValidatedModel(await validate(resolvedSettings.config))
+    if (model !== resolvedSettings.config.model) {
       notes.push(
         `The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`,
       )
-      resolved = resolveConfig(settings, { ...options, data, found: { ...options.found, model } })
+      resolvedSettings = resolveConfig(settings, {
+        ...options,
+        data,
+        found: { ...options.found, model },
+      })
     }
   }
-  return { config: resolved.config, resolved, notes: [...listNoteTexts(resolved.notes), ...notes] }
+  return {
+    config: resolvedSettings.config,
+    resolved: resolvedSettings,
+    notes: [...listNoteTexts(resolvedSettings.notes), ...notes],
+  }
 }
 
 /**

@@ -65,7 +65,7 @@ async function enter(storage?: Page['storage']): Promise<Equipped> {
 }
 
 it.each([false, true])(
-  'gives all who only watch the model of those who trained; the host watches, too: %s',
+  'sends the model to all tabs that did not train; the host did not train either: %s',
   async (hostWatches) => {
     const tabs = (await world.slowRoom(5, 1)).map(equip)
     const workers = tabs.slice(hostWatches ? 1 : 0, 3)
@@ -76,7 +76,7 @@ it.each([false, true])(
   },
 )
 
-it('takes no model from a tab that only watches, and removes a worker that sends nonsense', async () => {
+it('accepts no model from a tab that did not train, and removes a worker that sends an invalid one', async () => {
   const [host, worker, watcher] = (await world.slowRoom(3, 1)).map(equip)
   await begin(host.page, [worker])
   worker.page.finish()
@@ -116,7 +116,7 @@ it.each([1, 2, 3])(
   },
 )
 
-it('hands out no model once the next run has begun, and then that of the next run', async () => {
+it('sends no old model once the next run has begun, and sends the new one when it ends', async () => {
   const [host, watcher] = (await world.slowRoom(2, 1)).map(equip)
   await teach(host.page, [host])
   await host.page.coordinator.start(own)

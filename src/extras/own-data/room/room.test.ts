@@ -4,7 +4,7 @@ import { roomExtras } from '../../room.ts'
 
 const world = freshWorld(...roomExtras)
 
-it('a tab says the fields that tabs of earlier releases expect', async () => {
+it('a tab announces the fields that tabs of earlier releases expect', async () => {
   const [a, b] = await world.join(2)
   expect(b.state.tabs.get(a.id)).toEqual({
     ...{

@@ -5,7 +5,7 @@ import { freshWorld, type Page } from '../../../cluster/coordinator/coordinator-
 import { buildTableRecipe, type TableLayout } from '../../../engine/index.ts'
 import { Room } from '../../../p2p/index.ts'
 import { agreeOnLayoutLocally } from '../pipeline/table-source.ts'
-import { flats } from '../tables/tables.fixture.ts'
+import { generateFlats } from '../tables/tables.fixture.ts'
 import { chooseColumns, ownDataInRoom } from './index.ts'
 import { TableSums } from './table-sums.ts'
 
@@ -14,7 +14,9 @@ const world = freshWorld(ownDataInRoom)
 const equip = (page: Page) =>
   Object.assign(page, { sums: new TableSums(page.room, page.coordinator) })
 
-const towns = Array.from({ length: 12 }, (_, i) => flats(`Town ${i}`, 40 + 10 * i, i, 20 + 5 * i))
+const towns = Array.from({ length: 12 }, (_, i) =>
+  generateFlats(`Town ${i}`, 40 + 10 * i, i, 20 + 5 * i),
+)
 
 /**
  * Lets the clock run, and the browser's cryptography work, until the tabs have agreed or given up.
@@ -67,7 +69,7 @@ it.each([
   [4, 3],
   [12, 12],
 ])(
-  '%i tabs with %i tables agree on a slow network on what one process gets, whoever asks',
+  '%i tabs with %i tables get the same result as one process, on a slow network and whichever tab requests it',
   { tags: 'long' },
   async (tabs, tables) => {
     const pages = await room(tabs, tables)
@@ -78,7 +80,7 @@ it.each([
   },
 )
 
-it('sends other bytes for the same sums each time, once there are three tables', async () => {
+it('masks the sums differently each time, once there are three tables', async () => {
   const pages = await room(3, 3)
   const send = vi.spyOn(pages[1].room, 'sendData')
   const sent = async () => {
@@ -158,7 +160,7 @@ it('sends no sums to a tab that may not start runs, or that asks for other tabs 
   expect(send).not.toHaveBeenCalled()
 })
 
-it('refuses a table whose outline the room could not pass on', async () => {
+it('refuses a table whose outline is too large for the room', async () => {
   const pages = await room(2, 0)
   const columns = Array.from({ length: 1_000 }, (_, i) => ({
     name: `${i} ${'long '.repeat(18)}`,

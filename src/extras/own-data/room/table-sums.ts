@@ -144,10 +144,10 @@ export class TableSums {
   }
 
   get tables(): RoomTables {
-    const { tabs: abouts, assignment, columns } = this.coordinator.getState()
+    const { tabs: aboutByTab, assignment, columns } = this.coordinator.getState()
     const tableTabs = listTrainingTabs(this.room.getState().tabs, assignment).flatMap(
       ({ id, name }) => {
-        const about = abouts.get(id)
+        const about = aboutByTab.get(id)
         // A tab that simulates would be left out of the run, but its own screen still shows its
         // table.
         const isAway =

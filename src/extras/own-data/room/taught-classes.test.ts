@@ -48,7 +48,7 @@ describe('the classes that a room teaches', () => {
     )
   })
 
-  it('belong to the host in a locked room, and to the run while it is on', async () => {
+  it('can be changed only by the host in a locked room, and not during a run', async () => {
     const [a, b] = await world.join(2)
     a.room.setLocked(true)
     await world.settle()

@@ -10,7 +10,7 @@ import { auditNewRows } from './audit.ts'
 import { encodeFeatures } from './encode.ts'
 import { buildCellOptionsForLayout } from './read/cell-options.ts'
 import { type ReadOptions, readTable } from './read/index.ts'
-import { header, workbook } from './read/workbook.fixture.ts'
+import { buildHeaderRow, buildTestWorkbook } from './read/workbook.fixture.ts'
 import { type Table, UNTICKED } from './table.ts'
 
 afterEach(() => vi.unstubAllGlobals())
@@ -77,7 +77,7 @@ describe('cells', () => {
     ],
   ])('%j are %j', async (cells, meant) => expect(cellsOf(await column(cells))).toEqual(meant))
 
-  it('are what the user says', async () => {
+  it('have the types that the user declares', async () => {
     expect(
       cellsOf(await column(['3', '12'], { types: [{ name: 'A', type: 'category' }] })),
     ).toEqual(['3', '12'])
@@ -90,7 +90,7 @@ describe('cells', () => {
     )
   })
 
-  it('stay as they were for stored runs', async () => {
+  it('are read by the legacy rules for stored runs', async () => {
     for (const cells of [
       ['5 kg', '6 kg'],
       ["'a'", 'b.'],
@@ -102,32 +102,40 @@ describe('cells', () => {
 describe('files', () => {
   const row = (...values: string[]) =>
     `<row>${values.map((value) => `<c>${value && `<v>${value}</v>`}</c>`).join('')}</row>`
-  const sheet = header('ab') + row('7', '1') + row('', '2') + row('', '5')
+  const sheet = buildHeaderRow('ab') + row('7', '1') + row('', '2') + row('', '5')
 
   it('fills a merged cell down to its last row', async () => {
-    expect(cellsOf(await read(workbook({ one: `${sheet}<mergeCell ref="A2:A3"/>` })))).toEqual([
-      7,
-      7,
-      Number.NaN,
-    ])
+    expect(
+      cellsOf(await read(buildTestWorkbook({ one: `${sheet}<mergeCell ref="A2:A3"/>` }))),
+    ).toEqual([7, 7, Number.NaN])
   })
 
   it('takes the sheet with the most values, not the most formats', async () => {
     expect(
-      (await read(workbook({ styled: header('z') + row('', '', '').repeat(100), data: sheet })))
-        .rows,
+      (
+        await read(
+          buildTestWorkbook({
+            styled: buildHeaderRow('z') + row('', '', '').repeat(100),
+            data: sheet,
+          }),
+        )
+      ).rows,
     ).toBe(3)
   })
 
   it('points at formulas that were never calculated', async () => {
     const { notes } = await read(
-      workbook({ one: header('a') + '<row><c><f>1+1</f><v>0</v></c></row>'.repeat(3) }),
+      buildTestWorkbook({
+        one: buildHeaderRow('a') + '<row><c><f>1+1</f><v>0</v></c></row>'.repeat(3),
+      }),
     )
     expect(notes.join()).toContain('All formulas have the saved result 0')
   })
 
   it('reads characters beyond U+FFFF, and parts in UTF-16', async () => {
-    const parts = unzipSync(workbook({ one: sheet.replace('>a<', '>&#128512;&#x20BB7;<') }))
+    const parts = unzipSync(
+      buildTestWorkbook({ one: sheet.replace('>a<', '>&#128512;&#x20BB7;<') }),
+    )
     parts['xl/0.xml'] = Uint8Array.from([
       0xff,
       0xfe,
@@ -193,11 +201,11 @@ describe('the notes of a run', () => {
     ['a counts as an amount, but y jumps', ({ i, y }) => ({ a: i % 6, y: y + 40 * (i % 2) })],
     ['these count as different: "Y" and "yes"', ({ i }) => ({ y: ['yes', 'Y', 'no'][i % 3] })],
     ['count as missing: Nroth', ({ i }) => ({ a: i === 0 ? 'Nroth' : ['North', 'South'][i % 2] })],
-  ])('say: %s', async (note, cells) =>
+  ])('warn: %s', async (note, cells) =>
     expect((await sourceOf(cells)).notes).toContainEqual(expect.stringContaining(note)),
   )
 
-  it('name an owner who calls all classes otherwise', async () => {
+  it('name an owner who spells all classes differently', async () => {
     const { notes } = await sourceOf(
       ({ i }) => ({ y: i % 2 ? 'ill' : 'well' }),
       ({ i }) => ({ y: i % 2 ? 'krank' : 'gesund' }),
@@ -205,7 +213,7 @@ describe('the notes of a run', () => {
     expect(notes).toEqual([expect.stringContaining('no value in common')])
   })
 
-  it('has scales that neither a typing error nor another owner’s unit spoils, and reads new rows alike', async () => {
+  it('computes scales that are robust to a typing error and to another owner’s unit, and reads new rows in the same way', async () => {
     const { layout } = await sourceOf(
       ({ i, weight }) => ({ weight: `${i === 7 ? 999_999 : weight} kg`, a: i % 2 ? 'x' : '' }),
       ({ i, weight }) => ({ weight: `${Math.round(1_000 * weight)} g`, a: i % 2 ? 'x' : '' }),

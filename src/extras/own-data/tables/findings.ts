@@ -204,8 +204,8 @@ export function parseFormRow(
     if (text === '') return { name, kind: 'text' }
     if (kind === 'category') return { name, kind, categories: [text], codes: Int32Array.of(0) }
     if (kind === 'date') return { name, kind, values: Float64Array.of(Date.parse(text) / DAY_MS) }
-    const { value, message: said } = readNumberInRange(text, {})
-    if (value === null) problems.set(name, asSentence(String(said)))
+    const { value, message } = readNumberInRange(text, {})
+    if (value === null) problems.set(name, asSentence(String(message)))
     return { name, kind, values: Float64Array.of(value ?? Number.NaN) }
   }
   return {

@@ -152,7 +152,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
   const results = strictResults.some((column) => 'kind' in column)
     ? strictResults
     : selectColumns((name) => !isNamedAsId(name))
-  const used = results.filter((column) => 'kind' in column)
+  const usedColumns = results.filter((column) => 'kind' in column)
   const leftOut = results.filter((column) => 'why' in column)
 
   const label = selectLabelColumn(
@@ -163,10 +163,14 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
   const problem =
     typeof label === 'string'
       ? label
-      : explainUnusableColumns(used, leftOut, Math.max(...eligibleTables.map(({ rows }) => rows)))
+      : explainUnusableColumns(
+          usedColumns,
+          leftOut,
+          Math.max(...eligibleTables.map(({ rows }) => rows)),
+        )
   return {
     members,
-    used,
+    used: usedColumns,
     leftOut,
     exclusionNotes,
     problem,
@@ -176,7 +180,7 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
         : {
             ...(eligibleTables.every(({ version }) => version) && { version: 2 }),
             label,
-            columns: used,
+            columns: usedColumns,
           },
   }
 }
@@ -199,17 +203,17 @@ function explainExcludedTable(
 
 /** Returns a sentence if there are no feature columns, or too many features. */
 function explainUnusableColumns(
-  used: readonly SelectedColumn[],
+  usedColumns: readonly SelectedColumn[],
   leftOut: readonly LeftOutColumn[],
   rows: number,
 ): string | null {
-  if (used.length === 0)
+  if (usedColumns.length === 0)
     return [
       'No column is left to learn from.',
       ...leftOut.slice(0, 3).map(({ name, reason }) => `“${name}” ${reason}.`),
     ].join(' ')
   const featureCount = sum(
-    used.map((column) => (column.kind === 'category' ? column.categories.length : 2)),
+    usedColumns.map((column) => (column.kind === 'category' ? column.categories.length : 2)),
   )
   if (rows * featureCount > MAX_ENCODED_TABLE_BYTES)
     return `${rows} rows with ${featureCount} categories and numbers each are too many; allowed: ${MAX_ENCODED_TABLE_BYTES} in all. Leave out columns with many categories.`

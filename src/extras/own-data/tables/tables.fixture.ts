@@ -2,7 +2,10 @@ import { randomStream } from '../../../engine/index.ts'
 import type { Column, Table } from './table.ts'
 
 /** Makes a table of cells by column. Null is missing. */
-export function tableOf(name: string, cells: Record<string, (number | string | null)[]>): Table {
+export function buildTestTable(
+  name: string,
+  cells: Record<string, (number | string | null)[]>,
+): Table {
   const columns = Object.entries(cells).map(([name, own]): Column => {
     if (!own.some((cell) => typeof cell === 'string'))
       return {
@@ -24,10 +27,10 @@ export function tableOf(name: string, cells: Record<string, (number | string | n
 }
 
 /**
- * Flats, whose rent is 12 a square meter, 200 more in the center, and up to 50 more or less. The
- * floor says nothing.
+ * Generates a table of flats, whose rent is 12 a square meter, 200 more in the center, and up to 50
+ * more or less. The floor has no effect.
  */
-export function flats(name: string, rows: number, seed: number, smallest = 20): Table {
+export function generateFlats(name: string, rows: number, seed: number, smallest = 20): Table {
   const random = randomStream(seed, 'columns')
   const each = <Cell>(cell: (row: number) => Cell) =>
     Array.from({ length: rows }, (_, row) => cell(row))
@@ -38,7 +41,7 @@ export function flats(name: string, rows: number, seed: number, smallest = 20): 
       12 * area[row] + (district[row] === 'center' ? 200 : 0) + 100 * (random.uniform() - 0.5),
   )
   const floor = each(() => (random.uniform() < 0.1 ? null : random.integer(6)))
-  return tableOf(name, {
+  return buildTestTable(name, {
     id: each((row) => row + 1),
     area,
     district,

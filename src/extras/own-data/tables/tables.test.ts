@@ -15,7 +15,7 @@ import { type ColumnChoice, guessLabelColumn, matchTables } from './match-tables
 import { getTableOutline, outlineSchema } from './outline.ts'
 import { addTableSums, computeTableSums, recoverSumsFromLimbs, splitSumsIntoLimbs } from './sums.ts'
 import { selectTableRows, type Table } from './table.ts'
-import { flats, tableOf } from './tables.fixture.ts'
+import { buildTestTable, generateFlats } from './tables.fixture.ts'
 
 const twelve = <Cell>(...cells: Cell[]) =>
   Array.from({ length: 12 }, (_, row) => cells[row % cells.length])
@@ -26,7 +26,7 @@ const fitOf = (tables: Table[], choice: ColumnChoice) =>
   )
 
 describe('a number in a row', () => {
-  it('gets the nearest of all bytes, and keeps 0', () => {
+  it('is quantized to the nearest byte, and 0 stays exact', () => {
     fc.assert(
       fc.property(fc.double({ min: -20, max: 20, noNaN: true }), (value) => {
         const errors = Array.from({ length: 256 }, (_, byte) =>
@@ -48,7 +48,7 @@ describe('the outline of a table', () => {
   it('names no category that fewer than three rows have, and no measured number', () => {
     const town = [...twelve('Oslo', 'Bergen').slice(2), 'Å', 'Å']
     const outline = getTableOutline(
-      tableOf('Ada', {
+      buildTestTable('Ada', {
         town,
         pulse: twelve(61.5, 70),
         name: town.map((_, row) => `Person ${row}`),
@@ -67,10 +67,13 @@ describe('the outline of a table', () => {
 
   it('finds the columns that number the rows, also in a third of a table', () => {
     const table = selectTableRows(
-      flats('Ada', 90, 1),
+      generateFlats('Ada', 90, 1),
       Array.from({ length: 30 }, (_, i) => 3 * i),
     )
-    const mixed = tableOf('Ben', { PatientID: [71, 5, 903, 12, 44], weight: [71, 50, 93, 82, 44] })
+    const mixed = buildTestTable('Ben', {
+      PatientID: [71, 5, 903, 12, 44],
+      weight: [71, 50, 93, 82, 44],
+    })
     const ids = [table, mixed].flatMap((one) =>
       getTableOutline(one).columns.filter(({ isId }) => isId),
     )
@@ -80,21 +83,21 @@ describe('the outline of a table', () => {
 })
 
 describe('several tables', () => {
-  const ada = tableOf('Ada', {
+  const ada = buildTestTable('Ada', {
     'Blood pressure': twelve(1.5, 2),
     sex: twelve('F', 'M'),
     smoker: twelve(0, 1),
     age: twelve(30.5, 40),
     ill: twelve(0, 1, 1),
   })
-  const ben = tableOf('Ben', {
+  const ben = buildTestTable('Ben', {
     ILL: twelve(0, 2),
     age: twelve('young', 'old'),
     Sex: twelve('f', 'x'),
     blood_pressure: twelve(3.5, 4),
   })
 
-  it('fit in any order and letter case, and name what does not fit with who has it', () => {
+  it('are matched in any column order and letter case, and mismatched columns are reported with their owners', () => {
     const { wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
     expect(wanted).toEqual({
       version: 2,
@@ -110,7 +113,7 @@ describe('several tables', () => {
     ])
   })
 
-  it('go on without one that lacks the column to predict', () => {
+  it('exclude a table that lacks the column to predict', () => {
     expect(fitOf([ben, ada], { label: 'smoker' })).toMatchObject({
       members: [1],
       outside: ['Ben has no column “smoker”.'],
@@ -138,7 +141,7 @@ describe('several tables', () => {
 
   it('get the scales of all rows together, however large the numbers are beside their spread', () => {
     const parts = [0, 1, 2].map((part) =>
-      tableOf(`${part}`, {
+      buildTestTable(`${part}`, {
         x: twelve(1e12 + part, null, -1 + 1e12),
         same: twelve(0.1),
         y: twelve('a', 'b'),
@@ -152,8 +155,11 @@ describe('several tables', () => {
     expect(layout.rows).toBe(36)
   })
 
-  it('count no category for a stranger who asks for a rare one', () => {
-    const table = tableOf('Ada', { town: [...twelve('Oslo').slice(1), 'Å'], ill: twelve(0, 1) })
+  it('report a count of 0 for a rare category, so that nobody can probe for it', () => {
+    const table = buildTestTable('Ada', {
+      town: [...twelve('Oslo').slice(1), 'Å'],
+      ill: twelve(0, 1),
+    })
     const sums = computeTableSums(table, {
       label: { name: 'ill', kind: 'category', categories: ['0', '1'] },
       columns: [{ name: 'town', kind: 'category', categories: ['Oslo', 'Å'] }],
@@ -184,14 +190,14 @@ describe('several tables', () => {
 })
 
 describe('the rows of a table', () => {
-  const table = tableOf('Ada', {
+  const table = buildTestTable('Ada', {
     x: twelve(1, 3, null),
     color: twelve('red', 'red', 'blue', null),
     y: [...twelve('a', 'b').slice(1), null],
   })
   const { layout } = agreeOnLayoutLocally([table], { label: 'y' })
 
-  it('are centered and scaled, with a place for each category and one for gaps, and lack those without a label', () => {
+  it('are standardized, with one-hot categories and an indicator for missing cells, and unlabeled ones are dropped', () => {
     const { images, labels } = encodeTable(table, layout)
     const row = (i: number) =>
       Array.from(
@@ -216,7 +222,7 @@ describe('the rows of a table', () => {
     )
   })
 
-  it('get a name of its own for each step of a number', () => {
+  it('get a distinct class name for each bin of a numeric target', () => {
     const names = listTableClassNames({
       ...layout,
       version: undefined,

@@ -68,7 +68,7 @@ async function written(
 it.each([
   ['shorter than the context', 'wor'],
   ['longer than the context', `${'hello '.repeat(30)}wor`],
-])('continues a beginning %s, one character at a time', { tags: 'long' }, async (_, beginning) => {
+])('continues a prompt %s, one character at a time', { tags: 'long' }, async (_, beginning) => {
   expect(await written(reciting('world é'), beginning, 8, { temperature: 0 })).toEqual([
     ...'ld éworl',
   ])
@@ -91,11 +91,11 @@ it('attends to the beginning, and not to what is behind it', async () => {
   expect(after).not.toEqual(afterOther)
 })
 
-it('begins a new line without a beginning', async () => {
+it('treats an empty prompt as a new line', async () => {
   expect(await written(reciting('\nab'), '', 4, { temperature: 0 })).toEqual([...'ab\na'])
 })
 
-it('shows characters that nobody can see as such, and keeps line breaks', async () => {
+it('replaces invisible characters, and keeps line breaks', async () => {
   expect(await written(reciting('a\u0007\u202e\n'), 'a', 4, { temperature: 0 })).toEqual([
     '\ufffd',
     '\ufffd',
@@ -104,7 +104,7 @@ it('shows characters that nobody can see as such, and keeps line breaks', async 
   ])
 })
 
-it('says what is wrong', async () => {
+it('explains invalid models and arguments', async () => {
   const good = reciting('ab')
   await expect(written(good, 'a', 1, { temperature: -1 })).rejects.toThrow(
     'temperature: got -1; allowed: 0 to 10',

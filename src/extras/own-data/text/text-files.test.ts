@@ -33,7 +33,7 @@ const letters = {
 }
 
 it.each(Object.entries(letters))(
-  'reads an old letter in %s, also among much English',
+  'detects the legacy encoding %s, also among much English',
   async (encoding, letter) => {
     expect(await read(fileIn(encoding, letter))).toBe(`${encoding}: ${letter}`)
     const long = `${'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)}${letter}`
@@ -50,7 +50,7 @@ it('reads Unicode, and leaves out white space around the text', async () => {
   )
 })
 
-it('says why a file is no text that can be read', async () => {
+it('returns the reason why a file is unusable', async () => {
   const files: [string, BlobPart][] = [
     ['rich.txt', '{\\rtf1\\ansi Hello}'],
     ['page.txt', '\ufeff\n<!DOCTYPE html><p>Hello'],

@@ -202,7 +202,7 @@ const chooseWorkerCount = (owners: readonly Owner[] | null, requestedCount: unkn
  * Decodes the listed images, embeds them if the run needs that, and adds to the notes for the user.
  */
 async function loadListedImages(
-  pictures: ImageListing,
+  listing: ImageListing,
   split: GivenSplit | null,
   config: RunConfig,
   runNotes: string[],
@@ -211,17 +211,17 @@ async function loadListedImages(
   const progress = createProgressLine('run')
   const addNote = (line: string) => runNotes.includes(line) || runNotes.push(line)
   const isLegacy = usesLegacyPipeline(config)
-  const { folder, base, files, sources, labels, classes, owners, leftOut, notes } = pictures
+  const { folder, base, files, sources, labels, classes, owners, leftOut, notes } = listing
   const { classNames } = config
   if (classNames.length !== classes.length) {
     const names = joinNames(classes.map(({ name }) => name))
     const message = `got ${classNames.length} names for the ${classes.length} subfolders of ${folder}: ${names}`
     throw new ConfigError([{ field: '--class-names', message }])
   }
-  addNote(describeClasses(pictures, classNames))
+  addNote(describeClasses(listing, classNames))
   for (const note of notes) addNote(note)
   const keptSplit = getRunBehavior(config).keepsGivenSplit ? split : null
-  const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
+  const splits = [...new Set(listing.splits)].filter((name) => name !== null)
   if (keptSplit) addNote(keptSplit.note)
   else if (splits.length > 1)
     addNote(
@@ -290,30 +290,33 @@ async function loadListedImages(
     ...buildMetadata(readablePositions),
   }
   if (!owners) return unpartitionedPool
-  if (config.partition === 'own-indices' || (pictures.isPacked && config.partition !== 'owners')) {
+  if (config.partition === 'own-indices' || (listing.isPacked && config.partition !== 'owners')) {
     addNote(`With the partition ${config.partition}, the owners of the images are not used`)
     return unpartitionedPool
   }
   if (config.partition === 'owners') {
     const ownerByPosition = new Uint32Array(files.length)
-    for (const [owner, own] of owners.entries())
-      for (const position of own.positions) ownerByPosition[position] = owner
+    for (const [owner, ownerImages] of owners.entries())
+      for (const position of ownerImages.positions) ownerByPosition[position] = owner
     return {
       ...unpartitionedPool,
       owners: Uint32Array.from(readablePositions, (position) => ownerByPosition[position]),
     }
   }
-  const readableOwners = owners.map(({ name, positions: pictures }) => ({
+  const readableOwners = owners.map(({ name, positions }) => ({
     name,
-    pictures: pictures.filter(isRead),
+    positions: positions.filter(isRead),
   }))
   checkOwnerSizes(
-    readableOwners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isTraining) })),
+    readableOwners.map(({ name, positions }) => ({
+      name,
+      positions: positions.filter(isTraining),
+    })),
   )
   return {
-    parts: readableOwners.map(({ pictures }) => selectExamples(allExamples, pictures)),
+    parts: readableOwners.map(({ positions }) => selectExamples(allExamples, positions)),
     areShards: true,
-    ...buildMetadata(readableOwners.flatMap(({ pictures }) => pictures)),
+    ...buildMetadata(readableOwners.flatMap(({ positions }) => positions)),
   }
 }
 

@@ -9,7 +9,7 @@ import { toStoredConfig } from '../../../../engine/index.ts'
 import { assignTestExamples, findGivenSplit } from '../../pipeline/given-split.ts'
 import { prepareUserDataRun } from '../../pipeline/prepare.ts'
 import { splitExamples } from '../../pipeline/split.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { prepareRunFromFlags } from '../user-data.fixture.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-split-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -51,7 +51,7 @@ const flags = { dataset: `folder:${root}/pets`, workers: '2', partition: 'iid', 
 function sidesOf({
   shards,
   config,
-}: Pick<Awaited<ReturnType<typeof preparedBy>>, 'shards' | 'config'>) {
+}: Pick<Awaited<ReturnType<typeof prepareRunFromFlags>>, 'shards' | 'config'>) {
   const sides = shards.map((shard, rank) => splitExamples(shard, config, rank))
   const [learned, tested] = (['shard', 'test'] as const).map((side) =>
     sides.map(({ [side]: { labels, images } }) =>
@@ -63,10 +63,10 @@ function sidesOf({
 }
 
 it.each(['pets', 'saved', 'saved/mnist'])(
-  'the split of %s is kept',
+  'keeps the train/test split of %s',
   { tags: 'long' },
   async (place) => {
-    const run = await preparedBy({ ...flags, dataset: `folder:${root}/${place}` })
+    const run = await prepareRunFromFlags({ ...flags, dataset: `folder:${root}/${place}` })
     expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
     expect(toStoredConfig(run.config)).toMatchObject({
       version: 7,
@@ -82,19 +82,19 @@ it.each(['pets', 'saved', 'saved/mnist'])(
 
 it('workers are tested on the classes that they have, and validation images come from the training set', async () => {
   const { learned, tested } = sidesOf(
-    await preparedBy({ ...flags, partition: 'classes', classesPerWorker: '1' }),
+    await prepareRunFromFlags({ ...flags, partition: 'classes', classesPerWorker: '1' }),
   )
   expect(tested.map((own) => own.map((number) => number % 2))).toEqual(
     learned.map(([first]) => new Array(3).fill(first % 2)),
   )
-  const tuned = sidesOf(await preparedBy({ ...flags, heldOutImages: '4' }))
+  const tuned = sidesOf(await prepareRunFromFlags({ ...flags, heldOutImages: '4' }))
   expect([...tuned.allLearned, ...tuned.allTested].sort((a, b) => a - b)).toEqual(of('train'))
 })
 
-it('earlier versions and their stored runs mix all parts, and so does a model that has learned from them', {
+it('ignores the given split in earlier pipeline versions, their stored runs, and runs from their models', {
   tags: 'long',
 }, async () => {
-  const old = await preparedBy({ ...flags, defaults: 6 })
+  const old = await prepareRunFromFlags({ ...flags, defaults: 6 })
   expect(toStoredConfig(old.config)).toMatchObject({
     version: 6,
     pipelineVersion: 6,
@@ -104,9 +104,11 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   expect(old.notes.join()).toContain('are used together; a fifth of all is set aside to test')
   const config = path.join(root, 'config.json')
   writeFileSync(config, JSON.stringify(toStoredConfig(old.config)))
-  expect(sidesOf(await preparedBy({ dataset: flags.dataset, config }))).toEqual(sidesOf(old))
+  expect(sidesOf(await prepareRunFromFlags({ dataset: flags.dataset, config }))).toEqual(
+    sidesOf(old),
+  )
   writeFileSync(config, JSON.stringify({ version: 7, workers: 2, partition: 'iid' }))
-  const today = await preparedBy({ dataset: flags.dataset, config })
+  const today = await prepareRunFromFlags({ dataset: flags.dataset, config })
   expect(sidesOf(today).allTested).toEqual(of('test'))
   const continued = await prepareUserDataRun(
     today.source,
@@ -116,9 +118,9 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   expect(sidesOf(continued).allTested).toEqual(sidesOf(old).allTested)
 })
 
-it('indices count only the training images', async () => {
+it('counts only the training images in the indices of a partition', async () => {
   const indices = '[[0, 1, 2, 10, 11], [9, 15, 16, 18, 19]]'
-  const run = await preparedBy({
+  const run = await prepareRunFromFlags({
     dataset: flags.dataset,
     partition: 'own-indices',
     indices,
@@ -132,7 +134,7 @@ it('indices count only the training images', async () => {
   expect([run.getIndices(), run.config.trainImages]).toEqual([JSON.parse(indices), 10])
 })
 
-it('an owner is tested on its own test images', { tags: 'long' }, async () => {
+it('tests each owner on its own test images', { tags: 'long' }, async () => {
   const owners = path.join(root, 'owners.csv')
   const lines = all.map(
     ({ split, name, number }) =>
@@ -140,12 +142,14 @@ it('an owner is tested on its own test images', { tags: 'long' }, async () => {
   )
   writeFileSync(owners, `file,owner\n${lines.join('\n')}`)
   for (const partition of ['dirichlet', 'owners']) {
-    const { tested } = sidesOf(await preparedBy({ dataset: flags.dataset, owners, partition }))
+    const { tested } = sidesOf(
+      await prepareRunFromFlags({ dataset: flags.dataset, owners, partition }),
+    )
     expect(tested.map((own) => own.join()).sort()).toEqual(['100,101', '102,104,103,105'])
   }
 })
 
-it('a validation set stands in for a missing test set, and each worker needs a test image', () => {
+it('uses the validation set if there is no test set, and requires a test image for each worker', () => {
   expect([...(findGivenSplit(['seg_train', 'val', 'seg_train'])?.uses ?? [])]).toEqual([0, 1, 0])
   expect([['train'], ['val', 'test'], ['train', 'test', null]].map(findGivenSplit)).toEqual([
     null,

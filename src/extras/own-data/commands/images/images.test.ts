@@ -18,7 +18,7 @@ import sharp from 'sharp'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { OpenedCheckpoint } from '../../../../cluster/index.ts'
 import type { TrainedModel } from '../../../../engine/index.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { prepareRunFromFlags } from '../user-data.fixture.ts'
 import type { openFolderDataset } from './folder-dataset.ts'
 
 /** Pictures of a single color each, wider than high, in several formats. */
@@ -47,7 +47,7 @@ const read = async (
     shards,
     source,
     buildRunFiles: filesOf,
-  } = await preparedBy({ dataset: `folder:${folder}`, ...flags }, earlier)
+  } = await prepareRunFromFlags({ dataset: `folder:${folder}`, ...flags }, earlier)
   return {
     config,
     pictures: shards,
@@ -65,7 +65,7 @@ function arranged(places: Record<string, keyof typeof colors>): string {
   return root
 }
 
-it('a folder of images is dealt to the workers, each image once, as 32 x 32 pixels', async () => {
+it('partitions a folder among the workers, with each image once and at 32 x 32 pixels', async () => {
   const dataset = `folder:${arranged({ blue: 'blue', 'blue/more': 'blue', red: 'red', 'red/more': 'red' })}`
   const { config, pictures } = await read({ dataset, workers: '2', partition: 'iid' })
   expect(config).toMatchObject({ dataset: 'own', workers: 2, trainImages: 64 })
@@ -92,7 +92,7 @@ describe('folders 1, 2 and 10', () => {
   const blueIn = ({ config, pictures: [{ images, labels }] }: Awaited<ReturnType<typeof read>>) =>
     config.classNames[labels.find((_, i) => images[i * 3_072] === 0) ?? -1]
 
-  it('are classes in this order, and a line says which folder has which name', async () => {
+  it('become classes in natural order, and a printed line maps folders to class names', async () => {
     const plain = await read({ dataset: numbered(), workers: '1' })
     expect([plain.config.classNames, blueIn(plain)]).toEqual([['1', '2', '10'], '10'])
     const named = await read({ dataset: numbered(), workers: '1', classNames: 'one, two, ten' })
@@ -146,7 +146,7 @@ describe('folders 1, 2 and 10', () => {
   })
 })
 
-it('of very many classes, a line names some, and says where all are', async () => {
+it('lists only some of very many classes, and points to classes.csv', async () => {
   const dataset = `folder:${arranged(Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`class ${i}`, 'blue'])))}`
   const { lines } = await read({ dataset, workers: '1' })
   expect(lines[0]).toMatch(
@@ -154,7 +154,7 @@ it('of very many classes, a line names some, and says where all are', async () =
   )
 })
 
-it('a ZIP file is as good as the folder in it, and is named in messages', async () => {
+it('reads a ZIP file like the folder in it, and names it in messages', async () => {
   // A test's thread may end without removing what was unpacked, so that goes where the tests clean
   // up.
   vi.stubEnv('TMPDIR', arranged({}))
@@ -193,7 +193,7 @@ it('a ZIP file is as good as the folder in it, and is named in messages', async 
   await expect(read({ dataset: `folder:${zip}` })).rejects.toThrow(`${zip}: no ZIP file`)
 })
 
-it('shards can differ like those of other data sets, as long as each worker has enough', async () => {
+it('supports non-IID partitions, as long as each worker gets enough images', async () => {
   const more = ['', '/a', '/b', '/c', '/d', '/e']
   const dataset = `folder:${arranged(
     Object.fromEntries(
@@ -217,7 +217,7 @@ it('shards can differ like those of other data sets, as long as each worker has 
   )
 })
 
-it('a table of owners says which worker has which images', async () => {
+it('assigns images to workers by a table of owners', async () => {
   const dataset = `folder:${arranged({ blue: 'blue', 'blue/more': 'blue', red: 'red', 'red/more': 'red' })}`
   const owners = path.join(folder, 'who.csv')
   const write = (owned: Record<string, string[]>) =>
@@ -269,7 +269,7 @@ it('a table of owners says which worker has which images', async () => {
   )
 })
 
-it('whole owners are dealt to fewer workers, from a table or from a folder for each of them', async () => {
+it('assigns whole owners to fewer workers, from a table or from a folder for each owner', async () => {
   const homes = ['ada', 'ben', 'cem', 'dan']
   const places = homes.flatMap((owner) => [
     [`${owner}/blue`, 'blue'],
@@ -305,7 +305,7 @@ it('whole owners are dealt to fewer workers, from a table or from a folder for e
   ).rejects.toThrow(/with owners, a worker would get [34] of the 10 images, and each needs 5/)
 })
 
-it('what is no image is left out with a word, and the others are used', async () => {
+it('leaves out files that are not images with a note, and uses the others', async () => {
   const root = arranged({ 'pets/cat, tabby': 'red', 'pets/dog': 'blue' })
   const put = (file: string, content: string | Buffer) =>
     writeFileSync(path.join(root, 'pets', file), content)
@@ -334,7 +334,7 @@ it('what is no image is left out with a word, and the others are used', async ()
   )
 })
 
-it('BMP images are read, and JPEG images as far as they go', async () => {
+it('reads BMP files and truncated JPEG files', async () => {
   const root = arranged({ cat: 'red', dog: 'blue' })
   const put = (file: string, content: Buffer) => writeFileSync(path.join(root, file), content)
   const pixels = (...abgr: number[]) =>
@@ -378,7 +378,7 @@ it('BMP images are read, and JPEG images as far as they go', async () => {
   ])
 })
 
-it('symbolic links are followed, but not back', async () => {
+it('follows symbolic links, but not in cycles', async () => {
   const root = arranged({ 'pets/cat': 'red', 'elsewhere/horse': 'blue' })
   symlinkSync('../elsewhere/horse', path.join(root, 'pets/horse'))
   symlinkSync('..', path.join(root, 'pets/loop'))
@@ -388,7 +388,7 @@ it('symbolic links are followed, but not back', async () => {
   expect(lines).toContain('Left out links to folders that are there already: a cat, loop')
 })
 
-it('says what is wrong with the classes, before anything is read', async () => {
+it('reports invalid classes before it decodes any image', async () => {
   const many = arranged(
     Object.fromEntries(Array.from({ length: 257 }, (_, i) => [`class ${i}`, 'blue'])),
   )
@@ -410,7 +410,7 @@ it('says what is wrong with the classes, before anything is read', async () => {
   await expect(read({ classNames: 'a, b, c' })).rejects.toThrow('got 3 names for the 2 subfolders')
 })
 
-it('a class with a single image is dealt to somebody', async () => {
+it('gives a class with a single image to some worker', async () => {
   const root = arranged({ cat: 'red', dog: 'blue', horse: 'blue' })
   rmSync(path.join(root, 'horse/1.webp'))
   for (let i = 0; i < 12; i++)

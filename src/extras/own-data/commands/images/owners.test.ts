@@ -20,7 +20,7 @@ const lines = ['file,owner', 'cat/1.png,Zoë', '"cat/a, b.png",Al', 'crème/1.pn
 const semicolons = ['file;owner', 'cat/1.png;Zoë', 'cat/a, b.png;Al', 'crème/1.png;Zoë']
 const text = lines.join('\n')
 
-describe('a table of owners is understood', () => {
+describe('reading a valid table of owners', () => {
   it.each<[string, string | Buffer]>([
     ['as it is documented', text],
     ['with semicolons', semicolons.join('\n')],
@@ -45,7 +45,7 @@ describe('a table of owners is understood', () => {
     expect(await read(content)).toEqual({ Al: [1], Zoë: [0, 2] })
   })
 
-  it('where two files are called alike, and only their accents are stored in two ways', async () => {
+  it('tells apart two files whose names differ only in Unicode normalization', async () => {
     const alike = ['é.png', 'é.png'.normalize('NFD')]
     expect(await read(`file,owner\n${alike[0]},Al\n${alike[1]},Bo`, alike)).toEqual({
       Al: [0],
@@ -76,7 +76,7 @@ describe('a table of owners is refused, and the message says why', () => {
     await expect(read(content)).rejects.toThrow(message)
   })
 
-  it('before more is done, where everybody of very many owns one image', {
+  it('fails early if there are very many owners with one image each', {
     tags: 'long',
   }, async () => {
     const many = Array.from({ length: 20_000 }, (_, i) => `cat/${i}.png`)

@@ -32,7 +32,7 @@ export function mergeSimilarOwners(owners: readonly Owner[]): { owners: Owner[];
     ])
   const mergedOwners = [...variantsByName.values()].map((variants) => ({
     name: variants.reduce((a, b) => (b.positions.length > a.positions.length ? b : a)).name,
-    pictures: variants.flatMap(({ positions }) => positions).sort((a, b) => a - b),
+    positions: variants.flatMap(({ positions }) => positions).sort((a, b) => a - b),
   }))
   const mergedNames = [...variantsByName.values()]
     .filter(({ length }) => length > 1)

@@ -11,7 +11,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { buildMatFile } from '../../../../engine/data/sets/mat.fixture.ts'
 import { toModelImage } from '../../pipeline/scale.ts'
 import { splitExamples } from '../../pipeline/split.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { prepareRunFromFlags } from '../user-data.fixture.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-packed-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -30,7 +30,7 @@ async function read(
     mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
     writeFileSync(path.join(folder, name), content)
   }
-  const run = await preparedBy({
+  const run = await prepareRunFromFlags({
     dataset: `folder:${path.join(folder, named)}`,
     batchSize: '1',
     ...flags,
@@ -180,7 +180,7 @@ describe('.npz', () => {
     )
   })
 
-  it('new runs measure the training images at their size, unless they must not', async () => {
+  it('measures the statistics of the training images at their size in new runs, unless the settings rule that out', async () => {
     const { config, shards } = await read(gray, { ...inOrder, pictureSize: '5' })
     expect([...shards[0].images.subarray(0, 150)]).toEqual(valuesOf(train, 'NHW'))
     // 71 / 255, and the root of 100 · 35 / 12 + 400 · 2 + 9 · 2 over 255
@@ -202,7 +202,7 @@ describe('.npz', () => {
     expect(colored.notes.join()).toContain('9 color images were turned gray')
   })
 
-  it('each file may be an owner’s, also as the pickled dict of PFLlib', async () => {
+  it('treats each file as one owner, also in the pickled format of PFLlib', async () => {
     const file = (images: number[]) => npz({ x: bytes(images, 'NHW'), y: labels(images) })
     const dict = readFileSync(new URL('client.fixture.npz', import.meta.url))
     const files = {
@@ -352,7 +352,7 @@ describe('Parquet', () => {
     )
   })
 
-  it('a test set without labels gives way to the validation set, and a row without one keeps its index', async () => {
+  it('uses the validation set in place of an unlabeled test set, and keeps the index of an unlabeled row', async () => {
     const files = {
       'train.parquet': await parquet([9, ...train], { labels: [-1, ...labelsOf(train)] }),
       'validation.parquet': await parquet(test),
@@ -439,7 +439,7 @@ describe('LEAF', () => {
       ),
     })
 
-  it('its images and split are read, without the files from which that was drawn', async () => {
+  it('reads the images and their split, and ignores the files from which the split was drawn', async () => {
     const files = {
       'train/all_data_0.json': leaf({ ada: train }),
       'test/all_data_0.json': leaf({ ada: test }),

@@ -86,7 +86,7 @@ async function decodeImage(
   if (typeof imageSource !== 'string' && typeof file === 'string') return file as LeftOutFile['why']
   const acceptPixels = (pixels: Pixels) => {
     onRead(pixels, pixels)
-    return { picture: toModelImage(pixels, shape), isCutOff: false }
+    return { image: toModelImage(pixels, shape), isCutOff: false }
   }
   if (typeof file === 'object' && 'data' in file) return acceptPixels(file)
   const smallPngPixels = typeof file === 'object' && !isLegacy && decodeSmallPng(file)

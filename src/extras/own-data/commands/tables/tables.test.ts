@@ -19,7 +19,7 @@ import { agreeOnLayoutLocally } from '../../pipeline/table-source.ts'
 import { encodeTable } from '../../tables/encode.ts'
 import { exampleTables } from '../../tables/examples.ts'
 import { readTable } from '../../tables/read/index.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { prepareRunFromFlags } from '../user-data.fixture.ts'
 import { openTableDataset } from './table-dataset.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))
@@ -41,7 +41,7 @@ const own = ownLines.map((lines, i) => file(`own/${i + 9}.csv`, lines))
 const whole = file('whole.csv', [header, ...patients])
 
 async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: RunStart) {
-  const { config, shards, notes, source } = await preparedBy(
+  const { config, shards, notes, source } = await prepareRunFromFlags(
     { dataset: `table:${place}`, ...flags },
     earlier,
   )
@@ -73,7 +73,7 @@ it.each([
   [{ partition: 'iid', workers: '6' }, 6, 'iid', 3],
   [{ workers: '2' }, 2, 'owners', 0],
   [{ owners: 'No.' }, 4, 'owners', 0],
-])('deals the rows with %j', async (flags, workers, partition, rest) => {
+])('partitions the rows with %j', async (flags, workers, partition, rest) => {
   const { config, shards, lines } = await planned(whole, { label, owners: 'hospital', ...flags })
   expect(config).toMatchObject({ workers, partition })
   expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([
@@ -86,7 +86,7 @@ it.each([
 })
 
 it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { defence: 'median' }])(
-  'lets masks give way to %j',
+  'turns off the default secure aggregation for %j',
   async (flags) => {
     const { config, lines } = await planned('hospitals', flags)
     expect([config.privacy.id, ...lines]).toEqual([
@@ -132,7 +132,7 @@ describe('a run that is repeated', () => {
   const flags = { label: 'days in hospital', ignore: 'sex, age', algorithm: 'd-sum', seed: '5' }
 
   it.each([{}, { partition: 'dirichlet', workers: '5' }])(
-    'follows from the command and the sweep that the dashboard shows, with %j',
+    'is reproduced by the command and the sweep that the dashboard shows, with %j',
     async (more) => {
       const { config, shards } = await planned('hospitals', { ...flags, ...more })
       const { words } = buildRepeatCommand({ config }, { evaluations: true })
@@ -168,7 +168,7 @@ describe('a run that is repeated', () => {
   })
 })
 
-it('a sweep may deal the rows of three owners to more workers, and tunes on a validation set', async () => {
+it('a sweep can partition the rows of three owners among more workers, and tunes on a validation set', async () => {
   const file =
     'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'
   const { rows } = planSweep(await attachUserData(readSweep('s.yaml', file)))
@@ -216,7 +216,7 @@ it('a sweep says if some of its runs go without secure aggregation', async () =>
   ])
 })
 
-it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
+it('a sweep does not reuse results that had other owners, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
     listPlanKeys(
       planSweep(
@@ -235,7 +235,7 @@ it('a sweep does not take the results of other owners for its own, and names the
   )
 })
 
-it('trains, says what it found, goes on from the model, answers for rows, and sweeps', {
+it('trains, reports its results, continues from the model, predicts rows, and runs a sweep', {
   timeout: 240_000,
 }, () => {
   const lab = (...words: string[]) =>

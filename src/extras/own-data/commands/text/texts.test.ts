@@ -4,7 +4,7 @@ import path from 'node:path'
 import { strToU8, zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { detokenize, PASSAGE_BYTES } from '../../../../engine/index.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { prepareRunFromFlags } from '../user-data.fixture.ts'
 import { openTextDataset } from './text-dataset.ts'
 
 let root: string
@@ -24,7 +24,10 @@ function folderOf(files: Record<string, string | Buffer>): string {
 }
 
 async function read(folder: string, flags: Record<string, string> = {}) {
-  const { config, shards, source } = await preparedBy({ dataset: `texts:${folder}`, ...flags })
+  const { config, shards, source } = await prepareRunFromFlags({
+    dataset: `texts:${folder}`,
+    ...flags,
+  })
   return { config, dealt: shards, lines: source.notes }
 }
 
@@ -72,7 +75,7 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
   expect(mixed.dealt.map(({ labels }) => labels.length)).toEqual([10, 10, 15, 13]) // 12 each, before equal passages move together
 })
 
-it('whoever has less text than a worker needs is left out if everyone has a worker', async () => {
+it('leaves out authors with too little text if each author has a worker', async () => {
   const folder = folderOf({
     'ada.txt': long('q.'),
     'ben.txt': long('z.'),
@@ -98,7 +101,7 @@ it('workers share a single file', async () => {
   expect(lines).toEqual(['Authors: novel'])
 })
 
-it('a ZIP file is as good as the folder in it, and authors are sorted as people do', async () => {
+it('reads a ZIP file like the folder in it, and sorts authors in natural order', async () => {
   const file = path.join(folderOf({}), 'letters.zip')
   const texts = {
     'letters/10.txt': long('q.'),

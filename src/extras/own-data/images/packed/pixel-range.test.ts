@@ -12,11 +12,11 @@ it.each<[string, number[][], number[]]>([
   ['black and white', [[0, 1, 1, 0]], [0, 1]],
   ['standardized pixels', [ramp(-0.5, 2.5), ramp(-0.5, 2)], [-0.5, 2.5]],
   ['12 bits', [ramp(0, 4_095)], [0, 4_095]],
-])('the range with %s', (_, arrays, range) => {
+])('infers the pixel range with %s', (_, arrays, range) => {
   expect(inferPixelRange(arrays.map((values) => measureExtent('x', values))).range).toEqual(range)
 })
 
-it('what lies outside is named', () => {
+it('reports values that are clipped', () => {
   expect(inferPixelRange([measureExtent('x', [...ramp(0, 1), 200])]).note).toMatch(
     /from 0 to 1 are read.*from 0 to 200, and are clipped/,
   )

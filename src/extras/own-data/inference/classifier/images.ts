@@ -12,7 +12,7 @@ import {
 import { backbone, getInputShape, ownImageSizes, sleep } from '../../../../engine/index.ts'
 import { openBackbone } from '../../embeddings/embed.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
-import { shrunk } from '../../page/images/shrink.ts'
+import { captureModelImage } from '../../page/images/shrink.ts'
 import { classify } from '../classify.ts'
 import type { PageModel } from '../write-page.ts'
 
@@ -145,7 +145,9 @@ export function setUpImagePage(trainedModel: PageModel): void {
       canvas.hidden = false
       Object.assign(canvas, { width, height })
       canvas.getContext('2d')?.drawImage(bitmap, 0, 0)
-      message.textContent = await classifyAndShow(shrunk(bitmap, width, height, imageShape))
+      message.textContent = await classifyAndShow(
+        captureModelImage(bitmap, width, height, imageShape),
+      )
     } catch {
       message.textContent =
         'This browser cannot read that file as a picture. Choose a JPEG or PNG file.'
@@ -173,7 +175,9 @@ export function setUpImagePage(trainedModel: PageModel): void {
     const startedSession = cameraSession
     while (startedSession === cameraSession) {
       const interval = sleep(CAMERA_INTERVAL_MS)
-      await classifyAndShow(shrunk(video, video.videoWidth, video.videoHeight, imageShape))
+      await classifyAndShow(
+        captureModelImage(video, video.videoWidth, video.videoHeight, imageShape),
+      )
       // However long a classification takes, the page gets a moment to handle clicks.
       await Promise.all([interval, sleep(10)])
     }

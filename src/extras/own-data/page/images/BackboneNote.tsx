@@ -1,35 +1,36 @@
 import { Progress } from '@mantine/core'
 import { requestDataset, useLab } from '../../../../app/api/lab.ts'
 import { asSentence, backbone, logIgnored } from '../../../../engine/index.ts'
-import { openPhotos, usePhotos } from './embeddings.ts'
+import { openBackboneThread, useBackbone } from './embeddings.ts'
 import { teachTexts } from './texts.ts'
 
-const { photos: words } = teachTexts
+const { backbone: words } = teachTexts
 
 /**
- * Says how far this tab is with getting the backbone, or why it has none. Nothing once it is there.
+ * Shows the download progress of the pretrained backbone, or why it is missing. Renders nothing
+ * once it is ready.
  */
-export function PhotoNote() {
-  const network = usePhotos((state) => state.network)
-  const onServer = useLab(({ datasets }) => datasets[backbone.folder])
-  if (network.phase === 'loading' && network.bytes > 0)
+export function BackboneNote() {
+  const backboneState = useBackbone((state) => state.backboneState)
+  const serverStatus = useLab(({ datasets }) => datasets[backbone.folder])
+  if (backboneState.phase === 'loading' && backboneState.totalBytes > 0)
     return (
-      <Coming
-        text={words.loading(network.got, network.bytes)}
-        fraction={network.got / network.bytes}
+      <DownloadProgress
+        text={words.loading(backboneState.loadedBytes, backboneState.totalBytes)}
+        fraction={backboneState.loadedBytes / backboneState.totalBytes}
       />
     )
-  if (network.phase !== 'missing') return null
-  if (onServer?.state === 'preparing')
-    return <Coming text={words.onItsWay} fraction={onServer.fraction} />
+  if (backboneState.phase !== 'missing') return null
+  if (serverStatus?.state === 'preparing')
+    return <DownloadProgress text={words.serverDownloading} fraction={serverStatus.fraction} />
   const tryAgain = async () => {
-    if (onServer?.canRequest) await requestDataset(backbone.folder)
-    await openPhotos()
+    if (serverStatus?.canRequest) await requestDataset(backbone.folder)
+    await openBackboneThread()
   }
   return (
     <details className="dim">
       <summary>{words.missing}</summary>
-      {asSentence(network.reason)}{' '}
+      {asSentence(backboneState.reason)}{' '}
       <button
         type="button"
         className="plain"
@@ -41,7 +42,7 @@ export function PhotoNote() {
   )
 }
 
-function Coming({ text, fraction }: { text: string; fraction: number }) {
+function DownloadProgress({ text, fraction }: { text: string; fraction: number }) {
   return (
     <div>
       <p className="dim">{text}</p>

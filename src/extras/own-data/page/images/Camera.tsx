@@ -6,13 +6,13 @@ import type { useCamera } from './use-camera.ts'
 interface Props {
   camera: ReturnType<typeof useCamera>
   label: string
-  /** shown below the picture of a working camera */
+  /** shown below the preview while the camera works */
   children?: ReactNode
 }
 
-/** The mirrored picture of a camera, and a choice if there are several cameras. */
+/** The mirrored preview of a camera, and a selector if there are several cameras. */
 export function Camera({
-  camera: { video, phase, message, httpsAddress, cameras, chosen, choose },
+  camera: { video, phase, message, httpsAddress, cameras, selectedId, selectCamera },
   label,
   children,
 }: Props) {
@@ -31,8 +31,8 @@ export function Camera({
       {cameras.length > 1 && (
         <NativeSelect
           aria-label={words.whichCamera}
-          value={chosen}
-          onChange={(event) => choose(event.currentTarget.value)}
+          value={selectedId}
+          onChange={(event) => selectCamera(event.currentTarget.value)}
           data={cameras.map(({ id, name }) => ({ value: id, label: name }))}
         />
       )}

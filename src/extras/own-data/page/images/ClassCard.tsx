@@ -1,3 +1,9 @@
+/*
+ * The card of one class on the screen "Teach it together", where users collect training images with
+ * the camera, by drawing, or from files. The classes are shared by the room, but the images stay in
+ * this tab.
+ */
+
 import { ActionIcon, Button, Group, Loader, Modal, SimpleGrid, TextInput } from '@mantine/core'
 import { CameraIcon, ImageIcon, PencilIcon, XIcon } from 'lucide-react'
 import { memo, type ReactNode, useEffect, useRef, useState } from 'react'
@@ -13,55 +19,50 @@ import { useDataActions } from '../actions.ts'
 import { Camera } from './Camera.tsx'
 import { DrawingPad } from './DrawingPad.tsx'
 import {
-  addPictures,
-  keptForm,
-  type OwnPicture,
-  removePicture,
-  useOwnPictures,
+  addOwnImages,
+  captureImage,
+  type OwnImage,
+  removeOwnImage,
+  useOwnImages,
 } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 import { useCamera } from './use-camera.ts'
 
 /**
- * Time between two pictures while the button is held. With less, pictures of a slowly moving hand
- * would all be the same.
+ * The time between two captures while the button is held. With less, the images of a slowly moving
+ * hand would all be the same.
  */
-const TAKE_EVERY_MS = 150
+const CAPTURE_INTERVAL_MS = 150
 
-/**
- * Most thumbnails of a class. A folder may have thousands of pictures, which would take seconds to
- * draw.
- */
+/** A folder may have thousands of images, whose thumbnails would take seconds to draw. */
 const MAX_THUMBNAILS = 200
 
 interface Props {
-  taught: TaughtClass
-  /** the camera is on for this class */
-  camera: boolean
-  onCamera(on: boolean): void
+  taughtClass: TaughtClass
+  /** whether the camera is on for this class */
+  isCameraOn: boolean
+  onCamera(isOn: boolean): void
   onFiles(files: File[]): Promise<void>
-  /** no changes are possible while a model is trained */
-  locked: boolean
+  /** whether the class cannot be changed, because a model is being trained */
+  isLocked: boolean
 }
 
-/**
- * A class with its name and this tab's pictures of it. Files may be dropped anywhere on the card.
- */
-export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) {
-  const { key, name } = taught
-  // A picture of another class draws nothing here.
-  const pictures = useOwnPictures(
-    useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)),
+/** A class with its name and this tab's images of it. Files may be dropped anywhere on the card. */
+export function ClassCard({ taughtClass, isCameraOn, onCamera, onFiles, isLocked }: Props) {
+  const { key, name } = taughtClass
+  // The shallow comparison keeps images of other classes from rendering this card again.
+  const images = useOwnImages(
+    useShallow(({ pictures: images }) => images.filter((image) => image.key === key)),
   )
-  const steered = useLab(({ room }) => isLockedByOtherTab(room))
-  const [reading, setReading] = useState(0)
-  const [drawing, setDrawing] = useState(false)
-  const read = async (files: File[]) => {
-    setReading((count) => count + 1)
-    await onFiles(files).finally(() => setReading((count) => count - 1))
+  const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
+  const [pendingReads, setPendingReads] = useState(0)
+  const [isDrawing, setIsDrawing] = useState(false)
+  const readFiles = async (files: File[]) => {
+    setPendingReads((count) => count + 1)
+    await onFiles(files).finally(() => setPendingReads((count) => count - 1))
   }
   const dropzone = useDropzone({
-    onDropAccepted: (files) => void read(files),
+    onDropAccepted: (files) => void readFiles(files),
     noClick: true,
     noKeyboard: true,
   })
@@ -70,42 +71,42 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
       {...dropzone.getRootProps()}
       className="taught-class card"
       data-accept={dropzone.isDragAccept || undefined}
-      aria-busy={reading > 0}
+      aria-busy={pendingReads > 0}
     >
       <input
-        {...dropzone.getInputProps({ 'aria-label': words.filesOf(name), accept: 'image/*' })}
+        {...dropzone.getInputProps({ 'aria-label': words.filesLabel(name), accept: 'image/*' })}
       />
       <Group component="header" gap={8} wrap="nowrap">
-        <ClassName taught={taught} locked={locked || steered} />
-        {reading > 0 && <Loader size="xs" />}
+        <ClassNameField taughtClass={taughtClass} isLocked={isLocked || isLockedByOther} />
+        {pendingReads > 0 && <Loader size="xs" />}
         <span className="number dim" aria-live="polite">
-          {words.count(pictures.length)}
+          {words.count(images.length)}
         </span>
-        {!steered && <RemoveClass taught={taught} locked={locked} />}
+        {!isLockedByOther && <RemoveClassButton taughtClass={taughtClass} isLocked={isLocked} />}
       </Group>
       <SimpleGrid cols={3} spacing={8} m="4px 0 10px">
         <Button
           size="sm"
-          variant={camera ? 'default' : 'light'}
+          variant={isCameraOn ? 'default' : 'light'}
           leftSection={<CameraIcon />}
-          aria-expanded={camera}
-          aria-label={`${camera ? words.closeCamera : words.camera}: ${name}`}
-          onClick={() => onCamera(!camera)}
+          aria-expanded={isCameraOn}
+          aria-label={`${isCameraOn ? words.closeCamera : words.camera}: ${name}`}
+          onClick={() => onCamera(!isCameraOn)}
         >
-          {camera ? words.closeCamera : words.camera}
+          {isCameraOn ? words.closeCamera : words.camera}
         </Button>
         <Button
           size="sm"
-          variant={drawing ? 'default' : 'light'}
+          variant={isDrawing ? 'default' : 'light'}
           leftSection={<PencilIcon />}
-          aria-expanded={drawing}
-          aria-label={`${drawing ? words.closeCamera : words.draw}: ${name}`}
+          aria-expanded={isDrawing}
+          aria-label={`${isDrawing ? words.closeCamera : words.draw}: ${name}`}
           onClick={() => {
             onCamera(false)
-            setDrawing(!drawing)
+            setIsDrawing(!isDrawing)
           }}
         >
-          {drawing ? words.closeCamera : words.draw}
+          {isDrawing ? words.closeCamera : words.draw}
         </Button>
         <Button
           size="sm"
@@ -118,16 +119,16 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
         </Button>
       </SimpleGrid>
       <div className="own-of-class">
-        {camera && <ClassCamera taught={taught} />}
-        {drawing && !camera && (
+        {isCameraOn && <ClassCamera taughtClass={taughtClass} />}
+        {isDrawing && !isCameraOn && (
           <DrawingPad
-            label={words.paperFor(name)}
-            things={[name]}
-            onDone={(picture) => addPictures(key, [picture])}
+            label={words.padLabelFor(name)}
+            classNames={[name]}
+            onDone={(image) => addOwnImages(key, [image])}
           />
         )}
-        {pictures.length > 0 ? (
-          <Thumbnails pictures={pictures} name={name} />
+        {images.length > 0 ? (
+          <Thumbnails images={images} name={name} />
         ) : (
           <p className="dim drop-hint">{words.dropHint}</p>
         )}
@@ -136,47 +137,57 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
   )
 }
 
-function ClassName({ taught: { key, name }, locked }: { taught: TaughtClass; locked: boolean }) {
+function ClassNameField({
+  taughtClass: { key, name },
+  isLocked,
+}: {
+  taughtClass: TaughtClass
+  isLocked: boolean
+}) {
   const { nameClass } = useDataActions()
-  const [typed, setTyped] = useState<string | null>(null)
+  const [typedName, setTypedName] = useState<string | null>(null)
   const rename = () => {
-    if (typed !== null && typed.trim() !== name && typed.trim() !== '')
-      nameClass(key, typed).catch(logIgnored('data', 'renaming a class'))
-    setTyped(null)
+    if (typedName !== null && typedName.trim() !== name && typedName.trim() !== '')
+      nameClass(key, typedName).catch(logIgnored('data', 'renaming a class'))
+    setTypedName(null)
   }
   return (
     <div className="class-title">
       {/* An input has only one line, so this element shows the whole name until somebody changes it. */}
       <span aria-hidden="true" dir="auto">
-        {typed ?? name}
+        {typedName ?? name}
       </span>
       <TextInput
         size="sm"
         variant="unstyled"
-        aria-label={words.nameOf(name)}
-        value={typed ?? name}
-        readOnly={locked}
-        onChange={(event) => setTyped(event.currentTarget.value)}
+        aria-label={words.classNameLabel(name)}
+        value={typedName ?? name}
+        readOnly={isLocked}
+        onChange={(event) => setTypedName(event.currentTarget.value)}
         onBlur={rename}
         onKeyDown={(event) => {
           const key = getTypedKey(event)
           if (key === 'Enter') event.currentTarget.blur()
-          if (key === 'Escape') setTyped(null)
+          if (key === 'Escape') setTypedName(null)
         }}
       />
     </div>
   )
 }
 
-/**
- * A button that removes the class. It asks for confirmation if any tab has pictures of the class.
- */
-function RemoveClass({ taught: { key, name }, locked }: { taught: TaughtClass; locked: boolean }) {
+/** A button that removes the class. It asks for confirmation if any tab has images of the class. */
+function RemoveClassButton({
+  taughtClass: { key, name },
+  isLocked,
+}: {
+  taughtClass: TaughtClass
+  isLocked: boolean
+}) {
   const { removeClass } = useDataActions()
-  const [asking, setAsking] = useState(false)
+  const [isConfirming, setIsConfirming] = useState(false)
   const tabs = useLab((state) => state.room.tabs)
   const count = tabs.reduce(
-    (sum, { pictures }) => sum + (pictures.find((other) => other.key === key)?.count ?? 0),
+    (sum, { pictures: images }) => sum + (images.find((other) => other.key === key)?.count ?? 0),
     0,
   )
   return (
@@ -184,16 +195,20 @@ function RemoveClass({ taught: { key, name }, locked }: { taught: TaughtClass; l
       <ActionIcon
         variant="subtle"
         color="gray"
-        disabled={locked}
+        disabled={isLocked}
         aria-label={words.remove(name)}
-        onClick={() => (count > 0 ? setAsking(true) : removeClass(key))}
+        onClick={() => (count > 0 ? setIsConfirming(true) : removeClass(key))}
       >
         <XIcon size={14} />
       </ActionIcon>
-      <Modal opened={asking} onClose={() => setAsking(false)} title={words.removeTitle(name)}>
+      <Modal
+        opened={isConfirming}
+        onClose={() => setIsConfirming(false)}
+        title={words.removeTitle(name)}
+      >
         <p>{words.removeText(count)}</p>
         <Group gap={8} mt={16} justify="flex-end">
-          <Button size="sm" variant="default" onClick={() => setAsking(false)}>
+          <Button size="sm" variant="default" onClick={() => setIsConfirming(false)}>
             {words.keep}
           </Button>
           <Button size="sm" color="red" onClick={() => removeClass(key)}>
@@ -205,46 +220,47 @@ function RemoveClass({ taught: { key, name }, locked }: { taught: TaughtClass; l
   )
 }
 
-function ClassCamera({ taught: { key, name } }: { taught: TaughtClass }) {
+function ClassCamera({ taughtClass: { key, name } }: { taughtClass: TaughtClass }) {
   const camera = useCamera()
-  const take = () => {
+  const captureFrame = () => {
     const { current: video } = camera.video
-    if (video?.videoWidth) addPictures(key, [keptForm(video, video.videoWidth, video.videoHeight)])
+    if (video?.videoWidth)
+      addOwnImages(key, [captureImage(video, video.videoWidth, video.videoHeight)])
   }
   return (
-    <Camera camera={camera} label={words.cameraOf(name)}>
-      <HoldButton onHeld={take} everyMs={TAKE_EVERY_MS}>
-        {words.hold}
+    <Camera camera={camera} label={words.cameraLabel(name)}>
+      <HoldButton onHeld={captureFrame} intervalMs={CAPTURE_INTERVAL_MS}>
+        {words.holdToCapture}
       </HoldButton>
     </Camera>
   )
 }
 
-/** The pictures of a class, newest first. */
-function Thumbnails({ pictures, name }: { pictures: readonly OwnPicture[]; name: string }) {
-  const hidden = Math.max(0, pictures.length - MAX_THUMBNAILS)
+/** The images of a class, newest first. */
+function Thumbnails({ images, name }: { images: readonly OwnImage[]; name: string }) {
+  const hiddenCount = Math.max(0, images.length - MAX_THUMBNAILS)
   return (
     <>
-      <ul className="thumbnails" aria-label={words.picturesOf(name)}>
-        {pictures
-          .slice(hidden)
-          .map((picture, i) => (
-            <Thumbnail key={picture.id} picture={picture} name={name} number={hidden + i + 1} />
+      <ul className="thumbnails" aria-label={words.thumbnailsLabel(name)}>
+        {images
+          .slice(hiddenCount)
+          .map((image, i) => (
+            <Thumbnail key={image.id} image={image} name={name} number={hiddenCount + i + 1} />
           ))
           .reverse()}
       </ul>
-      {hidden > 0 && <p className="dim">{words.more(hidden)}</p>}
+      {hiddenCount > 0 && <p className="dim">{words.more(hiddenCount)}</p>}
     </>
   )
 }
 
-/** Hundreds of them stay as they are when one is added. */
+/** Memoized, so that adding an image does not render hundreds of thumbnails again. */
 const Thumbnail = memo(function Thumbnail({
-  picture,
+  image,
   name,
   number,
 }: {
-  picture: OwnPicture
+  image: OwnImage
   name: string
   number: number
 }) {
@@ -253,11 +269,11 @@ const Thumbnail = memo(function Thumbnail({
       <button
         type="button"
         title={words.removeHint}
-        onClick={() => removePicture(picture, words.removedPicture(name))}
+        onClick={() => removeOwnImage(image, words.removedPicture(name))}
       >
         <Picture
-          bytes={picture.bytes}
-          shape={getStoredImageShape(picture.bytes)}
+          bytes={image.bytes}
+          shape={getStoredImageShape(image.bytes)}
           label={words.removePicture(name, number)}
         />
         <XIcon size={14} />
@@ -267,25 +283,25 @@ const Thumbnail = memo(function Thumbnail({
 })
 
 interface HoldButtonProps {
-  /** Called when the button is pressed, and then again every `everyMs` while it is held. */
+  /** Called when the button is pressed, and then again every `intervalMs` while it is held. */
   onHeld(): void
-  everyMs: number
+  intervalMs: number
   children: ReactNode
 }
 
 /** A button that repeats its action while it is held, with a pointer or a key. */
-function HoldButton({ onHeld, everyMs, children }: HoldButtonProps) {
+function HoldButton({ onHeld, intervalMs, children }: HoldButtonProps) {
   const timer = useRef<ReturnType<typeof setInterval>>(undefined)
-  const held = useRef(onHeld)
-  held.current = onHeld
-  const end = () => {
+  const onHeldRef = useRef(onHeld)
+  onHeldRef.current = onHeld
+  const stopRepeating = () => {
     clearInterval(timer.current)
     timer.current = undefined
   }
-  const begin = () => {
+  const startRepeating = () => {
     if (timer.current !== undefined) return
-    held.current()
-    timer.current = setInterval(() => held.current(), everyMs)
+    onHeldRef.current()
+    timer.current = setInterval(() => onHeldRef.current(), intervalMs)
   }
   useEffect(() => () => clearInterval(timer.current), [])
   const isPress = (key: string) => key === ' ' || key === 'Enter'
@@ -294,13 +310,13 @@ function HoldButton({ onHeld, everyMs, children }: HoldButtonProps) {
       size="sm"
       className="hold-button"
       fullWidth
-      onPointerDown={begin}
-      onPointerUp={end}
-      onPointerLeave={end}
-      onPointerCancel={end}
-      onBlur={end}
-      onKeyDown={({ key }) => isPress(key) && begin()}
-      onKeyUp={({ key }) => isPress(key) && end()}
+      onPointerDown={startRepeating}
+      onPointerUp={stopRepeating}
+      onPointerLeave={stopRepeating}
+      onPointerCancel={stopRepeating}
+      onBlur={stopRepeating}
+      onKeyDown={({ key }) => isPress(key) && startRepeating()}
+      onKeyUp={({ key }) => isPress(key) && stopRepeating()}
       // On phones, a long press would otherwise open a menu.
       onContextMenu={(event) => event.preventDefault()}
     >

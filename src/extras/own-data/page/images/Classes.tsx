@@ -1,3 +1,8 @@
+/*
+ * The list of classes on the screen "Teach it together", with the controls that add classes and
+ * import folders of images. The classes are shared by the room, but the images stay in this tab.
+ */
+
 import { Button, Group, Stack, TextInput } from '@mantine/core'
 import { FolderIcon, Table2Icon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
@@ -9,73 +14,76 @@ import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { tableTexts } from '../tables/texts.ts'
 import { ClassCard } from './ClassCard.tsx'
-import { folderClasses, waitingFiles } from './folder-classes.ts'
-import { readPictures, tellLeftOut, withoutZips } from './image-files.ts'
+import { matchFolderClasses, pendingDroppedFiles } from './folder-classes.ts'
+import { expandZipFiles, logLeftOutFiles, readDroppedImages } from './image-files.ts'
 import { OpenModel } from './OpenModel.tsx'
-import { addPictures } from './own-images.ts'
+import { addOwnImages } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 
 interface Props {
   /** key of the class for which the camera is on */
-  camera: string | null
+  cameraClassKey: string | null
   onCamera(key: string | null): void
 }
 
-/** The classes of the room, with this tab's pictures of each. */
-export function Classes({ camera, onCamera }: Props) {
+export function Classes({ cameraClassKey, onCamera }: Props) {
   const classes = useLab((state) => state.room.classes)
-  const learning = useLab((state) => isActive(state.run))
-  const steered = useLab(({ room }) => isLockedByOtherTab(room))
-  const touched = useRef<string | null>(null)
+  const isTraining = useLab((state) => isActive(state.run))
+  const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
+  // Pasted images go to the class whose camera is on, or else to the one that the pointer was last
+  // over.
+  const lastHoveredKey = useRef<string | null>(null)
   const section = useRef<HTMLElement>(null)
-  const count = useRef(classes.length)
+  const previousCount = useRef(classes.length)
   // When a class is removed, its button disappears together with the focus, so the section takes
   // the focus.
   useEffect(() => {
-    if (classes.length < count.current && document.activeElement === document.body)
+    if (classes.length < previousCount.current && document.activeElement === document.body)
       section.current?.focus({ preventScroll: true })
-    count.current = classes.length
+    previousCount.current = classes.length
   }, [classes.length])
   usePaste((files) => {
     const key =
-      classes.find((taught) => taught.key === (camera ?? touched.current))?.key ?? classes[0]?.key
-    if (key) void takeFiles(files, key)
+      classes.find((taughtClass) => taughtClass.key === (cameraClassKey ?? lastHoveredKey.current))
+        ?.key ?? classes[0]?.key
+    if (key) void addFilesToClass(files, key)
   })
+  const placeholder = isLockedByOther ? (
+    <p className="empty">{words.teacherChoosesClasses}</p>
+  ) : (
+    <ExampleClasses />
+  )
   return (
     <section ref={section} tabIndex={-1} className="taught-classes" aria-label={words.classes}>
       {classes.length === 0 ? (
-        steered ? (
-          <p className="empty">{words.askTeacher}</p>
-        ) : (
-          <FirstClasses />
-        )
+        placeholder
       ) : (
         <ul>
-          {classes.map((taught) => (
+          {classes.map((taughtClass) => (
             <li
-              key={taught.key}
+              key={taughtClass.key}
               onPointerEnter={() => {
-                touched.current = taught.key
+                lastHoveredKey.current = taughtClass.key
               }}
             >
               <ClassCard
-                taught={taught}
-                camera={camera === taught.key}
-                onCamera={(on) => onCamera(on ? taught.key : null)}
-                onFiles={(files) => takeFiles(files, taught.key)}
-                locked={learning}
+                taughtClass={taughtClass}
+                isCameraOn={cameraClassKey === taughtClass.key}
+                onCamera={(isOn) => onCamera(isOn ? taughtClass.key : null)}
+                onFiles={(files) => addFilesToClass(files, taughtClass.key)}
+                isLocked={isTraining}
               />
             </li>
           ))}
         </ul>
       )}
-      {!learning && !steered && <AddClass />}
-      {!learning && (!steered || classes.length > 0) && <FolderZone />}
+      {!isTraining && !isLockedByOther && <AddClassForm />}
+      {!isTraining && (!isLockedByOther || classes.length > 0) && <FolderDropZone />}
       {classes.length === 0 && (
         <Group gap={0} justify="space-between">
           <OpenModel />
           <Button variant="subtle" leftSection={<Table2Icon />} onClick={() => showScreen('table')}>
-            {tableTexts.instead}
+            {tableTexts.switchFromImages}
           </Button>
         </Group>
       )}
@@ -84,23 +92,23 @@ export function Classes({ camera, onCamera }: Props) {
 }
 
 /** Examples of classes, for a room that has none yet. */
-function FirstClasses() {
+function ExampleClasses() {
   const { nameClass } = useDataActions()
-  const add = async (names: readonly string[]) => {
+  const addClasses = async (names: readonly string[]) => {
     for (const name of names)
       await nameClass(createClassKey(useLab.getState().room.classes, name), name)
   }
   return (
     <Stack className="first-classes" gap={8} mb={24} ta="center">
-      <h2>{words.ask}</h2>
-      <p className="dim">{words.askMore}</p>
+      <h2>{words.firstClassesHeading}</h2>
+      <p className="dim">{words.firstClassesHint}</p>
       <Group className="examples" justify="center" gap={8} mt={12}>
         {words.examples.map((names) => (
           <Button
             key={names[0]}
             size="md"
             variant="light"
-            onClick={() => void add(names).catch(logIgnored('data', 'adding classes'))}
+            onClick={() => void addClasses(names).catch(logIgnored('data', 'adding classes'))}
           >
             {names.join(' · ')}
           </Button>
@@ -110,11 +118,11 @@ function FirstClasses() {
   )
 }
 
-function AddClass() {
+function AddClassForm() {
   const { nameClass } = useDataActions()
   const classes = useLab((state) => state.room.classes)
   const [name, setName] = useState('')
-  const add = async () => {
+  const addClass = async () => {
     await nameClass(createClassKey(classes, name), name)
     setName('')
   }
@@ -127,7 +135,7 @@ function AddClass() {
       onSubmit={(event) => {
         event.preventDefault()
         // A refusal appears as a notice. The name stays in the field, so that it can be changed.
-        add().catch(logIgnored('data', 'adding a class'))
+        addClass().catch(logIgnored('data', 'adding a class'))
       }}
     >
       <TextInput
@@ -146,46 +154,50 @@ function AddClass() {
 }
 
 /** Reads a folder whose subfolders are classes, and adds those that the room does not have yet. */
-function FolderZone() {
+function FolderDropZone() {
   const { nameClass } = useDataActions()
   const [progress, setProgress] = useState<string | null>(null)
   const [outcome, setOutcome] = useState<string | null>(null)
-  const take = async (dropped: File[]) => {
+  const importFolder = async (droppedFiles: File[]) => {
     try {
       setOutcome(null)
       setProgress(words.unpacking)
-      const read = await readFolder(dropped, (done, total) =>
-        setProgress(words.reading(done, total)),
+      const contents = await readFolder(droppedFiles, (doneCount, total) =>
+        setProgress(words.reading(doneCount, total)),
       ).catch((error: Error) => {
         addToLog('warning', error.message)
         throw error
       })
-      const found = await folderClasses(useLab.getState().room.classes, read)
-      if (typeof found === 'string') return addToLog('warning', found)
-      for (const { key, name, pictures } of found.classes) {
-        const own = key ?? createClassKey(useLab.getState().room.classes, name)
-        if (key === null) await nameClass(own, name)
-        addPictures(own, pictures)
+      const folderResult = await matchFolderClasses(useLab.getState().room.classes, contents)
+      if (typeof folderResult === 'string') return addToLog('warning', folderResult)
+      for (const { key, name, pictures } of folderResult.classes) {
+        const classKey = key ?? createClassKey(useLab.getState().room.classes, name)
+        if (key === null) await nameClass(classKey, name)
+        addOwnImages(classKey, pictures)
       }
       const { classes } = useLab.getState().room
-      const added = found.classes.map((one) => ({
-        ...one,
-        name: classes.find(({ key }) => key === one.key)?.name ?? one.name,
+      const addedClasses = folderResult.classes.map((folderClass) => ({
+        ...folderClass,
+        name: classes.find(({ key }) => key === folderClass.key)?.name ?? folderClass.name,
       }))
       setOutcome(
-        [words.added(added), ...found.notes.map((note) => `${note}.`), ...read.notes].join(' '),
+        [
+          words.added(addedClasses),
+          ...folderResult.notes.map((note) => `${note}.`),
+          ...contents.notes,
+        ].join(' '),
       )
-      tellLeftOut(found.leftOut, read.cutOff)
+      logLeftOutFiles(folderResult.leftOut, contents.truncatedFiles)
     } finally {
       setProgress(null)
     }
   }
   useEffect(() => {
-    if (waitingFiles.length > 0)
-      void take(waitingFiles.splice(0)).catch(logIgnored('data', 'adding images'))
+    if (pendingDroppedFiles.length > 0)
+      void importFolder(pendingDroppedFiles.splice(0)).catch(logIgnored('data', 'adding images'))
   })
   const dropzone = useDropzone({
-    onDropAccepted: (files) => void take(files).catch(logIgnored('data', 'adding images')),
+    onDropAccepted: (files) => void importFolder(files).catch(logIgnored('data', 'adding images')),
     disabled: progress !== null,
   })
   return (
@@ -208,36 +220,39 @@ function FolderZone() {
   )
 }
 
-async function readFolder(dropped: File[], onProgress: (done: number, total: number) => void) {
+async function readFolder(
+  droppedFiles: File[],
+  onProgress: (doneCount: number, total: number) => void,
+) {
   const [files, { readPackedFiles }] = await Promise.all([
-    withoutZips(dropped),
+    expandZipFiles(droppedFiles),
     import('./packed-files.ts'),
   ])
   return (
     (await readPackedFiles(files, onProgress)) ??
-    readPictures(files, (done) => onProgress(done, files.length))
+    readDroppedImages(files, (doneCount) => onProgress(doneCount, files.length))
   )
 }
 
-async function takeFiles(files: readonly File[], key: string): Promise<void> {
-  const { pictures, leftOut, beside, cutOff, notes } = await readPictures(files)
+async function addFilesToClass(files: readonly File[], key: string): Promise<void> {
+  const { pictures, leftOut, sideFiles, truncatedFiles, notes } = await readDroppedImages(files)
   for (const note of notes) addToLog('warning', note)
-  tellLeftOut(
-    [...leftOut, ...beside.map(({ file }) => ({ file, why: 'no image' as const }))],
-    cutOff,
+  logLeftOutFiles(
+    [...leftOut, ...sideFiles.map(({ file }) => ({ file, why: 'no image' as const }))],
+    truncatedFiles,
   )
-  addPictures(
+  addOwnImages(
     key,
     pictures.map(({ bytes }) => bytes),
   )
 }
 
-/** Calls `onFiles` with pictures that are pasted anywhere on the page. */
+/** Calls `onFiles` with images that are pasted anywhere on the page. */
 function usePaste(onFiles: (files: File[]) => void): void {
   const handler = useRef(onFiles)
   handler.current = onFiles
   useEffect(() => {
-    const paste = ({ clipboardData, defaultPrevented }: ClipboardEvent) => {
+    const handlePaste = ({ clipboardData, defaultPrevented }: ClipboardEvent) => {
       // The card that has the focus has handled them already.
       if (defaultPrevented) return
       const files = [...(clipboardData?.files ?? [])].filter(({ type }) =>
@@ -245,7 +260,7 @@ function usePaste(onFiles: (files: File[]) => void): void {
       )
       if (files.length > 0) handler.current(files)
     }
-    window.addEventListener('paste', paste)
-    return () => window.removeEventListener('paste', paste)
+    window.addEventListener('paste', handlePaste)
+    return () => window.removeEventListener('paste', handlePaste)
   }, [])
 }

@@ -25,7 +25,7 @@ beforeEach(async () => {
       <DrawingPad
         label="Paper"
         size={SIZE}
-        things={['Fish', 'Toaster']}
+        classNames={['Fish', 'Toaster']}
         onChange={(picture) => {
           shown = picture
         }}
@@ -83,7 +83,7 @@ it('draws with one finger, however fast it moves and whatever else touches the p
   expect(shown).toEqual(picture([[20, 20], [60, 100], [160, 40], [260, 40]])) // biome-ignore format: a line is easier to read in one line
 })
 
-it('lets a pen take over from the palm of the hand, and forgets a touch that the browser takes back', () => {
+it('lets a pen replace the stroke of a palm, and discards a touch that the browser cancels', () => {
   point('down', 1, 150, 190)
   point('down', 2, 20, 20, 'pen')
   point('move', 1, 150, 150)
@@ -97,7 +97,7 @@ it('lets a pen take over from the palm of the hand, and forgets a touch that the
   expect(shown).toEqual(line)
 })
 
-it('takes back a stray tap, and also that everything was wiped', async () => {
+it('undoes a stray tap, and undoes clearing the pad', async () => {
   point('down', 1, 20, 20)
   point('move', 1, 90, 90)
   point('up', 1, 90, 90)
@@ -113,7 +113,7 @@ it('takes back a stray tap, and also that everything was wiped', async () => {
   expect(shown).toEqual(line)
 })
 
-it('draws for people who cannot', async () => {
+it('draws an example on request', async () => {
   await press('Example')
   await press('Add')
   expect(added).toHaveLength(1)

@@ -1,3 +1,8 @@
+/*
+ * A pad on which users draw training or test images. A drawing is a list of strokes in the unit
+ * square, which is rasterized when it is used.
+ */
+
 import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { type KeyboardEvent, type PointerEvent, useRef, useState } from 'react'
 import {
@@ -7,51 +12,59 @@ import {
   readPointerPath,
   type Stroke,
 } from '../../../../app/api/base.ts'
-import { drawers } from './drawings.ts'
-import { largestPicture } from './own-images.ts'
+import { sketchGenerators } from './drawings.ts'
+import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'
 
 interface Props {
   label: string
-  /** width and height of the pictures; absent: the largest from which a run can learn */
+  /**
+   * the side of the resulting images in pixels; by default the largest from which a run can learn
+   */
   size?: number
   /**
-   * what people may want to draw here. The lab can draw some things for those who cannot, or would
-   * rather not
+   * the classes that may be drawn here. If the lab can draw one of them itself, a button offers an
+   * example
    */
-  things: readonly string[]
+  classNames: readonly string[]
   /** called after each change with the whole drawing; null for clean paper */
-  onChange?(picture: Uint8Array | null): void
+  onChange?(image: Uint8Array | null): void
   /**
    * called with a finished drawing, after which the paper is clean again; without it, there is no
    * button for that
    */
-  onDone?(picture: Uint8Array): void
+  onDone?(image: Uint8Array): void
 }
 
 /** White paper for a mouse, a finger or a pen. */
-export function DrawingPad({ label, size = largestPicture, things, onChange, onDone }: Props) {
+export function DrawingPad({
+  label,
+  size = MAX_STORED_IMAGE_SIDE,
+  classNames,
+  onChange,
+  onDone,
+}: Props) {
   const { lines, canUndo, begin, extend, finish, undo, replace, restart } = useDrawing((lines) =>
     onChange?.(lines.length > 0 ? rasterizeStrokes(lines, size) : null),
   )
-  /** The pointer that draws. Meanwhile, other fingers and the palm of the hand do not. */
-  const drawing = useRef<number | null>(null)
-  const down = (event: PointerEvent<SVGSVGElement>) => {
+  /** The pointer that is drawing. Other fingers and the palm are ignored until it is lifted. */
+  const activePointerId = useRef<number | null>(null)
+  const handlePointerDown = (event: PointerEvent<SVGSVGElement>) => {
     if (event.button !== 0) return
-    if (drawing.current !== null) {
+    if (activePointerId.current !== null) {
       if (event.pointerType !== 'pen') return
-      // The palm came before the pen.
+      // The palm touched before the pen, so its stroke is removed.
       undo()
     }
-    drawing.current = event.pointerId
+    activePointerId.current = event.pointerId
     event.currentTarget.setPointerCapture(event.pointerId)
-    // So that Ctrl+Z is meant for this paper.
+    // The pad takes the focus, so that Ctrl+Z applies to it.
     event.currentTarget.parentElement?.focus({ preventScroll: true })
     begin(readPointerPath(event.currentTarget, event.nativeEvent))
   }
-  const up = (event: PointerEvent, end: () => void) => {
-    if (event.pointerId !== drawing.current) return
-    drawing.current = null
+  const handlePointerEnd = (event: PointerEvent, end: () => void) => {
+    if (event.pointerId !== activePointerId.current) return
+    activePointerId.current = null
     end()
   }
   const undoByKey = (event: KeyboardEvent) => {
@@ -65,7 +78,15 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
     event.preventDefault()
     if (canUndo) undo()
   }
-  const known = things.filter((thing) => Object.hasOwn(drawers, thing))
+  const drawableClasses = classNames.filter((name) => Object.hasOwn(sketchGenerators, name))
+  const hasExampleButton = drawableClasses.length > 0
+  const hasDoneButton = onDone !== undefined
+  // Three buttons share one row, and two or four are laid out in pairs.
+  const columnCount = hasExampleButton === hasDoneButton ? 2 : 3
+  const drawExample = () => {
+    const className = drawableClasses[Math.floor(drawableClasses.length * Math.random())]
+    replace(sketchGenerators[className](Math.random))
+  }
   return (
     <Stack
       className="drawing-pad"
@@ -76,18 +97,18 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
       onKeyDown={undoByKey}
     >
       <svg
-        ref={keepTouches}
+        ref={preventFling}
         viewBox="0 0 1 1"
         aria-hidden="true"
         strokeWidth={PEN_WIDTH}
-        onPointerDown={down}
+        onPointerDown={handlePointerDown}
         onPointerMove={(event) =>
-          event.pointerId === drawing.current &&
+          event.pointerId === activePointerId.current &&
           extend(readPointerPath(event.currentTarget, event.nativeEvent))
         }
-        onPointerUp={(event) => up(event, finish)}
+        onPointerUp={(event) => handlePointerEnd(event, finish)}
         // The browser has taken the touch for something else, such as a palm.
-        onPointerCancel={(event) => up(event, undo)}
+        onPointerCancel={(event) => handlePointerEnd(event, undo)}
       >
         {lines.map((line, i) => (
           // A line of a single point is a dot, which needs a length to be drawn.
@@ -95,21 +116,15 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
           <polyline key={i} points={[...line, line[line.length - 1]].join(' ')} />
         ))}
       </svg>
-      <SimpleGrid cols={known.length > 0 === (onDone !== undefined) ? 2 : 3} spacing={8}>
+      <SimpleGrid cols={columnCount} spacing={8}>
         <Button variant="default" disabled={!canUndo} onClick={undo}>
           {pageTexts.undo}
         </Button>
         <Button variant="default" disabled={lines.length === 0} onClick={() => replace([])}>
-          {words.wipe}
+          {words.clearDrawing}
         </Button>
-        {known.length > 0 && (
-          <Button
-            variant="default"
-            title={words.exampleHint}
-            onClick={() =>
-              replace(drawers[known[Math.floor(known.length * Math.random())]](Math.random))
-            }
-          >
+        {hasExampleButton && (
+          <Button variant="default" title={words.exampleHint} onClick={drawExample}>
             {words.example}
           </Button>
         )}
@@ -121,7 +136,7 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
               restart()
             }}
           >
-            {words.keepDrawing}
+            {words.addDrawing}
           </Button>
         )}
       </SimpleGrid>
@@ -130,53 +145,54 @@ export function DrawingPad({ label, size = largestPicture, things, onChange, onD
 }
 
 /**
- * Chromium takes a quick line for a swipe, although nothing scrolls here, and the next tap for an
- * order to stop it. Then “Add” would do nothing. React's own listeners cannot prevent that, because
- * they are passive.
+ * Chromium treats a quick stroke as a fling, although nothing scrolls here, and uses the next tap
+ * to stop it. Then a tap on “Add” would do nothing. React's own listeners cannot prevent that,
+ * because they are passive.
  */
-function keepTouches(paper: SVGSVGElement) {
-  const keep = (event: TouchEvent) => event.preventDefault()
-  paper.addEventListener('touchstart', keep, { passive: false })
-  return () => paper.removeEventListener('touchstart', keep)
+function preventFling(paper: SVGSVGElement) {
+  const preventDefault = (event: TouchEvent) => event.preventDefault()
+  paper.addEventListener('touchstart', preventDefault, { passive: false })
+  return () => paper.removeEventListener('touchstart', preventDefault)
 }
 
 type Drawing = readonly Stroke[]
 
 /**
- * The lines on the paper, each of which can be undone, and so can wiping it.
- * @param onChange called when a line is finished, and after any other change
+ * Keeps the strokes on the pad, with an undo history that includes clearing it.
+ * @param onChange called when a stroke is finished, and after any other change
  */
 function useDrawing(onChange: (lines: Drawing) => void) {
   /** the paper after each change, the latest last */
   const [versions, setVersions] = useState<readonly Drawing[]>([[]])
-  // Several events may come before React draws again.
+  // The ref has the current history, because several events may come before React renders again.
   const latest = useRef(versions)
-  const show = (next: readonly Drawing[]) => {
-    latest.current = next
-    setVersions(next)
+  const setHistory = (nextVersions: readonly Drawing[]) => {
+    latest.current = nextVersions
+    setVersions(nextVersions)
   }
-  const linesOf = (all: readonly Drawing[]) => all[all.length - 1]
-  const finish = () => onChange(linesOf(latest.current))
+  const getCurrentStrokes = (history: readonly Drawing[]) => history[history.length - 1]
+  const finish = () => onChange(getCurrentStrokes(latest.current))
   return {
-    lines: linesOf(versions),
+    lines: getCurrentStrokes(versions),
     canUndo: versions.length > 1,
-    begin: (line: Stroke) => show([...latest.current, [...linesOf(latest.current), line]]),
+    begin: (line: Stroke) =>
+      setHistory([...latest.current, [...getCurrentStrokes(latest.current), line]]),
     extend(points: Stroke) {
-      const lines = linesOf(latest.current)
-      show([
+      const lines = getCurrentStrokes(latest.current)
+      setHistory([
         ...latest.current.slice(0, -1),
         [...lines.slice(0, -1), [...lines[lines.length - 1], ...points]],
       ])
     },
     finish,
     undo() {
-      show(latest.current.slice(0, -1))
+      setHistory(latest.current.slice(0, -1))
       finish()
     },
     replace(lines: Drawing) {
-      show([...latest.current, lines])
+      setHistory([...latest.current, lines])
       finish()
     },
-    restart: () => show([[]]),
+    restart: () => setHistory([[]]),
   }
 }

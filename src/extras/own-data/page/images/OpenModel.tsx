@@ -4,7 +4,7 @@ import { createClassKey } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
 import { tableTexts } from '../tables/texts.ts'
-import { openTaught } from './taught-models.ts'
+import { openTaughtModel } from './taught-models.ts'
 import { teachTexts as words } from './texts.ts'
 
 /**
@@ -14,9 +14,10 @@ import { teachTexts as words } from './texts.ts'
 export function OpenModel() {
   const { nameClass } = useDataActions()
   const open = async (trained: TrainedModel, name: string) => {
-    if (isTextModel(trained.model)) throw new LabError('model', words.onlyPictures(trained.model))
-    if (trained.layout) throw new LabError('model', tableTexts.noModelOfPictures)
-    openTaught(trained, name)
+    if (isTextModel(trained.model))
+      throw new LabError('model', words.notAnImageModel(trained.model))
+    if (trained.layout) throw new LabError('model', tableTexts.notAnImageModel)
+    openTaughtModel(trained, name)
     if (useLab.getState().room.classes.length > 0) return
     for (const name of trained.classNames)
       await nameClass(createClassKey(useLab.getState().room.classes, name), name)

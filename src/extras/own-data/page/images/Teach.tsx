@@ -7,66 +7,72 @@ import { HeatTable } from '../../../../app/api/tables.ts'
 import { Card, ClassName } from '../../../../app/api/widgets.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Classes } from './Classes.tsx'
-import { friendsIn } from './friends.ts'
+import { listSimulatedFriends } from './friends.ts'
 import { TrainCard } from './TrainCard.tsx'
 import { TryIt } from './TryIt.tsx'
 import { teachTexts as words } from './texts.ts'
 
 /**
- * The screen “Teach it together”, which replaces the dashboard: collect pictures, train, try the
- * model.
+ * The screen “Teach it together”, which replaces the dashboard. The tabs of a room collect their
+ * own images of shared classes, train a classifier together, and try it.
  */
 export default function Teach() {
-  const anyClasses = useLab((state) => state.room.classes.length > 0)
-  // Only one place at a time uses the camera: a class, or the trial of the model.
-  const [camera, setCamera] = useState<string | null>(null)
+  const hasClasses = useLab((state) => state.room.classes.length > 0)
+  // Only one card at a time uses the camera: that of the class with this key, or the one for trying
+  // the model.
+  const [cameraOwner, setCameraOwner] = useState<string | null>(null)
   return (
-    <main className="teach" data-begun={anyClasses}>
+    <main className="teach" data-begun={hasClasses}>
       <ScreenHeading words={words} />
-      <Classes camera={camera} onCamera={setCamera} />
-      {anyClasses && (
+      <Classes cameraClassKey={cameraOwner} onCamera={setCameraOwner} />
+      {hasClasses && (
         <>
           <Stack className="teach-middle" gap={12}>
-            <TrainCard onStart={() => setCamera(null)} />
-            <People />
+            <TrainCard onStart={() => setCameraOwner(null)} />
+            <ImageCountTable />
             {hasWebRtc && (
               <section className="card">
                 <AddWorker invitesToRoom />
               </section>
             )}
           </Stack>
-          <TryIt camera={camera === TRIAL} onCamera={(on) => setCamera(on ? TRIAL : null)} />
+          <TryIt
+            isCameraOn={cameraOwner === TRY_IT_KEY}
+            onCamera={(isOn) => setCameraOwner(isOn ? TRY_IT_KEY : null)}
+          />
         </>
       )}
     </main>
   )
 }
 
-/** Stands for the trial in place of a class's key, which is never empty. */
-const TRIAL = ''
+/** Stands for the card that tries the model, in place of a class's key, which is never empty. */
+const TRY_IT_KEY = ''
 
 /**
- * A table with the number of pictures that each tab has of each class. There may be many tabs, so
- * each has a row, and this one comes first.
+ * A table with the number of images that each tab has of each class. There may be many tabs, so
+ * each has a row, and this tab comes first.
  */
-function People() {
+function ImageCountTable() {
   const room = useLab((state) => state.room)
   const { classes } = room
-  const friends = friendsIn(room)
+  const friends = listSimulatedFriends(room)
   const tabs = [...room.tabs, ...friends].sort((a, b) => Number(b.self) - Number(a.self))
   const counts = tabs.map(({ pictures }) =>
     classes.map(({ key }) => pictures.find((other) => other.key === key)?.count ?? 0),
   )
-  const most = Math.max(1, ...counts.flat())
-  const total = classes.map((_, label) => counts.reduce((sum, own) => sum + own[label], 0))
+  const maxCount = Math.max(1, ...counts.flat())
+  const classTotals = classes.map((_, label) =>
+    counts.reduce((sum, tabCounts) => sum + tabCounts[label], 0),
+  )
   const rows = [
-    { name: words.all, self: false, counts: total },
+    { name: words.all, self: false, counts: classTotals },
     ...tabs.map(({ name, self }, i) => ({ name, self, counts: counts[i] })),
   ]
   return (
-    <Card title={words.people} help={words.peopleHelp} className="teach-people" gap={8}>
+    <Card title={words.countsTitle} help={words.countsHelp} className="teach-people" gap={8}>
       <HeatTable
-        label={words.people}
+        label={words.countsTitle}
         rowsHeading=""
         rows={rows.map(({ name }) => name)}
         renderRowHeader={(row) => (
@@ -77,15 +83,15 @@ function People() {
           key,
           header: <ClassName name={name} />,
           fractions: [
-            total[label] / Math.max(1, ...total),
-            ...counts.map((own) => own[label] / most),
+            classTotals[label] / Math.max(1, ...classTotals),
+            ...counts.map((tabCounts) => tabCounts[label] / maxCount),
           ],
           text: (row: number) => String(rows[row].counts[label]),
-          title: (row: number) => words.countOf(rows[row].name, rows[row].counts[label], name),
+          title: (row: number) => words.countCell(rows[row].name, rows[row].counts[label], name),
         }))}
       />
       {friends.length > 0 && (
-        <p className="dim">{words.friendsHelp(friends.map(({ draws }) => draws))}</p>
+        <p className="dim">{words.friendsHelp(friends.map(({ className }) => className))}</p>
       )}
     </Card>
   )

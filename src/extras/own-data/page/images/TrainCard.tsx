@@ -1,3 +1,9 @@
+/*
+ * The training card of the screen "Teach it together". A run trains a small CNN from scratch, or a
+ * linear probe on the pretrained backbone, which the screen calls "photo network", or it fine-tunes
+ * that backbone.
+ */
+
 import { Button, Checkbox, Loader, Progress, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useRef } from 'react'
@@ -5,74 +11,73 @@ import { formatPercent, isActive } from '../../../../app/api/base.ts'
 import { PhoneNote } from '../../../../app/api/dashboard.ts'
 import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { findLatestResult } from '../../../../app/api/records.ts'
-import { PhotoNote } from './BackboneNote.tsx'
-import { mayUsePhotos } from './embedding.ts'
-import { usePhotos } from './embeddings.ts'
-import { forgetOpened } from './taught-models.ts'
-import { isWorthFineTuning, picturesIn } from './teaching-run.ts'
+import { BackboneNote } from './BackboneNote.tsx'
+import { canUseBackbone } from './background-embedding.ts'
+import { useBackbone } from './embeddings.ts'
+import { forgetOpenedModel } from './taught-models.ts'
+import { countTrainingImages, isWorthFineTuning } from './teaching-run.ts'
 import { teachTexts as words } from './texts.ts'
 import { type NextRun, useNextRun } from './use-next-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
   const run = useLab((state) => state.run)
-  const active: boolean = isActive(run)
+  const isRunning: boolean = isActive(run)
   const card = useRef<HTMLElement>(null)
   const hasPressed = useRef(false)
-  // The button that was pressed is gone, and the focus with it.
+  // The pressed button disappears when the run starts, so the card takes the focus.
   useEffect(() => {
-    if (active && hasPressed.current) card.current?.focus({ preventScroll: true })
+    if (isRunning && hasPressed.current) card.current?.focus({ preventScroll: true })
     hasPressed.current = false
-  }, [active])
+  }, [isRunning])
   const start = () => {
     hasPressed.current = true
     onStart()
   }
   return (
     <section ref={card} tabIndex={-1} className="card train-card" aria-label={words.train}>
-      {active ? <Training /> : <Start onStart={start} />}
+      {isRunning ? <TrainingProgress /> : <StartControls onStart={start} />}
     </section>
   )
 }
 
-function Start({ onStart }: { onStart(): void }) {
-  const next = useNextRun(onStart)
-  const { workers, missing, hints, isWaiting } = next
-  const isTaught = useLab(({ run }) => run?.config.dataset === 'own' && run.phase === 'finished')
+function StartControls({ onStart }: { onStart(): void }) {
+  const nextRun = useNextRun(onStart)
+  const { workers, blocker, hints, isWaiting } = nextRun
+  const hasFinishedRun = useLab(
+    ({ run }) => run?.config.dataset === 'own' && run.phase === 'finished',
+  )
+  let buttonLabel: string = workers > 1 ? words.trainTogether : words.train
+  if (isWaiting) buttonLabel = words.backbone.cancel
+  else if (hasFinishedRun) buttonLabel = words.trainAgain
   return (
     <>
       <Button
         size="lg"
         fullWidth
         leftSection={isWaiting ? <Loader size={18} aria-hidden="true" /> : <PlayIcon />}
-        disabled={!next.canStart}
+        disabled={!nextRun.canStart}
         variant={isWaiting ? 'default' : undefined}
-        onClick={next.press}
+        onClick={nextRun.startOrToggleWaiting}
       >
-        {isWaiting
-          ? words.photos.cancel
-          : isTaught
-            ? words.trainAgain
-            : workers > 1
-              ? words.trainTogether
-              : words.train}
+        {buttonLabel}
       </Button>
       <div role="status">
-        {isTaught && <Outcome />}
-        <Status next={next} />
+        {hasFinishedRun && <Outcome />}
+        <Status nextRun={nextRun} />
       </div>
-      {isTaught && <ToTrial />}
-      {isTaught && <FineTuning next={next} />}
-      <BackboneChoice next={next} />
-      {next.canStart && !next.opened && !next.backbone.isUsed && (
+      {hasFinishedRun && <ScrollToTryItButton />}
+      {hasFinishedRun && <FineTuningOffer nextRun={nextRun} />}
+      <BackboneChoice nextRun={nextRun} />
+      {nextRun.canStart && !nextRun.openedModel && !nextRun.backbone.isUsed && (
         <Checkbox
-          label={words.closely}
-          description={next.sizeText}
-          checked={next.closely}
-          onChange={({ currentTarget }) => next.setClosely(currentTarget.checked)}
+          label={words.largeImages}
+          description={nextRun.sizeText}
+          checked={nextRun.usesLargeImages}
+          onChange={({ currentTarget }) => nextRun.setUsesLargeImages(currentTarget.checked)}
         />
       )}
-      {!missing && hints.length > 0 && (
+      {!blocker && hints.length > 0 && (
         <Stack component="ul" gap={4} className="dim">
           {hints.map((hint) => (
             <li key={hint}>{hint}</li>
@@ -83,22 +88,30 @@ function Start({ onStart }: { onStart(): void }) {
   )
 }
 
-/** Why the run cannot start or waits, and from which model it goes on. */
-function Status({ next: { steered, missing, isWaiting, backbone, opened } }: { next: NextRun }) {
+/** Says why the run cannot start or is waiting, and from which opened model it will continue. */
+function Status({
+  nextRun: { isLockedByOther, blocker, isWaiting, backbone, openedModel },
+}: {
+  nextRun: NextRun
+}) {
   const failure = useLab(({ run }) =>
     run?.config.dataset === 'own' && run.phase === 'failed' ? run.message : null,
   )
   return (
     <>
       {failure !== null && <p className="problem">{failure}</p>}
-      {steered && <p className="dim">{words.steered}</p>}
-      {missing && <p>{missing}</p>}
-      {isWaiting && <p>{words.photos.begins(backbone.here === 'busy', backbone.busy)}</p>}
-      {opened && (
+      {isLockedByOther && <p className="dim">{words.teacherStarts}</p>}
+      {blocker && <p>{blocker}</p>}
+      {isWaiting && (
         <p>
-          {words.goesOn(opened.name)}{' '}
-          <button type="button" className="plain" onClick={forgetOpened}>
-            {words.afresh}
+          {words.backbone.waitingForEmbeddings(backbone.localStatus === 'busy', backbone.busyTabs)}
+        </p>
+      )}
+      {openedModel && (
+        <p>
+          {words.continuesFrom(openedModel.name)}{' '}
+          <button type="button" className="plain" onClick={forgetOpenedModel}>
+            {words.startFromScratch}
           </button>
         </p>
       )}
@@ -107,42 +120,50 @@ function Status({ next: { steered, missing, isWaiting, backbone, opened } }: { n
 }
 
 /** Offered after a linear probe, if there is probably something to gain. */
-function FineTuning({ next }: { next: NextRun }) {
+function FineTuningOffer({ nextRun }: { nextRun: NextRun }) {
   const mayGain = useLab(
     ({ run, room, metrics }) =>
       run?.config.startFrom === 'photos' &&
-      isWorthFineTuning(picturesIn(room), findLatestResult(metrics)?.accuracy.averaged ?? 1),
+      isWorthFineTuning(
+        countTrainingImages(room),
+        findLatestResult(metrics)?.accuracy.averaged ?? 1,
+      ),
   )
-  if (!mayGain || !next.backbone.isAvailable || next.opened || !next.canStart) return null
+  if (!mayGain || !nextRun.backbone.isAvailable || nextRun.openedModel || !nextRun.canStart)
+    return null
   return (
     <>
       <Button
         size="sm"
         variant="default"
         fullWidth
-        onClick={() => next.start({ from: 'fine-tuning' })}
+        onClick={() => nextRun.start({ from: 'fine-tuning' })}
       >
-        {words.photos.fineTune}
+        {words.backbone.fineTune}
       </Button>
-      <p className="dim">{words.photos.fineTuneHelp}</p>
+      <p className="dim">{words.backbone.fineTuneHelp}</p>
     </>
   )
 }
 
-function BackboneChoice({ next: { backbone, missing, opened, steered } }: { next: NextRun }) {
-  const isOffered = useLab(({ room }) => mayUsePhotos(room))
-  const { here, lacking } = backbone
+function BackboneChoice({
+  nextRun: { backbone, blocker, openedModel, isLockedByOther },
+}: {
+  nextRun: NextRun
+}) {
+  const isOffered = useLab(({ room }) => canUseBackbone(room))
+  const { localStatus, tabsWithoutBackbone } = backbone
   return (
     <>
-      {isOffered && <PhotoNote />}
-      {backbone.isUsed && <Looking />}
-      {here !== 'missing' && lacking.length > 0 && !missing && (
-        <p className="dim">{words.photos.lacking(lacking)}</p>
+      {isOffered && <BackboneNote />}
+      {backbone.isUsed && <EmbeddingStatus />}
+      {localStatus !== 'missing' && tabsWithoutBackbone.length > 0 && !blocker && (
+        <p className="dim">{words.backbone.missingInTabs(tabsWithoutBackbone)}</p>
       )}
-      {backbone.isAvailable && !opened && !steered && (
+      {backbone.isAvailable && !openedModel && !isLockedByOther && (
         <Checkbox
-          label={words.photos.use}
-          description={words.photos.help}
+          label={words.backbone.use}
+          description={words.backbone.help}
           checked={backbone.isWanted}
           onChange={({ currentTarget }) => backbone.setWanted(currentTarget.checked)}
         />
@@ -151,20 +172,22 @@ function BackboneChoice({ next: { backbone, missing, opened, steered } }: { next
   )
 }
 
-function Looking() {
-  const waiting = usePhotos(({ network, waiting }) => (network.phase === 'ready' ? waiting : 0))
-  return waiting > 0 && <p className="dim">{words.photos.looking(waiting)}</p>
+function EmbeddingStatus() {
+  const pendingCount = useBackbone(({ backboneState, pendingCount }) =>
+    backboneState.phase === 'ready' ? pendingCount : 0,
+  )
+  return pendingCount > 0 && <p className="dim">{words.backbone.embedding(pendingCount)}</p>
 }
 
-/** A button that scrolls to the trial of the model, which narrow screens show far below. */
-function ToTrial() {
-  const goThere = () => {
-    const trial = document.querySelector('.try-it')
-    trial?.scrollIntoView()
-    trial?.querySelector('button')?.focus({ preventScroll: true })
+/** A button that scrolls to the card for trying the model, which narrow screens show far below. */
+function ScrollToTryItButton() {
+  const scrollToTryIt = () => {
+    const tryItCard = document.querySelector('.try-it')
+    tryItCard?.scrollIntoView()
+    tryItCard?.querySelector('button')?.focus({ preventScroll: true })
   }
   return (
-    <Button size="sm" className="to-trial" variant="light" fullWidth onClick={goThere}>
+    <Button size="sm" className="to-trial" variant="light" fullWidth onClick={scrollToTryIt}>
       {words.tryIt}
     </Button>
   )
@@ -173,11 +196,11 @@ function ToTrial() {
 function Outcome() {
   const metrics = useLab((state) => state.metrics)
   useLab((state) => state.metricsVersion)
-  const averaged = findLatestResult(metrics)?.accuracy.averaged ?? null
-  return averaged !== null && <p>{words.outcome(formatPercent(averaged))}</p>
+  const accuracy = findLatestResult(metrics)?.accuracy.averaged ?? null
+  return accuracy !== null && <p>{words.outcome(formatPercent(accuracy))}</p>
 }
 
-function Training() {
+function TrainingProgress() {
   const actions = useActions()
   const run = useLab((state) => state.run)
   const step = useLab(({ metrics }) => metrics.maxStep)
@@ -185,13 +208,12 @@ function Training() {
   if (!run) return null
   const { phase, config, workers, simulation } = run
   const fraction = step / config.steps
-  const training = workers.filter(({ lost }) => !lost).length
-  const text =
-    phase === 'preparing'
-      ? words.preparing
-      : simulation && training > 1
-        ? words.trainingWithFriends(training - 1, formatPercent(fraction))
-        : words.training(training, formatPercent(fraction))
+  const workerCount = workers.filter(({ lost }) => !lost).length
+  let text: string
+  if (phase === 'preparing') text = words.preparing
+  else if (simulation && workerCount > 1)
+    text = words.trainingWithFriends(workerCount - 1, formatPercent(fraction))
+  else text = words.training(workerCount, formatPercent(fraction))
   return (
     <>
       <p>{config.dataset === 'own' ? text : words.otherRun}</p>

@@ -1,3 +1,9 @@
+/*
+ * The card on the screen "Teach it together" where users try the trained models on a new image. It
+ * compares the model that the room trained `together`, this tab's `own` local model, and one
+ * trained on this tab's images `alone`.
+ */
+
 import { Button, FileButton, Group, Progress, SimpleGrid, Stack, Tooltip } from '@mantine/core'
 import { CameraIcon, DownloadIcon, ImageIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
@@ -14,54 +20,62 @@ import {
   usesBackbone,
 } from '../../../../engine/index.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
-import { savePage } from '../save-page.ts'
-import { PhotoNote } from './BackboneNote.tsx'
+import { saveModelPage } from '../save-page.ts'
+import { BackboneNote } from './BackboneNote.tsx'
 import { Camera } from './Camera.tsx'
-import { cardOf, saveCard } from './card.ts'
+import { buildCardContent, saveCard } from './card.ts'
 import { DrawingPad } from './DrawingPad.tsx'
-import { usePhotos } from './embeddings.ts'
-import { readPicture, tellLeftOut, whyUnreadable } from './image-files.ts'
+import { useBackbone } from './embeddings.ts'
+import { diagnoseUnreadableFile, logLeftOutFiles, readImageFile } from './image-files.ts'
 import { OpenModel } from './OpenModel.tsx'
-import { largestPicture } from './own-images.ts'
-import { shrunk } from './shrink.ts'
-import { type Answers, answersOf, type TaughtModels, useTaught } from './taught-models.ts'
+import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
+import { captureModelImage } from './shrink.ts'
+import {
+  type ModelPredictions,
+  predictWithAllModels,
+  type TaughtModels,
+  useTaughtModels,
+} from './taught-models.ts'
 import { teachTexts as words } from './texts.ts'
 import { useCamera } from './use-camera.ts'
 
 /**
- * Time between two classifications of the camera's picture, which leaves the page enough time for
+ * The time between two classifications of the camera's image, which leaves the page enough time for
  * everything else.
  */
-const LOOK_EVERY_MS = 150
+const CAMERA_INTERVAL_MS = 150
 
 interface Props {
-  camera: boolean
-  onCamera(on: boolean): void
+  isCameraOn: boolean
+  onCamera(isOn: boolean): void
 }
 
 /**
- * Classifies a picture with all models, side by side, so that everybody sees how much the others
+ * Classifies an image with all models, side by side, so that everybody sees how much the others
  * contributed.
  */
-export function TryIt({ camera, onCamera }: Props) {
-  const { models, aloneProgress } = useTaught()
-  const [taken, setPicture] = useState<Uint8Array | null>(null)
-  const [drawing, setDrawing] = useState(false)
+export function TryIt({ isCameraOn, onCamera }: Props) {
+  const { models, aloneProgress } = useTaughtModels()
+  const [latestImage, setLatestImage] = useState<Uint8Array | null>(null)
+  const [isDrawing, setIsDrawing] = useState(false)
   // Another model may need images of another shape.
   const shape = models ? getInputShape(models.together) : undefined
-  const hasPhotos = models?.together.rowsFrom !== undefined
+  const usesEmbeddings = models?.together.rowsFrom !== undefined
   // The backbone takes any size.
-  const picture = shape && (hasPhotos || taken?.length === countImageBytes(shape)) ? taken : null
-  const lacksNetwork = usePhotos(({ network }) => hasPhotos && network.phase === 'missing')
-  const answers = useAnswers(lacksNetwork ? null : models, picture)
-  const take = async (file: File | null) => {
+  const image =
+    shape && (usesEmbeddings || latestImage?.length === countImageBytes(shape)) ? latestImage : null
+  const lacksBackbone = useBackbone(
+    ({ backboneState }) => usesEmbeddings && backboneState.phase === 'missing',
+  )
+  const predictions = usePredictions(lacksBackbone ? null : models, image)
+  const openFile = async (file: File | null) => {
     if (!file || !shape) return
     onCamera(false)
-    setDrawing(false)
-    const shrink = (source: CanvasImageSource, width: number, height: number) =>
-      shrunk(source, width, height, shape)
-    await readPicture(file, shrink).then(setPicture, async (error) =>
-      tellLeftOut([{ file: file.name, why: await whyUnreadable(file, error) }]),
+    setIsDrawing(false)
+    const scaleImage = (source: CanvasImageSource, width: number, height: number) =>
+      captureModelImage(source, width, height, shape)
+    await readImageFile(file, scaleImage).then(setLatestImage, async (error) =>
+      logLeftOutFiles([{ file: file.name, why: await diagnoseUnreadableFile(file, error) }]),
     )
   }
   return (
@@ -74,28 +88,28 @@ export function TryIt({ camera, onCamera }: Props) {
           <SimpleGrid cols={3} spacing={8} m="4px 0 10px">
             <Button
               size="sm"
-              variant={camera ? 'default' : 'light'}
+              variant={isCameraOn ? 'default' : 'light'}
               leftSection={<CameraIcon />}
-              aria-expanded={camera}
-              onClick={() => onCamera(!camera)}
+              aria-expanded={isCameraOn}
+              onClick={() => onCamera(!isCameraOn)}
             >
-              {camera ? words.closeCamera : words.camera}
+              {isCameraOn ? words.closeCamera : words.camera}
             </Button>
             <Button
               size="sm"
-              variant={drawing ? 'default' : 'light'}
+              variant={isDrawing ? 'default' : 'light'}
               leftSection={<PencilIcon />}
-              aria-expanded={drawing}
+              aria-expanded={isDrawing}
               onClick={() => {
                 onCamera(false)
-                setDrawing(!drawing)
+                setIsDrawing(!isDrawing)
               }}
             >
-              {drawing ? words.closeCamera : words.draw}
+              {isDrawing ? words.closeCamera : words.draw}
             </Button>
             <FileButton
               accept="image/*"
-              onChange={(file) => void take(file)}
+              onChange={(file) => void openFile(file)}
               inputProps={{ 'aria-label': words.tryFile }}
             >
               {(props) => (
@@ -105,39 +119,39 @@ export function TryIt({ camera, onCamera }: Props) {
               )}
             </FileButton>
           </SimpleGrid>
-          {camera ? (
-            <TrialCamera shape={shape} onPicture={setPicture} />
-          ) : drawing ? (
+          {isCameraOn && <LiveCamera shape={shape} onImage={setLatestImage} />}
+          {!isCameraOn && isDrawing && (
             <DrawingPad
-              label={words.paper}
-              things={models.together.classNames}
-              size={hasPhotos ? largestPicture : shape[0]}
-              onChange={setPicture}
+              label={words.padLabel}
+              classNames={models.together.classNames}
+              size={usesEmbeddings ? MAX_STORED_IMAGE_SIDE : shape[0]}
+              onChange={setLatestImage}
             />
-          ) : (
-            picture && (
-              <Picture
-                bytes={picture}
-                shape={hasPhotos ? getStoredImageShape(picture) : shape}
-                label={words.shown}
-              />
-            )
           )}
-          {hasPhotos && <PhotoNote />}
-          <AllAnswers
+          {!isCameraOn && !isDrawing && image && (
+            <Picture
+              bytes={image}
+              shape={usesEmbeddings ? getStoredImageShape(image) : shape}
+              label={words.shown}
+            />
+          )}
+          {usesEmbeddings && <BackboneNote />}
+          <PredictionList
             models={models}
-            answers={answers}
+            predictions={predictions}
             aloneProgress={aloneProgress}
-            live={camera}
+            isLive={isCameraOn}
           />
-          <TakeAlong
+          <ExportButtons
             trained={models.together}
-            shown={
-              picture && answers?.together ? { picture, probabilities: answers.together } : null
+            shownExample={
+              image && predictions?.together
+                ? { picture: image, probabilities: predictions.together }
+                : null
             }
           />
           {models && usesBackbone(models.together) && (
-            <p className="small dim">{words.photos.credit}</p>
+            <p className="small dim">{words.backbone.credit}</p>
           )}
         </>
       ) : (
@@ -151,85 +165,91 @@ export function TryIt({ camera, onCamera }: Props) {
 }
 
 /**
- * The answers of all models for a picture; null until they are computed. A camera may bring
- * pictures faster than a slow device answers, so only the newest one waits.
+ * Returns the predictions of all models for an image, or null until they are computed. A camera may
+ * deliver images faster than a slow device classifies them, so only the newest one is queued.
  */
-function useAnswers(models: TaughtModels | null, picture: Uint8Array | null): Answers | null {
-  const [answers, setAnswers] = useState<Answers | null>(null)
-  const wanted = useRef<Parameters<typeof answersOf> | null>(null)
-  const isAsking = useRef(false)
+function usePredictions(
+  models: TaughtModels | null,
+  image: Uint8Array | null,
+): ModelPredictions | null {
+  const [predictions, setPredictions] = useState<ModelPredictions | null>(null)
+  const latestRequest = useRef<Parameters<typeof predictWithAllModels> | null>(null)
+  const isPredicting = useRef(false)
   useEffect(() => {
-    wanted.current = models && picture && [models, picture]
-    if (!wanted.current) setAnswers(null)
-    const ask = async () => {
-      const asked = wanted.current
-      if (!asked || isAsking.current) return
-      isAsking.current = true
-      await answersOf(...asked).then(
-        (answers) => wanted.current?.[0] === asked[0] && setAnswers(answers),
+    latestRequest.current = models && image && [models, image]
+    if (!latestRequest.current) setPredictions(null)
+    const predictLatest = async () => {
+      const request = latestRequest.current
+      if (!request || isPredicting.current) return
+      isPredicting.current = true
+      await predictWithAllModels(...request).then(
+        (predictions) => latestRequest.current?.[0] === request[0] && setPredictions(predictions),
         (error: unknown) => addToLog('error', words.noAnswer(getErrorMessage(error))),
       )
-      isAsking.current = false
-      if (wanted.current !== asked) void ask()
+      isPredicting.current = false
+      if (latestRequest.current !== request) void predictLatest()
     }
-    void ask()
-  }, [models, picture])
-  return answers
+    void predictLatest()
+  }, [models, image])
+  return predictions
 }
 
-function TrialCamera({
-  shape,
-  onPicture,
-}: {
-  shape: ImageShape
-  onPicture(picture: Uint8Array): void
-}) {
+function LiveCamera({ shape, onImage }: { shape: ImageShape; onImage(image: Uint8Array): void }) {
   const camera = useCamera()
   const { video } = camera
-  const listener = useRef(onPicture)
-  listener.current = onPicture
+  const listener = useRef(onImage)
+  listener.current = onImage
   useEffect(() => {
     const timer = setInterval(() => {
       const { current } = video
       if (current?.videoWidth)
-        listener.current(shrunk(current, current.videoWidth, current.videoHeight, shape))
-    }, LOOK_EVERY_MS)
+        listener.current(captureModelImage(current, current.videoWidth, current.videoHeight, shape))
+    }, CAMERA_INTERVAL_MS)
     return () => clearInterval(timer)
   }, [video, shape])
   return <Camera camera={camera} label={words.tryIt} />
 }
 
-interface AnswersProps {
+interface PredictionListProps {
   models: TaughtModels
-  answers: Answers | null
+  predictions: ModelPredictions | null
   aloneProgress: number | null
-  /** answers change too fast for a screen reader */
-  live: boolean
+  /** whether the predictions follow the camera, and so change too fast for a screen reader */
+  isLive: boolean
 }
 
-function AllAnswers({
-  models: { together: trained, own, alone },
-  answers,
+function PredictionList({
+  models: { together: togetherModel, own, alone },
+  predictions,
   aloneProgress,
-  live,
-}: AnswersProps) {
-  const { classNames } = trained
+  isLive,
+}: PredictionListProps) {
+  const { classNames } = togetherModel
   const hasOthers = alone !== null || aloneProgress !== null
-  const bestClass = (probabilities: Float32Array | null | undefined) =>
+  const findTopClass = (probabilities: Float32Array | null | undefined) =>
     probabilities && classNames[probabilities.indexOf(Math.max(...probabilities))]
-  const [together, byItself] = [bestClass(answers?.together), bestClass(answers?.alone)]
+  const [togetherClass, aloneClass] = [
+    findTopClass(predictions?.together),
+    findTopClass(predictions?.alone),
+  ]
   return (
     <div className="answers">
-      <Answer
+      <Prediction
         title={hasOthers || own ? words.together : words.yourModel}
         classNames={classNames}
-        probabilities={answers?.together}
-        main
+        probabilities={predictions?.together}
+        isMain
       />
-      {own && <Answer title={words.own} classNames={classNames} probabilities={answers?.own} />}
+      {own && (
+        <Prediction title={words.own} classNames={classNames} probabilities={predictions?.own} />
+      )}
       {hasOthers &&
         (alone ? (
-          <Answer title={words.alone} classNames={classNames} probabilities={answers?.alone} />
+          <Prediction
+            title={words.alone}
+            classNames={classNames}
+            probabilities={predictions?.alone}
+          />
         ) : (
           <section className="answer" aria-label={words.alone}>
             <h3>{words.alone}</h3>
@@ -237,13 +257,15 @@ function AllAnswers({
             <Progress value={100 * (aloneProgress ?? 0)} aria-label={words.aloneTraining} />
           </section>
         ))}
-      {together && byItself && (
+      {togetherClass && aloneClass && (
         <p
           className="worth"
-          data-differs={together !== byItself}
-          role={live ? undefined : 'status'}
+          data-differs={togetherClass !== aloneClass}
+          role={isLive ? undefined : 'status'}
         >
-          {together === byItself ? words.same(together) : words.differs(together, byItself)}
+          {togetherClass === aloneClass
+            ? words.same(togetherClass)
+            : words.differs(togetherClass, aloneClass)}
         </p>
       )}
     </div>
@@ -251,28 +273,32 @@ function AllAnswers({
 }
 
 /** Longer names are written in smaller letters, because they would fill the screen of a phone. */
-const LONG = 24
+const LONG_NAME_LENGTH = 24
 
-interface AnswerProps {
+interface PredictionProps {
   title: string
   classNames: readonly string[]
-  /** a probability for each class; null or undefined until there is a picture */
+  /** a probability for each class; null or undefined until there is an image */
   probabilities: Float32Array | null | undefined
-  /** the model that everybody has taught */
-  main?: boolean
+  /** whether this is the model that the room trained together */
+  isMain?: boolean
 }
 
 /**
- * The class that a model predicts for a picture, in large letters, and the probability of each
+ * The class that a model predicts for an image, in large letters, and the probability of each
  * class.
  */
-function Answer({ title, classNames, probabilities, main = false }: AnswerProps) {
-  const best = probabilities ? probabilities.indexOf(Math.max(...probabilities)) : -1
+function Prediction({ title, classNames, probabilities, isMain = false }: PredictionProps) {
+  const topLabel = probabilities ? probabilities.indexOf(Math.max(...probabilities)) : -1
   return (
-    <section className="answer" data-main={main} aria-label={title}>
+    <section className="answer" data-main={isMain} aria-label={title}>
       <h3>{title}</h3>
-      <p className="answer-said" dir="auto" data-long={classNames[best]?.length > LONG}>
-        {classNames[best] ?? '–'}
+      <p
+        className="answer-said"
+        dir="auto"
+        data-long={classNames[topLabel]?.length > LONG_NAME_LENGTH}
+      >
+        {classNames[topLabel] ?? '–'}
       </p>
       <Stack component="ul" gap={5}>
         {classNames.map((name, label) => (
@@ -284,7 +310,7 @@ function Answer({ title, classNames, probabilities, main = false }: AnswerProps)
             <Progress
               className="wide"
               value={100 * (probabilities?.[label] ?? 0)}
-              color={main && label === best ? 'var(--accent)' : 'var(--axis)'}
+              color={isMain && label === topLabel ? 'var(--accent)' : 'var(--axis)'}
               aria-hidden="true"
             />
           </li>
@@ -294,52 +320,54 @@ function Answer({ title, classNames, probabilities, main = false }: AnswerProps)
   )
 }
 
-/** Most characters of a file name. File systems allow 255 bytes, and a character may need three. */
+/** File systems allow names of 255 bytes, and a character may need three. */
 const MAX_FILE_NAME_LENGTH = 80
 
-/** Buttons that save the common model as a file. */
-interface TakeAlongProps {
+interface ExportButtonsProps {
   trained: TrainedModel
-  /** the picture on screen, and what the model says about it */
-  shown: { picture: Uint8Array; probabilities: Float32Array } | null
+  /** the image on screen, and the model's prediction for it */
+  shownExample: { picture: Uint8Array; probabilities: Float32Array } | null
 }
 
-function TakeAlong({ trained, shown }: TakeAlongProps) {
-  const name = trained.classNames
+/** Buttons that save the room's model in various formats. */
+function ExportButtons({ trained: togetherModel, shownExample }: ExportButtonsProps) {
+  const name = togetherModel.classNames
     .join('-')
     .toLowerCase()
     .replace(/[^\p{L}\p{N}-]+/gu, '-')
     .slice(0, MAX_FILE_NAME_LENGTH)
-  const save = (ending: string, content: BlobPart) =>
-    downloadFile(`${name}.${ending}`, new Blob([content]))
+  const save = (extension: string, content: BlobPart) =>
+    downloadFile(`${name}.${extension}`, new Blob([content]))
   return (
-    <Group component="section" gap={8} mt={14} aria-label={words.take}>
-      <h3>{words.take}</h3>
+    <Group component="section" gap={8} mt={14} aria-label={words.exportHeading}>
+      <h3>{words.exportHeading}</h3>
       <Tooltip label={words.pageHint}>
         <Button
           variant="light"
           leftSection={<DownloadIcon />}
-          onClick={() => void savePage(name, trained)}
+          onClick={() => void saveModelPage(name, togetherModel)}
         >
           {words.page}
         </Button>
       </Tooltip>
-      {shown && (
+      {shownExample && (
         <Tooltip label={words.card.hint}>
           <Button
             variant="light"
             leftSection={<DownloadIcon />}
-            onClick={() => void saveCard(cardOf(useLab.getState(), trained, shown))}
+            onClick={() =>
+              void saveCard(buildCardContent(useLab.getState(), togetherModel, shownExample))
+            }
           >
             {words.card.save}
           </Button>
         </Tooltip>
       )}
-      <Slot name="modelButtons" slotProps={{ name, trained }} />
+      <Slot name="modelButtons" slotProps={{ name, trained: togetherModel }} />
       <Button
         variant="default"
         leftSection={<DownloadIcon />}
-        onClick={() => save('safetensors', writeSafetensors(trained))}
+        onClick={() => save('safetensors', writeSafetensors(togetherModel))}
       >
         safetensors
       </Button>

@@ -4,10 +4,10 @@ import {
   createShownRun,
   createShownTab,
 } from '../../../../app/base/state.fixture.ts'
-import { cardOf } from './card.ts'
+import { buildCardContent } from './card.ts'
 import { teachTexts } from './texts.ts'
 
-const model: Parameters<typeof cardOf>[1] = {
+const model: Parameters<typeof buildCardContent>[1] = {
   classNames: ['Fish', 'Sun', 'House'],
   imageShape: [32, 32, 3],
 }
@@ -21,14 +21,14 @@ const pictures = [
 const mia = createShownTab('a', 0, { name: 'Mia', pictures })
 const room = { ...createShownRoom([mia, createShownTab('b', 1), createShownTab('c', 2)]), classes }
 
-const sentence = (state: Parameters<typeof cardOf>[0]) => {
-  const { name, taught, others } = cardOf(state, model, shown)
+const sentence = (state: Parameters<typeof buildCardContent>[0]) => {
+  const { name, taught, others } = buildCardContent(state, model, shown)
   return teachTexts.card.taught(name, taught, others)
 }
 
-it('the card to take home says what the model answers, and who taught what to how many', () => {
+it('the result card has the prediction, this tab’s classes and the number of other workers', () => {
   const run = createShownRun(['a', 'b', 'c'], 'finished')
-  expect(cardOf({ room, run }, model, shown)).toMatchObject({
+  expect(buildCardContent({ room, run }, model, shown)).toMatchObject({
     answer: 'House',
     taught: ['Fish'],
     others: 2,

@@ -1,3 +1,8 @@
+/*
+ * Draws a result card that users can save as a PNG file after "Teach it together": a test image,
+ * the model's prediction, and which classes this tab contributed.
+ */
+
 import { downloadFile, headerTexts } from '../../../../app/api/base.ts'
 import { toBitmapUrl } from '../../../../app/api/dashboard.ts'
 import type { LabState } from '../../../../app/api/lab.ts'
@@ -7,26 +12,27 @@ import { teachTexts } from './texts.ts'
 
 const { card: words } = teachTexts
 
-const [WIDTH, HEIGHT, EDGE] = [960, 480, 48]
-const PICTURE = HEIGHT - 2 * EDGE
+const WIDTH = 960
+const HEIGHT = 480
+const MARGIN = 48
+const IMAGE_SIDE = HEIGHT - 2 * MARGIN
 const FONT = 'system-ui, sans-serif'
 
-/** What somebody has to show for having taught a model. */
 export interface CardContent {
   /** name of this tab */
   name: string
-  /** classes of which it had pictures */
+  /** the classes of which it had images */
   taught: readonly string[]
-  /** how many others have trained with it */
+  /** the number of other workers that trained with it */
   others: number
   picture: Uint8Array
   shape: ImageShape
-  /** what the model says about the picture */
+  /** the class that the model predicts for the image */
   answer: string
 }
 
-/** What the card of this tab says, when its model has given these probabilities for the picture. */
-export function cardOf(
+/** Returns the content of this tab's card, for an image and the model's probabilities. */
+export function buildCardContent(
   { room, run }: Pick<LabState, 'room' | 'run'>,
   {
     classNames,
@@ -37,22 +43,22 @@ export function cardOf(
 ): CardContent {
   const self = room.tabs.find((tab) => tab.self)
   const keys = self?.pictures.filter(({ count }) => count > 0).map(({ key }) => key) ?? []
-  // Among simulated workers, one has this tab's pictures. A tab that only watched is none of the
+  // In a simulation, the first worker has this tab's images. A tab that only watched is none of the
   // run's workers.
-  const own = run?.simulation ? run.workers[0]?.id : self?.id
+  const ownWorkerId = run?.simulation ? run.workers[0]?.id : self?.id
   return {
     name: self?.name ?? words.you,
     taught: room.classes
       .filter(({ key, name }) => keys.includes(key) && classNames.includes(name))
       .map(({ name }) => name),
-    others: run?.workers.filter(({ id }) => id !== own).length ?? 0,
+    others: run?.workers.filter(({ id }) => id !== ownWorkerId).length ?? 0,
     picture,
     shape: rowsFrom ? getStoredImageShape(picture) : imageShape,
     answer: classNames[probabilities.indexOf(Math.max(...probabilities))],
   }
 }
 
-/** Saves a picture with the model's answer, and who taught what to how many. */
+/** Draws the card, and downloads it. */
 export async function saveCard({
   name,
   taught,
@@ -69,32 +75,45 @@ export async function saveCard({
   context.fillStyle = '#4263eb'
   context.fillRect(0, 0, WIDTH, 10)
 
-  const drawn = new Image()
-  drawn.src = toBitmapUrl(picture, shape)
-  await drawn.decode()
+  const imageElement = new Image()
+  imageElement.src = toBitmapUrl(picture, shape)
+  await imageElement.decode()
   context.imageSmoothingEnabled = false
-  context.drawImage(drawn, EDGE, EDGE, PICTURE, PICTURE)
+  context.drawImage(imageElement, MARGIN, MARGIN, IMAGE_SIDE, IMAGE_SIDE)
 
-  const left = 2 * EDGE + PICTURE
-  const room = WIDTH - EDGE - left
-  const write = (text: string, top: number, size: number, color: string, weight = 400): number => {
+  const left = 2 * MARGIN + IMAGE_SIDE
+  const textWidth = WIDTH - MARGIN - left
+  // Writes a text with word wrapping, and returns the position of the next line.
+  const writeParagraph = (
+    text: string,
+    top: number,
+    size: number,
+    color: string,
+    weight = 400,
+  ): number => {
     context.font = `${weight} ${size}px ${FONT}`
     context.fillStyle = color
     let line = ''
     for (const word of text.split(' ')) {
-      const longer = line ? `${line} ${word}` : word
-      if (line && context.measureText(longer).width > room) {
-        context.fillText(line, left, top, room)
+      const extendedLine = line ? `${line} ${word}` : word
+      if (line && context.measureText(extendedLine).width > textWidth) {
+        context.fillText(line, left, top, textWidth)
         top += 1.3 * size
         line = word
-      } else line = longer
+      } else line = extendedLine
     }
-    context.fillText(line, left, top, room)
+    context.fillText(line, left, top, textWidth)
     return top + 1.3 * size
   }
-  const below = write(`${answer}!`, EDGE + 56, 64, '#4263eb', 700)
-  const end = write(words.taught(name, taught, others), below + 16, 30, '#1d2129', 600)
-  write(words.kept, end + 8, 22, '#5c6573')
-  write(headerTexts.brand, HEIGHT - EDGE, 20, '#5c6573', 600)
+  const belowAnswer = writeParagraph(`${answer}!`, MARGIN + 56, 64, '#4263eb', 700)
+  const belowCredit = writeParagraph(
+    words.taught(name, taught, others),
+    belowAnswer + 16,
+    30,
+    '#1d2129',
+    600,
+  )
+  writeParagraph(words.kept, belowCredit + 8, 22, '#5c6573')
+  writeParagraph(headerTexts.brand, HEIGHT - MARGIN, 20, '#5c6573', 600)
   downloadFile(`${words.file}.png`, await canvas.convertToBlob())
 }

@@ -1,89 +1,84 @@
 import { rasterizeStrokes, type Stroke } from '../../../../app/api/base.ts'
 import { randomStream } from '../../../../engine/index.ts'
-import { largestPicture } from './own-images.ts'
+import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 
 /*
- * Drawings that the lab makes: for people who cannot draw, and for the simulated friends, with whom
- * one person alone can see what others contribute.
+ * Generates random sketches of a fish, a sun and a house, as strokes in the unit square. They are
+ * examples for users who would rather not draw, and the training data of the simulated workers
+ * ("friends") who join a user who is alone in a room.
  */
 
 type Draw = (random: () => number) => Stroke[]
 
-const between = (random: () => number, least: number, most: number) =>
-  least + (most - least) * random()
+const uniform = (random: () => number, min: number, max: number) => min + (max - min) * random()
 
-/** A closed curve around a center, as unsteady as a hand. */
-function roundish(
+/** Draws a wobbly ellipse, as a hand would. */
+function drawEllipse(
   random: () => number,
   x: number,
   y: number,
   width: number,
   height: number,
 ): Stroke {
-  const [wobble, turn] = [between(random, 0, 0.12), between(random, 0, 6)]
+  const [wobble, phase] = [uniform(random, 0, 0.12), uniform(random, 0, 6)]
   return Array.from({ length: 25 }, (_, i) => {
-    const angle = (i / 24) * 2 * Math.PI + turn
-    const far = 1 + wobble * Math.sin(2 * angle + turn)
-    return [x + width * far * Math.cos(angle), y + height * far * Math.sin(angle)]
+    const angle = (i / 24) * 2 * Math.PI + phase
+    const distance = 1 + wobble * Math.sin(2 * angle + phase)
+    return [x + width * distance * Math.cos(angle), y + height * distance * Math.sin(angle)]
   })
 }
 
-/** The corners of a shape, each a little off. */
-const shaky = (random: () => number, ...corners: [x: number, y: number][]): Stroke =>
-  corners.map(([x, y]) => [x + between(random, -0.025, 0.025), y + between(random, -0.025, 0.025)])
+/** Draws a polyline whose corners are each a little off. */
+const drawPolyline = (random: () => number, ...corners: [x: number, y: number][]): Stroke =>
+  corners.map(([x, y]) => [x + uniform(random, -0.025, 0.025), y + uniform(random, -0.025, 0.025)])
 
-const fish: Draw = (random) => {
-  const [x, y, length, height] = [
-    between(random, 0.42, 0.5),
-    between(random, 0.4, 0.6),
-    between(random, 0.17, 0.26),
-    between(random, 0.09, 0.16),
+const drawFish: Draw = (random) => {
+  const x = uniform(random, 0.42, 0.5)
+  const y = uniform(random, 0.4, 0.6)
+  const length = uniform(random, 0.17, 0.26)
+  const height = uniform(random, 0.09, 0.16)
+  const tailDirection = random() < 0.5 ? -1 : 1
+  const [tailStart, tailEnd] = [
+    x + tailDirection * length,
+    x + tailDirection * (length + uniform(random, 0.12, 0.17)),
   ]
-  const toTail = random() < 0.5 ? -1 : 1
-  const [begin, end] = [x + toTail * length, x + toTail * (length + between(random, 0.12, 0.17))]
   return [
-    roundish(random, x, y, length, height),
-    shaky(random, [begin, y], [end, y - 0.1], [end, y + 0.1], [begin, y]),
+    drawEllipse(random, x, y, length, height),
+    drawPolyline(random, [tailStart, y], [tailEnd, y - 0.1], [tailEnd, y + 0.1], [tailStart, y]),
   ]
 }
 
-const sun: Draw = (random) => {
-  const [x, y, radius] = [
-    between(random, 0.42, 0.58),
-    between(random, 0.42, 0.58),
-    between(random, 0.13, 0.21),
-  ]
-  const rays = Math.round(between(random, 6, 12))
-  const [gap, length, turn] = [
-    between(random, 0.02, 0.07),
-    between(random, 0.09, 0.17),
-    between(random, 0, 1),
-  ]
+const drawSun: Draw = (random) => {
+  const x = uniform(random, 0.42, 0.58)
+  const y = uniform(random, 0.42, 0.58)
+  const radius = uniform(random, 0.13, 0.21)
+  const rays = Math.round(uniform(random, 6, 12))
+  const gap = uniform(random, 0.02, 0.07)
+  const length = uniform(random, 0.09, 0.17)
+  const phase = uniform(random, 0, 1)
   return [
-    roundish(random, x, y, radius, radius),
+    drawEllipse(random, x, y, radius, radius),
     ...Array.from({ length: rays }, (_, i): Stroke => {
-      const angle = ((i + turn) / rays) * 2 * Math.PI + between(random, -0.1, 0.1)
-      const at = (far: number): [number, number] => [
-        x + far * Math.cos(angle),
-        y + far * Math.sin(angle),
+      const angle = ((i + phase) / rays) * 2 * Math.PI + uniform(random, -0.1, 0.1)
+      const toPoint = (distance: number): [number, number] => [
+        x + distance * Math.cos(angle),
+        y + distance * Math.sin(angle),
       ]
-      return [at(radius + gap), at(radius + gap + length * between(random, 0.7, 1.3))]
+      return [toPoint(radius + gap), toPoint(radius + gap + length * uniform(random, 0.7, 1.3))]
     }),
   ]
 }
 
-const house: Draw = (random) => {
-  const [left, right] = [between(random, 0.12, 0.32), between(random, 0.68, 0.88)]
-  const [top, eaves, floor] = [
-    between(random, 0.08, 0.25),
-    between(random, 0.38, 0.52),
-    between(random, 0.75, 0.92),
-  ]
-  const ridge = (left + right) / 2 + between(random, -0.06, 0.06)
-  const overhang = random() < 0.5 ? 0 : between(random, 0.03, 0.08)
+const drawHouse: Draw = (random) => {
+  const [left, right] = [uniform(random, 0.12, 0.32), uniform(random, 0.68, 0.88)]
+  const top = uniform(random, 0.08, 0.25)
+  const eaves = uniform(random, 0.38, 0.52)
+  const floor = uniform(random, 0.75, 0.92)
+  const ridge = (left + right) / 2 + uniform(random, -0.06, 0.06)
+  const overhang = random() < 0.5 ? 0 : uniform(random, 0.03, 0.08)
   const lines = [
-    shaky(random, [left, eaves], [left, floor], [right, floor], [right, eaves]),
-    shaky(
+    drawPolyline(random, [left, eaves], [left, floor], [right, floor], [right, eaves]),
+    drawPolyline(
       random,
       [left - overhang, eaves],
       [ridge, top],
@@ -91,11 +86,11 @@ const house: Draw = (random) => {
       [left - overhang, eaves],
     ),
   ]
-  const width = between(random, 0.08, 0.14)
-  const door = between(random, left + 0.08, right - width - 0.08)
+  const width = uniform(random, 0.08, 0.14)
+  const door = uniform(random, left + 0.08, right - width - 0.08)
   if (random() < 0.6)
     lines.push(
-      shaky(
+      drawPolyline(
         random,
         [door, floor],
         [door, floor - 0.2],
@@ -107,15 +102,19 @@ const house: Draw = (random) => {
 }
 
 /** What the lab can draw, by the name of the class. */
-export const drawers: Readonly<Record<string, Draw>> = { Fish: fish, Sun: sun, House: house }
+export const sketchGenerators: Readonly<Record<string, Draw>> = {
+  Fish: drawFish,
+  Sun: drawSun,
+  House: drawHouse,
+}
 
-/** Drawings of one friend: the same ones whenever somebody asks. */
-export function drawingsOf(name: string, count: number): Uint8Array[] {
+/** Returns rasterized sketches of a class. They are seeded, and so the same on every call. */
+export function generateSketches(name: string, count: number): Uint8Array[] {
   const random = randomStream(1, 'drawings', name)
   return Array.from({ length: count }, () =>
     rasterizeStrokes(
-      drawers[name](() => random.uniform()),
-      largestPicture,
+      sketchGenerators[name](() => random.uniform()),
+      MAX_STORED_IMAGE_SIDE,
     ),
   )
 }

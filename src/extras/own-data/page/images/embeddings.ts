@@ -1,6 +1,6 @@
 /*
- * The backbone in this page: gets it when it is first needed, and lets a thread turn pictures into
- * rows. Rows stay in this tab, like the pictures.
+ * The pretrained backbone in this page: downloads it when it is first needed, and embeds images in
+ * a thread. The embeddings stay in this tab, like the images.
  */
 
 import { proxy } from 'comlink'
@@ -11,75 +11,81 @@ import { startThread } from '../threads.ts'
 
 export type BackboneState =
   | { phase: 'unasked' | 'ready' }
-  /** `bytes` is 0 until a download begins */
-  | { phase: 'loading'; got: number; bytes: number }
+  /** `totalBytes` is 0 until a download begins */
+  | { phase: 'loading'; loadedBytes: number; totalBytes: number }
   | { phase: 'missing'; reason: string }
 
-interface Photos {
-  network: BackboneState
-  /** number of pictures to learn from that have no row yet */
-  waiting: number
+interface BackboneStore {
+  backboneState: BackboneState
+  /** the number of training images that have no embedding yet */
+  pendingCount: number
 }
 
-export const usePhotos = create<Photos>()(() => ({ network: { phase: 'unasked' }, waiting: 0 }))
+export const useBackbone = create<BackboneStore>()(() => ({
+  backboneState: { phase: 'unasked' },
+  pendingCount: 0,
+}))
 
-export const datasetsUrl = (): string => new URL('datasets/', location.href).href
+export const getDatasetsUrl = (): string => new URL('datasets/', location.href).href
 
-/** The rows of pictures, for as long as these exist. */
-export const rows = new WeakMap<Uint8Array, Uint8Array>()
+/** The embedding of each image, for as long as the image exists. */
+export const embeddingByImage = new WeakMap<Uint8Array, Uint8Array>()
 
-/** Versions of pictures with more pixels, which are kept only until the network has seen them. */
-export const sharper = new WeakMap<Uint8Array, Uint8Array>()
+/** Copies of images at the backbone's resolution, which are kept only until they are embedded. */
+export const highResolutionByImage = new WeakMap<Uint8Array, Uint8Array>()
 
 let opening: Promise<ReturnType<typeof startThread>> | null = null
 
-/** Resolves when the network is ready. After a failure, the next call tries again. */
-export function openPhotos(): Promise<ReturnType<typeof startThread>> {
-  opening ??= open()
+/**
+ * Resolves with the backbone's thread when it is ready. After a failure, the next call tries again.
+ */
+export function openBackboneThread(): Promise<ReturnType<typeof startThread>> {
+  opening ??= loadInThread()
   return opening
 }
 
-async function open() {
+async function loadInThread() {
   const thread = startThread()
-  const show = (got: number, bytes: number) =>
-    usePhotos.setState({ network: { phase: 'loading', got, bytes } })
-  show(0, 0)
+  const showProgress = (loadedBytes: number, totalBytes: number) =>
+    useBackbone.setState({ backboneState: { phase: 'loading', loadedBytes, totalBytes } })
+  showProgress(0, 0)
   await thread
-    .run((jobs) => jobs.openBackbone(datasetsUrl(), proxy(show)))
-    .catch((error) => giveUp(thread, error))
-  usePhotos.setState({ network: { phase: 'ready' } })
+    .run((jobs) => jobs.openBackbone(getDatasetsUrl(), proxy(showProgress)))
+    .catch((error) => failBackbone(thread, error))
+  useBackbone.setState({ backboneState: { phase: 'ready' } })
   return thread
 }
 
-function giveUp(thread: ReturnType<typeof startThread>, error: unknown): never {
+function failBackbone(thread: ReturnType<typeof startThread>, error: unknown): never {
   thread.end()
   opening = null
-  usePhotos.setState({ network: { phase: 'missing', reason: getErrorMessage(error) } })
+  useBackbone.setState({ backboneState: { phase: 'missing', reason: getErrorMessage(error) } })
   throw error
 }
 
-/** Resolves with the row of a square picture in color. Rejects with a message for the user. */
-export async function rowOf(picture: Uint8Array): Promise<Uint8Array> {
-  const known = rows.get(picture)
-  if (known) return known
-  const thread = await openPhotos()
-  const seen = sharper.get(picture) ?? picture
-  const row = await thread
-    .run((jobs) => jobs.embed(seen, getStoredImageShape(seen)))
-    .catch((error) => giveUp(thread, error))
-  rows.set(picture, row)
-  sharper.delete(picture)
-  return row
+/** Resolves with the embedding of a square color image. Rejects with a message for the user. */
+export async function embedImage(image: Uint8Array): Promise<Uint8Array> {
+  const cachedEmbedding = embeddingByImage.get(image)
+  if (cachedEmbedding) return cachedEmbedding
+  const thread = await openBackboneThread()
+  const inputImage = highResolutionByImage.get(image) ?? image
+  const embedding = await thread
+    .run((jobs) => jobs.embed(inputImage, getStoredImageShape(inputImage)))
+    .catch((error) => failBackbone(thread, error))
+  embeddingByImage.set(image, embedding)
+  highResolutionByImage.delete(image)
+  return embedding
 }
 
 /**
- * The rows of these pictures, one after the other, as part of `Examples`. If one is missing, the
- * training worker has to look at them itself.
+ * Returns the concatenated embeddings of these images as the field `rows` of `Examples`. If one is
+ * missing, it returns no field, and the training worker embeds the images itself.
  */
-export function withRowsOf(pictures: readonly Uint8Array[]): { rows?: Uint8Array } {
-  const found = pictures.flatMap((picture) => rows.get(picture) ?? [])
-  if (found.length === 0 || found.length < pictures.length) return {}
-  const all = new Uint8Array(found.length * found[0].length)
-  for (const [i, row] of found.entries()) all.set(row, i * row.length)
-  return { rows: all }
+export function collectEmbeddings(images: readonly Uint8Array[]): { rows?: Uint8Array } {
+  const embeddings = images.flatMap((image) => embeddingByImage.get(image) ?? [])
+  if (embeddings.length === 0 || embeddings.length < images.length) return {}
+  const concatenated = new Uint8Array(embeddings.length * embeddings[0].length)
+  for (const [i, embedding] of embeddings.entries())
+    concatenated.set(embedding, i * embedding.length)
+  return { rows: concatenated }
 }

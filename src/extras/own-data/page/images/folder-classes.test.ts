@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
-import { folderClasses } from './folder-classes.ts'
+import { matchFolderClasses } from './folder-classes.ts'
 
 const read = (...paths: string[]) => ({
   pictures: paths.map((path, i) => ({ path, bytes: Uint8Array.of(i) })),
   leftOut: [],
-  beside: [],
+  sideFiles: [],
 })
 const known = [{ key: 'Kitty', name: 'Cat' }]
 
 it('each subfolder of a dropped folder is a class, under its whole name', async () => {
   const long = 'Holiday pictures of class 7b, '
-  const result = await folderClasses(
+  const result = await matchFolderClasses(
     known,
     read(
       `pets/${long}dogs/1.png`,
@@ -31,29 +31,29 @@ it('each subfolder of a dropped folder is a class, under its whole name', async 
   })
 })
 
-it('nothing is taken from a folder that cannot be taken as a whole', async () => {
+it('imports nothing from a folder that cannot be imported completely', async () => {
   const many = Array.from({ length: 64 }, (_, i) => `pets/${i}/1.png`)
-  expect(await folderClasses(known, read(...many))).toBe(
+  expect(await matchFolderClasses(known, read(...many))).toBe(
     'With this folder there would be 65 classes, and a model can learn 64 at most.',
   )
-  expect(await folderClasses([], read('pets/Dog/1.png', 'pets/dog/1.png'))).toContain(
+  expect(await matchFolderClasses([], read('pets/Dog/1.png', 'pets/dog/1.png'))).toContain(
     'Dog and dog differ only in letter case. Rename one folder',
   )
-  expect(await folderClasses([], read('pets/cat/a/1.png', 'pets/dog/a/1.png'))).toContain(
+  expect(await matchFolderClasses([], read('pets/cat/a/1.png', 'pets/dog/a/1.png'))).toContain(
     'pets/cat/a and pets/dog/a have the same name.',
   )
   expect(
-    await folderClasses([], read(`pets/${'x'.repeat(101)}/1.png`, 'pets/dog/1.png')),
+    await matchFolderClasses([], read(`pets/${'x'.repeat(101)}/1.png`, 'pets/dog/1.png')),
   ).toContain('at most 100 characters; this one has 101')
-  expect(await folderClasses([], read('1.png'))).toContain('not in subfolders')
-  expect(await folderClasses([], read())).toContain('no pictures')
+  expect(await matchFolderClasses([], read('1.png'))).toContain('not in subfolders')
+  expect(await matchFolderClasses([], read())).toContain('no pictures')
 })
 
-it('a table among the pictures can say their classes', async () => {
+it('reads the classes from a table among the images', async () => {
   const beside = [{ file: 'pets/train.csv', text: async () => 'id;label\n1;cat\n2;dog\n3;' }]
-  const result = await folderClasses([], {
+  const result = await matchFolderClasses([], {
     ...read('pets/train/1.png', 'pets/train/2.png', 'pets/train/3.png'),
-    beside,
+    sideFiles: beside,
   })
   expect(result).toMatchObject({
     classes: [{ name: 'cat' }, { name: 'dog' }],

@@ -1,3 +1,8 @@
+/*
+ * Finds the classes in a folder of images that the user has dropped, and matches them by name with
+ * the classes that the room already has.
+ */
+
 import { foldName, LabError } from '../../../../engine/index.ts'
 import {
   describeNameClash,
@@ -6,11 +11,13 @@ import {
 } from '../../images/image-folder.ts'
 import { findClasses } from '../../images/image-labels.ts'
 import { checkClassName, MAX_TAUGHT_CLASSES, type TaughtClass } from '../../room/taught-classes.ts'
-import type { DroppedPictures } from './image-files.ts'
+import type { DroppedImages } from './image-files.ts'
 import { teachTexts as words } from './texts.ts'
 
-/** What was dropped on another screen, until that of the pictures is there to take it. */
-export const waitingFiles: File[] = []
+/**
+ * Files that were dropped on another screen. The screen for images imports them once it is shown.
+ */
+export const pendingDroppedFiles: File[] = []
 
 interface FolderClasses {
   /** `key` is null for classes that the room does not have yet */
@@ -21,59 +28,63 @@ interface FolderClasses {
 }
 
 /**
- * The classes in a dropped folder, matched with those of the room. If any part of the folder is
- * unusable, returns a sentence that says why, and nothing is added.
+ * Returns the classes in a dropped folder. If any of them is unusable, it returns a sentence that
+ * says why, and the caller adds nothing.
  */
-export async function folderClasses(
-  known: readonly TaughtClass[],
+export async function matchFolderClasses(
+  roomClasses: readonly TaughtClass[],
   {
     pictures,
     leftOut,
-    beside,
-    folders: given,
-  }: Pick<DroppedPictures, 'pictures' | 'leftOut' | 'beside'> & { folders?: FolderOfClasses },
+    sideFiles,
+    folders: givenFolders,
+  }: Pick<DroppedImages, 'pictures' | 'leftOut' | 'sideFiles'> & { folders?: FolderOfClasses },
 ): Promise<FolderClasses | string> {
   const folders =
-    given ??
-    (await foldersOf(
+    givenFolders ??
+    (await tryFindClasses(
       pictures.map(({ path }) => path),
-      beside,
+      sideFiles,
     ))
   if (typeof folders === 'string') return folders
   if (folders.classes.length === 0) return pictures.length > 0 ? words.noFolders : words.noPictures
   const classes = folders.classes.map(({ name, folder, positions }) => ({
-    key: known.find((taught) => foldName(taught.name) === foldName(name))?.key ?? null,
+    key: roomClasses.find((roomClass) => foldName(roomClass.name) === foldName(name))?.key ?? null,
     name,
     folder,
     pictures: positions.map((position) => pictures[position].bytes),
   }))
-  const alike = describeNameClash(classes.map(({ name }) => name))
-  if (alike !== null) return words.alike(alike)
-  const fresh = classes.filter(({ key }) => key === null)
-  for (const { name } of fresh) {
+  const nameClash = describeNameClash(classes.map(({ name }) => name))
+  if (nameClash !== null) return words.nameClash(nameClash)
+  const newClasses = classes.filter(({ key }) => key === null)
+  for (const { name } of newClasses) {
     const problem = checkClassName(name)
     if (problem !== null) return `${name}: ${problem}`
   }
-  if (known.length + fresh.length > MAX_TAUGHT_CLASSES)
-    return words.tooMany(known.length + fresh.length, MAX_TAUGHT_CLASSES)
-  const outside = folders.unclassifiedPositions.map(
+  if (roomClasses.length + newClasses.length > MAX_TAUGHT_CLASSES)
+    return words.tooManyClasses(roomClasses.length + newClasses.length, MAX_TAUGHT_CLASSES)
+  const unclassifiedFiles = folders.unclassifiedPositions.map(
     (position): LeftOutFile => ({
       file: pictures[position].path,
       why: folders.hasFolders ? 'no class' : 'no label',
     }),
   )
-  const unused = beside
+  const unusedFiles = sideFiles
     .filter(({ file }) => !folders.labelFiles?.includes(file))
     .map(({ file }): LeftOutFile => ({ file, why: 'no image' }))
-  return { classes, leftOut: [...leftOut, ...unused, ...outside], notes: folders.notes ?? [] }
+  return {
+    classes,
+    leftOut: [...leftOut, ...unusedFiles, ...unclassifiedFiles],
+    notes: folders.notes ?? [],
+  }
 }
 
-async function foldersOf(
+async function tryFindClasses(
   paths: readonly string[],
-  beside: DroppedPictures['beside'],
+  sideFiles: DroppedImages['sideFiles'],
 ): Promise<FolderOfClasses | string> {
   try {
-    return await findClasses(paths, beside)
+    return await findClasses(paths, sideFiles)
   } catch (error) {
     if (error instanceof LabError) return `${error.message}.`
     throw error

@@ -10,30 +10,35 @@ import {
 } from '../../../../engine/index.ts'
 import { resizeStoredImage } from '../../images/own-images.ts'
 import { ownDataSource } from '../../loader/index.ts'
-import { drawingsOf } from './drawings.ts'
-import { friendsIn, picturesOfFriends } from './friends.ts'
-import { answersOf } from './taught-models.ts'
-import { adviceOn, teachingRun } from './teaching-run.ts'
+import { generateSketches } from './drawings.ts'
+import { buildFriendShards, listSimulatedFriends } from './friends.ts'
+import { predictWithAllModels } from './taught-models.ts'
+import { buildScratchSettings, checkTeachingReadiness } from './teaching-run.ts'
 
 const classes = ['Fish', 'Sun', 'House'].map((name) => ({ key: name.toLowerCase(), name }))
 const own = createShownTab('a', 0, { pictures: [{ key: 'fish', count: 5 }] })
 const room = { ...createShownRoom([own]), classes }
 
-it('whoever is alone has a friend for each class that this tab has no pictures of', () => {
-  expect(friendsIn(room).map(({ draws }) => draws)).toEqual(['Sun', 'House'])
-  expect(adviceOn(room)).toMatchObject({ workers: 3, missing: null })
+it('a tab that is alone gets a simulated friend for each class of which it has no images', () => {
+  expect(listSimulatedFriends(room).map(({ className: draws }) => draws)).toEqual(['Sun', 'House'])
+  expect(checkTeachingReadiness(room)).toMatchObject({ workers: 3, missing: null })
   const begun = { ...own, pictures: [{ key: 'fish', count: 4 }] }
-  expect(adviceOn({ ...room, tabs: [begun] }).missing, 'four are too few, but not none').toMatch(
-    /^Only tabs with 5 pictures .* Fish/,
-  )
-  expect(adviceOn({ ...room, tabs: [{ ...own, pictures: [] }] }).missing).toMatch(
+  expect(
+    checkTeachingReadiness({ ...room, tabs: [begun] }).blocker,
+    'four are too few, but not none',
+  ).toMatch(/^Only tabs with 5 pictures .* Fish/)
+  expect(checkTeachingReadiness({ ...room, tabs: [{ ...own, pictures: [] }] }).blocker).toMatch(
     /^First draw or take some pictures of Fish/,
   )
   const drewSun = { ...own, pictures: [...own.pictures, { key: 'sun', count: 1 }] }
-  expect(friendsIn({ ...room, tabs: [drewSun] }).map(({ draws }) => draws)).toEqual(['House'])
-  expect(friendsIn({ ...room, tabs: [own, createShownTab('b', 1)] })).toEqual([])
+  expect(
+    listSimulatedFriends({ ...room, tabs: [drewSun] }).map(({ className: draws }) => draws),
+  ).toEqual(['House'])
+  expect(listSimulatedFriends({ ...room, tabs: [own, createShownTab('b', 1)] })).toEqual([])
   // Every object has this property.
-  expect(friendsIn({ ...room, classes: [{ key: 'constructor', name: 'constructor' }] })).toEqual([])
+  expect(
+    listSimulatedFriends({ ...room, classes: [{ key: 'constructor', name: 'constructor' }] }),
+  ).toEqual([])
 })
 
 /** A house as somebody draws it who has never seen those of the friend. */
@@ -55,8 +60,11 @@ const house: Stroke[] = [
 it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', {
   tags: 'long',
 }, async () => {
-  const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
-  const drawn = drawingsOf('Fish', 5).map((picture) =>
+  const config = parseRunConfig({
+    ...buildScratchSettings(['Fish', 'Sun', 'House'], 3, 60),
+    workers: 3,
+  })
+  const drawn = generateSketches('Fish', 5).map((picture) =>
     resizeStoredImage(picture, config.pictureSize),
   )
   const images = new Uint8Array(drawn.length * drawn[0].length)
@@ -66,13 +74,13 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
     run: 'friends',
     config,
     dataAccess: { sources: [ownDataSource] },
-    brought: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
+    brought: [{ images, labels: new Uint8Array(drawn.length) }, ...buildFriendShards(room, config)],
     backend: await openBackend(await chooseBackend('simd')),
     onInsight(insight) {
       if (insight.type === 'models') models.push(toTrainedModel(config, insight.averaged))
     },
   })
-  const { together } = await answersOf(
+  const { together } = await predictWithAllModels(
     { together: models[models.length - 1], own: null, alone: null },
     rasterizeStrokes(house, config.pictureSize),
   )

@@ -1,61 +1,68 @@
+/*
+ * "Friends" are simulated workers with generated sketches. They join a user who is alone in a room,
+ * so that nobody needs a second person to see what federated training adds.
+ */
+
 import type { ShownRoom, ShownTab } from '../../../../app/api/base.ts'
 import type { Examples, RunConfig } from '../../../../engine/index.ts'
 import { resolveOwnImageFormat } from '../../../../engine/index.ts'
-import { drawingsOf } from './drawings.ts'
-import { inShape } from './own-images.ts'
+import { generateSketches } from './drawings.ts'
+import { reshapeStoredImage } from './own-images.ts'
 import { teachTexts } from './texts.ts'
 
-/** What a room needs to know of somebody who brings pictures. */
-export type Person = Pick<
+/** A tab or a friend that has images. */
+export type Participant = Pick<
   ShownTab,
   'id' | 'name' | 'self' | 'pictures' | 'busy' | 'sitsOut' | 'largePicturesSeconds'
 >
 
-interface Friend extends Person {
+interface Friend extends Participant {
   /** name of the class that it has drawn */
-  draws: string
+  className: string
 }
 
-/** What friends draw. Something must be left for the person who is alone. */
-const KNOWN = ['Sun', 'House']
-/** How many drawings each friend has made. */
-const DRAWINGS = 20
+/** The classes that friends draw. "Fish" is left for the user. */
+const FRIEND_CLASSES = ['Sun', 'House']
+const DRAWINGS_PER_FRIEND = 20
 
 /**
- * Whoever is alone in a room has simulated friends, so that nobody needs a second person to see
- * what others contribute: one for each class that a friend can draw and this tab has no pictures
- * of.
+ * Returns one friend for each class that friends can draw and this tab has no images of, or none if
+ * the room has other tabs.
  */
-export function friendsIn({ tabs, classes }: Pick<ShownRoom, 'tabs' | 'classes'>): Friend[] {
-  const [self, ...others] = tabs
-  if (!self || others.length > 0) return []
+export function listSimulatedFriends({
+  tabs,
+  classes,
+}: Pick<ShownRoom, 'tabs' | 'classes'>): Friend[] {
+  const [self, ...otherTabs] = tabs
+  if (!self || otherTabs.length > 0) return []
   return classes
     .filter(
       ({ key, name }) =>
-        KNOWN.includes(name) && !self.pictures.some((own) => own.key === key && own.count > 0),
+        FRIEND_CLASSES.includes(name) &&
+        !self.pictures.some((classCount) => classCount.key === key && classCount.count > 0),
     )
     .map(({ key, name }, i) => ({
       id: `friend ${name}`,
       name: teachTexts.friend(i + 1),
-      draws: name,
+      className: name,
       self: false,
-      pictures: [{ key, count: DRAWINGS }],
+      pictures: [{ key, count: DRAWINGS_PER_FRIEND }],
       busy: false,
       sitsOut: false,
       largePicturesSeconds: null,
     }))
 }
 
-/** The pictures of the friends in a run, one after the other. */
-export const picturesOfFriends = (
+/** Returns the shard of each friend for a run. */
+export const buildFriendShards = (
   room: Pick<ShownRoom, 'tabs' | 'classes'>,
   { classNames, ...format }: RunConfig,
 ): Examples[] =>
-  friendsIn(room).map(({ draws }) => {
-    const drawings = drawingsOf(draws, DRAWINGS).map((picture) =>
-      inShape(picture, resolveOwnImageFormat(format).imageShape),
+  listSimulatedFriends(room).map(({ className }) => {
+    const drawings = generateSketches(className, DRAWINGS_PER_FRIEND).map((image) =>
+      reshapeStoredImage(image, resolveOwnImageFormat(format).imageShape),
     )
     const images = new Uint8Array(drawings.length * drawings[0].length)
     drawings.forEach((drawing, i) => images.set(drawing, i * drawing.length))
-    return { images, labels: new Uint8Array(drawings.length).fill(classNames.indexOf(draws)) }
+    return { images, labels: new Uint8Array(drawings.length).fill(classNames.indexOf(className)) }
   })

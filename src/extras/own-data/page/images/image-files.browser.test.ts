@@ -3,13 +3,13 @@
 import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { getStoredImageShape, resizeStoredImage } from '../../images/own-images.ts'
-import { sharper } from './embeddings.ts'
-import { folderClasses } from './folder-classes.ts'
-import { readPicture, readPictures, withoutZips } from './image-files.ts'
-import { keptForm } from './own-images.ts'
-import { shrunk } from './shrink.ts'
+import { highResolutionByImage } from './embeddings.ts'
+import { matchFolderClasses } from './folder-classes.ts'
+import { expandZipFiles, readDroppedImages, readImageFile } from './image-files.ts'
+import { captureImage } from './own-images.ts'
+import { captureModelImage } from './shrink.ts'
 
-it('keeps pictures in the larger size if they have more pixels, from which the smaller one can be made', async () => {
+it('stores large images in the larger size, from which the smaller one can be derived', async () => {
   const pictureOf = async (side: number) => {
     const canvas = new OffscreenCanvas(side, side)
     const context = canvas.getContext('2d')
@@ -20,16 +20,18 @@ it('keeps pictures in the larger size if they have more pixels, from which the s
     return canvas.convertToBlob()
   }
   const large = await pictureOf(256)
-  const kept = await readPicture(large, keptForm)
-  expect([kept, sharper.get(kept) ?? kept].map((bytes) => getStoredImageShape(bytes)[0])).toEqual([
-    64, 98,
-  ])
-  const small = await readPicture(large, (...source) => shrunk(...source, [32, 32, 3]))
+  const kept = await readImageFile(large, captureImage)
+  expect(
+    [kept, highResolutionByImage.get(kept) ?? kept].map((bytes) => getStoredImageShape(bytes)[0]),
+  ).toEqual([64, 98])
+  const small = await readImageFile(large, (...source) => captureModelImage(...source, [32, 32, 3]))
   expect(resizeStoredImage(kept, 32)).toEqual(small)
-  expect(getStoredImageShape(await readPicture(await pictureOf(30), keptForm))).toEqual([32, 32, 3])
+  expect(getStoredImageShape(await readImageFile(await pictureOf(30), captureImage))).toEqual([
+    32, 32, 3,
+  ])
 })
 
-it('reads JPEG files that lack their end, as far as they go', async () => {
+it('reads truncated JPEG files as far as they go', async () => {
   const canvas = new OffscreenCanvas(90, 60)
   const context = canvas.getContext('2d')
   for (let i = 0; context && i < 5_400; i++) {
@@ -44,7 +46,7 @@ it('reads JPEG files that lack their end, as far as they go', async () => {
     part('a third.jpg', jpeg.size / 3),
     part('nothing.jpg', 2),
   ]
-  const { pictures, leftOut, cutOff } = await readPictures(files)
+  const { pictures, leftOut, truncatedFiles: cutOff } = await readDroppedImages(files)
   expect(pictures.map(({ path }) => path)).toEqual(['whole.jpg', 'without end.jpg'])
   expect(cutOff).toEqual(['without end.jpg'])
   expect(leftOut).toEqual([
@@ -65,8 +67,8 @@ it('reads a ZIP file like the folder in it', async () => {
     'pets/dog/2.png': picture,
     'pets/dog/notes.txt': picture.slice(9),
   })
-  const files = await withoutZips([new File([new Uint8Array(zip)], 'pets.zip')])
-  const found = await folderClasses([], await readPictures(files))
+  const files = await expandZipFiles([new File([new Uint8Array(zip)], 'pets.zip')])
+  const found = await matchFolderClasses([], await readDroppedImages(files))
   if (typeof found === 'string') throw new Error(found)
   expect(found.classes.map(({ name, pictures }) => [name, pictures.length])).toEqual([
     ['cat', 1],
@@ -74,10 +76,10 @@ it('reads a ZIP file like the folder in it', async () => {
   ])
   expect([...found.classes[0].pictures[0].slice(0, 3)]).toEqual([255, 0, 0])
   expect(found.leftOut).toEqual([{ file: 'pets/dog/notes.txt', why: 'no image' }])
-  await expect(withoutZips([new File(['hello'], 'pets.zip')])).rejects.toThrow(
+  await expect(expandZipFiles([new File(['hello'], 'pets.zip')])).rejects.toThrow(
     /^pets\.zip: no ZIP file/,
   )
-  await expect(withoutZips([new File([Uint8Array.of(0x1f, 0x8b)], 'pets.tar.gz')])).rejects.toThrow(
-    /packed as gzip\. Unpack it first/,
-  )
+  await expect(
+    expandZipFiles([new File([Uint8Array.of(0x1f, 0x8b)], 'pets.tar.gz')]),
+  ).rejects.toThrow(/packed as gzip\. Unpack it first/)
 })

@@ -1,3 +1,8 @@
+/*
+ * The store of the images that the user has added in this tab. They are square RGB bytes, and never
+ * leave the tab.
+ */
+
 import { create } from 'zustand'
 import { removeWithUndo, useLab } from '../../../../app/api/lab.ts'
 import {
@@ -15,19 +20,20 @@ import {
 import { getStoredImageShape } from '../../images/own-images.ts'
 import { type Pixels, toModelImage, toStoredImage } from '../../pipeline/scale.ts'
 import type { ImageCounts, TaughtClass } from '../../room/taught-classes.ts'
-import { sharper, withRowsOf } from './embeddings.ts'
-import { pixelsOf } from './shrink.ts'
+import { collectEmbeddings, highResolutionByImage } from './embeddings.ts'
+import { readCentralSquare } from './shrink.ts'
 
-/** Width and height of the largest pictures from which a run can learn. */
-export const largestPicture = ownImageSizes[1]
+/** The side in pixels of the largest images from which a run can learn. */
+export const MAX_STORED_IMAGE_SIDE = ownImageSizes[1]
 
-export const isUsualSize = (side: number): boolean => ownImageSizes.some((size) => size === side)
+export const isStandardImageSize = (side: number): boolean =>
+  ownImageSizes.some((size) => size === side)
 
-/** Whose a picture is, if its file has said so. */
-export const ownerOf = new WeakMap<Uint8Array, string>()
+/** The owner (federated client) of each image, if its file named one. */
+export const ownerByImage = new WeakMap<Uint8Array, string>()
 
-/** One of this tab's own pictures, in the form that models use. */
-export interface OwnPicture {
+/** One of this tab's images, in the form that models use. */
+export interface OwnImage {
   id: number
   /** key of its class */
   key: string
@@ -36,90 +42,96 @@ export interface OwnPicture {
 }
 
 /**
- * Returns an image as this tab keeps it. The backbone sees more than that, so a sharper version
- * waits for it, unless there are too many.
+ * Scales an image for the store. The backbone takes a higher resolution, so by default such a copy
+ * is kept until the image is embedded.
  */
-export function keptForm(
+export function captureImage(
   source: CanvasImageSource,
   width: number,
   height: number,
-  withSharper = true,
+  keepsHighResolution = true,
 ): Uint8Array {
-  return keptPixels(pixelsOf(source, width, height), withSharper)
+  return capturePixels(readCentralSquare(source, width, height), keepsHighResolution)
 }
 
-export function keptPixels(pixels: Pixels, withSharper: boolean): Uint8Array {
-  // If the form asks for an unusual size, as an imported model does, images are kept in that.
+export function capturePixels(pixels: Pixels, keepsHighResolution: boolean): Uint8Array {
+  // If the settings form asks for a non-standard size, as for an imported model, images are stored
+  // in that size.
   const { layers, pictureSize } = useLab.getState().draft
   const side = Math.min(
     MAX_IMAGE_SIZE,
     Number(pictureSize ?? findImportedInputShape(String(layers))?.[0]),
   )
-  const isUnusual = Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isUsualSize(side)
-  const kept = isUnusual ? toModelImage(pixels, [side, side, 3]) : toStoredImage(pixels)
-  if (withSharper) sharper.set(kept, toModelImage(pixels, backbone.input.imageShape))
-  return kept
+  const isCustomSize =
+    Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isStandardImageSize(side)
+  const storedImage = isCustomSize ? toModelImage(pixels, [side, side, 3]) : toStoredImage(pixels)
+  if (keepsHighResolution)
+    highResolutionByImage.set(storedImage, toModelImage(pixels, backbone.input.imageShape))
+  return storedImage
 }
 
-/**
- * This tab's pictures, oldest first. Those of a removed class are kept in case the class returns.
- */
-export const useOwnPictures = create<{ pictures: readonly OwnPicture[] }>()(() => ({
+/** This tab's images, oldest first. Those of a removed class are kept in case the class returns. */
+export const useOwnImages = create<{ pictures: readonly OwnImage[] }>()(() => ({
   pictures: [],
 }))
 
 let lastId = 0
 
-/** @param added as `keptForm` returns them */
-export const addPictures = (key: string, added: readonly Uint8Array[]): void =>
-  restorePictures(added.map((bytes) => ({ key, bytes })))
+/** Adds images to the class with this key. They must come from `captureImage`. */
+export const addOwnImages = (key: string, addedImages: readonly Uint8Array[]): void =>
+  restoreOwnImages(addedImages.map((bytes) => ({ key, bytes })))
 
-export function restorePictures(added: readonly Omit<OwnPicture, 'id'>[]): void {
-  const fresh = added.map(({ key, bytes }): OwnPicture => ({ id: ++lastId, key, bytes }))
-  useOwnPictures.setState(({ pictures }) => ({ pictures: [...pictures, ...fresh] }))
+export function restoreOwnImages(addedImages: readonly Omit<OwnImage, 'id'>[]): void {
+  const newImages = addedImages.map(({ key, bytes }): OwnImage => ({ id: ++lastId, key, bytes }))
+  useOwnImages.setState(({ pictures }) => ({ pictures: [...pictures, ...newImages] }))
 }
 
-/** Removes a picture, which the user can take back. @param told says so */
-export const removePicture = (picture: OwnPicture, told: string): void =>
-  removeWithUndo(useOwnPictures, 'pictures', picture, told)
+/** Removes an image, and shows the message with an offer to undo that. */
+export const removeOwnImage = (image: OwnImage, message: string): void =>
+  removeWithUndo(useOwnImages, 'pictures', image, message)
 
-export function countsOf(
-  pictures: readonly OwnPicture[],
+export function countImagesByClass(
+  pictures: readonly OwnImage[],
   classes: readonly TaughtClass[],
 ): ImageCounts {
   return classes.map(({ key }) => ({
     key,
-    count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0),
+    count: pictures.reduce((count, image) => count + Number(image.key === key), 0),
   }))
 }
 
-export function inShape(data: Uint8Array, shape: ImageShape): Uint8Array {
+export function reshapeStoredImage(data: Uint8Array, shape: ImageShape): Uint8Array {
   const [width, height] = getStoredImageShape(data)
   return String(getStoredImageShape(data)) === String(shape)
     ? data
     : toModelImage({ width, height, data }, shape)
 }
 
-/** This tab's pictures of these classes, with their labels. */
-export function picturesOf(classNames: readonly string[]): { bytes: Uint8Array; label: number }[] {
+/** Returns this tab's images of these classes, with their labels. */
+export function listLabeledImages(
+  classNames: readonly string[],
+): { bytes: Uint8Array; label: number }[] {
   const labels = new Map(
     useLab.getState().room.classes.map(({ key, name }) => [key, classNames.indexOf(name)]),
   )
-  return useOwnPictures
+  return useOwnImages
     .getState()
     .pictures.map(({ key, bytes }) => ({ bytes, label: labels.get(key) ?? -1 }))
     .filter(({ label }) => label >= 0)
 }
 
-/** The images and labels from which this tab's worker learns in a run. */
-export function ownPicturesFor(config: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
-  const [pictures, { imageShape }] = [picturesOf(config.classNames), resolveOwnImageFormat(config)]
+/** Returns the examples from which this tab's worker learns in a run. */
+export function buildOwnImageExamples(
+  config: Pick<RunConfig, 'classNames' | 'pictureSize'>,
+): Examples {
+  const pictures = listLabeledImages(config.classNames)
+  const { imageShape } = resolveOwnImageFormat(config)
   const images = new Uint8Array(pictures.length * countImageBytes(imageShape))
   for (const [i, { bytes }] of pictures.entries())
-    images.set(inShape(bytes, imageShape), i * countImageBytes(imageShape))
+    images.set(reshapeStoredImage(bytes, imageShape), i * countImageBytes(imageShape))
   return {
     images,
     labels: Uint8Array.from(pictures, ({ label }) => label),
-    ...withRowsOf(pictures.map(({ bytes }) => bytes)),
+    ...collectEmbeddings(pictures.map(({ bytes }) => bytes)),
   }
 }

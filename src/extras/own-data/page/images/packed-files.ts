@@ -1,80 +1,105 @@
+/*
+ * Imports dropped "packed" files into the page. These hold many images each: .npz, Parquet, .mat or
+ * LEAF's JSON.
+ */
+
 import { yieldToMessages } from '../../../../engine/index.ts'
 import type { FolderOfClasses, LeftOutFile } from '../../images/image-folder.ts'
 import { isPackedImageFile, readPackedImages } from '../../images/packed/index.ts'
 import { decodeSmallPng } from '../../images/small-png.ts'
 import { describeCropping, type Pixels } from '../../pipeline/scale.ts'
-import { type DroppedPictures, MAX_SHARPER, pathOf, readPicture } from './image-files.ts'
-import { keptPixels, ownerOf } from './own-images.ts'
-import { pixelsOf } from './shrink.ts'
+import {
+  type DroppedImages,
+  getDroppedFilePath,
+  MAX_HIGH_RESOLUTION_IMAGES,
+  readImageFile,
+} from './image-files.ts'
+import { capturePixels, ownerByImage } from './own-images.ts'
+import { readCentralSquare } from './shrink.ts'
 import { teachTexts } from './texts.ts'
 
-/** A page keeps all of its pictures in memory, and stores them for a reload. */
+/**
+ * The limits are low, because a page keeps all its images in memory, and stores them for a reload.
+ */
 const limits = { images: 70_000, bytes: 1_000_000_000 }
-/** Beside more images than these, such as the figures of a README, it is they that are meant. */
+/**
+ * A few plain images, such as the figures of a README, are ignored. With more, they are the data
+ * set.
+ */
 const MAX_OTHER_IMAGES = 4
 
 /**
- * Reads the files with many images among those that were dropped; null if there are none.
+ * Reads the packed files among the dropped ones. Returns null if there are none.
  * @throws LabError `dataset`
  */
 export async function readPackedFiles(
   files: readonly File[],
-  onProgress: (done: number, total: number) => void,
+  onProgress: (doneCount: number, total: number) => void,
 ) {
-  const all = files.map((content) => ({ path: pathOf(content), content }))
-  const are = await Promise.all(all.map(isPackedImageFile))
-  const packed = all.filter((_, i) => are[i])
+  const allFiles = files.map((content) => ({ path: getDroppedFilePath(content), content }))
+  const isPacked = await Promise.all(allFiles.map(isPackedImageFile))
+  const packedFiles = allFiles.filter((_, i) => isPacked[i])
   if (
-    packed.length === 0 ||
-    all.filter(({ path }) => /\.(jpe?g|png|webp|gif|avif|bmp)$/i.test(path)).length >
+    packedFiles.length === 0 ||
+    allFiles.filter(({ path }) => /\.(jpe?g|png|webp|gif|avif|bmp)$/i.test(path)).length >
       MAX_OTHER_IMAGES
   )
     return null
-  const { parts, names, range, notes } = await readPackedImages(packed[0].path, packed, {
+  const { parts, names, range, notes } = await readPackedImages(packedFiles[0].path, packedFiles, {
     limits,
     areFilesOwners: true,
   })
   const total = parts.reduce((count, { labels }) => count + labels.length, 0)
-  const leftOut = all.flatMap(({ path }, i): LeftOutFile[] =>
-    are[i] ? [] : [{ file: path, why: 'no image' }],
+  const leftOut = allFiles.flatMap(({ path }, i): LeftOutFile[] =>
+    isPacked[i] ? [] : [{ file: path, why: 'no image' }],
   )
-  const classes = new Map<string | null, number[]>(names.map((name) => [name, []]))
-  const pictures: DroppedPictures['pictures'] = []
+  const positionsByClass = new Map<string | null, number[]>(names.map((name) => [name, []]))
+  const pictures: DroppedImages['pictures'] = []
   const sizes: { width: number; height: number }[] = []
-  const kept = (pixels: Pixels, { width, height }: (typeof sizes)[0] = pixels) => {
+  const storePixels = (pixels: Pixels, { width, height }: (typeof sizes)[0] = pixels) => {
     sizes.push({ width, height })
-    return keptPixels(pixels, total <= MAX_SHARPER)
+    return capturePixels(pixels, total <= MAX_HIGH_RESOLUTION_IMAGES)
   }
-  const decoded = (file: Uint8Array, small = decodeSmallPng(file)) =>
-    small
-      ? kept(small)
-      : readPicture(new Blob([file.slice()]), (source, width, height) =>
-          kept(pixelsOf(source, width, height), { width, height }),
+  const decodeAndStore = (file: Uint8Array, smallPngPixels = decodeSmallPng(file)) =>
+    smallPngPixels
+      ? storePixels(smallPngPixels)
+      : readImageFile(new Blob([file.slice()]), (source, width, height) =>
+          storePixels(readCentralSquare(source, width, height), { width, height }),
         ).catch(() => null)
-  for (const { file, labels, owners, readImage: imageAt } of parts)
+  for (const { file, labels, owners, readImage } of parts)
     for (const [row, label] of labels.entries()) {
-      const [path, image] = [
-        `${file} row ${row}`,
-        label === null ? null : await imageAt(row, range),
-      ]
-      const bytes = image && ('data' in image ? kept(image) : await decoded(image))
-      if (bytes) classes.get(label)?.push(pictures.push({ path, bytes }) - 1)
+      const path = `${file} row ${row}`
+      const image = label === null ? null : await readImage(row, range)
+      const bytes = image && ('data' in image ? storePixels(image) : await decodeAndStore(image))
+      if (bytes) positionsByClass.get(label)?.push(pictures.push({ path, bytes }) - 1)
       else leftOut.push({ file: path, why: label === null ? 'no label' : 'no image' })
-      if (bytes && owners) ownerOf.set(bytes, owners[row])
+      if (bytes && owners) ownerByImage.set(bytes, owners[row])
+      // Every 200 images, the page gets time to show the progress.
       if (row % 200 > 0) continue
       onProgress(pictures.length, total)
       await yieldToMessages()
     }
   const folders: FolderOfClasses = {
-    classes: names.map((name) => ({ name, folder: name, pictures: classes.get(name) ?? [] })),
+    classes: names.map((name) => ({
+      name,
+      folder: name,
+      positions: positionsByClass.get(name) ?? [],
+    })),
     notes:
       new Set(parts.map(({ split }) => split)).size > 1
-        ? [...notes, teachTexts.usedTogether]
+        ? [...notes, teachTexts.splitIgnored]
         : notes,
     hasFolders: false,
     base: '',
     unclassifiedPositions: [],
     splits: [],
   }
-  return { pictures, leftOut, beside: [], cutOff: [], folders, notes: describeCropping(sizes) }
+  return {
+    pictures,
+    leftOut,
+    sideFiles: [],
+    truncatedFiles: [],
+    folders,
+    notes: describeCropping(sizes),
+  }
 }

@@ -1,76 +1,85 @@
+/*
+ * The store of the image classifiers that the screen "Teach it together" has trained or opened.
+ */
+
 import { create } from 'zustand'
 import { fetchBackbone, readSafetensors, writeSafetensors } from '../../../../cluster/index.ts'
 import { getModelModality, type TrainedModel } from '../../../../engine/index.ts'
 import { classify } from '../../inference/classify.ts'
-import { datasetsUrl, rowOf } from './embeddings.ts'
+import { embedImage, getDatasetsUrl } from './embeddings.ts'
 
-/** The models that “Teach it together” has trained. */
+/** The models of one run. These keys are stored in the browser. */
 export interface TaughtModels {
-  /** the mean of all workers' models, which everybody has taught */
+  /** the average of all workers' models */
   together: TrainedModel
   /** weights of this tab's local model; null if it equals the mean */
   own: Float32Array | null
   /**
-   * weights trained on this tab's pictures alone, to show what the others contributed; null until
+   * weights trained on this tab's images alone, to show what the others contributed; null until
    * that is done, and if there were no others
    */
   alone: Float32Array | null
 }
 
-interface Taught {
+interface TaughtModelsState {
   /** null before the first evaluation of the first model */
   models: TaughtModels | null
   /**
-   * progress of the training on this tab's pictures alone, from 0 to 1; null when it is not running
+   * the progress of the training on this tab's images alone, from 0 to 1; null when it is not
+   * running
    */
   aloneProgress: number | null
   /** a model from a file, from which the next training continues */
-  opened: { name: string; trained: TrainedModel } | null
+  openedModel: { name: string; trained: TrainedModel } | null
 }
 
-export const useTaught = create<Taught>()(() => ({
+export const useTaughtModels = create<TaughtModelsState>()(() => ({
   models: null,
   aloneProgress: null,
-  opened: null,
+  openedModel: null,
 }))
 
 /**
  * Shows a model from a file. The next training continues from it, unless it is forgotten before.
  */
-export const openTaught = (trained: TrainedModel, name: string): void =>
-  useTaught.setState({
+export const openTaughtModel = (trained: TrainedModel, name: string): void =>
+  useTaughtModels.setState({
     models: { together: trained, own: null, alone: null },
-    opened: { name, trained },
+    openedModel: { name, trained },
   })
 
-export const forgetOpened = (): void => useTaught.setState({ opened: null })
+export const forgetOpenedModel = (): void => useTaughtModels.setState({ openedModel: null })
 
-/** The answers of all models for one picture: a probability for each class. */
-export type Answers = Record<'together' | 'own' | 'alone', Float32Array | null>
+/** The class probabilities that each model gives for one image. */
+export type ModelPredictions = Record<'together' | 'own' | 'alone', Float32Array | null>
 
-export async function answersOf(
+export async function predictWithAllModels(
   { together, own, alone }: TaughtModels,
-  picture: Uint8Array,
-): Promise<Answers> {
-  const images = getModelModality(together).needsBackbone ? await rowOf(picture) : picture
-  const ask = async (weights: Float32Array | null) =>
+  image: Uint8Array,
+): Promise<ModelPredictions> {
+  const input = getModelModality(together).needsBackbone ? await embedImage(image) : image
+  const predict = async (weights: Float32Array | null) =>
     weights &&
-    (await classify({ ...together, weights }, images, () => fetchBackbone(datasetsUrl())))
-  return { together: await ask(together.weights), own: await ask(own), alone: await ask(alone) }
+    (await classify({ ...together, weights }, input, () => fetchBackbone(getDatasetsUrl())))
+  return {
+    together: await predict(together.weights),
+    own: await predict(own),
+    alone: await predict(alone),
+  }
 }
 
 /** The models as safetensors files, which later versions of the page can read or refuse. */
-export type KeptModels = Record<keyof TaughtModels, Uint8Array | null>
+export type StoredModels = Record<keyof TaughtModels, Uint8Array | null>
 
-export function packModels({ together, own, alone }: TaughtModels): KeptModels {
+export function serializeTaughtModels({ together, own, alone }: TaughtModels): StoredModels {
   const pack = (weights: Float32Array | null) =>
     weights && writeSafetensors({ ...together, weights })
   return { together: pack(together.weights), own: pack(own), alone: pack(alone) }
 }
 
 /** @throws LabError `model` */
-export function unpackModels(kept: KeptModels): TaughtModels | null {
-  const [together, own, alone] = [kept.together, kept.own, kept.alone].map(
+export function deserializeTaughtModels(storedModels: StoredModels): TaughtModels | null {
+  const [together, own, alone] = [storedModels.together, storedModels.own, storedModels.alone].map(
     (file) => file && readSafetensors(file),
   )
   return together && { together, own: own?.weights ?? null, alone: alone?.weights ?? null }

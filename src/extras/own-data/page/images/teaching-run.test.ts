@@ -3,34 +3,34 @@ import { createShownRoom, createShownTab } from '../../../../app/base/state.fixt
 import { toTrainedModel } from '../../../../cluster/index.ts'
 import { buildBaseModel, parseRunConfig } from '../../../../engine/index.ts'
 import {
-  fineTuningRun,
+  buildFineTuningSettings,
+  buildNextRunSettings,
+  checkBackboneReadiness,
+  chooseImageSize,
   isWorthFineTuning,
-  nextRunIn,
-  photoAdviceOn,
-  pictureSizeIn,
 } from './teaching-run.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
-it('a room looks closely if it wants to and no device that learns is too slow for that', () => {
+it('uses large images on request, unless a tab that trains is too slow for them', () => {
   const fast = createShownTab('a', 0, { pictures, largePicturesSeconds: 2.4 })
   const slow = createShownTab('b', 1, { pictures, largePicturesSeconds: 200 })
-  expect(pictureSizeIn(createShownRoom([fast, slow]), false)).toMatchObject({ size: 32 })
-  expect(pictureSizeIn(createShownRoom([fast]), true)).toEqual({
+  expect(chooseImageSize(createShownRoom([fast, slow]), false)).toMatchObject({ size: 32 })
+  expect(chooseImageSize(createShownRoom([fast]), true)).toEqual({
     size: 64,
     text: expect.stringContaining('about 3 seconds'),
   })
-  expect(pictureSizeIn(createShownRoom([fast, slow]), true)).toEqual({
+  expect(chooseImageSize(createShownRoom([fast, slow]), true)).toEqual({
     size: 32,
     text: expect.stringMatching(/^Tab b would need about 3 minutes/),
   })
   // A tab that only watches may be as slow as it likes.
-  expect(pictureSizeIn(createShownRoom([fast, { ...slow, pictures: [] }]), true)).toMatchObject({
+  expect(chooseImageSize(createShownRoom([fast, { ...slow, pictures: [] }]), true)).toMatchObject({
     size: 64,
   })
 })
 
-it('the backbone is needed in tabs that learn, and tabs of older releases could not even watch', () => {
+it('requires the backbone in tabs that train, and counts tabs of older releases as lacking it', () => {
   const room = createShownRoom([
     createShownTab('a', 0, { pictures, photos: 'ready', self: false }),
     createShownTab('b', 1, { pictures, photos: 'busy' }),
@@ -39,20 +39,23 @@ it('the backbone is needed in tabs that learn, and tabs of older releases could 
     createShownTab('e', 4, { pictures, photos: 'busy', sitsOut: true }),
     createShownTab('f', 5, { photos: undefined }),
   ])
-  expect(photoAdviceOn(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
+  expect(checkBackboneReadiness(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
 })
 
-it('offers fine-tuning for many pictures on which a linear probe errs, in a run of bounded length', () => {
+it('offers a fine-tuning run of bounded length if there are many images and the linear probe makes mistakes', () => {
   expect([
     isWorthFineTuning(510, 0.91),
     isWorthFineTuning(60, 0.8),
     isWorthFineTuning(510, 0.99),
   ]).toEqual([true, false, false])
-  const config = parseRunConfig({ ...fineTuningRun(['cat', 'dog'], 3, 20_000), workers: 3 })
+  const config = parseRunConfig({
+    ...buildFineTuningSettings(['cat', 'dog'], 3, 20_000),
+    workers: 3,
+  })
   expect(config).toMatchObject({ model: 'dinov2-small', learningRate: 0.004, steps: 125 })
 })
 
-it('the next run follows the way of learning, and a model from a file keeps its layers and its size', () => {
+it('builds the next run for the training mode, and keeps the layers and image size of an opened model', () => {
   const classes = ['Cat', 'Dog'].map((name) => ({ key: name, name }))
   const room = {
     ...createShownRoom([
@@ -63,18 +66,18 @@ it('the next run follows the way of learning, and a model from a file keeps its 
     classes,
   }
   const common = { dataset: 'own', classNames: ['Cat', 'Dog'], workers: 2 }
-  expect(nextRunIn(room, { from: 'pixels', size: 32 })).toMatchObject({
+  expect(buildNextRunSettings(room, { from: 'pixels', size: 32 })).toMatchObject({
     ...common,
     model: 'cnn-tiny',
     pictureSize: 32,
   })
-  expect(nextRunIn(room, { from: 'embeddings' })).toMatchObject({
+  expect(buildNextRunSettings(room, { from: 'embeddings' })).toMatchObject({
     ...common,
     model: 'logistic',
     startFrom: 'photos',
     pictureSize: 64,
   })
-  expect(nextRunIn(room, { from: 'fine-tuning' })).toMatchObject({
+  expect(buildNextRunSettings(room, { from: 'fine-tuning' })).toMatchObject({
     ...common,
     model: 'dinov2-small',
     pictureSize: 64,
@@ -82,7 +85,7 @@ it('the next run follows the way of learning, and a model from a file keeps its 
   const config = parseRunConfig({ ...common, model: 'cnn', pictureSize: 64 })
   const { size, stateSize } = buildBaseModel(config)
   const opened = toTrainedModel(config, new Float32Array(size + stateSize))
-  expect(nextRunIn(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({
+  expect(buildNextRunSettings(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({
     model: 'cnn',
     pictureSize: 64,
     startFrom: 'scratch',

@@ -1,3 +1,9 @@
+/*
+ * Chooses the settings of a run on the screen "Teach it together", and checks whether the room has
+ * enough images to start one. A participant is a tab, or a simulated worker ("friend"). In stored
+ * settings and in what tabs announce, "photos" means the pretrained backbone.
+ */
+
 import type { LabState } from '../../../../app/api/lab.ts'
 import {
   countEpochExamples,
@@ -8,21 +14,21 @@ import {
   type TrainedModel,
   toOwnImageSettings,
 } from '../../../../engine/index.ts'
-import { friendsIn, type Person } from './friends.ts'
+import { listSimulatedFriends, type Participant } from './friends.ts'
 import { teachTexts as words } from './texts.ts'
 
-/** Fewest pictures of a class from which a model learns it well. */
-const ENOUGH = 10
-/** Longest time that a room waits for its slowest tab to learn from large pictures. */
-const MAX_SECONDS = 60
+/** With fewer images of a class, the user is advised to add more. */
+const RECOMMENDED_IMAGES_PER_CLASS = 10
+/** Large images are used only if the slowest tab would train on them within this time. */
+const MAX_TRAINING_SECONDS = 60
 const BATCH_SIZE = 16
 
 /**
- * The settings of a run that teaches a model. With three tabs that had 24 pictures each, nearly all
- * of one class, the model recognized 115 of 126 new pictures of apples, bicycles and sunflowers
- * (CIFAR-100), even from scratch. One tab alone reached 83. Training takes seconds on one core.
+ * Returns the settings for training a small CNN from scratch. With three tabs that had 24 images
+ * each, nearly all of one class, it recognized 115 of 126 new images of apples, bicycles and
+ * sunflowers (CIFAR-100). One tab alone reached 83. Training takes seconds on one core.
  */
-export const teachingRun = (
+export const buildScratchSettings = (
   classNames: string[],
   workers: number,
   count: number,
@@ -42,34 +48,38 @@ export const teachingRun = (
 })
 
 /**
- * The same behind the backbone. Pictures are large for tabs that have to look at theirs when the
- * run begins.
+ * Returns the settings for a linear probe on the backbone's embeddings. The images are large, for
+ * tabs that still have to embed theirs when the run begins.
  */
-export const photoRun = (classNames: string[], workers: number, count: number): RunConfigInput => ({
-  ...teachingRun(classNames, workers, count, 64),
+export const buildLinearProbeSettings = (
+  classNames: string[],
+  workers: number,
+  count: number,
+): RunConfigInput => ({
+  ...buildScratchSettings(classNames, workers, count, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
 
-/**
- * Fine-tuning sees each picture so often, and so many in all at most. A core needs a tenth of a
- * second for one.
- */
-const [FINE_TUNING_EPOCHS, MAX_FINE_TUNED] = [3, 6_000]
+const FINE_TUNING_EPOCHS = 3
+/** Limits the examples of all epochs together. A core needs a tenth of a second for one. */
+const MAX_FINE_TUNING_EXAMPLES = 6_000
 
-/** The same with adapters in the backbone. */
-export function fineTuningRun(
+/** Returns the settings for fine-tuning the backbone with LoRA adapters. */
+export function buildFineTuningSettings(
   classNames: string[],
   workers: number,
   count: number,
 ): RunConfigInput {
-  const { schedule: _, ...common } = teachingRun(classNames, workers, count, 64)
+  const { schedule: _, ...baseSettings } = buildScratchSettings(classNames, workers, count, 64)
   const steps = Math.max(
     40,
-    Math.ceil(Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNED) / (workers * BATCH_SIZE)),
+    Math.ceil(
+      Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNING_EXAMPLES) / (workers * BATCH_SIZE),
+    ),
   )
   return {
-    ...common,
+    ...baseSettings,
     model: 'dinov2-small',
     algorithm: { id: 'fedavg', localSteps: 1 },
     optimizer: { id: 'adam' },
@@ -79,33 +89,37 @@ export function fineTuningRun(
 }
 
 /**
- * With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is
- * probably little to gain. Both limits are rules of thumb.
+ * With fewer images, or if the linear probe has reached this accuracy, fine-tuning probably gains
+ * little. Both limits are rules of thumb.
  */
-const [MIN_FINE_TUNED, GOOD_ENOUGH] = [500, 0.95]
+const MIN_IMAGES_FOR_FINE_TUNING = 500
+const GOOD_PROBE_ACCURACY = 0.95
 
 export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean =>
-  count >= MIN_FINE_TUNED && probeAccuracy < GOOD_ENOUGH
+  count >= MIN_IMAGES_FOR_FINE_TUNING && probeAccuracy < GOOD_PROBE_ACCURACY
 
 /** Whether the room's next run can start from the backbone. */
-export interface PhotoAdvice {
-  /** the other tabs that stand in the way */
-  lacking: string[]
+export interface BackboneReadiness {
+  /** the names of the other tabs that cannot use the backbone */
+  tabsWithoutBackbone: string[]
   /**
-   * the other tabs that would train, and are still getting the network or showing it their pictures
+   * the names of the other tabs that would train, and are still downloading the backbone or
+   * embedding
    */
-  busy: string[]
+  busyTabs: string[]
 }
 
-export function photoAdviceOn({ tabs }: LabState['room']): PhotoAdvice {
-  const others = tabs.filter(({ self }) => !self)
-  const namesOf = (some: typeof tabs) => some.map(({ name }) => name)
+export function checkBackboneReadiness({ tabs }: LabState['room']): BackboneReadiness {
+  const otherTabs = tabs.filter(({ self }) => !self)
+  const listNames = (tabList: typeof tabs) => tabList.map(({ name }) => name)
   return {
-    // Tabs of older releases say nothing, and could not even watch.
-    lacking: namesOf(
-      others.filter((tab) => tab.photos === undefined || (learns(tab) && tab.photos === 'missing')),
+    // Tabs of older releases announce no status, and could not even watch such a run.
+    tabsWithoutBackbone: listNames(
+      otherTabs.filter(
+        (tab) => tab.photos === undefined || (wouldTrain(tab) && tab.photos === 'missing'),
+      ),
     ),
-    busy: namesOf(others.filter((tab) => learns(tab) && tab.photos === 'busy')),
+    busyTabs: listNames(otherTabs.filter((tab) => wouldTrain(tab) && tab.photos === 'busy')),
   }
 }
 
@@ -113,72 +127,82 @@ export interface TeachingAdvice {
   /** number of tabs and simulated friends that would train */
   workers: number
   /** why training cannot start yet; null if it can */
-  missing: string | null
+  blocker: string | null
   /** what would make the model better */
   hints: string[]
 }
 
-const total = (pictures: { count: number }[]) => pictures.reduce((sum, { count }) => sum + count, 0)
+const sumCounts = (pictures: { count: number }[]) =>
+  pictures.reduce((sum, { count }) => sum + count, 0)
 
-const learns = ({ pictures, busy, sitsOut }: Person) =>
-  total(pictures) >= MIN_EXAMPLES && !busy && !sitsOut
-
-/** Who would train: the tabs with enough pictures, and simulated friends. */
-const learners = (room: LabState['room']): Person[] =>
-  [...room.tabs, ...friendsIn(room)].filter(learns)
-
-/** How many pictures they have. */
-export const picturesIn = (room: LabState['room']): number =>
-  total(learners(room).flatMap(({ pictures }) => pictures))
+const wouldTrain = ({ pictures, busy, sitsOut }: Participant) =>
+  sumCounts(pictures) >= MIN_EXAMPLES && !busy && !sitsOut
 
 /**
- * Decides from how many pixels of each picture the room learns, and says so. All tabs must learn
- * from the same, so the slowest decides whether they can look closely.
+ * Returns the participants that would train: the tabs with enough images, and simulated friends.
  */
-export function pictureSizeIn(
+const listTrainers = (room: LabState['room']): Participant[] =>
+  [...room.tabs, ...listSimulatedFriends(room)].filter(wouldTrain)
+
+export const countTrainingImages = (room: LabState['room']): number =>
+  sumCounts(listTrainers(room).flatMap(({ pictures }) => pictures))
+
+/**
+ * Chooses the image size, and returns it with an explanation. All tabs must use the same size, so
+ * the slowest decides whether the larger one is possible.
+ */
+export function chooseImageSize(
   room: LabState['room'],
-  closely: boolean,
+  wantsLargeImages: boolean,
 ): { size: RunConfig['pictureSize']; text: string } {
-  if (!closely) return { size: 32, text: words.usualSize }
-  const slowest = learners(room).reduce(
+  if (!wantsLargeImages) return { size: 32, text: words.smallImagesHint }
+  const slowest = listTrainers(room).reduce(
     (slowest, { name, self, largePicturesSeconds: seconds }) =>
       seconds && seconds > slowest.seconds ? { name, self, seconds } : slowest,
     { name: '', self: false, seconds: 0 },
   )
-  return slowest.seconds > MAX_SECONDS
+  return slowest.seconds > MAX_TRAINING_SECONDS
     ? { size: 32, text: words.tooSlow(slowest.self ? null : slowest.name, slowest.seconds) }
-    : { size: 64, text: words.closeSize(slowest.seconds) }
+    : { size: 64, text: words.largeImagesHint(slowest.seconds) }
 }
 
-/** Judges the room's pictures by their numbers. */
-export function adviceOn(room: LabState['room']): TeachingAdvice {
+/** Checks whether the room has enough images of each class. */
+export function checkTeachingReadiness(room: LabState['room']): TeachingAdvice {
   const { classes, tabs } = room
-  const training = learners(room)
+  const trainers = listTrainers(room)
   const counts = classes.map(({ key, name }) => ({
     name,
-    count: total(training.flatMap(({ pictures }) => pictures.filter((own) => own.key === key))),
+    count: sumCounts(
+      trainers.flatMap(({ pictures }) => pictures.filter((ownCount) => ownCount.key === key)),
+    ),
   }))
-  const without = classes.filter((_, i) => counts[i].count === 0)
-  const areBegun = without.every(({ key }) =>
-    tabs.some(({ pictures }) => pictures.some((own) => own.key === key && own.count > 0)),
+  const emptyClasses = classes.filter((_, i) => counts[i].count === 0)
+  // Whether these classes do have images, but only in tabs that would not train.
+  const haveUnusedImages = emptyClasses.every(({ key }) =>
+    tabs.some(({ pictures }) =>
+      pictures.some((ownCount) => ownCount.key === key && ownCount.count > 0),
+    ),
   )
-  const names = without.map(({ name }) => name)
-  const few = counts.filter(({ count }) => count > 0 && count < ENOUGH)
+  const names = emptyClasses.map(({ name }) => name)
+  const smallClasses = counts.filter(
+    ({ count }) => count > 0 && count < RECOMMENDED_IMAGES_PER_CLASS,
+  )
   const self = tabs.find((tab) => tab.self)
-  const own = total(self?.pictures ?? [])
+  const ownCount = sumCounts(self?.pictures ?? [])
+  let blocker: string | null = null
+  if (classes.length < 2) blocker = words.oneClass
+  else if (emptyClasses.length > 0)
+    blocker = haveUnusedImages
+      ? words.tabsHaveTooFew(names, MIN_EXAMPLES)
+      : words.classesWithoutPictures(names)
   return {
-    workers: training.length,
-    missing:
-      classes.length < 2
-        ? words.oneClass
-        : without.length === 0
-          ? null
-          : areBegun
-            ? words.tooFew(names, MIN_EXAMPLES)
-            : words.without(names),
+    workers: trainers.length,
+    blocker,
     hints: [
-      ...few.map(({ name, count }) => words.few(name, count, ENOUGH)),
-      ...(tabs.length > 1 && own < MIN_EXAMPLES ? [words.watch(MIN_EXAMPLES)] : []),
+      ...smallClasses.map(({ name, count }) =>
+        words.smallClassHint(name, count, RECOMMENDED_IMAGES_PER_CLASS),
+      ),
+      ...(tabs.length > 1 && ownCount < MIN_EXAMPLES ? [words.onlyWatching(MIN_EXAMPLES)] : []),
     ],
   }
 }
@@ -186,37 +210,38 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
 /**
  * How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone.
  */
-export type Way =
+export type TrainingMode =
   | { from: 'pixels'; size: RunConfig['pictureSize'] }
   | { from: 'embeddings' }
   | { from: 'fine-tuning' }
 
 /**
- * The settings of the room's next run.
- * @param opened a model from a file, which goes on with its own layers, and with images of the size
- * that it knows
+ * Returns the settings of the room's next run.
+ * @param openedModel a model from a file to continue from, which keeps its layers and its image
+ * size
  */
-export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedModel): RunConfigInput {
-  const about = [
-    room.classes.map(({ name }) => name),
-    learners(room).length,
-    picturesIn(room),
-  ] as const
-  const config =
-    way.from === 'pixels'
-      ? teachingRun(...about, way.size)
-      : way.from === 'embeddings'
-        ? photoRun(...about)
-        : fineTuningRun(...about)
-  const [, workers] = about
-  return opened
+export function buildNextRunSettings(
+  room: LabState['room'],
+  mode: TrainingMode,
+  openedModel?: TrainedModel,
+): RunConfigInput {
+  const classNames = room.classes.map(({ name }) => name)
+  const workers = listTrainers(room).length
+  const imageCount = countTrainingImages(room)
+  let config: RunConfigInput
+  if (mode.from === 'pixels')
+    config = buildScratchSettings(classNames, workers, imageCount, mode.size)
+  else if (mode.from === 'embeddings')
+    config = buildLinearProbeSettings(classNames, workers, imageCount)
+  else config = buildFineTuningSettings(classNames, workers, imageCount)
+  return openedModel
     ? {
         startFrom: 'scratch',
         ...config,
-        model: opened.model,
-        layers: opened.layers,
-        ...pickLoraSettings(opened),
-        ...(!opened.kind && toOwnImageSettings(opened)),
+        model: openedModel.model,
+        layers: openedModel.layers,
+        ...pickLoraSettings(openedModel),
+        ...(!openedModel.kind && toOwnImageSettings(openedModel)),
         workers,
       }
     : { ...config, workers }

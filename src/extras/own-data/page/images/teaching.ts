@@ -1,3 +1,10 @@
+/*
+ * The background work for the screen "Teach it together", where the tabs of a room train a
+ * classifier on their own images. It announces this tab's image counts to the room, collects the
+ * trained models, trains a "solo" model on this tab's images alone for comparison, and stores
+ * everything for a reload.
+ */
+
 import { isActive, type ShownRoom, type ShownRun, throttle } from '../../../../app/api/base.ts'
 import type { SimulationControls } from '../../../../app/api/lab.ts'
 import {
@@ -22,171 +29,194 @@ import {
 import { DEFAULT_ROOM } from '../../../../p2p/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
 import { nameClass, type TaughtClass } from '../../room/taught-classes.ts'
+import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
-import { mayBeTakenAlong } from '../taken-along.ts'
-import { keepLooking, photosSaid } from './embedding.ts'
-import { rows, usePhotos } from './embeddings.ts'
-import { friendsIn } from './friends.ts'
-import { countsOf, ownerOf, ownPicturesFor, restorePictures, useOwnPictures } from './own-images.ts'
-import { type KeptModels, packModels, unpackModels, useTaught } from './taught-models.ts'
-import { teachingRun } from './teaching-run.ts'
+import { getBackboneStatus, startBackgroundEmbedding } from './background-embedding.ts'
+import { embeddingByImage, useBackbone } from './embeddings.ts'
+import { listSimulatedFriends } from './friends.ts'
+import {
+  buildOwnImageExamples,
+  countImagesByClass,
+  ownerByImage,
+  restoreOwnImages,
+  useOwnImages,
+} from './own-images.ts'
+import {
+  deserializeTaughtModels,
+  type StoredModels,
+  serializeTaughtModels,
+  useTaughtModels,
+} from './taught-models.ts'
+import { buildScratchSettings } from './teaching-run.ts'
 import { teachTexts } from './texts.ts'
 
 /**
- * Pictures may arrive by the dozen, so they are counted only this often, and stored when none has
- * come for as long.
+ * Images may arrive by the dozen, so announcing their counts is throttled, and storing them
+ * debounced, by this time.
  */
 const REPORT_EVERY_MS = 400
 
-/**
- * Tells the room how many pictures this tab has, but never which. Also collects the trained models,
- * and stores both for a reload of the tab.
- */
-export async function keepTeaching(tab: Tab, solo: SimulationControls): Promise<void> {
+/** Restores what this tab has stored, and starts the subscriptions. */
+export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): Promise<void> {
   const { coordinator } = tab
-  useInsight.subscribe(takeModels)
-  takeModels(useInsight.getState())
-  showSolo(solo)
-  useLab.subscribe(({ run }, before) => {
-    if (run?.phase === before.run?.phase && run?.id === before.run?.id) return
-    const active: boolean = isActive(run)
-    if (active) solo.forget()
-    else if (run?.phase === 'finished' && before.run?.id === run.id && hasTaught(run)) {
-      const together = useTaught.getState().models?.together
+  useInsight.subscribe(showReportedModels)
+  showReportedModels(useInsight.getState())
+  showSoloRun(soloRun)
+  useLab.subscribe(({ run }, previous) => {
+    if (run?.phase === previous.run?.phase && run?.id === previous.run?.id) return
+    const isRunning: boolean = isActive(run)
+    if (isRunning) soloRun.forget()
+    else if (
+      run?.phase === 'finished' &&
+      previous.run?.id === run.id &&
+      hasTrainedOnOwnImages(run)
+    ) {
+      const together = useTaughtModels.getState().models?.together
       if (together) getModelRelay(tab).share(together)
-      // A shard of `lab run` is not among the page's pictures, and its worker is still to be saved.
+      // No solo run follows a run from `lab run`: its shard is not among the page's images, and its
+      // worker has yet to be saved.
       if (run.workers.length > 1 && !tab.haveShards)
-        solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
+        soloRun.start(toSoloConfig(run.config), undefined, [buildOwnImageExamples(run.config)])
     }
   })
 
-  const kept = await keptPictures().catch(logIgnored('storage', 'reading stored images'))
-  for (const { bytes, row, owner } of kept?.pictures ?? []) {
-    if (row) rows.set(bytes, row)
-    if (owner) ownerOf.set(bytes, owner)
+  const storedState = await readStoredState().catch(logIgnored('storage', 'reading stored images'))
+  for (const { bytes, row, owner } of storedState?.pictures ?? []) {
+    if (row) embeddingByImage.set(bytes, row)
+    if (owner) ownerByImage.set(bytes, owner)
   }
-  restorePictures(kept?.pictures ?? [])
-  // Earlier releases led every browser to the lobby.
-  const isHere = ({ name, isHome }: ShownRoom) =>
-    kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
-  if (kept && isHere(useLab.getState().room)) {
-    if (kept.models) bringBackModels(kept.models)
-    // Somebody who has never trained would otherwise see the first screen instead of what they have
-    // drawn.
-    if (kept.classes.length > 0) leaveStartPage()
+  restoreOwnImages(storedState?.pictures ?? [])
+  // Earlier releases put every browser into DEFAULT_ROOM, so data from there belongs to this
+  // browser's home room.
+  const isStoredRoom = ({ name, isHome }: ShownRoom) =>
+    storedState?.room === name || (isHome && storedState?.room === DEFAULT_ROOM)
+  if (storedState && isStoredRoom(useLab.getState().room)) {
+    if (storedState.models) restoreModels(storedState.models)
+    // A user who has never trained would otherwise see the start page instead of the restored
+    // images.
+    if (storedState.classes.length > 0) leaveStartPage()
   }
-  const report = throttle(REPORT_EVERY_MS, () => {
+  const announceCounts = throttle(REPORT_EVERY_MS, () => {
     coordinator.updateAbout({
-      pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes),
-      photos: photosSaid(),
+      pictures: countImagesByClass(
+        useOwnImages.getState().pictures,
+        useLab.getState().room.classes,
+      ),
+      photos: getBackboneStatus(),
     })
   })
-  const keep = () => {
+  const saveState = () => {
     const { name, classes } = useLab.getState().room
-    const { pictures } = useOwnPictures.getState()
-    const { models } = useTaught.getState()
-    const own = pictures.map(({ key, bytes }) => ({
+    const { pictures } = useOwnImages.getState()
+    const { models } = useTaughtModels.getState()
+    const storedImages = pictures.map(({ key, bytes }) => ({
       key,
       bytes,
-      row: rows.get(bytes),
-      owner: ownerOf.get(bytes),
+      row: embeddingByImage.get(bytes),
+      owner: ownerByImage.get(bytes),
     }))
-    void keepPictures({
+    void writeStoredState({
       room: name,
       classes,
-      pictures: own,
-      ...(models && { models: packModels(models) }),
+      pictures: storedImages,
+      ...(models && { models: serializeTaughtModels(models) }),
     })
   }
-  let pause: ReturnType<typeof setTimeout> | undefined
-  const reportSoon = () => {
-    // Storing writes all pictures anew. With hundreds, the page would do little else while more of
-    // them come.
-    clearTimeout(pause)
-    pause = setTimeout(keep, REPORT_EVERY_MS)
-    report()
+  let saveTimer: ReturnType<typeof setTimeout> | undefined
+  const announceAndSave = () => {
+    // Storing rewrites all images. With hundreds, the page would do little else while more of them
+    // come.
+    clearTimeout(saveTimer)
+    saveTimer = setTimeout(saveState, REPORT_EVERY_MS)
+    announceCounts()
   }
-  // This comes first, so that the room hears of new pictures and of the wait for their rows
+  // This subscribes first, so that the room hears of new images and of their pending embedding
   // together.
-  keepLooking()
-  useOwnPictures.subscribe(reportSoon)
-  usePhotos.subscribe((now, before) => photosSaid(now) !== photosSaid(before) && reportSoon())
-  // Every evaluation of a run brings new models. Only the last ones are stored, because all
-  // pictures are written with them.
-  useTaught.subscribe(
-    ({ models }, before) => models !== before.models && !isActive(useLab.getState().run) && keep(),
+  startBackgroundEmbedding()
+  useOwnImages.subscribe(announceAndSave)
+  useBackbone.subscribe(
+    (current, previous) =>
+      getBackboneStatus(current) !== getBackboneStatus(previous) && announceAndSave(),
+  )
+  // Every evaluation of a run brings new models. Only the final ones are stored, because all images
+  // are rewritten with them.
+  useTaughtModels.subscribe(
+    ({ models }, previous) =>
+      models !== previous.models && !isActive(useLab.getState().run) && saveState(),
   )
   useLab.subscribe(
-    ({ run }, before) =>
-      before.run?.config.dataset === 'own' && isActive(before.run) && !isActive(run) && keep(),
+    ({ run }, previous) =>
+      previous.run?.config.dataset === 'own' &&
+      isActive(previous.run) &&
+      !isActive(run) &&
+      saveState(),
   )
 
   let hasMeasured = false
   let hasEntered = false
-  const follow = (state: LabState, before: readonly TaughtClass[]) => {
+  const handleRoomChange = (state: LabState, previous: readonly TaughtClass[]) => {
     const { room } = state
     if (!hasEntered && room.phase === 'open') {
       hasEntered = true
-      if (kept && isHere(room) && room.classes.length === 0 && room.tabs.length === 1)
-        bringBack(coordinator, kept)
+      if (storedState && isStoredRoom(room) && room.classes.length === 0 && room.tabs.length === 1)
+        restoreClasses(coordinator, storedState)
     }
-    if (room.classes === before) return
-    reportSoon()
+    if (room.classes === previous) return
+    announceAndSave()
     if (room.classes.length > 0 && !hasMeasured) {
       hasMeasured = true
-      // Every device has a CPU.
-      const large = parseRunConfig({
-        ...teachingRun(['one', 'another'], 1, 100, 64),
+      // Measures how long this tab would train on large images, on the CPU, which every device has.
+      const largeImageConfig = parseRunConfig({
+        ...buildScratchSettings(['one', 'another'], 1, 100, 64),
         workers: 1,
         backend: 'simd',
       })
-      runInThread((jobs) => jobs.measurePace(large, { kind: 'simulated' }, 1)).then(
+      runInThread((jobs) => jobs.measurePace(largeImageConfig, { kind: 'simulated' }, 1)).then(
         ({ speed }) =>
           coordinator.updateAbout({
-            largePicturesSeconds: countTrainedExamples(large) * speed.secondsPerImage,
+            largePicturesSeconds: countTrainedExamples(largeImageConfig) * speed.secondsPerImage,
           }),
         // A device that cannot train on its CPU says nothing about its speed.
         logIgnored('backend', 'measuring the CPU’s speed'),
       )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
-    if (before.length === 0 && room.classes.length > 0 && mayBeTakenAlong(state)) {
+    if (previous.length === 0 && room.classes.length > 0 && canFollowOtherTab(state)) {
       showScreen('teach')
-      addToLog('info', teachTexts.begun(room.classes.map(({ name }) => name)))
+      addToLog('info', teachTexts.teachingBegun(room.classes.map(({ name }) => name)))
     }
   }
-  useLab.subscribe((state, { room }) => follow(state, room.classes))
-  follow(useLab.getState(), [])
+  useLab.subscribe((state, { room }) => handleRoomChange(state, room.classes))
+  handleRoomChange(useLab.getState(), [])
 }
 
 /**
- * After a room has taught a model, this tab trains once more with its own pictures alone, for
- * comparison. No other tab hears of it, and the next run of the room takes its place. An epoch
- * stays as long as it was for each worker in the room's run.
+ * Returns the settings of the solo run. No other tab hears of it, and the room's next run cancels
+ * it. An epoch stays as long as it was for each worker in the room's run.
  */
-const aloneIn = (config: RunConfig): RunConfig => ({
+const toSoloConfig = (config: RunConfig): RunConfig => ({
   ...config,
   workers: 1,
   trainImages: Math.max(10, Math.floor(config.trainImages / config.workers)),
   evaluateEvery: 0,
 })
 
-function showSolo(solo: SimulationControls): void {
-  solo.listen({
+function showSoloRun(soloRun: SimulationControls): void {
+  soloRun.listen({
     onState(run) {
       useLab.setState({ hasBackgroundRun: isActive(run) })
-      useTaught.setState(({ aloneProgress }) => ({
+      useTaughtModels.setState(({ aloneProgress }) => ({
         aloneProgress: isActive(run) ? (aloneProgress ?? 0) : null,
       }))
     },
     onMetrics(events) {
-      const step = events.findLast((one) => one.type === 'step')?.step
-      const steps = solo.getState()?.config.steps
-      if (step && steps) useTaught.setState({ aloneProgress: step / steps })
+      const step = events.findLast((event) => event.type === 'step')?.step
+      const steps = soloRun.getState()?.config.steps
+      if (step && steps) useTaughtModels.setState({ aloneProgress: step / steps })
     },
     onInsight(_, insight) {
       if (insight.type === 'models')
-        useTaught.setState(({ models }) => ({
+        useTaughtModels.setState(({ models }) => ({
           models: models && { ...models, alone: insight.own },
         }))
     },
@@ -194,7 +224,7 @@ function showSolo(solo: SimulationControls): void {
 }
 
 /** Restores the classes of a room whose only tab was reloaded. */
-function bringBack(coordinator: RunCoordinator, { classes }: KeptPictures): void {
+function restoreClasses(coordinator: RunCoordinator, { classes }: StoredTeachingState): void {
   for (const { key, name } of classes)
     nameClass(coordinator, key, name).catch(logIgnored('data', 'restoring a class'))
 }
@@ -203,73 +233,71 @@ function bringBack(coordinator: RunCoordinator, { classes }: KeptPictures): void
  * Shows the models from before a reload, unless the page has a newer one or cannot read them any
  * more.
  */
-function bringBackModels(kept: KeptModels): void {
+function restoreModels(storedModels: StoredModels): void {
   try {
-    const models = unpackModels(kept)
-    const newer = useTaught.getState().models
-    useTaught.setState({ models })
-    if (newer) takeShared(newer.together)
+    const models = deserializeTaughtModels(storedModels)
+    const newerModels = useTaughtModels.getState().models
+    useTaughtModels.setState({ models })
+    if (newerModels) receiveImageModel(newerModels.together)
   } catch (error) {
     addToLog('info', teachTexts.modelLost(getErrorMessage(error)))
   }
 }
 
 /**
- * Takes this tab's model and the mean of all models, which its worker reports at each evaluation.
+ * Shows this tab's model and the average of all models, which its worker reports at each
+ * evaluation.
  */
-function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>): void {
+function showReportedModels({ run: id, models }: ReturnType<typeof useInsight.getState>): void {
   const { run } = useLab.getState()
-  const last = [...models.values()].at(-1)
-  if (!last || run?.id !== id || run.config.dataset !== 'own') return
-  useTaught.setState({
+  const latestModels = [...models.values()].at(-1)
+  if (!latestModels || run?.id !== id || run.config.dataset !== 'own') return
+  useTaughtModels.setState({
     models: {
-      together: buildShownModel(run, last.averaged),
-      own: findDistinctLocalModel(last),
+      together: buildShownModel(run, latestModels.averaged),
+      own: findDistinctLocalModel(latestModels),
       alone: null,
     },
   })
 }
 
 /**
- * Takes the model of a run in which this tab did not train. A tab that was reloaded has it already,
- * and its own ones too.
+ * Shows the model of a run in which this tab did not train. A reloaded tab may have it already, and
+ * then keeps its local and solo models too.
  */
-export function takeShared(together: TrainedModel): void {
-  const known = useTaught.getState().models?.together.weights
+export function receiveImageModel(together: TrainedModel): void {
+  const knownWeights = useTaughtModels.getState().models?.together.weights
   const isKnown =
-    known?.length === together.weights.length &&
-    known.every((weight, i) => weight === together.weights[i])
-  if (!isKnown) useTaught.setState({ models: { together, own: null, alone: null } })
+    knownWeights?.length === together.weights.length &&
+    knownWeights.every((weight, i) => weight === together.weights[i])
+  if (!isKnown) useTaughtModels.setState({ models: { together, own: null, alone: null } })
 }
 
-/** Whether this run has trained a model on this tab's pictures. */
-function hasTaught({ config, workers, simulation }: ShownRun): boolean {
+/** Returns whether this run has trained a model on this tab's images. */
+function hasTrainedOnOwnImages({ config, workers, simulation }: ShownRun): boolean {
   const { room } = useLab.getState()
-  const isHere = simulation
-    ? friendsIn(room).length > 0
+  const hasTakenPart = simulation
+    ? listSimulatedFriends(room).length > 0
     : workers.some(({ id }) => room.tabs.some((tab) => tab.self && tab.id === id))
-  return config.dataset === 'own' && isHere
+  return config.dataset === 'own' && hasTakenPart
 }
 
-/**
- * A tab's own pictures, the room's classes and the models that it taught, stored for a reload of
- * the tab.
- */
-interface KeptPictures {
+/** A tab's images, the room's classes and the trained models, as they are stored for a reload. */
+interface StoredTeachingState {
   /** the room that has the classes */
   room: string
   classes: readonly TaughtClass[]
-  /** `row` is absent until the backbone has seen the picture */
+  /** `row` is the image's embedding, and absent until that has been computed */
   pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array; owner?: string }[]
   /** undefined before the first model */
-  models?: KeptModels
+  models?: StoredModels
 }
 
-const store = new TabStore<KeptPictures>(storeNames.images, teachTexts.yours)
+const store = new TabStore<StoredTeachingState>(storeNames.images, teachTexts.storedDataName)
 
-/** Returns the pictures that this tab has stored. Rejects if the browser stores nothing. */
-const keptPictures = (): Promise<KeptPictures | undefined> => store.get()
+/** Returns what this tab has stored. Rejects if the browser stores nothing. */
+const readStoredState = (): Promise<StoredTeachingState | undefined> => store.get()
 
-/** Stores this tab's pictures and models in place of earlier ones. */
-const keepPictures = (kept: KeptPictures): Promise<void> =>
-  store.put(kept.pictures.length + kept.classes.length === 0 && !kept.models ? null : kept)
+/** Replaces what this tab has stored. */
+const writeStoredState = (state: StoredTeachingState): Promise<void> =>
+  store.put(state.pictures.length + state.classes.length === 0 && !state.models ? null : state)

@@ -1,29 +1,34 @@
+/*
+ * The texts of the screen "Teach it together". It is for pupils, so it says "pictures" for images,
+ * "photo network" for the pretrained backbone, and "friends" for simulated workers.
+ */
+
 import { entryTexts } from '../entry-texts.ts'
 
-const pictures = (count: number) =>
+const formatPictureCount = (count: number) =>
   `${count.toLocaleString('en-US')} ${count === 1 ? 'picture' : 'pictures'}`
-/** Rounded, because it is measured within a moment. */
-const duration = (seconds: number) =>
+/** The duration is rounded, because it is estimated from a very short measurement. */
+const formatDuration = (seconds: number) =>
   seconds < 90
     ? `${Math.ceil(seconds)} ${seconds <= 1 ? 'second' : 'seconds'}`
     : `${Math.round(seconds / 60)} minutes`
-const listed = (names: readonly string[]) => new Intl.ListFormat('en').format(names)
+const formatList = (names: readonly string[]) => new Intl.ListFormat('en').format(names)
 
-const some = (tabs: readonly string[]) => (tabs.length > 3 ? `${tabs.length} tabs` : listed(tabs))
+const formatTabs = (tabs: readonly string[]) =>
+  tabs.length > 3 ? `${tabs.length} tabs` : formatList(tabs)
 
-/** “Teach it together”: a model of everybody's own pictures. */
 export const teachTexts = {
   ...entryTexts.images,
   private: 'Your pictures never leave this tab. Only what the model learns from them is shared.',
-  begun: (names: readonly string[]) =>
-    `This room is teaching a model to recognize ${listed(names)}.`,
+  teachingBegun: (names: readonly string[]) =>
+    `This room is teaching a model to recognize ${formatList(names)}.`,
 
   classes: 'Classes',
-  ask: 'What should the model recognize?',
-  askTeacher:
+  firstClassesHeading: 'What should the model recognize?',
+  teacherChoosesClasses:
     'Your teacher chooses what the model will recognize. Then you can bring pictures here.',
-  steered: 'Your teacher starts the training.',
-  askMore:
+  teacherStarts: 'Your teacher starts the training.',
+  firstClassesHint:
     'Choose an example, or name your own classes. Everyone in the room sees them and can add more.',
   examples: [
     ['Fish', 'Sun', 'House'],
@@ -34,28 +39,28 @@ export const teachTexts = {
   newClass: 'New class',
   newClassExample: 'for example Rock',
   add: 'Add class',
-  nameOf: (name: string) => `Name of class ${name}`,
+  classNameLabel: (name: string) => `Name of class ${name}`,
   remove: (name: string) => `Remove class ${name}`,
   removeTitle: (name: string) => `Remove ${name} for everyone?`,
   removeText: (count: number) =>
-    `The room has ${pictures(count)} of this class. They come back if someone adds a class with the same name.`,
+    `The room has ${formatPictureCount(count)} of this class. They come back if someone adds a class with the same name.`,
   removeNow: 'Remove',
   keep: 'Keep',
 
   camera: 'Camera',
   closeCamera: 'Close',
   draw: 'Draw',
-  paperFor: (name: string) => `Paper to draw ${name} on`,
-  paper: 'Paper to draw on',
-  wipe: 'Clear',
-  keepDrawing: 'Add',
+  padLabelFor: (name: string) => `Paper to draw ${name} on`,
+  padLabel: 'Paper to draw on',
+  clearDrawing: 'Clear',
+  addDrawing: 'Add',
   example: 'Example',
   exampleHint: 'Let the lab draw one for you',
   whichCamera: 'Which camera',
-  someCamera: (number: number) => `Camera ${number}`,
+  unnamedCamera: (number: number) => `Camera ${number}`,
   opening: 'Opening the camera…',
-  hold: 'Hold to take pictures',
-  cameraOf: (name: string) => `Camera for ${name}`,
+  holdToCapture: 'Hold to take pictures',
+  cameraLabel: (name: string) => `Camera for ${name}`,
   noCamera: 'No camera was found. Drop or choose picture files instead.',
   cameraRefused:
     'This page is not allowed to use the camera. Allow it in the address bar, or drop picture files instead.',
@@ -67,46 +72,48 @@ export const teachTexts = {
   noCameraOnIphone:
     'This page came by http, where iPhones and iPads have no camera. Choose files instead: you can then take a photo or pick some from your library.',
   files: 'Files',
-  filesOf: (name: string) => `Picture files of ${name}`,
+  filesLabel: (name: string) => `Picture files of ${name}`,
   dropHint: 'You can also drop or paste pictures here.',
   folder: 'Folder',
   folderHint:
     'Drop or choose a folder that has one subfolder for each class. You can also drop a ZIP file of it, or a data set as .npz, Parquet, .mat or LEAF’s JSON.',
-  usedTogether:
+  splitIgnored:
     'Training and test images are used together here, and a fifth of all is set aside to test',
   scaledTwice: (count: number, side: number) =>
-    `This page has kept ${pictures(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
+    `This page has kept ${formatPictureCount(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
   notMeasured:
     'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
   unpacking: 'Opening the files',
-  reading: (done: number, total: number) =>
-    `Reading file ${done.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
+  reading: (progress: number, total: number) =>
+    `Reading file ${progress.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
   added: (classes: readonly { name: string; folder: string; pictures: readonly unknown[] }[]) =>
-    `Added ${listed(
+    `Added ${formatList(
       classes.map(
         ({ name, folder, pictures: { length } }) =>
-          `${pictures(length)} of ${name}${folder === name ? '' : ` (${folder})`}`,
+          `${formatPictureCount(length)} of ${name}${folder === name ? '' : ` (${folder})`}`,
       ),
     )}.`,
   noFolders: 'These files are not in subfolders. Drop them onto their class instead.',
   noPictures: 'There are no pictures in this folder that can be opened.',
-  alike: (sentence: string) => `${sentence}. Rename one folder, or put their pictures together.`,
-  tooMany: (count: number, most: number) =>
-    `With this folder there would be ${count} classes, and a model can learn ${most} at most.`,
+  nameClash: (sentence: string) =>
+    `${sentence}. Rename one folder, or put their pictures together.`,
+  tooManyClasses: (count: number, max: number) =>
+    `With this folder there would be ${count} classes, and a model can learn ${max} at most.`,
   more: (count: number) => `and ${count.toLocaleString('en-US')} more`,
-  picturesOf: (name: string) => `Your pictures of ${name}`,
+  thumbnailsLabel: (name: string) => `Your pictures of ${name}`,
   removedPicture: (name: string) => `Removed a picture of ${name}.`,
   removeHint: 'Remove this picture',
   removePicture: (name: string, number: number) => `Remove picture ${number} of ${name}`,
-  count: pictures,
+  count: formatPictureCount,
 
-  people: 'Who has how many',
-  peopleHelp: 'Tabs only tell each other how many pictures they have of each class.',
+  countsTitle: 'Who has how many',
+  countsHelp: 'Tabs only tell each other how many pictures they have of each class.',
   friend: (number: number) => `friend ${number}`,
-  friendsHelp: (things: readonly string[]) =>
-    `You are alone, so simulated friends have drawn ${listed(things)}. Draw something else, and train with them.`,
+  friendsHelp: (classNames: readonly string[]) =>
+    `You are alone, so simulated friends have drawn ${formatList(classNames)}. Draw something else, and train with them.`,
   all: 'all',
-  countOf: (who: string, count: number, name: string) => `${who}: ${pictures(count)} of ${name}`,
+  countCell: (tabName: string, count: number, name: string) =>
+    `${tabName}: ${formatPictureCount(count)} of ${name}`,
 
   train: 'Train',
   trainTogether: 'Train together',
@@ -114,28 +121,28 @@ export const teachTexts = {
   stop: 'Stop',
   progress: 'Progress of the training',
   preparing: 'Getting ready…',
-  training: (tabs: number, done: string) =>
-    `${tabs === 1 ? 'This tab trains' : `${tabs} tabs train together`}: ${done}`,
-  trainingWithFriends: (friends: number, done: string) =>
-    `You train with ${friends === 1 ? 'a friend' : `${friends} friends`}: ${done}`,
+  training: (tabs: number, progress: string) =>
+    `${tabs === 1 ? 'This tab trains' : `${tabs} tabs train together`}: ${progress}`,
+  trainingWithFriends: (friends: number, progress: string) =>
+    `You train with ${friends === 1 ? 'a friend' : `${friends} friends`}: ${progress}`,
   otherRun: 'This room is training something else. Stop that run, or wait until it has finished.',
   outcome: (accuracy: string) => `Done. The model gets ${accuracy} of the test pictures right.`,
   oneClass: 'Add a second class, so that the model has something to choose from.',
-  without: (names: readonly string[]) =>
-    `First draw or take some pictures of ${listed(names)}. Twenty per class are plenty.`,
-  tooFew: (names: readonly string[], fewest: number) =>
-    `Only tabs with ${fewest} pictures or more can train. Add some of ${listed(names)}.`,
-  few: (name: string, count: number, enough: number) =>
-    `${name} has only ${pictures(count)}. With ${enough} or more, the model learns it better.`,
-  watch: (fewest: number) =>
-    `This tab has fewer than ${fewest} pictures, so it will only watch, and get the model at the end.`,
+  classesWithoutPictures: (names: readonly string[]) =>
+    `First draw or take some pictures of ${formatList(names)}. Twenty per class are plenty.`,
+  tabsHaveTooFew: (names: readonly string[], min: number) =>
+    `Only tabs with ${min} pictures or more can train. Add some of ${formatList(names)}.`,
+  smallClassHint: (name: string, count: number, recommendedCount: number) =>
+    `${name} has only ${formatPictureCount(count)}. With ${recommendedCount} or more, the model learns it better.`,
+  onlyWatching: (min: number) =>
+    `This tab has fewer than ${min} pictures, so it will only watch, and get the model at the end.`,
 
-  photos: {
+  backbone: {
     use: 'Start from the photo network',
     help: 'It has seen millions of photos, so ten of each class are often enough. It looks at yours in this tab. DINOv2 by Meta AI, Apache License 2.0.',
-    loading: (got: number, bytes: number) =>
-      `Getting the photo network: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
-    onItsWay:
+    loading: (loadedBytes: number, bytes: number) =>
+      `Getting the photo network: ${Math.floor(loadedBytes / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
+    serverDownloading:
       'The lab is still downloading the photo network. You can train without it, but will need many more pictures.',
     missing:
       'This tab could not get the photo network. Without it, you will need many more pictures.',
@@ -144,20 +151,20 @@ export const teachTexts = {
     fineTuneHelp:
       'You have enough pictures to adapt the network itself (LoRA). That often mends some mistakes, and takes a few minutes.',
     again: 'Try again',
-    looking: (count: number) => `Looking at ${pictures(count)}…`,
+    embedding: (count: number) => `Looking at ${formatPictureCount(count)}…`,
     cancel: 'Cancel',
-    begins: (self: boolean, others: readonly string[]) =>
-      `Training begins when the photo network has seen all pictures in ${some([...(self ? ['this tab'] : []), ...others])}.`,
-    lacking: (names: readonly string[]) =>
-      `The photo network is missing in ${some(names)}, so the model starts from scratch and needs more pictures.`,
+    waitingForEmbeddings: (self: boolean, others: readonly string[]) =>
+      `Training begins when the photo network has seen all pictures in ${formatTabs([...(self ? ['this tab'] : []), ...others])}.`,
+    missingInTabs: (names: readonly string[]) =>
+      `The photo network is missing in ${formatTabs(names)}, so the model starts from scratch and needs more pictures.`,
   },
-  closely: 'Look closely',
-  usualSize:
+  largeImages: 'Look closely',
+  smallImagesHint:
     'The model learns from 32 x 32 pixels of each picture. If things are small in your pictures, let it look closely.',
-  closeSize: (seconds: number) =>
-    `The model learns from 64 x 64 pixels of each picture, so that it sees small things too. ${seconds > 0 ? `That takes about ${duration(seconds)}.` : ''}`.trim(),
+  largeImagesHint: (seconds: number) =>
+    `The model learns from 64 x 64 pixels of each picture, so that it sees small things too. ${seconds > 0 ? `That takes about ${formatDuration(seconds)}.` : ''}`.trim(),
   tooSlow: (name: string | null, seconds: number) =>
-    `${name ?? 'This tab'} would need about ${duration(seconds)} for 64 x 64 pixels of each picture, so the model learns from 32 x 32.`,
+    `${name ?? 'This tab'} would need about ${formatDuration(seconds)} for 64 x 64 pixels of each picture, so the model learns from 32 x 32.`,
 
   tryIt: 'Try it',
   tryEmpty: 'After training, show the model something here and see what it says.',
@@ -182,23 +189,23 @@ export const teachTexts = {
     taught: (name: string, taught: readonly string[], others: number) =>
       taught.length === 0
         ? `${name} learned this from ${others} ${others === 1 ? 'other' : 'others'}.`
-        : `${name} taught ${listed(taught)}${others === 0 ? '' : ` to ${others} ${others === 1 ? 'other' : 'others'}`}.`,
+        : `${name} taught ${formatList(taught)}${others === 0 ? '' : ` to ${others} ${others === 1 ? 'other' : 'others'}`}.`,
     kept: 'No picture left this device.',
     noCanvas: 'this browser cannot draw pictures',
   },
-  take: 'Take it along',
+  exportHeading: 'Take it along',
   openModel: 'Open a model…',
   openFile: 'safetensors file of a model',
   notOpened: (file: string, reason: string) => `${file}: ${reason}`,
-  /** goes on from the name of a file */
-  onlyPictures: (model: string) =>
+  /** continues a sentence that begins with the name of a file */
+  notAnImageModel: (model: string) =>
     `has the model ${model}, which learns text; to write with it, open it on the dashboard, in the view Writing`,
-  goesOn: (file: string) => `Training will continue from ${file}.`,
-  afresh: 'Start from scratch',
+  continuesFrom: (file: string) => `Training will continue from ${file}.`,
+  startFromScratch: 'Start from scratch',
   page: 'Web page',
   pageHint:
     'A single file that recognizes things by camera or in pictures, offline and without the lab',
-  yours: 'your pictures and models',
+  storedDataName: 'your pictures and models',
   modelLost: (reason: string) =>
     `The model from before the reload ${reason}. Train again to get a new one.`,
   noPage: (reason: string) => `The page could not be made: ${reason}`,

@@ -3,7 +3,7 @@
 import { createRoot, type Root } from 'react-dom/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { teachTexts } from './texts.ts'
-import { useCamera, withoutHttps } from './use-camera.ts'
+import { explainInsecureContext, useCamera } from './use-camera.ts'
 
 /** Ids of the cameras that are plugged in. */
 let plugged: string[]
@@ -57,7 +57,7 @@ afterEach(() => {
 
 const state = () => ({
   phase: camera.phase,
-  chosen: camera.chosen,
+  chosen: camera.selectedId,
   cameras: camera.cameras.map(({ id }) => id),
 })
 
@@ -65,7 +65,7 @@ it('takes another camera when the chosen one is unplugged, now or between two us
   await expect
     .poll(state)
     .toEqual({ phase: 'on', chosen: 'built-in', cameras: ['built-in', 'usb'] })
-  camera.choose('usb')
+  camera.selectCamera('usb')
   await expect.poll(state).toMatchObject({ phase: 'on', chosen: 'usb' })
   plugged = ['built-in']
   tracks.usb.dispatchEvent(new Event('ended'))
@@ -81,14 +81,14 @@ it('takes another camera when the chosen one is unplugged, now or between two us
 it('lets people choose another camera where one does not answer', async () => {
   await expect.poll(state).toMatchObject({ phase: 'on', chosen: 'built-in' })
   plugged = ['busy', 'usb']
-  camera.choose('busy')
+  camera.selectCamera('busy')
   await expect.poll(state).toEqual({ phase: 'failed', chosen: 'busy', cameras: ['busy', 'usb'] })
   expect(camera.message).toBe(teachTexts.cameraBusy)
-  camera.choose('usb')
+  camera.selectCamera('usb')
   await expect.poll(state).toMatchObject({ phase: 'on', chosen: 'usb' })
 })
 
-it('says on a page without https what helps this device', () => {
+it('gives advice that suits the device on a page without https', () => {
   const url = new URL('https://192.168.1.7:5173/#room=class')
   const lan = { url, secure: true }
   const iphone = {
@@ -97,10 +97,14 @@ it('says on a page without https what helps this device', () => {
   }
   const mac =
     'Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 Version/18.0 Safari/605.1.15'
-  expect(withoutHttps(iphone, lan).message).toContain('take a photo')
-  expect(withoutHttps({ userAgent: mac, maxTouchPoints: 5 }, lan)).toEqual(
-    withoutHttps(iphone, lan),
+  expect(explainInsecureContext(iphone, lan).message).toContain('take a photo')
+  expect(explainInsecureContext({ userAgent: mac, maxTouchPoints: 5 }, lan)).toEqual(
+    explainInsecureContext(iphone, lan),
   )
-  expect(withoutHttps({ userAgent: mac, maxTouchPoints: 0 }, lan).httpsAddress).toBe(url.href)
-  expect(withoutHttps({ userAgent: mac, maxTouchPoints: 0 }, null).message).toContain('--lan')
+  expect(explainInsecureContext({ userAgent: mac, maxTouchPoints: 0 }, lan).httpsAddress).toBe(
+    url.href,
+  )
+  expect(explainInsecureContext({ userAgent: mac, maxTouchPoints: 0 }, null).message).toContain(
+    '--lan',
+  )
 })

@@ -1,3 +1,7 @@
+/*
+ * A React hook that opens a camera, lets the user switch between cameras, and explains failures.
+ */
+
 import { type RefObject, useEffect, useRef, useState } from 'react'
 import { isAppleMobile } from '../../../../app/api/base.ts'
 import { createInvitation, type Invitation, useLab } from '../../../../app/api/lab.ts'
@@ -12,58 +16,69 @@ interface Camera {
   httpsAddress: string | null
   /** the available cameras; most phones have more than one */
   cameras: readonly { id: string; name: string }[]
-  chosen: string
-  choose(id: string): void
+  selectedId: string
+  selectCamera(id: string): void
 }
 
 /** The id of the camera that was chosen last, for all places that use one. */
-let preferred = ''
+let preferredId = ''
 
-/** Shows the camera's picture in a video element until the component is removed. */
+/** Shows the camera's stream in a video element until the component is removed. */
 export function useCamera(): Camera {
   const video = useRef<HTMLVideoElement>(null)
   // This is an object, so that the same id can be requested again after the camera was unplugged.
-  const [requested, request] = useState({ id: preferred })
-  const [state, setState] = useState<Omit<Camera, 'video' | 'choose'>>({
+  const [requestedCamera, requestCamera] = useState({ id: preferredId })
+  const [state, setState] = useState<Omit<Camera, 'video' | 'selectCamera'>>({
     phase: 'opening',
     message: '',
     httpsAddress: null,
     cameras: [],
-    chosen: '',
+    selectedId: '',
   })
   useEffect(() => {
     let stream: MediaStream | null = null
-    let isOver = false
+    let isCleanedUp = false
     const close = () => stream?.getTracks().forEach((track) => track.stop())
     const open = async () => {
       try {
-        stream = await openCamera(requested.id)
-        if (isOver || !video.current) return close()
+        stream = await openCamera(requestedCamera.id)
+        if (isCleanedUp || !video.current) return close()
         const [track] = stream.getVideoTracks()
         // The camera was unplugged, but there may be another one.
-        track.onended = () => request({ id: '' })
+        track.onended = () => requestCamera({ id: '' })
         video.current.srcObject = stream
         await video.current.play()
-        preferred = track.getSettings().deviceId ?? ''
+        preferredId = track.getSettings().deviceId ?? ''
         // Browsers reveal the names of cameras only after the user has allowed one.
         const cameras = await listCameras()
-        if (!isOver)
-          setState({ phase: 'on', message: '', httpsAddress: null, cameras, chosen: preferred })
+        if (!isCleanedUp)
+          setState({
+            phase: 'on',
+            message: '',
+            httpsAddress: null,
+            cameras,
+            selectedId: preferredId,
+          })
       } catch (error) {
         close()
         // The user may choose another camera that works.
         const cameras = await listCameras().catch(() => [])
-        if (!isOver)
-          setState({ phase: 'failed', ...cameraProblem(error), cameras, chosen: requested.id })
+        if (!isCleanedUp)
+          setState({
+            phase: 'failed',
+            ...explainCameraError(error),
+            cameras,
+            selectedId: requestedCamera.id,
+          })
       }
     }
     void open()
     return () => {
-      isOver = true
+      isCleanedUp = true
       close()
     }
-  }, [requested])
-  return { ...state, video, choose: (id) => request({ id }) }
+  }, [requestedCamera])
+  return { ...state, video, selectCamera: (id) => requestCamera({ id }) }
 }
 
 /**
@@ -78,7 +93,7 @@ async function openCamera(id: string): Promise<MediaStream> {
         video: { width, deviceId: { exact: id } },
       })
     } catch (error) {
-      if (!isMissing(error)) throw error
+      if (!isCameraMissing(error)) throw error
     }
   return navigator.mediaDevices.getUserMedia({ video: { width } })
 }
@@ -93,40 +108,34 @@ async function listCameras(): Promise<Camera['cameras']> {
     .filter(({ kind, deviceId }) => kind === 'videoinput' && deviceId !== '')
     .map(({ deviceId, label }, i) => ({
       id: deviceId,
-      name: label || teachTexts.someCamera(i + 1),
+      name: label || teachTexts.unnamedCamera(i + 1),
     }))
 }
 
 // In some browsers, an OverconstrainedError is not an Error.
-const nameOf = (error: unknown) => (error as { name?: string }).name
-const isMissing = (error: unknown) =>
-  ['NotFoundError', 'OverconstrainedError'].includes(nameOf(error) ?? '')
+const getErrorName = (error: unknown) => (error as { name?: string }).name
+const isCameraMissing = (error: unknown) =>
+  ['NotFoundError', 'OverconstrainedError'].includes(getErrorName(error) ?? '')
 
 type Problem = Pick<Camera, 'message' | 'httpsAddress'>
 
-function cameraProblem(error: unknown): Problem {
+function explainCameraError(error: unknown): Problem {
   if (!isSecureContext)
-    return withoutHttps(
+    return explainInsecureContext(
       navigator,
       createInvitation(new URL(location.href), useLab.getState().signaling.address),
     )
   const { cameraRefused, noCamera, cameraBusy } = teachTexts
-  return {
-    message:
-      nameOf(error) === 'NotAllowedError'
-        ? cameraRefused
-        : isMissing(error)
-          ? noCamera
-          : cameraBusy,
-    httpsAddress: null,
-  }
+  if (getErrorName(error) === 'NotAllowedError')
+    return { message: cameraRefused, httpsAddress: null }
+  return { message: isCameraMissing(error) ? noCamera : cameraBusy, httpsAddress: null }
 }
 
 /**
  * Says how to use a camera on a page that came by plain http. With `--lan`, iPhones and iPads must
  * use http, because they reject the lab's certificate for signaling.
  */
-export function withoutHttps(
+export function explainInsecureContext(
   device: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>,
   invitation: Invitation | null,
 ): Problem {

@@ -1,46 +1,53 @@
+/*
+ * The state behind the training card of the screen "Teach it together": the user's choices for the
+ * room's next run, whether it can start, and the function that starts it.
+ */
+
 import { useEffect, useState } from 'react'
 import { isLockedByOtherTab } from '../../../../app/api/base.ts'
 import { useLab } from '../../../../app/api/lab.ts'
 import { isPretrained, logIgnored, type TrainedModel } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
-import { mayUsePhotos, photosSaid } from './embedding.ts'
-import { usePhotos } from './embeddings.ts'
-import { friendsIn } from './friends.ts'
-import { forgetOpened, useTaught } from './taught-models.ts'
-import { adviceOn, nextRunIn, photoAdviceOn, pictureSizeIn, type Way } from './teaching-run.ts'
+import { canUseBackbone, getBackboneStatus } from './background-embedding.ts'
+import { useBackbone } from './embeddings.ts'
+import { listSimulatedFriends } from './friends.ts'
+import { forgetOpenedModel, useTaughtModels } from './taught-models.ts'
+import {
+  buildNextRunSettings,
+  checkBackboneReadiness,
+  checkTeachingReadiness,
+  chooseImageSize,
+  type TrainingMode,
+} from './teaching-run.ts'
 
 export type NextRun = ReturnType<typeof useNextRun>
 
-/**
- * What the user has chosen for the room's next run, what follows from that, and how to start it.
- */
 export function useNextRun(onStart: () => void) {
   const actions = useDataActions()
   const room = useLab((state) => state.room)
-  const last = useLab((state) => state.run?.config)
-  const opened = useTaught((state) => state.opened)
-  const advice = adviceOn(room)
-  const steered = isLockedByOtherTab(room)
-  const backbone = useBackboneChoice(opened?.trained)
-  // Until somebody chooses here, the room's next run looks as closely as its last one.
-  const [chosen, setClosely] = useState<boolean | null>(null)
-  const closely = chosen ?? (last?.pictureSize === 64 && last.startFrom !== 'photos')
-  const pixels = pictureSizeIn(room, closely)
-  const canStart = advice.missing === null && !steered
+  const lastConfig = useLab((state) => state.run?.config)
+  const openedModel = useTaughtModels((state) => state.openedModel)
+  const advice = checkTeachingReadiness(room)
+  const isLockedByOther = isLockedByOtherTab(room)
+  const backbone = useBackboneChoice(openedModel?.trained)
+  // Until the user chooses, the next run has the image size of the last one.
+  const [sizeChoice, setUsesLargeImages] = useState<boolean | null>(null)
+  const usesLargeImages =
+    sizeChoice ?? (lastConfig?.pictureSize === 64 && lastConfig.startFrom !== 'photos')
+  const imageSize = chooseImageSize(room, usesLargeImages)
+  const canStart = advice.blocker === null && !isLockedByOther
 
-  const usual: Way = isPretrained(opened?.trained.model)
-    ? { from: 'fine-tuning' }
-    : backbone.isUsed
-      ? { from: 'embeddings' }
-      : { from: 'pixels', size: pixels.size }
-  const start = (way: Way = usual) => {
+  let defaultMode: TrainingMode = { from: 'pixels', size: imageSize.size }
+  if (isPretrained(openedModel?.trained.model)) defaultMode = { from: 'fine-tuning' }
+  else if (backbone.isUsed) defaultMode = { from: 'embeddings' }
+  const start = (mode: TrainingMode = defaultMode) => {
     onStart()
-    const config = nextRunIn(room, way, opened?.trained)
-    const started = opened
-      ? actions.startFrom(opened.trained, config)
-      : actions.start(config, friendsIn(room).length > 0)
+    const config = buildNextRunSettings(room, mode, openedModel?.trained)
+    const startPromise = openedModel
+      ? actions.startFrom(openedModel.trained, config)
+      : actions.start(config, listSimulatedFriends(room).length > 0)
     // A refusal appears as a notice.
-    started.then(forgetOpened, logIgnored('run', 'starting a run'))
+    startPromise.then(forgetOpenedModel, logIgnored('run', 'starting a run'))
   }
   // Training waits for the images that tabs are still embedding, and then begins by itself.
   const [isWaiting, setWaiting] = useState(false)
@@ -49,38 +56,42 @@ export function useNextRun(onStart: () => void) {
     setWaiting(false)
     if (canStart) start()
   })
-  const press = () => (backbone.mustWait ? setWaiting(!isWaiting) : start())
+  const startOrToggleWaiting = () => (backbone.mustWait ? setWaiting(!isWaiting) : start())
   return {
     ...advice,
-    opened,
-    steered,
+    openedModel,
+    isLockedByOther,
     canStart,
     backbone,
-    closely,
-    setClosely,
-    sizeText: pixels.text,
+    usesLargeImages,
+    setUsesLargeImages,
+    sizeText: imageSize.text,
     isWaiting,
-    press,
+    startOrToggleWaiting,
     start,
   }
 }
 
-/** Whether the next run starts from the backbone. A model from a file decides that itself. */
-function useBackboneChoice(opened?: TrainedModel) {
+/**
+ * Decides whether the next run starts from the pretrained backbone. For a model from a file, that
+ * is fixed.
+ */
+function useBackboneChoice(openedModel?: TrainedModel) {
   const room = useLab((state) => state.room)
-  const here = usePhotos(photosSaid)
+  const localStatus = useBackbone(getBackboneStatus)
   const [isWanted, setWanted] = useState(true)
-  const { lacking, busy } = photoAdviceOn(room)
-  const isAvailable = mayUsePhotos(room) && here !== 'missing' && lacking.length === 0
-  const isUsed = opened ? opened.rowsFrom !== undefined : isAvailable && isWanted
+  const { tabsWithoutBackbone, busyTabs } = checkBackboneReadiness(room)
+  const isAvailable =
+    canUseBackbone(room) && localStatus !== 'missing' && tabsWithoutBackbone.length === 0
+  const isUsed = openedModel ? openedModel.rowsFrom !== undefined : isAvailable && isWanted
   return {
-    here,
-    lacking,
-    busy,
+    localStatus,
+    tabsWithoutBackbone,
+    busyTabs,
     isAvailable,
     isWanted,
     setWanted,
     isUsed,
-    mustWait: isUsed && (here === 'busy' || busy.length > 0),
+    mustWait: isUsed && (localStatus === 'busy' || busyTabs.length > 0),
   }
 }

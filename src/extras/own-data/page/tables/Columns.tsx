@@ -1,3 +1,9 @@
+/*
+ * The card of the screen "Learn from a table" on which users choose the target and the feature
+ * columns. The choice holds for the whole room. It is based on each tab's outline (column names and
+ * kinds), and `match` says which columns the tables have in common.
+ */
+
 import { Checkbox, Group, NativeSelect, Stack } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { isActive, isLockedByOtherTab } from '../../../../app/api/base.ts'
@@ -20,35 +26,40 @@ import { tableTexts } from './texts.ts'
 
 const words = tableTexts.columns
 
-/** More columns are behind a button. */
-const FIRST_SHOWN = 15
+/** Further columns are shown only after a click. */
+const INITIALLY_SHOWN_COLUMNS = 15
 
-/** What is predicted, and from which columns. The choice is the room's. */
 export function Columns() {
   const { chooseColumns } = useDataActions()
-  const { tabs, choice, match: fit, isAgreeing } = useNextTables()
-  const disabled =
+  const { tabs, choice, match, isAgreeing } = useNextTables()
+  const isDisabled =
     useLab(({ run, room }) => isActive(run) || isLockedByOtherTab(room)) || isAgreeing
-  if (!choice || !fit) return <Card title={words.title} empty={words.nothing} />
-  const all = tabs.flatMap(({ outline }) => outline.columns)
-  const labels = all.filter(({ kind }) => kind === 'number' || kind === 'category')
-  const find = createNameLookup(labels)
-  const copies = labels.filter(({ name }) => toNameKey(name) === toNameKey(choice.label))
-  const canBeEither = copies.every(({ kind, categories }) => kind === 'number' && categories)
-  const isNumber = choice.isNumber ?? fit.wanted?.label.kind === 'number'
-  const misfits = fit.leftOut.filter(({ why }) => why === 'lacking' || why === 'differs')
+  if (!choice || !match) return <Card title={words.title} empty={words.nothing} />
+  const allColumns = tabs.flatMap(({ outline }) => outline.columns)
+  const possibleLabels = allColumns.filter(({ kind }) => kind === 'number' || kind === 'category')
+  const findColumn = createNameLookup(possibleLabels)
+  const labelVersions = possibleLabels.filter(
+    ({ name }) => toNameKey(name) === toNameKey(choice.label),
+  )
+  const canBeEither = labelVersions.every(({ kind, categories }) => kind === 'number' && categories)
+  const isNumber = choice.isNumber ?? match.wanted?.label.kind === 'number'
+  const mismatchedColumns = match.leftOut.filter(
+    ({ why }) => why === 'lacking' || why === 'differs',
+  )
   return (
     <Card title={words.title} help={words.help} gap={10}>
-      <fieldset disabled={disabled}>
+      <fieldset disabled={isDisabled}>
         <Group gap={8} align="end">
           <NativeSelect
             flex={1}
             label={words.label}
-            value={find(choice.label)?.name}
+            value={findColumn(choice.label)?.name}
             onChange={({ currentTarget }) =>
               chooseColumns({ ...choice, label: currentTarget.value, isNumber: undefined })
             }
-            data={labels.flatMap((column) => (find(column.name) === column ? [column.name] : []))}
+            data={possibleLabels.flatMap((column) =>
+              findColumn(column.name) === column ? [column.name] : [],
+            )}
           />
           {canBeEither && (
             <Choice
@@ -59,11 +70,11 @@ export function Columns() {
             />
           )}
         </Group>
-        {misfits.length > 0 && (
+        {mismatchedColumns.length > 0 && (
           <div className="note warn">
-            {words.misfits}
+            {words.mismatchedColumns}
             <ul>
-              {misfits.map(({ name, reason }) => (
+              {mismatchedColumns.map(({ name, reason }) => (
                 <li key={name}>
                   <strong dir="auto">{name}</strong> {reason}.
                 </li>
@@ -71,27 +82,27 @@ export function Columns() {
             </ul>
           </div>
         )}
-        {fit.wanted && <Audit tabs={tabs} wanted={fit.wanted} />}
-        <From choice={choice} fit={fit} order={all} />
+        {match.wanted && <Audit tabs={tabs} selection={match.wanted} />}
+        <FeatureColumnList choice={choice} match={match} order={allColumns} />
       </fieldset>
     </Card>
   )
 }
 
 /** Warnings about this tab's own rows, which nobody else gets. */
-function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: ColumnSelection }) {
-  const { read, brought } = useOwnTable()
-  // Every change in the room gives another object, and an audit looks at every cell.
-  const columns = JSON.stringify(wanted)
-  const own = useMemo(() => {
-    const audit = (table: Table) => auditTable(table, JSON.parse(columns), tableTexts.controls)
-    return read.length > 1
-      ? read.flatMap((table) => audit(table).map((note) => `${table.name}: ${note}`))
-      : brought
-        ? audit(brought)
-        : []
-  }, [read, brought, columns])
-  const notes = [...auditSpellings(tabs, wanted), ...own]
+function Audit({ tabs, selection }: { tabs: readonly NamedOutline[]; selection: ColumnSelection }) {
+  const { fileTables, tabTable } = useOwnTable()
+  // The selection is memoized as JSON, because every change in the room creates a new object, and
+  // an audit reads every cell.
+  const selectionJson = JSON.stringify(selection)
+  const ownNotes = useMemo(() => {
+    const audit = (table: Table) =>
+      auditTable(table, JSON.parse(selectionJson), tableTexts.controls)
+    if (fileTables.length > 1)
+      return fileTables.flatMap((table) => audit(table).map((note) => `${table.name}: ${note}`))
+    return tabTable ? audit(tabTable) : []
+  }, [fileTables, tabTable, selectionJson])
+  const notes = [...auditSpellings(tabs, selection), ...ownNotes]
   if (notes.length === 0) return null
   return (
     <div className="note">
@@ -105,28 +116,29 @@ function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Column
   )
 }
 
-function From({
+function FeatureColumnList({
   choice,
-  fit,
+  match,
   order,
 }: {
   choice: ColumnChoice
-  fit: TableMatch
+  match: TableMatch
   order: readonly { name: string }[]
 }) {
   const { chooseColumns } = useDataActions()
   const [showsAll, showAll] = useState(false)
-  const brought = useOwnTable((state) => state.brought)
-  const own = useMemo(
-    () => new Map(brought?.columns.map((column) => [toNameKey(column.name), cellsIn(column)])),
-    [brought],
+  const tabTable = useOwnTable((state) => state.tabTable)
+  const rangeByKey = useMemo(
+    () =>
+      new Map(tabTable?.columns.map((column) => [toNameKey(column.name), describeRange(column)])),
+    [tabTable],
   )
-  const find = createNameLookup<SelectedColumn | LeftOutColumn>([
-    ...fit.used,
-    ...fit.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
+  const findColumn = createNameLookup<SelectedColumn | LeftOutColumn>([
+    ...match.used,
+    ...match.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
   ])
-  const columns = [...new Set(order.flatMap(({ name }) => find(name) ?? []))]
-  const use = (name: string, isUsed: boolean) => {
+  const columns = [...new Set(order.flatMap(({ name }) => findColumn(name) ?? []))]
+  const setColumnUsed = (name: string, isUsed: boolean) => {
     const [ignored, kept] = [choice.ignored, choice.kept].map((names = []) =>
       names.filter((other) => toNameKey(other) !== toNameKey(name)),
     )
@@ -140,13 +152,13 @@ function From({
     if ('why' in column) return column.reason
     return column.kind === 'category'
       ? words.categories(column.categories)
-      : (own.get(toNameKey(column.name)) ?? words.kindOf[column.kind])
+      : (rangeByKey.get(toNameKey(column.name)) ?? words.kindNames[column.kind])
   }
   return (
     <>
       <Stack className="table-columns" role="group" aria-label={words.from} gap={6}>
         <h3>{words.from}</h3>
-        {columns.slice(0, showsAll ? undefined : FIRST_SHOWN).map((column) => (
+        {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
           <Checkbox
             key={column.name}
             label={
@@ -159,11 +171,11 @@ function From({
             }
             checked={'kind' in column}
             disabled={'why' in column && column.why !== 'ignored' && column.why !== 'id'}
-            onChange={({ currentTarget }) => use(column.name, currentTarget.checked)}
+            onChange={({ currentTarget }) => setColumnUsed(column.name, currentTarget.checked)}
           />
         ))}
       </Stack>
-      {!showsAll && columns.length > FIRST_SHOWN && (
+      {!showsAll && columns.length > INITIALLY_SHOWN_COLUMNS && (
         <button type="button" className="plain more" onClick={() => showAll(true)}>
           {words.showAll(columns.length)}
         </button>
@@ -172,22 +184,24 @@ function From({
   )
 }
 
-const dayOf = (days: number) => new Date(days * 86_400_000).toISOString().slice(0, 10)
+const formatDay = (days: number) => new Date(days * 86_400_000).toISOString().slice(0, 10)
 
 /**
- * The range of this tab's own numbers or dates, by which people see whether their file was
- * understood. Others never get it.
+ * Describes the range of a numeric or date column, from which users see whether their file was read
+ * correctly. It is not sent to other tabs.
  */
-function cellsIn(column: Column): string | undefined {
+function describeRange(column: Column): string | undefined {
   if (!('values' in column)) return undefined
-  let [least, most, gaps] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]
+  let min = Number.POSITIVE_INFINITY
+  let max = Number.NEGATIVE_INFINITY
+  let missingCount = 0
   for (const value of column.values) {
-    if (Number.isNaN(value)) gaps++
-    if (value < least) least = value
-    if (value > most) most = value
+    if (Number.isNaN(value)) missingCount++
+    if (value < min) min = value
+    if (value > max) max = value
   }
-  if (least > most) return undefined
+  if (min > max) return undefined
   const range =
-    column.kind === 'date' ? words.dates(dayOf(least), dayOf(most)) : words.numbers(least, most)
-  return gaps > 0 ? `${range}, ${words.gaps(gaps)}` : range
+    column.kind === 'date' ? words.dates(formatDay(min), formatDay(max)) : words.numbers(min, max)
+  return missingCount > 0 ? `${range}, ${words.missingCount(missingCount)}` : range
 }

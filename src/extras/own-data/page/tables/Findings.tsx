@@ -1,3 +1,8 @@
+/*
+ * The results on the screen "Learn from a table": the score of the model that was trained together,
+ * compared with models trained on each table alone, and the importance of the columns.
+ */
+
 import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 import { formatCount, formatPercent } from '../../../../app/api/base.ts'
@@ -11,55 +16,57 @@ import { Card } from '../../../../app/api/widgets.ts'
 import { listClassNotes } from '../../../../cluster/index.ts'
 import { isRegressionLayout, resolveInputFormat } from '../../../../engine/index.ts'
 import type { TableFindings } from '../../tables/alone-and-together.ts'
-import { useLearned } from './learning.ts'
+import { useTableResults } from './learning.ts'
 import { tableTexts } from './texts.ts'
 
 const words = tableTexts.findings
 
 const MAX_COLUMNS_SHOWN = 6
 
-/** How good the model is alone and together, and which columns it relies on. */
 export function Findings() {
-  const { trained, findings } = useLearned()
-  const top = useRef<HTMLDivElement>(null)
-  const known = findings === 'under way' ? null : findings
-  const result = known ?? trained
-  const shown = useRef(result)
-  // Narrow screens have the result below the button that was pressed.
+  const { trained, findings } = useTableResults()
+  const container = useRef<HTMLDivElement>(null)
+  const readyFindings = findings === 'under way' ? null : findings
+  const result = readyFindings ?? trained
+  const shownResult = useRef(result)
+  // A new result is scrolled into view, because narrow screens show it below the button that was
+  // pressed.
   useEffect(() => {
-    if (result !== shown.current && !document.activeElement?.matches('input[type=text]'))
-      top.current?.scrollIntoView({ block: 'start' })
-    shown.current = result
+    if (result !== shownResult.current && !document.activeElement?.matches('input[type=text]'))
+      container.current?.scrollIntoView({ block: 'start' })
+    shownResult.current = result
   }, [result])
   if (!trained) return <Card title={words.title} empty={words.empty} />
-  const isNumber = isRegressionLayout(trained.layout)
+  const isRegression = isRegressionLayout(trained.layout)
   return (
-    <Stack ref={top} gap={12} className="table-findings">
+    <Stack ref={container} gap={12} className="table-findings">
       {findings && (
-        <Card title={known?.all.alone === null ? words.titleAlone : words.title} gap={8}>
+        <Card title={readyFindings?.all.alone === null ? words.titleAlone : words.title} gap={8}>
           <p className="table-verdict" role="status">
-            {known
+            {readyFindings
               ? words.verdict(
-                  known.all,
+                  readyFindings.all,
                   trained.layout.label.name,
-                  isNumber,
-                  known.owners.length === 1,
+                  isRegression,
+                  readyFindings.owners.length === 1,
                 )
               : words.comparing}
           </p>
-          {known && <p className="dim">{words.basis(known.all, isNumber)}</p>}
-          {known && known.owners.length > 1 && <Owners owners={known.owners} isNumber={isNumber} />}
+          {readyFindings && <p className="dim">{words.basis(readyFindings.all, isRegression)}</p>}
+          {readyFindings && readyFindings.owners.length > 1 && (
+            <OwnerScoreTable owners={readyFindings.owners} isRegression={isRegression} />
+          )}
           <Metrics />
           <button type="button" className="plain more" onClick={() => showScreen('dashboard')}>
             {words.toDashboard}
           </button>
         </Card>
       )}
-      {known && (
+      {readyFindings && (
         <Card title={words.columns} help={words.columnsHelp} gap={6}>
-          <Shares
-            shares={known.columns.slice(0, MAX_COLUMNS_SHOWN)}
-            whole={known.columns[0].share || 1}
+          <ShareBars
+            shares={readyFindings.columns.slice(0, MAX_COLUMNS_SHOWN)}
+            fullBarShare={readyFindings.columns[0].share || 1}
           />
         </Card>
       )}
@@ -67,10 +74,10 @@ export function Findings() {
   )
 }
 
-/** The dashboard has the recall of more classes. */
+/** With more classes, the recalls are shown only on the dashboard. */
 const MAX_RECALLS = 10
 
-/** What all workers have measured together at the end of the run. */
+/** The metrics over the test rows of all workers, at the end of the run. */
 function Metrics() {
   const config = useLab(({ run }) =>
     run?.phase === 'finished' && run.config.table ? run.config : null,
@@ -84,7 +91,7 @@ function Metrics() {
   const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])
   const r2 = result.regression?.r2.averaged ?? null
   const epsilon = formatRunEpsilon(config, isSimulated, metrics)
-  const facts = [
+  const metricRows = [
     ...(r2 === null ? [] : [['R²', formatPercent(r2)]]),
     ...listSecondaryMetrics(result),
     ...recalls.flatMap((recall, label) =>
@@ -92,12 +99,12 @@ function Metrics() {
     ),
     ...(epsilon === null ? [] : [[words.epsilon, epsilon]]),
   ]
-  if (facts.length === 0) return null
+  if (metricRows.length === 0) return null
   return (
     <>
-      <h3>{words.ofAll}</h3>
-      <ul className="rows" aria-label={words.ofAll}>
-        {facts.map(([name, value]) => (
+      <h3>{words.pooledMetrics}</h3>
+      <ul className="rows" aria-label={words.pooledMetrics}>
+        {metricRows.map(([name, value]) => (
           <Group component="li" key={name} justify="space-between" wrap="nowrap">
             <span className="cut">{name}</span> <span className="number">{value}</span>
           </Group>
@@ -112,13 +119,19 @@ function Metrics() {
   )
 }
 
-function Owners({ owners, isNumber }: { owners: TableFindings['owners']; isNumber: boolean }) {
+function OwnerScoreTable({
+  owners,
+  isRegression,
+}: {
+  owners: TableFindings['owners']
+  isRegression: boolean
+}) {
   return (
     <div className="figures">
       <table>
         <thead>
           <tr>
-            {Object.values(words.heads).map((head) => (
+            {Object.values(words.columnHeaders).map((head) => (
               <th key={head} scope="col">
                 {head}
               </th>
@@ -132,8 +145,8 @@ function Owners({ owners, isNumber }: { owners: TableFindings['owners']; isNumbe
                 <bdi>{name}</bdi>
               </th>
               <td>{formatCount(rows)}</td>
-              <td>{words.score(alone ?? Number.NaN, isNumber)}</td>
-              <td>{words.score(together, isNumber)}</td>
+              <td>{words.score(alone ?? Number.NaN, isRegression)}</td>
+              <td>{words.score(together, isRegression)}</td>
             </tr>
           ))}
         </tbody>
@@ -142,20 +155,23 @@ function Owners({ owners, isNumber }: { owners: TableFindings['owners']; isNumbe
   )
 }
 
-/** Names with a bar each. @param whole the share that fills a bar */
-export function Shares({
+/**
+ * A list of names with a bar each.
+ * @param fullBarShare the share that fills a bar
+ */
+export function ShareBars({
   shares,
-  whole = 1,
+  fullBarShare = 1,
 }: {
   shares: readonly { name: string; share: number }[]
-  whole?: number
+  fullBarShare?: number
 }) {
   return (
     <Stack component="ul" className="table-shares" gap={5}>
       {shares.map(({ name, share }) => (
         <li key={name}>
           <bdi className="cut">{name}</bdi>
-          <Progress value={(100 * share) / whole} color="var(--accent)" aria-hidden="true" />
+          <Progress value={(100 * share) / fullBarShare} color="var(--accent)" aria-hidden="true" />
           <span className="number">{words.share(share)}</span>
         </li>
       ))}

@@ -1,3 +1,8 @@
+/*
+ * The card of the screen "Learn from a table" on which the user chooses a file or an example, sees
+ * what was read, corrects how it is read, and divides its rows among simulated owners.
+ */
+
 import { Button, FileButton, Group, NativeSelect, Progress, Stack, TextInput } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
@@ -7,15 +12,15 @@ import { Card } from '../../../../app/api/widgets.ts'
 import { type ExampleTable, exampleTables } from '../../tables/examples.ts'
 import { columnTypes } from '../../tables/table.ts'
 import { useDataActions } from '../actions.ts'
-import { isKept } from './learning.ts'
+import { isSmallEnoughToStore } from './learning.ts'
 import {
   type ChosenFiles,
   divideTable,
-  IN_TURNS,
-  openExample,
+  listOwnerColumns,
+  openExampleTable,
   openTables,
-  ownerColumns,
-  readSource,
+  ROUND_ROBIN,
+  readChosenFiles,
   removeTable,
   useOwnTable,
 } from './own-table.ts'
@@ -24,16 +29,15 @@ import { tableTexts } from './texts.ts'
 
 const words = tableTexts.file
 
-/** The file that this tab brings: choosing it, what was read, and whose its rows are. */
 export function TableFile() {
-  const { source, read, progress, problem } = useOwnTable()
-  const disabled = useLab(({ run }) => isActive(run))
+  const { source, fileTables, progress, problem } = useOwnTable()
+  const isDisabled = useLab(({ run }) => isActive(run))
   const example = exampleTables.find(({ name }) => name === source?.example)
   return (
     <Card title={words.title} gap={10} className="table-file">
       {source && (
         <Stack component="ul" gap={6}>
-          {read.map(({ name, rows, columns, notes }) => (
+          {fileTables.map(({ name, rows, columns, notes }) => (
             <li key={name}>
               <strong dir="auto">{example?.title ?? name}</strong>{' '}
               <span className="dim">{words.size(rows, columns.length)}</span>
@@ -41,7 +45,7 @@ export function TableFile() {
             </li>
           ))}
           {example && <Credit example={example} file={source.files[0]} />}
-          {!isKept(source) && <li className="dim small">{words.notKept}</li>}
+          {!isSmallEnoughToStore(source) && <li className="dim small">{words.tooLargeToStore}</li>}
         </Stack>
       )}
       <Group gap="6px 10px">
@@ -61,14 +65,14 @@ export function TableFile() {
               size={source ? 'xs' : 'lg'}
               variant={source ? 'default' : 'filled'}
               leftSection={<FileUpIcon />}
-              disabled={disabled}
+              disabled={isDisabled}
             >
               {source ? words.chooseOther : words.choose}
             </Button>
           )}
         </FileButton>
         {source ? (
-          <Button variant="subtle" color="gray" disabled={disabled} onClick={removeTable}>
+          <Button variant="subtle" color="gray" disabled={isDisabled} onClick={removeTable}>
             {words.remove}
           </Button>
         ) : (
@@ -82,23 +86,23 @@ export function TableFile() {
         </p>
       )}
       {source ? (
-        <fieldset disabled={disabled}>
-          <Owners source={source} />
-          <ReadAgain key={source.files[0].name} source={source} />
+        <fieldset disabled={isDisabled}>
+          <OwnerSelector source={source} />
+          <ReadOptionsForm key={source.files[0].name} source={source} />
         </fieldset>
       ) : (
-        <Examples disabled={disabled} />
+        <ExampleList isDisabled={isDisabled} />
       )}
     </Card>
   )
 }
 
-function Examples({ disabled }: { disabled: boolean }) {
+function ExampleList({ isDisabled }: { isDisabled: boolean }) {
   const { chooseColumns } = useDataActions()
   const open = async (example: ExampleTable) => {
-    const isFirst = useNextTables.getState().tabs.length === 0
-    await openExample(example)
-    if (isFirst && !isLockedByOtherTab(useLab.getState().room))
+    const isFirstTable = useNextTables.getState().tabs.length === 0
+    await openExampleTable(example)
+    if (isFirstTable && !isLockedByOtherTab(useLab.getState().room))
       chooseColumns({ label: example.label })
   }
   return (
@@ -108,7 +112,7 @@ function Examples({ disabled }: { disabled: boolean }) {
       <Stack component="ul" gap={8}>
         {exampleTables.map((example) => (
           <li key={example.name}>
-            <Button variant="light" disabled={disabled} onClick={() => void open(example)}>
+            <Button variant="light" disabled={isDisabled} onClick={() => void open(example)}>
               {example.title}
             </Button>
             <p className="dim">{example.description}</p>
@@ -135,10 +139,16 @@ function Credit({ example: { credit, license }, file }: { example: ExampleTable;
   )
 }
 
-/** Divides the rows among owners, which this tab simulates, or of which it is one. */
-function Owners({ source: { owners, only } }: { source: ChosenFiles }) {
-  const { read, parts } = useOwnTable()
-  const columns = useMemo(() => (read.length === 1 ? ownerColumns(read[0]) : null), [read])
+/**
+ * Selects how the rows are divided among owners, and whether this tab simulates all of them or is
+ * one.
+ */
+function OwnerSelector({ source: { owners, only } }: { source: ChosenFiles }) {
+  const { fileTables, ownerTables } = useOwnTable()
+  const columns = useMemo(
+    () => (fileTables.length === 1 ? listOwnerColumns(fileTables[0]) : null),
+    [fileTables],
+  )
   return (
     <Group gap={8} grow align="start">
       {columns && (
@@ -148,33 +158,34 @@ function Owners({ source: { owners, only } }: { source: ChosenFiles }) {
           onChange={({ currentTarget }) => divideTable({ owners: currentTarget.value })}
           data={[
             { value: '', label: words.undivided },
-            { value: IN_TURNS, label: words.thirds },
+            { value: ROUND_ROBIN, label: words.roundRobin },
             ...columns.map(({ name }) => ({ value: name, label: words.byColumn(name) })),
           ]}
         />
       )}
-      {parts.length > 1 && (
+      {ownerTables.length > 1 && (
         <NativeSelect
           label={words.only}
           value={only}
           onChange={({ currentTarget }) => divideTable({ only: currentTarget.value })}
-          data={[{ value: '', label: words.all }, ...new Set(parts.map(({ name }) => name))]}
+          data={[{ value: '', label: words.all }, ...new Set(ownerTables.map(({ name }) => name))]}
         />
       )}
     </Group>
   )
 }
 
-function ReadAgain({ source }: { source: ChosenFiles }) {
-  const [typed, setTyped] =
+/** A form that reads the file again with other missing values, column types or another sheet. */
+function ReadOptionsForm({ source }: { source: ChosenFiles }) {
+  const [fields, setFields] =
     useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
-  const { missing, notMissing = '', sheet, types = [] } = typed
-  const names = useOwnTable(({ read }) => read)[0].columns.map(({ name }) => name)
-  const [chosen, choose] = useState('')
-  const name = names.includes(chosen) ? chosen : names[0]
+  const { missing, notMissing = '', sheet, types = [] } = fields
+  const names = useOwnTable(({ fileTables }) => fileTables)[0].columns.map(({ name }) => name)
+  const [selectedName, selectName] = useState('')
+  const name = names.includes(selectedName) ? selectedName : names[0]
   const setType = (value: string) => {
-    const own = columnTypes.flatMap((type) => (type === value ? [{ name, type }] : []))
-    setTyped({ ...typed, types: [...types.filter((other) => other.name !== name), ...own] })
+    const newEntry = columnTypes.flatMap((type) => (type === value ? [{ name, type }] : []))
+    setFields({ ...fields, types: [...types.filter((other) => other.name !== name), ...newEntry] })
   }
   return (
     <details>
@@ -182,7 +193,7 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
       <form
         onSubmit={(event) => {
           event.preventDefault()
-          void readSource({ ...source, missing, notMissing, sheet, types })
+          void readChosenFiles({ ...source, missing, notMissing, sheet, types })
         }}
       >
         <Stack gap={8} mt={6} align="start">
@@ -190,7 +201,7 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
             label={words.missing}
             description={words.missingHelp}
             value={missing}
-            onChange={({ currentTarget }) => setTyped({ ...typed, missing: currentTarget.value })}
+            onChange={({ currentTarget }) => setFields({ ...fields, missing: currentTarget.value })}
           />
           <TextInput
             w="100%"
@@ -198,19 +209,19 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
             description={words.notMissingHelp}
             value={notMissing}
             onChange={({ currentTarget }) =>
-              setTyped({ ...typed, notMissing: currentTarget.value })
+              setFields({ ...fields, notMissing: currentTarget.value })
             }
           />
           <Group gap={8} grow w="100%">
             <NativeSelect
-              label={words.typeOf}
+              label={words.columnToType}
               value={name}
               data={names}
-              onChange={({ currentTarget }) => choose(currentTarget.value)}
+              onChange={({ currentTarget }) => selectName(currentTarget.value)}
             />
             <NativeSelect
-              label={words.holds}
-              value={types.find((one) => one.name === name)?.type ?? ''}
+              label={words.columnType}
+              value={types.find((entry) => entry.name === name)?.type ?? ''}
               data={Object.entries(words.types).map(([value, label]) => ({ value, label }))}
               onChange={({ currentTarget }) => setType(currentTarget.value)}
             />
@@ -219,7 +230,7 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
             <TextInput
               label={words.sheet}
               value={sheet}
-              onChange={({ currentTarget }) => setTyped({ ...typed, sheet: currentTarget.value })}
+              onChange={({ currentTarget }) => setFields({ ...fields, sheet: currentTarget.value })}
             />
           )}
           <Button type="submit" variant="default">

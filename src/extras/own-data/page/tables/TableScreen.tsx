@@ -5,7 +5,7 @@ import { hasWebRtc } from '../../../../app/api/lab.ts'
 import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Columns } from './Columns.tsx'
 import { Findings } from './Findings.tsx'
-import { useLearned } from './learning.ts'
+import { useTableResults } from './learning.ts'
 import { openTables } from './own-table.ts'
 import { useNextTables } from './room-tables.ts'
 import { TableFile } from './TableFile.tsx'
@@ -15,13 +15,13 @@ import { tableTexts as words } from './texts.ts'
 import './table.css'
 
 /**
- * The screen “Learn from a table”, which replaces the dashboard: bring a table, choose its columns,
- * train, try the model.
+ * The screen “Learn from a table”, which replaces the dashboard: add a table, choose its columns,
+ * train with the other tabs, and try the model.
  */
 export default function TableScreen() {
   const hasTables = useNextTables(({ tabs }) => tabs.length > 0)
-  const trained = useLearned((state) => state.trained)
-  const isBegun = hasTables || trained !== null
+  const trainedModel = useTableResults((state) => state.trained)
+  const isBegun = hasTables || trainedModel !== null
   usePastedCells()
   return (
     <main className="tables" data-begun={isBegun}>
@@ -42,7 +42,9 @@ export default function TableScreen() {
           </Stack>
           <Stack className="table-results" gap={12}>
             <Findings />
-            {trained && <TryRow key={JSON.stringify(trained.layout)} trained={trained} />}
+            {trainedModel && (
+              <TryRow key={JSON.stringify(trainedModel.layout)} trained={trainedModel} />
+            )}
           </Stack>
         </>
       )}
@@ -50,10 +52,10 @@ export default function TableScreen() {
   )
 }
 
-/** Takes cells that somebody has copied in a spreadsheet, which are lines with tabs. */
+/** Opens cells that are pasted from a spreadsheet, which arrive as tab-separated lines. */
 function usePastedCells(): void {
   useEffect(() => {
-    const paste = ({ target, clipboardData }: ClipboardEvent) => {
+    const handlePaste = ({ target, clipboardData }: ClipboardEvent) => {
       if (
         !clipboardData ||
         (target instanceof Element &&
@@ -61,11 +63,11 @@ function usePastedCells(): void {
       )
         return
       const text = clipboardData.getData('text/plain')
-      // Excel also offers a picture of the cells, as a file.
+      // Text comes first, because Excel also offers an image of the cells as a file.
       if (text.trim().includes('\n')) void openTables([new File([text], words.file.pasted)])
       else if (clipboardData.files.length > 0) void openTables([...clipboardData.files])
     }
-    document.addEventListener('paste', paste)
-    return () => document.removeEventListener('paste', paste)
+    document.addEventListener('paste', handlePaste)
+    return () => document.removeEventListener('paste', handlePaste)
   }, [])
 }

@@ -1,3 +1,8 @@
+/*
+ * The training card of the screen "Learn from a table". Before a run starts, the tabs agree on the
+ * columns and their scales. "Masked" means that they use secure aggregation.
+ */
+
 import { Button, Checkbox, Group, NativeSelect, Progress } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useState } from 'react'
@@ -6,7 +11,7 @@ import { useActions, useLab } from '../../../../app/api/lab.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { useDataActions } from '../actions.ts'
 import { teachTexts } from '../images/texts.ts'
-import { useLearned } from './learning.ts'
+import { useTableResults } from './learning.ts'
 import { useOwnTable } from './own-table.ts'
 import { useNextTables } from './room-tables.ts'
 import { tableTexts } from './texts.ts'
@@ -16,51 +21,49 @@ const words = tableTexts.train
 /** The button that starts training, its progress, and who takes part. */
 export function TrainTables() {
   const actions = useActions()
-  const { tabs, match: fit, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
+  const { tabs, match, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
   const run = useLab((state) => state.run)
-  const steered = useLab(({ room }) => isLockedByOtherTab(room))
-  const hasTable = useOwnTable(({ brought }) => brought !== null)
-  const isTrained = useLearned(({ trained }) => trained !== null)
+  const isLockedByOther = useLab(({ room }) => isLockedByOtherTab(room))
+  const hasTable = useOwnTable(({ tabTable }) => tabTable !== null)
+  const isTrained = useTableResults(({ trained }) => trained !== null)
   const [model, setModel] = useState<keyof typeof words.models>('')
   const [isPrivate, setPrivate] = useState(false)
-  const workers = fit?.members.length ?? 0
-  const active: boolean = isActive(run)
+  const workers = match?.members.length ?? 0
+  const isRunning: boolean = isActive(run)
   // A refusal appears as a notice.
   const { learnFromTables } = useDataActions()
   const start = () =>
     void learnFromTables({ model: model || undefined, isPrivate }).catch(
       logIgnored('run', 'starting a run'),
     )
-  const hiding = isSimulated
-    ? words.simulated
-    : isMasked
-      ? words.masked
-      : workers === 2
-        ? words.twoTables
-        : workers > 2
-          ? words.noMasks
-          : hasTable && words.lonely
+  const describePrivacy = () => {
+    if (isSimulated) return words.simulated
+    if (isMasked) return words.masked
+    if (workers === 2) return words.twoTables
+    if (workers > 2) return words.noMasks
+    return hasTable && words.aloneHint
+  }
+  const privacyNote = describePrivacy()
+  const firstRunLabel = workers > 1 ? words.together : words.alone
+  const startLabel = isTrained ? words.again : firstRunLabel
+  const handleStart = isAgreeing ? undefined : start
   return (
     <section className="card table-training" aria-label={words.title}>
-      {/* One button for all of it, so that it keeps the keyboard's focus. */}
+      {/* One button both starts and stops, so that it keeps the keyboard's focus. */}
       <Button
         size="lg"
         fullWidth
-        variant={active ? 'default' : 'filled'}
-        leftSection={active ? <SquareIcon /> : <PlayIcon />}
-        disabled={active ? steered && !run?.simulation : steered || !fit?.wanted}
+        variant={isRunning ? 'default' : 'filled'}
+        leftSection={isRunning ? <SquareIcon /> : <PlayIcon />}
+        disabled={
+          isRunning ? isLockedByOther && !run?.simulation : isLockedByOther || !match?.wanted
+        }
         aria-disabled={isAgreeing}
-        onClick={active ? actions.stop : isAgreeing ? undefined : start}
+        onClick={isRunning ? actions.stop : handleStart}
       >
-        {active
-          ? teachTexts.stop
-          : isTrained
-            ? words.again
-            : workers > 1
-              ? words.together
-              : words.alone}
+        {isRunning ? teachTexts.stop : startLabel}
       </Button>
-      {active && <TrainingProgress />}
+      {isRunning && <TrainingProgress />}
       <div role="status">
         {isAgreeing && <p>{words.agreeing}</p>}
         {notes.map((note) => (
@@ -68,13 +71,13 @@ export function TrainTables() {
             {note}
           </p>
         ))}
-        {steered && <p className="dim">{teachTexts.steered}</p>}
-        {fit?.problem && <p className="problem">{fit.problem}</p>}
+        {isLockedByOther && <p className="dim">{teachTexts.teacherStarts}</p>}
+        {match?.problem && <p className="problem">{match.problem}</p>}
         {run?.config.dataset === 'own-table' && run.phase === 'failed' && (
           <p className="problem">{run.message}</p>
         )}
       </div>
-      {!steered && (
+      {!isLockedByOther && (
         <>
           <NativeSelect
             label={words.model}
@@ -101,13 +104,13 @@ export function TrainTables() {
         ))}
       </ul>
       {workers > 0 &&
-        fit?.exclusionNotes.map((sentence) => (
+        match?.exclusionNotes.map((sentence) => (
           <p key={sentence} className="note warn">
             {sentence}
           </p>
         ))}
       {!hasTable && <p className="dim">{words.watching}</p>}
-      {hiding && <p className="dim">{hiding}</p>}
+      {privacyNote && <p className="dim">{privacyNote}</p>}
     </section>
   )
 }
@@ -117,17 +120,13 @@ function TrainingProgress() {
   const step = useLab(({ metrics }) => metrics.maxStep)
   useLab((state) => state.metricsVersion)
   if (!run) return null
-  const done = step / run.config.steps
+  const fraction = step / run.config.steps
+  const status =
+    run.phase === 'preparing' ? teachTexts.preparing : words.training(run.workers.length, fraction)
   return (
     <>
-      <Progress size="lg" value={100 * done} aria-label={teachTexts.progress} />
-      <p>
-        {run.config.dataset !== 'own-table'
-          ? teachTexts.otherRun
-          : run.phase === 'preparing'
-            ? teachTexts.preparing
-            : words.training(run.workers.length, done)}
-      </p>
+      <Progress size="lg" value={100 * fraction} aria-label={teachTexts.progress} />
+      <p>{run.config.dataset === 'own-table' ? status : teachTexts.otherRun}</p>
     </>
   )
 }

@@ -1,3 +1,8 @@
+/*
+ * The card of the screen "Learn from a table" on which users type a new row and see the model's
+ * prediction.
+ */
+
 import { Button, Group, NativeSelect, TextInput, Tooltip } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
@@ -15,62 +20,62 @@ import {
 } from '../../tables/findings.ts'
 import { createNameLookup, type Table } from '../../tables/table.ts'
 import { teachTexts } from '../images/texts.ts'
-import { savePage } from '../save-page.ts'
-import { Shares } from './Findings.tsx'
-import { useLearned } from './learning.ts'
+import { saveModelPage } from '../save-page.ts'
+import { ShareBars } from './Findings.tsx'
+import { useTableResults } from './learning.ts'
 import { tableTexts } from './texts.ts'
 
 const words = tableTexts.trial
 
-/** The fields of more columns are behind a button. */
-const FIRST_SHOWN = 8
+/** The fields of further columns are shown only after a click. */
+const INITIALLY_SHOWN_COLUMNS = 8
 const MAX_CLASSES_SHOWN = 5
 
-/** A form for one row, with the model's answer, and buttons that save the model. */
+/** A form for one row, with the model's prediction, and buttons that save the model. */
 export function TryRow({ trained }: { trained: TableModel }) {
   const { layout } = trained
-  const findings = useLearned((state) => state.findings)
+  const findings = useTableResults((state) => state.findings)
   const [cells, setCells] = useState<ReadonlyMap<string, string>>(new Map())
   const [showsAll, showAll] = useState(false)
   const { row, problems } = useMemo(() => parseFormRow(layout, cells), [layout, cells])
-  const answer = useAnswer(trained, row)
-  // Those that matter most come first, if not all are shown.
-  const find = createNameLookup(layout.columns)
-  const isLong = layout.columns.length > FIRST_SHOWN
+  const prediction = usePrediction(trained, row)
+  // If not all columns are shown, the most important ones come first.
+  const findColumn = createNameLookup(layout.columns)
+  const hasManyColumns = layout.columns.length > INITIALLY_SHOWN_COLUMNS
   const columns =
-    isLong && findings && findings !== 'under way'
-      ? findings.columns.flatMap(({ name }) => find(name) ?? [])
+    hasManyColumns && findings && findings !== 'under way'
+      ? findings.columns.flatMap(({ name }) => findColumn(name) ?? [])
       : layout.columns
   const name = buildRunFileName(layout.label.name, Date.now())
   return (
     <Card title={words.title} help={words.help} gap={10}>
       <section className="table-answer" aria-label={words.answer(layout.label.name)}>
         <h3>{words.answer(layout.label.name)}</h3>
-        <Answer answer={problems.size > 0 ? null : answer} trained={trained} />
+        <Prediction prediction={problems.size > 0 ? null : prediction} trained={trained} />
       </section>
       <div className="table-fields">
-        {columns.slice(0, showsAll ? undefined : FIRST_SHOWN).map((column) => (
+        {columns.slice(0, showsAll ? undefined : INITIALLY_SHOWN_COLUMNS).map((column) => (
           <Field
             key={column.name}
             column={column}
             value={cells.get(column.name) ?? ''}
             error={problems.get(column.name)}
-            onChange={(typed) => setCells(new Map(cells).set(column.name, typed))}
+            onChange={(text) => setCells(new Map(cells).set(column.name, text))}
           />
         ))}
       </div>
-      {isLong && !showsAll && (
+      {hasManyColumns && !showsAll && (
         <button type="button" className="plain more" onClick={() => showAll(true)}>
           {tableTexts.columns.showAll(columns.length)}
         </button>
       )}
-      <Group component="section" gap={8} aria-label={teachTexts.take}>
-        <h3>{teachTexts.take}</h3>
+      <Group component="section" gap={8} aria-label={teachTexts.exportHeading}>
+        <h3>{teachTexts.exportHeading}</h3>
         <Tooltip label={words.pageHint}>
           <Button
             variant="light"
             leftSection={<DownloadIcon />}
-            onClick={() => void savePage(name, trained)}
+            onClick={() => void saveModelPage(name, trained)}
           >
             {teachTexts.page}
           </Button>
@@ -87,41 +92,41 @@ export function TryRow({ trained }: { trained: TableModel }) {
   )
 }
 
-function useAnswer(trained: TableModel, row: Table): RowPrediction | null {
-  const [answer, setAnswer] = useState<RowPrediction | null>(null)
+function usePrediction(trained: TableModel, row: Table): RowPrediction | null {
+  const [prediction, setPrediction] = useState<RowPrediction | null>(null)
   useEffect(() => {
     let isCurrent = true
     predictTableRows(trained, row).then(
-      ([first]) => isCurrent && setAnswer(first),
+      ([first]) => isCurrent && setPrediction(first),
       (error: unknown) => addToLog('error', teachTexts.noAnswer(getErrorMessage(error))),
     )
     return () => {
       isCurrent = false
     }
   }, [trained, row])
-  return answer
+  return prediction
 }
 
-function Answer({
-  answer,
+function Prediction({
+  prediction,
   trained: { classNames, layout },
 }: {
-  answer: RowPrediction | null
+  prediction: RowPrediction | null
   trained: TableModel
 }) {
   const shares =
-    answer && 'probabilities' in answer
-      ? classNames.map((name, label) => ({ name, share: answer.probabilities[label] }))
+    prediction && 'probabilities' in prediction
+      ? classNames.map((name, label) => ({ name, share: prediction.probabilities[label] }))
       : []
-  const likeliest = shares.toSorted((a, b) => b.share - a.share).slice(0, MAX_CLASSES_SHOWN)
+  const topClasses = shares.toSorted((a, b) => b.share - a.share).slice(0, MAX_CLASSES_SHOWN)
   return (
     <>
       <p role="status" dir="auto">
-        {answer && 'number' in answer
-          ? formatPrediction(answer.number, layout)
-          : (likeliest[0]?.name ?? '–')}
+        {prediction && 'number' in prediction
+          ? formatPrediction(prediction.number, layout)
+          : (topClasses[0]?.name ?? '–')}
       </p>
-      <Shares shares={shares.filter((one) => likeliest.includes(one))} />
+      <ShareBars shares={shares.filter((entry) => topClasses.includes(entry))} />
     </>
   )
 }
@@ -130,12 +135,12 @@ interface FieldProps {
   column: ColumnLayout
   value: string
   error: string | undefined
-  onChange(typed: string): void
+  onChange(text: string): void
 }
 
-function Field({ column, onChange, ...shown }: FieldProps) {
-  const common = {
-    ...shown,
+function Field({ column, onChange, ...inputProps }: FieldProps) {
+  const commonProps = {
+    ...inputProps,
     label: <bdi>{column.name}</bdi>,
     onChange: ({ currentTarget }: { currentTarget: { value: string } }) =>
       onChange(currentTarget.value),
@@ -143,20 +148,21 @@ function Field({ column, onChange, ...shown }: FieldProps) {
   if (column.kind === 'category')
     return (
       <NativeSelect
-        {...common}
+        {...commonProps}
         data={[{ value: '', label: words.unknown }, ...column.categories]}
       />
     )
-  // The keys for decimals on an iPhone have no minus sign.
+  // The decimal keypad of an iPhone has no minus sign, so it is used only if negative values are
+  // unlikely.
   const inputMode = column.mean > 2 * column.deviation ? 'decimal' : 'text'
   return column.kind === 'date' ? (
-    <TextInput {...common} type="date" />
+    <TextInput {...commonProps} type="date" />
   ) : (
     <TextInput
-      {...common}
+      {...commonProps}
       type="text"
       inputMode={inputMode}
-      placeholder={words.usual(column.mean)}
+      placeholder={words.meanPlaceholder(column.mean)}
     />
   )
 }

@@ -1,6 +1,6 @@
 /*
- * The table that this tab brings: reading its file, and dividing its rows among simulated owners.
- * None of it leaves the tab.
+ * The store of this tab's table: it reads the user's files, and divides their rows among simulated
+ * owners (federated clients). No row leaves the tab.
  */
 
 import { proxy } from 'comlink'
@@ -29,15 +29,18 @@ import { tableTexts } from './texts.ts'
 
 const words = tableTexts.file
 
-/** Most owners that a tab simulates. */
 const MAX_OWNERS = 32
 
 /**
- * Stands for three equal parts, in place of the name of a column with owners, which is never blank.
+ * Stands for a round-robin split into three parts, in place of the name of an owner column, which
+ * is never blank.
  */
-export const IN_TURNS = ' '
+export const ROUND_ROBIN = ' '
 
-/** What a person has chosen, from which the tables follow. */
+/**
+ * The user's files and options, from which the tables are derived. These keys are stored in the
+ * browser.
+ */
 export interface ChosenFiles {
   /** one, or one for each simulated owner */
   files: readonly File[]
@@ -46,14 +49,14 @@ export interface ChosenFiles {
   /** more spellings of "missing", with semicolons between them */
   missing: string
   /**
-   * words that are values, in the same way. This and the next two are absent in what release 0.1.0
-   * has stored, which is read as it was then
+   * words that never count as missing, with semicolons between them. This field and the next two
+   * are absent in what release 0.1.0 stored, which is read by that release's rules
    */
   notMissing?: string
   types?: CellOptions['types']
   version?: 2
   sheet: string
-  /** the column that says whose each row is, or IN_TURNS; empty if the rows are not divided */
+  /** the column that names each row's owner, or ROUND_ROBIN; empty if the rows are not divided */
   owners: string
   /** the only owner whose rows this tab has; empty if it has all */
   only: string
@@ -62,133 +65,167 @@ export interface ChosenFiles {
 export interface OwnTable {
   source: ChosenFiles | null
   /** one for each file */
-  read: readonly Table[]
+  fileTables: readonly Table[]
   /** one for each owner; a single one if the rows are not divided */
-  parts: readonly Table[]
-  /** what this tab has to itself: all parts, or only one of them */
-  held: readonly Table[]
-  /** what it brings to a run of the room */
-  brought: Table | null
+  ownerTables: readonly Table[]
+  /** the owners' tables that this tab uses: all of them, or only the chosen one */
+  activeTables: readonly Table[]
+  /** the single table that this tab contributes to a run of the room */
+  tabTable: Table | null
 }
 
-const nothing: OwnTable = { source: null, read: [], parts: [], held: [], brought: null }
+const noTable: OwnTable = {
+  source: null,
+  fileTables: [],
+  ownerTables: [],
+  activeTables: [],
+  tabTable: null,
+}
 
-interface Reading {
+interface ReadingStatus {
   /** from 0 to 1; null unless a file is being read */
   progress: number | null
-  /** why the last file could not be taken */
+  /** why the last file could not be read */
   problem: string | null
 }
 
-export const useOwnTable = create<OwnTable & Reading>()(() => ({
-  ...nothing,
+export const useOwnTable = create<OwnTable & ReadingStatus>()(() => ({
+  ...noTable,
   progress: null,
   problem: null,
 }))
 
 /** Ends the reading of a file when another one is chosen. */
-let reading: AbortController | null = null
+let readingAbort: AbortController | null = null
 
 /**
  * Reads the files of a source in place of this tab's table. If that fails, the table stays, and
  * `problem` says why.
  */
-export async function readSource(source: ChosenFiles): Promise<boolean> {
+export async function readChosenFiles(source: ChosenFiles): Promise<boolean> {
   const { files, sheet, types, version } = source
-  if (files.length > MAX_OWNERS) return refuse(words.tooMany(files.length, MAX_OWNERS))
-  reading?.abort()
-  reading = new AbortController()
-  const { signal } = reading
-  const [missing, notMissing] = [source.missing, source.notMissing].map((typed = '') =>
-    typed.split(';').flatMap((word) => word.trim() || []),
+  if (files.length > MAX_OWNERS) return reportTableProblem(words.tooMany(files.length, MAX_OWNERS))
+  readingAbort?.abort()
+  readingAbort = new AbortController()
+  const { signal } = readingAbort
+  const [missing, notMissing] = [source.missing, source.notMissing].map((text = '') =>
+    text.split(';').flatMap((word) => word.trim() || []),
   )
-  const wishes = { missing, notMissing, types, controls: tableTexts.controls, isLegacy: !version }
+  const cellOptions = {
+    missing,
+    notMissing,
+    types,
+    controls: tableTexts.controls,
+    isLegacy: !version,
+  }
   useOwnTable.setState({ progress: 0, problem: null })
   try {
-    const tell = (progress: number) => void (signal.aborted || useOwnTable.setState({ progress }))
-    const read = await inThread(
+    const reportProgress = (progress: number) =>
+      void (signal.aborted || useOwnTable.setState({ progress }))
+    const fileTables = await inThread(
       (jobs) =>
-        jobs.readTables(files, { ...wishes, sheet: sheet.trim() || undefined }, proxy(tell)),
+        jobs.readTables(
+          files,
+          { ...cellOptions, sheet: sheet.trim() || undefined },
+          proxy(reportProgress),
+        ),
       signal,
     )
-    useOwnTable.setState({ ...tablesOf(source, read), progress: null })
+    useOwnTable.setState({ ...deriveTables(source, fileTables), progress: null })
     return true
   } catch (error) {
-    return refuse(getErrorMessage(error))
+    return reportTableProblem(getErrorMessage(error))
   }
 }
 
-export function refuse(problem: string): false {
+export function reportTableProblem(problem: string): false {
   useOwnTable.setState({ progress: null, problem })
   return false
 }
 
-const plain = { example: null, missing: '', sheet: '', owners: '', only: '', version: 2 } as const
+const defaultOptions = {
+  example: null,
+  missing: '',
+  sheet: '',
+  owners: '',
+  only: '',
+  version: 2,
+} as const
 
-/** Takes files that somebody has chosen, dropped or pasted. */
+/** Opens files that the user has chosen, dropped or pasted. */
 export async function openTables(files: readonly File[]): Promise<void> {
   showScreen('table')
-  if (isActive(useLab.getState().run)) refuse(words.whileTraining)
+  if (isActive(useLab.getState().run)) reportTableProblem(words.whileTraining)
   else if (files.length > 0)
-    await readSource({ ...plain, files: files.toSorted((a, b) => compareNames(a.name, b.name)) })
+    await readChosenFiles({
+      ...defaultOptions,
+      files: files.toSorted((a, b) => compareNames(a.name, b.name)),
+    })
 }
 
-/** Takes an example. In company, each tab gets another part of it. */
-export async function openExample({
+/** Opens an example table. In a room with several tabs, each gets a different part of it. */
+export async function openExampleTable({
   name,
-  owners = IN_TURNS,
-  loadFile: file,
+  owners = ROUND_ROBIN,
+  loadFile,
 }: ExampleTable): Promise<void> {
-  const content = await file().catch((error: unknown) => refuse(getErrorMessage(error)))
-  if (
-    !content ||
-    !(await readSource({
-      ...plain,
-      files: [new File([content], `${name}.csv`)],
-      example: name,
-      owners,
-    }))
+  const content = await loadFile().catch((error: unknown) =>
+    reportTableProblem(getErrorMessage(error)),
   )
-    return
+  if (!content) return
+  const files = [new File([content], `${name}.csv`)]
+  const isRead = await readChosenFiles({ ...defaultOptions, files, example: name, owners })
+  if (!isRead) return
   const { tabs } = useLab.getState().room
-  const { parts } = useOwnTable.getState()
+  const { ownerTables } = useOwnTable.getState()
   if (tabs.length > 1)
-    divideTable({ only: parts[(tabs.find(({ self }) => self)?.place ?? 0) % parts.length].name })
+    divideTable({
+      only: ownerTables[(tabs.find(({ self }) => self)?.place ?? 0) % ownerTables.length].name,
+    })
 }
 
 export function divideTable(changes: Partial<Pick<ChosenFiles, 'owners' | 'only'>>): void {
-  const { source, read } = useOwnTable.getState()
-  if (source) useOwnTable.setState(tablesOf({ ...source, only: '', ...changes }, read))
+  const { source, fileTables } = useOwnTable.getState()
+  if (source) useOwnTable.setState(deriveTables({ ...source, only: '', ...changes }, fileTables))
 }
 
 export const removeTable = (): void =>
-  changeWithUndo(useOwnTable, { ...nothing, problem: null }, words.removed)
+  changeWithUndo(useOwnTable, { ...noTable, problem: null }, words.removed)
 
-/** The columns by which a table can be divided, with the owners in each. */
-export const ownerColumns = (table: Table): { name: string; owners: string[] }[] =>
+/** Returns the columns by which a table can be divided, with the owners in each. */
+export const listOwnerColumns = (table: Table): { name: string; owners: string[] }[] =>
   getTableOutline(table).columns.flatMap(({ name, categories: owners = [] }) =>
     owners.length > 1 && owners.length <= MAX_OWNERS ? [{ name, owners }] : [],
   )
 
-function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
-  const [first] = read
-  const column = read.length === 1 ? createNameLookup(first.columns)(source.owners) : undefined
-  const owners = column && ownerColumns(first).find(({ name }) => name === source.owners)?.owners
-  const isInTurns = read.length === 1 && source.owners === IN_TURNS
-  const parts = owners
-    ? splitTableByOwner(first, column, owners)
-    : isInTurns
-      ? splitTableRoundRobin(first, [1, 2, 3].map(words.part))
-      : read
-  const only = parts.find(({ name }) => name === source.only)
-  const whole = owners
+function deriveTables(source: ChosenFiles, fileTables: readonly Table[]): OwnTable {
+  const [first] = fileTables
+  const column =
+    fileTables.length === 1 ? createNameLookup(first.columns)(source.owners) : undefined
+  const owners =
+    column && listOwnerColumns(first).find(({ name }) => name === source.owners)?.owners
+  const isRoundRobin = fileTables.length === 1 && source.owners === ROUND_ROBIN
+  let ownerTables = fileTables
+  if (owners) ownerTables = splitTableByOwner(first, column, owners)
+  else if (isRoundRobin) ownerTables = splitTableRoundRobin(first, [1, 2, 3].map(words.part))
+  const chosenTable = ownerTables.find(({ name }) => name === source.only)
+  const undividedTable = owners
     ? { ...first, columns: first.columns.filter((other) => other !== column) }
     : first
-  return { source, read, parts, held: only ? [only] : parts, brought: only ?? whole }
+  return {
+    source,
+    fileTables,
+    ownerTables,
+    activeTables: chosenTable ? [chosenTable] : ownerTables,
+    tabTable: chosenTable ?? undividedTable,
+  }
 }
 
-/** The rows from which this tab's worker learns; none without a table. */
-export function ownRowsFor(config: RunConfig, table = useOwnTable.getState().brought): Examples {
+/** Returns the examples from which this tab's worker learns; none without a table. */
+export function buildOwnRowExamples(
+  config: RunConfig,
+  table = useOwnTable.getState().tabTable,
+): Examples {
   const layout = parseTableLayout(config.table)
   return table && layout
     ? encodeTable(table, layout)

@@ -1,6 +1,7 @@
 /*
- * The tables of the next run, as this page shows them: those of the room's tabs, or the parts of
- * its own one while no other tab brings any.
+ * Keeps track of the tables of the next run: those of the room's tabs, or, while no other tab has
+ * one, the parts of this tab's table as simulated owners. Tabs share only outlines (column names
+ * and kinds), and agree on a layout (the columns with their scales) just before a run.
  */
 
 import { create } from 'zustand'
@@ -19,15 +20,15 @@ import { getTableSums, type RoomTables } from '../../room/table-sums.ts'
 import { type ColumnChoice, matchTables } from '../../tables/match-tables.ts'
 import { getTableOutline } from '../../tables/outline.ts'
 import type { Table } from '../../tables/table.ts'
-import { mayBeTakenAlong } from '../taken-along.ts'
-import { refuse, useOwnTable } from './own-table.ts'
+import { canFollowOtherTab } from '../follow-other-tab.ts'
+import { reportTableProblem, useOwnTable } from './own-table.ts'
 import { tableTexts } from './texts.ts'
 
 export interface NextTables extends RoomTables {
   isSimulated: boolean
-  /** whether a tab is asking for the sums, after which the run begins */
+  /** whether the tabs are adding up their column statistics, after which the run begins */
   isAgreeing: boolean
-  /** about the last run that this tab has started */
+  /** notes on the last run that this tab has started */
   notes: readonly string[]
 }
 
@@ -42,122 +43,143 @@ export const useNextTables = create<NextTables>()(() => ({
 }))
 
 /**
- * Tells the room the outline of this tab's table, and keeps `useNextTables` up to date. When
- * another tab brings the room's first table, this one follows.
+ * Publishes the outline of this tab's table, and keeps `useNextTables` up to date. When another tab
+ * adds the room's first table, this tab opens the screen for tables too.
  */
-export function keepNextTables(tab: Tab): void {
+export function syncNextTables(tab: Tab): void {
   const { coordinator, room } = tab
-  const tables = getTableSums(tab)
-  let parts: RoomTables['tabs'] = []
-  /** everything that the tables follow from, because most changes of a room concern other things */
-  let known = ''
-  const show = () => {
-    const { tabs: abouts, columns, assignment } = coordinator.getState()
-    const { requester: asker } = tables
+  const tableSums = getTableSums(tab)
+  let simulatedOwners: RoomTables['tabs'] = []
+  /**
+   * The inputs of the last update as JSON, to skip the many changes of a room that do not affect
+   * tables.
+   */
+  let lastInputs = ''
+  const update = () => {
+    const { tabs: aboutByTab, columns, assignment } = coordinator.getState()
+    const { requester } = tableSums
     const names = room.getState().tabs.map(({ name }) => name)
-    const now = JSON.stringify([
+    const inputs = JSON.stringify([
       columns,
       assignment,
-      asker,
+      requester,
       names,
-      [...abouts.values()].map(({ table, busy, keepsTo }) => [table, busy, keepsTo]),
+      [...aboutByTab.values()].map(({ table, busy, keepsTo }) => [table, busy, keepsTo]),
     ])
-    if (now === known) return
-    known = now
-    const ofRoom = tables.tables
-    const other = ofRoom.tabs.find(({ id }) => id !== room.selfId)
-    const before = useNextTables.getState()
-    const isSimulated = !other && parts.length > 1
-    const next = isSimulated ? simulatedTables(parts, ofRoom.choice) : ofRoom
-    useNextTables.setState({ ...next, isSimulated, isAgreeing: asker !== undefined })
-    if (!other || before.tabs.length > 0 || !mayBeTakenAlong(useLab.getState())) return
+    if (inputs === lastInputs) return
+    lastInputs = inputs
+    const roomTables = tableSums.tables
+    const otherTab = roomTables.tabs.find(({ id }) => id !== room.selfId)
+    const previous = useNextTables.getState()
+    const isSimulated = !otherTab && simulatedOwners.length > 1
+    const nextTables = isSimulated
+      ? matchSimulatedTables(simulatedOwners, roomTables.choice)
+      : roomTables
+    useNextTables.setState({ ...nextTables, isSimulated, isAgreeing: requester !== undefined })
+    if (!otherTab || previous.tabs.length > 0 || !canFollowOtherTab(useLab.getState())) return
     showScreen('table')
-    addToLog('info', tableTexts.begun(other.name))
+    addToLog('info', tableTexts.otherTabAddedTable(otherTab.name))
   }
-  coordinator.subscribe(show)
-  const bring = ({ held, brought } = useOwnTable.getState()) => {
-    parts =
-      held.length > 1
-        ? held.map((table) => ({ id: '', name: table.name, outline: getTableOutline(table) }))
+  coordinator.subscribe(update)
+  const publishOwnTable = ({ activeTables, tabTable } = useOwnTable.getState()) => {
+    simulatedOwners =
+      activeTables.length > 1
+        ? activeTables.map((table) => ({
+            id: '',
+            name: table.name,
+            outline: getTableOutline(table),
+          }))
         : []
-    known = ''
+    lastInputs = ''
     useNextTables.setState({ notes: [] })
     try {
-      tables.setTable(brought)
+      tableSums.setTable(tabTable)
     } catch (error) {
-      refuse(getErrorMessage(error))
+      reportTableProblem(getErrorMessage(error))
     }
-    show()
+    update()
   }
-  useOwnTable.subscribe((own, before) => own.held !== before.held && bring(own))
-  bring()
+  useOwnTable.subscribe(
+    (ownTable, previous) =>
+      ownTable.activeTables !== previous.activeTables && publishOwnTable(ownTable),
+  )
+  publishOwnTable()
 }
 
-function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
-  const fit = choice && matchTables(tabs, choice)
+function matchSimulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
+  const match = choice && matchTables(tabs, choice)
   return {
     tabs,
     choice,
-    match: fit,
+    match,
     isMasked:
-      (fit?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined,
+      (match?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined,
   }
 }
 
 /**
- * Agrees on the layout for a run: with the other tabs, or for this many simulated workers.
+ * Agrees on the layout for a run.
+ * @param simulatedWorkers their number, or null for a run with the other tabs
  * @throws RunRefused, LabError `dataset`
  */
-export async function layoutFor(tab: Tab, simulated: number | null): Promise<TableLayout> {
-  if (simulated === null) return getTableSums(tab).agree()
-  const { brought } = useOwnTable.getState()
+export async function agreeOnLayout(
+  tab: Tab,
+  simulatedWorkers: number | null,
+): Promise<TableLayout> {
+  if (simulatedWorkers === null) return getTableSums(tab).agree()
+  const { tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
-  if (!brought || !choice) throw new RunRefused(tableTexts.noTable)
-  return agreeOnLayoutLocally(tablesIn(simulated) ?? [brought], choice).layout
+  if (!tabTable || !choice) throw new RunRefused(tableTexts.noTable)
+  return agreeOnLayoutLocally(getWorkerTables(simulatedWorkers) ?? [tabTable], choice).layout
 }
 
-/** The settings with which the next tables are learned. @throws RunRefused, LabError `dataset` */
+/**
+ * Returns the settings of the next run on tables.
+ * @throws RunRefused, LabError `dataset`
+ */
 export async function configureTables(
   tab: Tab,
   { model, isPrivate }: { model?: RunConfigInput['model']; isPrivate: boolean },
 ): Promise<RunConfig> {
-  const tables = getTableSums(tab)
-  const { match: fit, choice, isMasked, isSimulated } = useNextTables.getState()
-  const given: RunConfigInput = {
+  const tableSums = getTableSums(tab)
+  const { match, choice, isMasked, isSimulated } = useNextTables.getState()
+  const settings: RunConfigInput = {
     ...(model && { model }),
     ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }),
   }
-  const here = isSimulated && fit && tablesIn(fit.members.length)
+  const localTables = isSimulated && match && getWorkerTables(match.members.length)
   useNextTables.setState({ isAgreeing: true, notes: [] })
   try {
     // The notes of the source are on the screen already.
-    const { config, notes } = await (here && choice
+    const { config, notes } = await (localTables && choice
       ? prepareUserDataRun(
-          { ...createTableSource(here, choice, { areOwned: true }), notes: [] },
-          given,
+          { ...createTableSource(localTables, choice, { areOwned: true }), notes: [] },
+          settings,
         )
-      : tables.configure(given))
+      : tableSums.configure(settings))
     useNextTables.setState({ notes })
     return config
   } finally {
-    useNextTables.setState({ isAgreeing: tables.requester !== undefined })
+    useNextTables.setState({ isAgreeing: tableSums.requester !== undefined })
   }
 }
 
 /**
- * The tables of a run's workers in this tab. Null for simulated workers that are not the owners, to
- * whom the rows are dealt like images.
+ * Returns the table of each of a run's workers in this tab. Returns null if the simulated workers
+ * are not the owners, so that the run's partition divides the rows.
+ * @param simulatedWorkers their number, or null for a run with the other tabs
  */
-export function tablesIn(simulated: number | null): readonly Table[] | null {
-  const { held, brought } = useOwnTable.getState()
+export function getWorkerTables(simulatedWorkers: number | null): readonly Table[] | null {
+  const { activeTables, tabTable } = useOwnTable.getState()
   const { choice } = useNextTables.getState()
-  const fit =
-    choice && held.length > 1
+  const match =
+    choice && activeTables.length > 1
       ? matchTables(
-          held.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
+          activeTables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
           choice,
         )
       : null
-  if (fit && simulated === fit.members.length) return fit.members.map((position) => held[position])
-  return brought && (simulated ?? 1) === 1 ? [brought] : null
+  if (match && simulatedWorkers === match.members.length)
+    return match.members.map((position) => activeTables[position])
+  return tabTable && (simulatedWorkers ?? 1) === 1 ? [tabTable] : null
 }

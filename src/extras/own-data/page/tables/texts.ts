@@ -1,3 +1,7 @@
+/*
+ * The texts of the screen "Learn from a table".
+ */
+
 import { formatCount, formatNumber, isolateBidi } from '../../../../app/api/base.ts'
 import { DEFAULT_EPSILON, MAX_COLUMNS } from '../../../../engine/index.ts'
 import type { Comparison } from '../../tables/alone-and-together.ts'
@@ -5,19 +9,19 @@ import { MIN_ROWS_PER_CATEGORY } from '../../tables/outline.ts'
 import { MAX_TABLE_CELLS, MAX_TABLE_ROWS } from '../../tables/table.ts'
 import { entryTexts } from '../entry-texts.ts'
 
-const percent = (share: number) => `${Math.round(100 * share)} %`
-const rows = (count: number) => `${formatCount(count)} ${count === 1 ? 'row' : 'rows'}`
-const quoted = (name: string) => `“${isolateBidi(name)}”`
+const formatWholePercent = (share: number) => `${Math.round(100 * share)} %`
+const formatRows = (count: number) => `${formatCount(count)} ${count === 1 ? 'row' : 'rows'}`
+const quoteName = (name: string) => `“${isolateBidi(name)}”`
 
-/** The words of the screen “Learn from a table”. */
 export const tableTexts = {
   ...entryTexts.table,
-  instead: 'I have a spreadsheet instead',
+  switchFromImages: 'I have a spreadsheet instead',
   private:
     'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
-  begun: (name: string) => `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
-  noModelOfPictures: 'is the model of a table, and cannot name pictures',
-  yours: 'your table',
+  otherTabAddedTable: (name: string) =>
+    `${isolateBidi(name)} has brought a table. Add yours to learn together.`,
+  notAnImageModel: 'is the model of a table, and cannot name pictures',
+  storedDataName: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
   controls: {
     missing: '“Also counts as missing”',
@@ -33,14 +37,15 @@ export const tableTexts = {
     limits: `One row for each case, with a header. Up to ${formatCount(MAX_TABLE_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_TABLE_CELLS)} cells.`,
     pasted: 'Pasted cells',
     reading: 'Reading the table',
-    tooMany: (count: number, most: number) =>
-      `These are ${count} files; allowed: ${most}, one for each simulated owner.`,
+    tooMany: (count: number, max: number) =>
+      `These are ${count} files; allowed: ${max}, one for each simulated owner.`,
     whileTraining:
       'Wait until the run is over: a table cannot be changed while a model learns from it.',
-    size: (count: number, columns: number) => `${rows(count)}, ${formatCount(columns)} columns`,
+    size: (count: number, columns: number) =>
+      `${formatRows(count)}, ${formatCount(columns)} columns`,
     remove: 'Remove',
     removed: 'Your table was removed from this tab.',
-    notKept: 'It is too large for the browser to keep, so choose it again after a reload.',
+    tooLargeToStore: 'It is too large for the browser to keep, so choose it again after a reload.',
     examples: 'Or try an example',
     save: 'Save this file',
     more: 'Missing values, column types and sheets',
@@ -49,14 +54,14 @@ export const tableTexts = {
       'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
     notMissing: 'Never counts as missing',
     notMissingHelp: 'For example NA, if that is a region',
-    typeOf: 'Type of a column',
-    holds: 'It holds',
+    columnToType: 'Type of a column',
+    columnType: 'It holds',
     types: { '': 'what it looks like', number: 'numbers', category: 'categories', date: 'dates' },
     sheet: 'Sheet of the Excel file',
     readAgain: 'Read again',
     owners: 'Divide the rows',
     undivided: 'Not at all',
-    thirds: 'Into three parts, in turns',
+    roundRobin: 'Into three parts, in turns',
     byColumn: (name: string) => `By ${name}`,
     part: (number: number) => `Part ${number}`,
     only: 'This tab has',
@@ -70,15 +75,15 @@ export const tableTexts = {
     as: 'What is predicted',
     kinds: { class: 'a class', number: 'a number' },
     from: 'From',
-    numbers: (least: number, most: number) => `${formatNumber(least)} to ${formatNumber(most)}`,
+    numbers: (min: number, max: number) => `${formatNumber(min)} to ${formatNumber(max)}`,
     dates: (first: string, last: string) => `${first} to ${last}`,
     categories: (names: readonly string[]) =>
       names.slice(0, 4).map(isolateBidi).join(', ') +
       (names.length > 4 ? ` and ${names.length - 4} more` : ''),
-    kindOf: { number: 'numbers', date: 'dates' },
-    gaps: (count: number) => `${formatCount(count)} missing`,
+    kindNames: { number: 'numbers', date: 'dates' },
+    missingCount: (count: number) => `${formatCount(count)} missing`,
     audit: 'Worth a look',
-    misfits: 'These do not fit, and are left out:',
+    mismatchedColumns: 'These do not fit, and are left out:',
     showAll: (count: number) => `Show all ${formatCount(count)} columns`,
     nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_ROWS_PER_CATEGORY} rows each.`,
   },
@@ -89,8 +94,8 @@ export const tableTexts = {
     together: 'Train together',
     again: 'Train again',
     agreeing: 'Agreeing on columns and scales…',
-    training: (workers: number, done: number) =>
-      `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${percent(done)}`,
+    training: (workers: number, fraction: number) =>
+      `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${formatWholePercent(fraction)}`,
     model: 'Model',
     models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
     modelHelp:
@@ -102,11 +107,11 @@ export const tableTexts = {
     twoTables:
       'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
     noMasks: 'Averages and models are not masked, because a page here was opened without https.',
-    lonely:
+    aloneHint:
       'Invite others with tables like yours, or divide your rows to see what learning together gives.',
     watching: 'Without a table, this tab still gets the model at the end.',
     owners: 'Who has a table',
-    rows,
+    rows: formatRows,
   },
 
   findings: {
@@ -119,38 +124,38 @@ export const tableTexts = {
       { alone, together }: Comparison,
       label: string,
       isNumber: boolean,
-      isMine: boolean,
+      isSingleTable: boolean,
     ) => {
-      const [one, all] = [alone ?? 0, together].map(isNumber ? formatNumber : percent)
+      const [aloneScore, togetherScore] = [alone ?? 0, together].map(
+        isNumber ? formatNumber : formatWholePercent,
+      )
       if (alone === null)
         return isNumber
-          ? `The model is off by ${all} on ${quoted(label)}, on average.`
-          : `The model gets ${quoted(label)} right for ${all} of new rows.`
-      const who = isMine ? 'Your table alone' : 'Each table alone'
+          ? `The model is off by ${togetherScore} on ${quoteName(label)}, on average.`
+          : `The model gets ${quoteName(label)} right for ${togetherScore} of new rows.`
+      const subject = isSingleTable ? 'Your table alone' : 'Each table alone'
       return isNumber
-        ? `${who} is off by ${one} on ${quoted(label)}, on average; together by ${all}.`
-        : `${who} gets ${quoted(label)} right for ${one} of new rows; together for ${all}.`
+        ? `${subject} is off by ${aloneScore} on ${quoteName(label)}, on average; together by ${togetherScore}.`
+        : `${subject} gets ${quoteName(label)} right for ${aloneScore} of new rows; together for ${togetherScore}.`
     },
-    basis: (
-      { rows: count, guessing, alone, isSignificant: isClear }: Comparison,
-      isNumber: boolean,
-    ) =>
+    basis: ({ rows: count, guessing, alone, isSignificant }: Comparison, isNumber: boolean) =>
       [
-        `Tested on ${rows(count)} that were set aside.`,
+        `Tested on ${formatRows(count)} that were set aside.`,
         isNumber
           ? `Always saying the mean is off by ${formatNumber(guessing)}.`
-          : `Always saying the commonest class is right for ${percent(guessing)}.`,
-        ...(alone === null || isClear ? [] : ['A difference like this one can be chance.']),
+          : `Always saying the commonest class is right for ${formatWholePercent(guessing)}.`,
+        ...(alone === null || isSignificant ? [] : ['A difference like this one can be chance.']),
       ].join(' '),
-    ofAll: 'On the test rows of all tables',
-    recall: (name: string) => `Recall of ${quoted(name)}`,
+    pooledMetrics: 'On the test rows of all tables',
+    recall: (name: string) => `Recall of ${quoteName(name)}`,
     epsilon: 'Privacy loss per row (ε)',
-    heads: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
-    score: (value: number, isNumber: boolean) => (isNumber ? formatNumber : percent)(value),
+    columnHeaders: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
+    score: (value: number, isNumber: boolean) =>
+      (isNumber ? formatNumber : formatWholePercent)(value),
     columns: 'Which columns matter most',
     columnsHelp:
       'How much the answers change when a column is shuffled among your rows. This is what the model relies on, and not what causes what.',
-    share: percent,
+    share: formatWholePercent,
     toDashboard: 'See what it cost in bytes, or try another method, on the dashboard',
   },
 
@@ -158,7 +163,7 @@ export const tableTexts = {
     title: 'Try a new row',
     help: 'An empty field counts as missing.',
     unknown: 'unknown',
-    usual: (mean: number) => `mean ${formatNumber(mean)}`,
+    meanPlaceholder: (mean: number) => `mean ${formatNumber(mean)}`,
     answer: (label: string) => `Predicted ${isolateBidi(label)}`,
     pageHint: 'A single file with this form, which works offline and without the lab',
   },

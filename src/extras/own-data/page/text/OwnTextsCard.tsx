@@ -1,3 +1,8 @@
+/*
+ * The card on which users add their own texts for a language model, and see how much text the other
+ * tabs have. Text is counted in passages: training sequences of fixed length.
+ */
+
 import type { SlotProps } from '../../../../app/api/lab.ts'
 import './own-texts.css'
 import { ActionIcon, Button, FileButton, Group, Stack, Textarea } from '@mantine/core'
@@ -14,43 +19,37 @@ import {
   addTextFiles,
   countPassages,
   hasTexts,
-  removeFile,
+  removeTextFile,
   removeTexts,
-  setTyped,
+  setTypedText,
   useOwnTexts,
 } from './own-texts.ts'
 import { ownTextTexts as words } from './texts.ts'
 
 const TEXT_FILES = '.txt,.md,.zip,text/plain,text/markdown,application/zip'
 
-/**
- * Adds files, and says which ones are of no use. Only one message is on screen at a time, so all of
- * it is one.
- */
-export async function takeTextFiles(files: readonly File[]): Promise<void> {
+/** Adds files, and logs the problems as one message, because only one is on screen at a time. */
+export async function addTextFilesAndLog(files: readonly File[]): Promise<void> {
   const problems = await addTextFiles(files)
   if (problems.length > 0) addToLog('warning', problems.join(' '))
 }
 
-/**
- * Where people add texts of their own, and see how much the others have. During a run, and in a
- * recording, only the latter is shown.
- */
-export function OwnTextsCard({ shardView: deal }: SlotProps['shards']) {
+/** During a run, and in a recording, only the counts are shown. */
+export function OwnTextsCard({ shardView }: SlotProps['shards']) {
   const hasRun = useLab(({ run }) => run?.phase === 'replay' || isActive(run))
   return (
     <Card gap={10} title={words.title} help={words.help}>
-      {!hasRun && <Collect />}
-      <People run={hasRun ? deal.run : null} shards={deal.shards} />
+      {!hasRun && <TextInputs />}
+      <PassageCounts run={hasRun ? shardView.run : null} shards={shardView.shards} />
     </Card>
   )
 }
 
-function Collect() {
-  const own = useOwnTexts()
-  const passages = useMemo(() => countPassages(own), [own])
+function TextInputs() {
+  const ownTexts = useOwnTexts()
+  const passages = useMemo(() => countPassages(ownTexts), [ownTexts])
   const workers = useLab(countSimulatedWorkers)
-  const fewest = MIN_EXAMPLES * (workers ?? 1)
+  const minPassages = MIN_EXAMPLES * (workers ?? 1)
   return (
     <Stack gap={8}>
       <Textarea
@@ -58,15 +57,15 @@ function Collect() {
         aria-label={words.typed}
         placeholder={words.typed}
         rows={5}
-        value={own.typed}
+        value={ownTexts.typed}
         onChange={(event) => {
-          const problem = setTyped(event.currentTarget.value)
+          const problem = setTypedText(event.currentTarget.value)
           if (problem) addToLog('warning', problem)
         }}
       />
-      {own.files.length > 0 && (
+      {ownTexts.files.length > 0 && (
         <Group component="ul" className="text-files" gap="4px 10px">
-          {own.files.map((file) => (
+          {ownTexts.files.map((file) => (
             <Group component="li" key={file.name} gap={2}>
               <bdi>{file.name}</bdi>
               <ActionIcon
@@ -74,7 +73,7 @@ function Collect() {
                 variant="subtle"
                 color="gray"
                 aria-label={words.removeFile(file.name)}
-                onClick={() => removeFile(file)}
+                onClick={() => removeTextFile(file)}
               >
                 <XIcon size={12} />
               </ActionIcon>
@@ -86,7 +85,7 @@ function Collect() {
         <FileButton
           multiple
           accept={TEXT_FILES}
-          onChange={takeTextFiles}
+          onChange={addTextFilesAndLog}
           inputProps={{ 'aria-label': words.filesLabel }}
         >
           {(props) => (
@@ -95,7 +94,7 @@ function Collect() {
             </Button>
           )}
         </FileButton>
-        {hasTexts(own) && (
+        {hasTexts(ownTexts) && (
           <Button variant="subtle" color="gray" leftSection={<Trash2Icon />} onClick={removeTexts}>
             {words.remove}
           </Button>
@@ -103,8 +102,9 @@ function Collect() {
         <span className="dim">{words.dropHint}</span>
       </Group>
       <p role="status">
-        <strong>{words.have(passages)}</strong> {passages < fewest && words.needed(fewest)}{' '}
-        {workers !== null ? words.shared(workers) : passages < fewest && words.watch}
+        <strong>{words.passageCount(passages)}</strong>{' '}
+        {passages < minPassages && words.needed(minPassages)}{' '}
+        {workers !== null ? words.shared(workers) : passages < minPassages && words.onlyWatching}
       </p>
       <p className="dim">{words.private}</p>
     </Stack>
@@ -112,14 +112,14 @@ function Collect() {
 }
 
 /** The number of passages of each tab, or of each worker of the run on screen. */
-function People({ run, shards }: Pick<ShardView, 'run' | 'shards'>) {
+function PassageCounts({ run, shards }: Pick<ShardView, 'run' | 'shards'>) {
   const tabs = useLab(({ room }) => room.tabs)
-  const simulated = useLab((state) => state.simulated)
-  const own = useLab(findOwnRank)
+  const isSimulated = useLab((state) => state.simulated)
+  const ownRank = useLab(findOwnRank)
   const counts = run
     ? (shards ?? []).map((shard, rank) => ({
         rank,
-        self: rank === own,
+        self: rank === ownRank,
         name: run.workers[rank]?.name ?? pageTexts.worker(rank),
         count: shard.reduce((sum, count) => sum + count, 0),
       }))
@@ -129,18 +129,18 @@ function People({ run, shards }: Pick<ShardView, 'run' | 'shards'>) {
         name,
         count: passages ?? 0,
       }))
-  if (counts.length < 2 || (!run && simulated)) return null
-  const most = Math.max(1, ...counts.map(({ count }) => count))
+  if (counts.length < 2 || (!run && isSimulated)) return null
+  const maxCount = Math.max(1, ...counts.map(({ count }) => count))
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard
-    <section className="text-people scroll" tabIndex={0} aria-label={words.people}>
+    <section className="text-people scroll" tabIndex={0} aria-label={words.countsLabel}>
       <ul>
         {counts.map(({ rank, self, name, count }) => (
           <li key={rank}>
             <WorkerName rank={rank} name={name} isSelf={self} />
             <span
               className="bar"
-              style={{ width: `${(100 * count) / most}%` }}
+              style={{ width: `${(100 * count) / maxCount}%` }}
               aria-hidden="true"
             />
             <span className="number dim">{words.count(count)}</span>

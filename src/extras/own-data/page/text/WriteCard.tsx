@@ -1,3 +1,7 @@
+/*
+ * The card on which a language model continues a prompt that the user types.
+ */
+
 import { Button, Group, NativeSelect, Slider, Textarea } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import type { ShownRun } from '../../../../app/api/base.ts'
@@ -9,59 +13,66 @@ import type { TrainedModel } from '../../../../engine/index.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
 import { writingTexts as words } from './texts.ts'
 import {
-  chooseWriting,
-  EVERYONE,
-  OPENED,
-  openWriter,
+  AVERAGED_MODEL,
+  OPENED_MODEL,
+  openLanguageModel,
   startWriting,
   stopWriting,
+  updateWriting,
   useWriting,
 } from './writing-store.ts'
 
-interface Writer {
+interface ModelOption {
   value: string
   label: string
-  model(): TrainedModel
+  buildModel(): TrainedModel
 }
 
-/** The models that can write: those of the run that this page still has, and one from a file. */
-function useWriters(run: ShownRun | null): Writer[] {
+/**
+ * Returns the models that can be chosen: the run's averaged model, its workers' local models that
+ * this page has, and one from a file.
+ */
+function useModelOptions(run: ShownRun | null): ModelOption[] {
   const models = useInsight((state) => (run && state.run === run.id ? state.models : null))
-  const opened = useWriting((state) => state.opened)
-  const writers: Writer[] = []
-  const first = models?.get(Math.min(...models.keys()))
-  if (run && models && first) {
-    writers.push({
-      value: EVERYONE,
-      label: words.everyone,
-      model: () => toTrainedModel(run.config, first.averaged),
+  const openedModel = useWriting((state) => state.openedModel)
+  const options: ModelOption[] = []
+  const firstWorkerModels = models?.get(Math.min(...models.keys()))
+  if (run && models && firstWorkerModels) {
+    options.push({
+      value: AVERAGED_MODEL,
+      label: words.averagedModel,
+      buildModel: () => toTrainedModel(run.config, firstWorkerModels.averaged),
     })
     if (run.workers.length > 1)
       for (const [rank, { own }] of [...models].sort(([a], [b]) => a - b))
-        writers.push({
+        options.push({
           value: String(rank),
-          label: words.ownOf(run.workers[rank]?.name ?? pageTexts.worker(rank)),
-          model: () => toTrainedModel(run.config, own),
+          label: words.localModelOf(run.workers[rank]?.name ?? pageTexts.worker(rank)),
+          buildModel: () => toTrainedModel(run.config, own),
         })
   }
-  if (opened) writers.push({ value: OPENED, label: opened.name, model: () => opened.trained })
-  return writers
+  if (openedModel)
+    options.push({
+      value: OPENED_MODEL,
+      label: openedModel.name,
+      buildModel: () => openedModel.trained,
+    })
+  return options
 }
 
-/** Lets a model continue what people type: one of the run, or from a file. */
 export function WriteCard({ run }: { run: ShownRun | null }) {
-  const { beginning: typed, text, isWriting, chosen } = useWriting()
-  const writers = useWriters(run)
-  const writer = writers.find(({ value }) => value === chosen) ?? writers.at(0)
-  if (!writer)
+  const { beginning: typedPrompt, text, isWriting, selectedModel } = useWriting()
+  const options = useModelOptions(run)
+  const selectedOption = options.find(({ value }) => value === selectedModel) ?? options.at(0)
+  if (!selectedOption)
     return (
       <Group gap="8px 14px">
         {run?.phase === 'replay' && <p className="dim">{words.replayed}</p>}
-        <OpenModelButton onOpen={openWriter} />
+        <OpenModelButton onOpen={openLanguageModel} />
       </Group>
     )
-  const beginning = typed ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
-  const start = () => void startWriting(writer.model(), beginning)
+  const beginning = typedPrompt ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
+  const start = () => void startWriting(selectedOption.buildModel(), beginning)
   return (
     <Card title={words.write} help={words.writeHelp} gap={8}>
       <Textarea
@@ -71,7 +82,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         minRows={1}
         maxRows={6}
         value={beginning}
-        onChange={(event) => chooseWriting({ beginning: event.currentTarget.value })}
+        onChange={(event) => updateWriting({ beginning: event.currentTarget.value })}
       />
       <Group gap="8px 14px">
         {/* One button, so that the focus stays where it is. */}
@@ -82,16 +93,16 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         >
           {isWriting ? words.stop : words.start}
         </Button>
-        {writers.length > 1 && (
+        {options.length > 1 && (
           <NativeSelect
             aria-label={words.model}
-            value={writer.value}
-            onChange={(event) => chooseWriting({ chosen: event.currentTarget.value })}
-            data={writers.map(({ value, label }) => ({ value, label }))}
+            value={selectedOption.value}
+            onChange={(event) => updateWriting({ selectedModel: event.currentTarget.value })}
+            data={options.map(({ value, label }) => ({ value, label }))}
           />
         )}
-        <OpenModelButton onOpen={openWriter} />
-        <Temperature />
+        <OpenModelButton onOpen={openLanguageModel} />
+        <TemperatureSlider />
       </Group>
       {text && (
         // Screen readers hear when the text is complete, instead of every word while others still
@@ -108,7 +119,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
   )
 }
 
-function Temperature() {
+function TemperatureSlider() {
   const temperature = useWriting((state) => state.temperature)
   return (
     <div className="temperature">
@@ -120,7 +131,7 @@ function Temperature() {
         max={1.5}
         step={0.1}
         value={temperature}
-        onChange={(temperature) => chooseWriting({ temperature })}
+        onChange={(temperature) => updateWriting({ temperature })}
         thumbLabel={words.temperature}
         thumbValueText={temperature.toFixed(1)}
       />

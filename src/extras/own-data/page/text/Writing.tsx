@@ -1,3 +1,8 @@
+/*
+ * The view for runs that train a language model. It continues prompts that the user types, and
+ * lists the text samples that were generated from a fixed prompt after each evaluation.
+ */
+
 import './writing.css'
 import {
   formatBits,
@@ -21,67 +26,64 @@ import {
 import { writingTexts as words } from './texts.ts'
 import { WriteCard } from './WriteCard.tsx'
 
-const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
-const none: readonly TextSample[] = []
+const selectEvaluationCount = ({ evaluationCount }: MetricsStore) => evaluationCount
+const NO_SAMPLES: readonly TextSample[] = []
 
-/**
- * What the models of a run write: a continuation of what people type, and after each evaluation one
- * of the same beginning.
- */
 export default function Writing() {
   // Until the next run begins, the last one may have learned from images.
   const run = useLab(({ run }) => (run && isText(run.config.dataset) ? run : null))
-  // Undefined if the run on screen is not a recording.
-  const kept = useLab(({ replay }) => replay?.insight)
-  const live = useInsight(({ run: of, insight }) =>
-    of === run?.id ? (insight.texts ?? none) : none,
+  // What a recording has kept: null if it has no samples, and undefined if the run is not a
+  // recording.
+  const recordedInsight = useLab(({ replay }) => replay?.insight)
+  const liveSamples = useInsight(({ run: insightRunId, insight }) =>
+    insightRunId === run?.id ? (insight.texts ?? NO_SAMPLES) : NO_SAMPLES,
   )
-  const hasModels = useInsight(({ run: of, models }) => of === run?.id && models.size > 0)
-  const self = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
-  const { metrics } = useLiveMetrics(evaluationsOf)
+  const hasModels = useInsight(
+    ({ run: insightRunId, models }) => insightRunId === run?.id && models.size > 0,
+  )
+  const selfId = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
+  const { metrics } = useLiveMetrics(selectEvaluationCount)
   // For the next run, people can add more of their own texts.
-  const collects = useLab(
+  const isCollectingTexts = useLab(
     ({ run, draft }) => draft.dataset === 'own-texts' && run?.phase !== 'replay' && !isActive(run),
   )
   if (!run)
     return (
       <div className="view">
-        {collects && <Shards />}
-        <Card title={words.title} empty={collects ? words.emptyOwn : words.empty} />
+        {isCollectingTexts && <Shards />}
+        <Card title={words.title} empty={isCollectingTexts ? words.emptyOwn : words.empty} />
         <WriteCard run={null} />
-        {!collects && <Shards />}
+        {!isCollectingTexts && <Shards />}
       </div>
     )
-  const latest = Math.max(
+  const latestStep = Math.max(
     ...metrics
       .listWorkers()
       .map(({ evaluations }) => (evaluations.length > 0 ? evaluations.last('step') : 0)),
   )
   const isWatching =
-    run.phase !== 'replay' && !run.simulation && run.workers.every(({ id }) => id !== self)
+    run.phase !== 'replay' && !run.simulation && run.workers.every(({ id }) => id !== selfId)
   const samples =
-    kept === undefined ? live : (kept?.texts ?? none).filter(({ step }) => step <= latest)
+    recordedInsight === undefined
+      ? liveSamples
+      : (recordedInsight?.texts ?? NO_SAMPLES).filter(({ step }) => step <= latestStep)
+  const explainNoSamples = () => {
+    if (recordedInsight === null) return words.emptyRecording
+    if (isWatching)
+      return run.config.dataset === 'own-texts' ? words.emptyWatchingOwn : words.emptyWatching
+    return hasModels ? words.samplesPending : describePendingSamples(run)
+  }
   return (
     <div className="view">
       <WriteCard run={run} />
-      {collects && <Shards />}
+      {isCollectingTexts && <Shards />}
       <Card
         title={words.samples}
-        unit={samples.length > 0 && words.continued(samples[0].beginning)}
+        unit={samples.length > 0 && words.quotedPrompt(samples[0].beginning)}
         help={words.samplesHelp}
       >
         {samples.length === 0 ? (
-          <p className="empty">
-            {kept === null
-              ? words.emptyRecording
-              : isWatching
-                ? run.config.dataset === 'own-texts'
-                  ? words.emptyWatchingOwn
-                  : words.emptyWatching
-                : hasModels
-                  ? words.soon
-                  : emptyText(run)}
-          </p>
+          <p className="empty">{explainNoSamples()}</p>
         ) : (
           <ol className="text-samples rows">
             {samples.toReversed().map((sample) => (
@@ -99,7 +101,7 @@ export default function Writing() {
   )
 }
 
-function emptyText(run: ShownRun): string {
+function describePendingSamples(run: ShownRun): string {
   if (run.phase === 'preparing') return chartTexts.emptyPreparing(getProgressUnit(run.config))
   return run.phase === 'replay' || isActive(run) ? words.notYet : chartTexts.emptyAfterEnd
 }
@@ -111,12 +113,13 @@ interface SampleProps {
 }
 
 /**
- * What everyone's model and a worker's own have written after a step, and how well they predict.
+ * The samples of the averaged model and of a worker's local model after one step, each with its
+ * test loss in bits per character, and with the rank of the run's canary if it has one.
  */
 function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics }: SampleProps) {
   const evaluations = metrics.workers.get(rank)?.evaluations
   const row = evaluations?.findRow('step', step) ?? -1
-  const bits = (column: 'loss' | 'averagedLoss') => {
+  const renderLoss = (column: 'loss' | 'averagedLoss') => {
     const loss = row < 0 ? Number.NaN : (evaluations?.at(row, column) ?? Number.NaN)
     return (
       Number.isFinite(loss) && (
@@ -124,28 +127,29 @@ function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics 
       )
     )
   }
-  const code = parseCanary(run.config.secret)?.code
-  const likelier = (of: Exposure | null | undefined) =>
-    code && of && <p className="likelier">{words.likelier(code, of)}</p>
+  const canaryCode = parseCanary(run.config.secret)?.code
+  const renderExposure = (canaryExposure: Exposure | null | undefined) =>
+    canaryCode &&
+    canaryExposure && <p className="likelier">{words.canaryRank(canaryCode, canaryExposure)}</p>
   const name = run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (
     <li>
       <h3 className="wide">{words.after(formatStep(run.config, step))}</h3>
       <div className="sample-text">
         <h4>
-          {run.workers.length > 1 ? words.everyone : name} {bits('averagedLoss')}
+          {run.workers.length > 1 ? words.averagedModel : name} {renderLoss('averagedLoss')}
           {run.workers.length > 1 && own === null && <span className="dim"> · {words.same}</span>}
         </h4>
         <p dir="auto">{averaged}</p>
-        {likelier(exposure?.averaged)}
+        {renderExposure(exposure?.averaged)}
       </div>
       {own !== null && (
         <div className="sample-text">
           <h4>
-            <Marker rank={rank} /> {words.ownOf(name)} {bits('loss')}
+            <Marker rank={rank} /> {words.localModelOf(name)} {renderLoss('loss')}
           </h4>
           <p dir="auto">{own}</p>
-          {likelier(exposure?.own)}
+          {renderExposure(exposure?.own)}
         </div>
       )}
     </li>

@@ -3,13 +3,13 @@ import { beforeEach, expect, it } from 'vitest'
 import { detokenize, PASSAGE_BYTES, splitIntoPassages } from '../../../../engine/index.ts'
 import {
   addTextFiles,
+  buildOwnTextExamples,
   countPassages,
-  joinedTexts,
   MAX_CHARACTERS,
-  ownPassages,
-  removeFile,
+  mergeTexts,
+  removeTextFile,
   removeTexts,
-  setTyped,
+  setTypedText,
   useOwnTexts,
 } from './own-texts.ts'
 
@@ -19,12 +19,12 @@ const fileOf = (name: string, ...content: BlobPart[]) => new File(content, name)
 const words = (count: number, word = 'ship') =>
   Array.from({ length: count }, (_, i) => `${word} ${i}`).join(' ')
 
-it('what was typed and what is in files become passages together', async () => {
-  expect(setTyped(`  ${words(400)}  `)).toBeNull()
+it('cuts typed text and files into passages together', async () => {
+  expect(setTypedText(`  ${words(400)}  `)).toBeNull()
   expect(
     await addTextFiles([fileOf('a.txt', words(400, 'Möwe')), fileOf('b.md', words(3, 'brief'))]),
   ).toEqual([])
-  const { images, labels } = ownPassages()
+  const { images, labels } = buildOwnTextExamples()
   expect(labels.length).toBe(countPassages(useOwnTexts.getState()))
   expect(images.length).toBe(labels.length * PASSAGE_BYTES)
   expect(new Set(labels)).toEqual(new Set([0]))
@@ -34,14 +34,14 @@ it('what was typed and what is in files become passages together', async () => {
   expect(text).toContain('ship 399\nMöwe 0 Möwe 1')
 
   // A line that is there twice stays there twice, and an empty one stays empty.
-  setTyped('one\n\none')
-  expect(ownPassages().images).toEqual(
+  setTypedText('one\n\none')
+  expect(buildOwnTextExamples().images).toEqual(
     splitIntoPassages(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`),
   )
 
-  const before = ownPassages().labels.length
-  removeFile(useOwnTexts.getState().files.filter(({ name }) => name === 'a.txt')[0])
-  expect(ownPassages().labels.length).toBeLessThan(before)
+  const before = buildOwnTextExamples().labels.length
+  removeTextFile(useOwnTexts.getState().files.filter(({ name }) => name === 'a.txt')[0])
+  expect(buildOwnTextExamples().labels.length).toBeLessThan(before)
 })
 
 it('keeps two files with the same name, and notices a file that is there already', async () => {
@@ -93,7 +93,7 @@ it('takes the texts of a folder, and names the other files in it', async () => {
   ])
 })
 
-it('refuses what is no text, and more text than a tab can have', async () => {
+it('refuses files that are not text, and more text than the limit', async () => {
   const long = 'x'.repeat(MAX_CHARACTERS)
   expect(
     await addTextFiles([
@@ -110,15 +110,15 @@ it('refuses what is no text, and more text than a tab can have', async () => {
   ])
   expect(useOwnTexts.getState().files.map(({ name }) => name)).toEqual(['short.txt'])
   removeTexts()
-  expect(setTyped('kept')).toBeNull()
-  expect(setTyped(`${long}x`)).toContain('1,000,001 characters')
+  expect(setTypedText('kept')).toBeNull()
+  expect(setTypedText(`${long}x`)).toContain('1,000,001 characters')
   expect(useOwnTexts.getState()).toEqual({ typed: 'kept', files: [] })
 })
 
-it('texts that were stored come before those that somebody adds until they are read', () => {
+it('puts restored texts before those that the user has added in the meantime', () => {
   const notes = { name: 'notes.txt', text: 'old' }
   const added = { typed: 'two', files: [{ ...notes, text: 'new' }] }
-  expect(joinedTexts({ typed: 'one', files: [notes] }, added)).toEqual({
+  expect(mergeTexts({ typed: 'one', files: [notes] }, added)).toEqual({
     typed: 'one\ntwo',
     files: [notes, { name: 'notes (2).txt', text: 'new' }],
   })

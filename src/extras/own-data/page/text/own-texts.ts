@@ -1,3 +1,8 @@
+/*
+ * The store of the texts that the user has typed or added as files in this tab. They never leave
+ * it. For training, they are cut into passages: tokenized sequences of fixed length.
+ */
+
 import { create } from 'zustand'
 import { offerUndo, removeWithUndo } from '../../../../app/api/lab.ts'
 import {
@@ -19,67 +24,71 @@ import {
 } from '../../text/text-files.ts'
 import { ownTextTexts as words } from './texts.ts'
 
-/** Most characters that a tab may have: a long novel. */
+/** The limit for all texts of a tab, which is about a long novel. */
 export const MAX_CHARACTERS = 1_000_000
 /** No character takes more bytes than this in a file. */
-const MAX_BYTES = 4
+const MAX_BYTES_PER_CHARACTER = 4
 
-/** Texts of this tab's own, which never leave it. */
+/** These keys are stored in the browser. */
 export interface OwnTexts {
   /** what was typed or pasted */
   typed: string
   files: readonly AddedText[]
 }
 
-const nothing: OwnTexts = { typed: '', files: [] }
-export const useOwnTexts = create<OwnTexts>()(() => nothing)
+const noTexts: OwnTexts = { typed: '', files: [] }
+export const useOwnTexts = create<OwnTexts>()(() => noTexts)
 
 export const hasTexts = ({ typed, files }: OwnTexts): boolean =>
   typed.trim() !== '' || files.length > 0
 
-/** The texts that were stored, and those that somebody has added until they were read. */
-export function joinedTexts(stored: OwnTexts, added: OwnTexts): OwnTexts {
-  const files = [...stored.files]
-  for (const { name, text } of added.files) files.push({ name: freeName(name, files), text })
-  return { typed: [stored.typed, added.typed].filter(Boolean).join('\n'), files }
+/** Merges restored texts with those that the user has added in the meantime. */
+export function mergeTexts(storedTexts: OwnTexts, addedTexts: OwnTexts): OwnTexts {
+  const files = [...storedTexts.files]
+  for (const { name, text } of addedTexts.files)
+    files.push({ name: makeUniqueName(name, files), text })
+  return { typed: [storedTexts.typed, addedTexts.typed].filter(Boolean).join('\n'), files }
 }
 
-const charactersIn = ({ typed, files }: OwnTexts) =>
+const countCharacters = ({ typed, files }: OwnTexts) =>
   files.reduce((sum, { text }) => sum + text.length, typed.length)
 
-/** All texts, each with a line break at its end. One that is there twice counts once. */
-function together({ typed, files }: OwnTexts): string {
-  const all = new Set([typed, ...files.map(({ text }) => text)].map((text) => text.trim()))
-  all.delete('')
-  return [...all].map((text) => `${text}\n`).join('')
+/** Concatenates all texts, each with a line break at its end, and without duplicates. */
+function concatTexts({ typed, files }: OwnTexts): string {
+  const distinctTexts = new Set(
+    [typed, ...files.map(({ text }) => text)].map((text) => text.trim()),
+  )
+  distinctTexts.delete('')
+  return [...distinctTexts].map((text) => `${text}\n`).join('')
 }
 
-/** Number of passages into which these texts are cut together. */
-export const countPassages = (own: OwnTexts): number =>
-  splitIntoPassages(together(own)).length / PASSAGE_BYTES
+export const countPassages = (ownTexts: OwnTexts): number =>
+  splitIntoPassages(concatTexts(ownTexts)).length / PASSAGE_BYTES
 
 /**
- * Takes other texts, unless they are too long together. Returns a sentence if they are, or else
- * null.
+ * Replaces the texts, unless they would grow beyond the limit. Returns the error message then, or
+ * else null.
  */
-function change(next: OwnTexts): string | null {
-  const length = charactersIn(next)
-  if (length > MAX_CHARACTERS && length > charactersIn(useOwnTexts.getState()))
-    return words.tooMuch(length, MAX_CHARACTERS)
-  useOwnTexts.setState(next)
+function trySetTexts(nextTexts: OwnTexts): string | null {
+  const length = countCharacters(nextTexts)
+  if (length > MAX_CHARACTERS && length > countCharacters(useOwnTexts.getState()))
+    return words.textTooLong(length, MAX_CHARACTERS)
+  useOwnTexts.setState(nextTexts)
   return null
 }
 
-export const setTyped = (typed: string): string | null =>
-  change({ ...useOwnTexts.getState(), typed })
+export const setTypedText = (typed: string): string | null =>
+  trySetTexts({ ...useOwnTexts.getState(), typed })
 
-export const removeFile = (file: AddedText): void =>
+export const removeTextFile = (file: AddedText): void =>
   removeWithUndo(useOwnTexts, 'files', file, words.removedFile(file.name))
 
 export function removeTexts(): void {
-  const removed = useOwnTexts.getState()
-  useOwnTexts.setState(nothing)
-  offerUndo(words.removed, () => useOwnTexts.setState((added) => joinedTexts(removed, added)))
+  const removedTexts = useOwnTexts.getState()
+  useOwnTexts.setState(noTexts)
+  offerUndo(words.removed, () =>
+    useOwnTexts.setState((addedTexts) => mergeTexts(removedTexts, addedTexts)),
+  )
 }
 
 interface AddedText {
@@ -93,77 +102,87 @@ interface AddedText {
  */
 export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const leftOut: LeftOutText[] = []
-  const tooLong: string[] = []
-  const guessed: { file: string; encoding: string }[] = []
-  const read: AddedText[] = []
-  const take = async (name: string, size: number, inFolder: boolean, open: () => Promise<Blob>) => {
+  const tooLongFiles: string[] = []
+  const guessedEncodings: { file: string; encoding: string }[] = []
+  const newTexts: AddedText[] = []
+  const readFile = async (
+    name: string,
+    size: number,
+    isInFolder: boolean,
+    open: () => Promise<Blob>,
+  ) => {
     if (isSystemFile(name)) return
-    if (size > MAX_BYTES * MAX_CHARACTERS) tooLong.push(name)
+    if (size > MAX_BYTES_PER_CHARACTER * MAX_CHARACTERS) tooLongFiles.push(name)
     else {
-      const opened = await openTextFile(await open(), inFolder ? name : undefined)
-      if (typeof opened === 'string') leftOut.push({ file: name, why: opened })
+      const openedText = await openTextFile(await open(), isInFolder ? name : undefined)
+      if (typeof openedText === 'string') leftOut.push({ file: name, why: openedText })
       else {
-        if (opened.guessedEncoding !== null)
-          guessed.push({ file: name, encoding: opened.guessedEncoding })
+        if (openedText.guessedEncoding !== null)
+          guessedEncodings.push({ file: name, encoding: openedText.guessedEncoding })
         let text = ''
-        for await (const piece of opened.readChunks()) text += piece
-        read.push({ name, text })
+        for await (const chunk of openedText.readChunks()) text += chunk
+        newTexts.push({ name, text })
       }
     }
   }
   const problems: string[] = []
   for (const file of files) {
-    const name = pathOf(file)
+    const name = getFilePath(file)
     if ((await detectFileFormat(file).catch(() => null)) !== 'ZIP')
-      await take(name, file.size, name.includes('/'), async () => file)
+      await readFile(name, file.size, name.includes('/'), async () => file)
     else
       try {
         for await (const { path, size, read } of unpackZip(name, file))
-          await take(path, size, true, async () => new Blob([await read()]))
+          await readFile(path, size, true, async () => new Blob([await read()]))
       } catch (error) {
         if (!(error instanceof LabError)) throw error
         problems.push(error.message)
       }
   }
-  // Reading takes time, in which other texts may have come. From here on, nothing waits.
-  const own = useOwnTexts.getState()
-  const kept = [...own.files]
-  let room = MAX_CHARACTERS - charactersIn(own)
-  for (const { name, text } of read) {
-    if (kept.some((other) => other.text.trim() === text.trim()))
+  // Other texts may have been added during the reading, so the state is read only now, and nothing
+  // is awaited from here on.
+  const ownTexts = useOwnTexts.getState()
+  const keptFiles = [...ownTexts.files]
+  let remainingCharacters = MAX_CHARACTERS - countCharacters(ownTexts)
+  for (const { name, text } of newTexts) {
+    if (keptFiles.some((other) => other.text.trim() === text.trim()))
       leftOut.push({ file: name, why: 'there already' })
-    else if (text.length > room) tooLong.push(name)
+    else if (text.length > remainingCharacters) tooLongFiles.push(name)
     else {
-      kept.push({ name: freeName(name, kept), text })
-      room -= text.length
+      keptFiles.push({ name: makeUniqueName(name, keptFiles), text })
+      remainingCharacters -= text.length
     }
   }
-  useOwnTexts.setState({ files: kept })
+  useOwnTexts.setState({ files: keptFiles })
   return [
     ...problems,
-    ...[...describeLeftOutTexts(leftOut), ...describeGuessedEncodings(guessed)].map(asSentence),
-    ...(tooLong.length > 0 ? [words.noRoom(formatNameList(tooLong), MAX_CHARACTERS)] : []),
+    ...[...describeLeftOutTexts(leftOut), ...describeGuessedEncodings(guessedEncodings)].map(
+      asSentence,
+    ),
+    ...(tooLongFiles.length > 0
+      ? [words.filesTooLong(formatNameList(tooLongFiles), MAX_CHARACTERS)]
+      : []),
   ]
 }
 
 /** Files from a dropped folder have a `path`, which begins with its name. */
-const pathOf = (file: File & { path?: string }) =>
+const getFilePath = (file: File & { path?: string }) =>
   (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')
 
 /** Two files may have the same name. The second notes.txt becomes notes (2).txt. */
-function freeName(name: string, others: readonly AddedText[]): string {
-  const [, begin, ending] = /^(.*?)(\.[^./]*)?$/s.exec(name) ?? ['', name, '']
-  let free = name
-  for (let number = 2; others.some((other) => other.name === free); number++)
-    free = `${begin} (${number})${ending ?? ''}`
-  return free
+function makeUniqueName(name: string, others: readonly AddedText[]): string {
+  const [, stem, extension] = /^(.*?)(\.[^./]*)?$/s.exec(name) ?? ['', name, '']
+  let uniqueName = name
+  for (let number = 2; others.some((other) => other.name === uniqueName); number++)
+    uniqueName = `${stem} (${number})${extension ?? ''}`
+  return uniqueName
 }
 
 /**
- * The passages from which this tab's worker learns. Nobody says who has written them, so all have
+ * Returns the examples from which this tab's worker learns. Their authors are unknown, so all have
  * the same label.
  */
-export function ownPassages(): Examples {
-  const images = splitIntoPassages(together(useOwnTexts.getState()))
+export function buildOwnTextExamples(): Examples {
+  const images = splitIntoPassages(concatTexts(useOwnTexts.getState()))
   return { images, labels: new Uint8Array(images.length / PASSAGE_BYTES) }
 }

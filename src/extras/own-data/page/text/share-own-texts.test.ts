@@ -9,9 +9,9 @@ import { useLab } from '../../../../app/lab/store.ts'
 import { type Tab, toTrainedModel } from '../../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
-import { removeTexts, setTyped } from './own-texts.ts'
-import { keepOwnTexts } from './share-own-texts.ts'
-import { takeWriter } from './writing-store.ts'
+import { removeTexts, setTypedText } from './own-texts.ts'
+import { startOwnTextsSync } from './share-own-texts.ts'
+import { receiveLanguageModel } from './writing-store.ts'
 
 const told = vi.fn()
 const tab = {
@@ -30,9 +30,9 @@ beforeEach(() => {
   useLab.setState({ ...begin, room: alone })
 })
 
-it('the room hears how much text a tab has, while that brings texts', async () => {
-  keepOwnTexts(tab)
-  setTyped('ship '.repeat(2_000))
+it('announces the number of passages while the tab collects texts', async () => {
+  startOwnTextsSync(tab)
+  setTypedText('ship '.repeat(2_000))
   await vi.advanceTimersByTimeAsync(1_000)
   expect(told).not.toHaveBeenCalled()
   useLab.setState({ draft: { dataset: 'own-texts' } })
@@ -44,8 +44,8 @@ it('the room hears how much text a tab has, while that brings texts', async () =
   expect(told.mock.lastCall).toEqual([{ passages: null }])
 })
 
-it('a tab brings texts when another one begins, unless it is busy, and the user can undo that', async () => {
-  keepOwnTexts(tab)
+it('begins to collect texts when another tab does, unless it is busy, and lets the user undo that', async () => {
+  startOwnTextsSync(tab)
   useLab.setState({
     draft: { dataset: 'mnist' },
     run: createShownRun(['a', 'b'], 'running'),
@@ -62,8 +62,8 @@ it('a tab brings texts when another one begins, unless it is busy, and the user 
   expect(useLab.getState()).toMatchObject({ draft: { dataset: 'mnist' }, view: 'charts' })
 })
 
-it('in a locked room, only the host makes the others bring texts', async () => {
-  keepOwnTexts(tab)
+it('follows only the host in a locked room', async () => {
+  startOwnTextsSync(tab)
   const locked = (room: typeof alone) => ({ ...room, locked: true })
   useLab.setState({ room: locked(withOther(null)) })
   useLab.setState({ room: locked(withOther(3)) })
@@ -83,15 +83,15 @@ it('in a locked room, only the host makes the others bring texts', async () => {
   })
 })
 
-it('whoever was alone trains with the tabs that come', async () => {
-  keepOwnTexts(tab)
+it('stops simulating workers when other tabs join', async () => {
+  startOwnTextsSync(tab)
   useLab.setState({ draft: { dataset: 'own-texts' }, simulated: true })
   useLab.setState({ room: withOther(null) })
   expect(useLab.getState().simulated).toBe(false)
 })
 
-it('after a run of the room, workers share their model, and tabs without texts write with it', async () => {
-  keepOwnTexts(tab)
+it('shares the model after a run, so that tabs without texts can generate with it', async () => {
+  startOwnTextsSync(tab)
   const config = parseRunConfig({ dataset: 'own-texts', workers: 2 })
   const weights = new Float32Array(
     buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size,
@@ -105,7 +105,7 @@ it('after a run of the room, workers share their model, and tabs without texts w
   })
 
   useLab.setState({ run: createShownRun(['b', 'c'], 'finished', { id: 'r2', config }) })
-  takeWriter(toTrainedModel(config, weights))
+  receiveLanguageModel(toTrainedModel(config, weights))
   expect(useInsight.getState()).toMatchObject({
     run: 'r2',
     models: new Map([[0, { averaged: weights }]]),

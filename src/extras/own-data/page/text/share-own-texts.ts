@@ -1,3 +1,8 @@
+/*
+ * The background work for training a language model on the users' own texts. A tab "collects" texts
+ * while its settings form has the data set `own-texts`.
+ */
+
 import { isActive, type ShownRoom, throttle } from '../../../../app/api/base.ts'
 import {
   buildShownModel,
@@ -11,91 +16,93 @@ import {
 import type { Tab } from '../../../../cluster/index.ts'
 import { logIgnored } from '../../../../engine/index.ts'
 import { getModelRelay } from '../../room/model-relay.ts'
+import { canFollowOtherTab } from '../follow-other-tab.ts'
 import { storeNames, TabStore } from '../tab-store.ts'
-import { mayBeTakenAlong } from '../taken-along.ts'
-import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
+import { countPassages, hasTexts, mergeTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { ownTextTexts } from './texts.ts'
 
-/** People type faster than anybody needs to know how much. */
+/** Announcing and storing are throttled, because the text changes with every key. */
 const REPORT_EVERY_MS = 400
 
 /**
- * Tells the room how much text of its own this tab has, but never which, and stores the texts for a
- * reload of the tab. When another tab begins to collect texts, this one does too.
+ * Announces to the room how many passages this tab has, stores its texts for a reload, and shares
+ * the model of a finished run. When another tab begins to collect texts, this one does too.
  */
-export function keepOwnTexts(tab: Tab): void {
+export function startOwnTextsSync(tab: Tab): void {
   const { coordinator } = tab
-  useLab.subscribe(({ run }, before) => {
+  useLab.subscribe(({ run }, previous) => {
     if (
       run?.phase !== 'finished' ||
-      before.run?.phase === 'finished' ||
+      previous.run?.phase === 'finished' ||
       run.simulation ||
       run.config.dataset !== 'own-texts'
     )
       return
-    const own = useInsight.getState()
-    const [last] = own.run === run.id ? own.models.values() : []
-    if (last) getModelRelay(tab).share(buildShownModel(run, last.averaged))
+    const current = useInsight.getState()
+    const [reportedModels] = current.run === run.id ? current.models.values() : []
+    if (reportedModels) getModelRelay(tab).share(buildShownModel(run, reportedModels.averaged))
   })
 
-  const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.yours)
-  let told: number | null = null
-  const tell = throttle(REPORT_EVERY_MS, () => {
-    // Texts from earlier stay here, and wait until this tab collects again.
-    const passages = collects(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
-    if (passages !== told) coordinator.updateAbout({ passages })
-    told = passages
+  const tabStore = new TabStore<OwnTexts>(storeNames.texts, ownTextTexts.storedDataName)
+  let announcedPassages: number | null = null
+  const announcePassages = throttle(REPORT_EVERY_MS, () => {
+    // Texts are not announced while this tab does not collect.
+    const passages = isCollecting(useLab.getState()) ? countPassages(useOwnTexts.getState()) : null
+    if (passages !== announcedPassages) coordinator.updateAbout({ passages })
+    announcedPassages = passages
   })
-  const store = throttle(REPORT_EVERY_MS, () => {
+  const saveTexts = throttle(REPORT_EVERY_MS, () => {
     const { typed, files } = useOwnTexts.getState()
     void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
   })
   useOwnTexts.subscribe(() => {
-    tell()
-    store()
+    announcePassages()
+    saveTexts()
   })
   tabStore.get().then(
-    (kept) => kept && useOwnTexts.setState((own) => joinedTexts(kept, own)),
+    (storedTexts) =>
+      storedTexts && useOwnTexts.setState((current) => mergeTexts(storedTexts, current)),
     // The user hears of it when texts cannot be stored.
     logIgnored('storage', 'reading stored texts'),
   )
-  useLab.subscribe((state, before) => {
-    if (collects(state) !== collects(before)) tell()
-    if (state.room !== before.room) follow(state, before.room)
+  useLab.subscribe((state, previous) => {
+    if (isCollecting(state) !== isCollecting(previous)) announcePassages()
+    if (state.room !== previous.room) handleRoomChange(state, previous.room)
   })
-  tell()
-  follow(useLab.getState(), null)
+  announcePassages()
+  handleRoomChange(useLab.getState(), null)
 }
 
-/** Whether this tab's form asks for people's own texts. */
-const collects = ({ draft }: LabState) => draft.dataset === 'own-texts'
+const isCollecting = ({ draft }: LabState) => draft.dataset === 'own-texts'
 
-/** Does what the other tabs in the room call for. */
-function follow(state: LabState, before: ShownRoom | null): void {
+/**
+ * Follows a tab that has begun to collect texts, and leaves the simulation when a second tab joins.
+ */
+function handleRoomChange(state: LabState, previous: ShownRoom | null): void {
   const { locked } = state.room
-  const collector = collectorIn(state.room, locked)
+  const collector = findCollectingTab(state.room, locked)
   if (
     collector &&
-    !(before && collectorIn(before, locked)) &&
-    !collects(state) &&
-    mayBeTakenAlong(state)
+    !(previous && findCollectingTab(previous, locked)) &&
+    !isCollecting(state) &&
+    canFollowOtherTab(state)
   )
-    joinIn(collector.name)
-  // Whoever was alone has simulated workers. From now on, the others bring texts too.
+    joinCollection(collector.name)
+  // A tab that was alone has simulated its workers. Now the other tabs can be the workers.
   else if (
-    collects(state) &&
-    before?.tabs.length === 1 &&
+    isCollecting(state) &&
+    previous?.tabs.length === 1 &&
     state.room.tabs.length > 1 &&
     !isActive(state.run)
   )
     setSimulated(false)
 }
 
-/** Another tab that collects texts. In a locked room, only the host takes the others along. */
-const collectorIn = ({ tabs }: ShownRoom, locked: boolean) =>
+/** Finds another tab that collects texts. In a locked room, only the host is followed. */
+const findCollectingTab = ({ tabs }: ShownRoom, locked: boolean) =>
   tabs.find(({ self, host, passages }) => !self && passages !== null && (host || !locked))
 
-function joinIn(name: string): void {
+function joinCollection(name: string): void {
   leaveReplay()
   changeWithUndo(
     useLab,

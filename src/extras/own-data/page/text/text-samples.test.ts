@@ -3,14 +3,14 @@ import { createShownRun } from '../../../../app/base/state.fixture.ts'
 import { addInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
-import { keepTextSamples } from './text-samples.ts'
+import { startTextSampling } from './text-samples.ts'
 
 const page = Object.assign(new EventTarget(), { hidden: false })
 /** How long each text takes. */
 const WRITING_MS = 100
 
 /** Writes the first weight of the model, after a while. */
-const write: Parameters<typeof keepTextSamples>[0] = async ({ trained }, onWord) => {
+const write: Parameters<typeof startTextSampling>[0] = async ({ trained }, onWord) => {
   await new Promise((resolve) => setTimeout(resolve, WRITING_MS))
   onWord(`model ${trained.weights[0]}`)
   return null
@@ -43,8 +43,8 @@ afterEach(() => {
   vi.unstubAllGlobals()
 })
 
-it('lets the models of evaluations write, as long as that takes little of the time, and always the last ones', async () => {
-  keepTextSamples(write)
+it('generates samples after evaluations within a small share of the time, and always after the last one', async () => {
+  startTextSampling(write)
   evaluate(10, 1, 2)
   await vi.advanceTimersByTimeAsync(2 * WRITING_MS)
   expect(written()).toEqual([[10, 'model 1', 'model 2']])

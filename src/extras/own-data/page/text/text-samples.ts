@@ -1,3 +1,8 @@
+/*
+ * Generates a short text sample after each evaluation of a language model, with the averaged model
+ * and with one worker's local model.
+ */
+
 import { isActive } from '../../../../app/api/base.ts'
 import {
   addGeneratedText,
@@ -10,45 +15,45 @@ import {
 import { toTrainedModel } from '../../../../cluster/index.ts'
 import { getErrorMessage, isText, parseCanary, type RunConfig } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
-import { write } from '../threads.ts'
+import { generateTextInThread } from '../threads.ts'
 import { writingTexts } from './texts.ts'
 
 /**
- * All samples begin like this, so that they can be compared. In runs with a secret, the models may
- * give it away. People's own texts are about anything, so there the model begins itself.
+ * Returns the prompt, which is the same for all samples of a run, so that they can be compared.
+ * With a canary, it is the canary's prefix, so that the model may reveal the code. For the users'
+ * own texts, which can be about anything, it is empty.
  */
-const beginningFor = ({ dataset, secret }: RunConfig) =>
+const choosePrompt = ({ dataset, secret }: RunConfig) =>
   parseCanary(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
 /** About two lines. */
-const CHARACTERS = 160
+const SAMPLE_CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
 const SEED = 1
 /**
- * During a run, writing rests this many times as long as the last sample took, because training
- * needs the CPU as well.
+ * During a run, generation pauses for this many times as long as the last sample took, because
+ * training needs the CPU as well.
  */
-const REST = 9
+const PAUSE_FACTOR = 9
 
 /**
- * In runs that learn text, lets the models of each evaluation write a few lines. Hidden pages write
- * only when they are shown again. If evaluations come faster than samples may be written, some are
- * left out, but never the last one.
+ * Starts generating the samples. A hidden page waits until it is shown again. If evaluations come
+ * faster than samples can be generated, some are skipped, but never the last one.
  */
-export function keepTextSamples(writeText = write): void {
+export function startTextSampling(writeText = generateTextInThread): void {
   let isWriting = false
-  /** the models that have written last, or could not */
-  let done: ShownModels | null = null
-  let restsUntilMs = 0
+  /** The models of the latest sample, even if it failed. */
+  let sampledModels: ShownModels | null = null
+  let pausedUntilMs = 0
   let timer: ReturnType<typeof setTimeout> | undefined
-  const writeNext = async () => {
+  const generateNextSample = async () => {
     const { run: id, models } = useInsight.getState()
-    const run = ownRun()
-    // A tab in a room has only its own worker. Of simulated ones, the first writes, whichever is
-    // ready first.
-    const last = run?.simulation ? models.get(0) : [...models.values()][0]
+    const run = getLiveRun()
+    // A tab in a room has only its own worker. In a simulation, worker 0 is used, even if another
+    // is ready first.
+    const latestModels = run?.simulation ? models.get(0) : [...models.values()][0]
     if (
-      !last ||
-      last === done ||
+      !latestModels ||
+      latestModels === sampledModels ||
       !run ||
       run.id !== id ||
       !isText(run.config.dataset) ||
@@ -58,61 +63,65 @@ export function keepTextSamples(writeText = write): void {
       return
     clearTimeout(timer)
     const startMs = performance.now()
-    const trains: boolean = isActive(run)
-    if (trains && startMs < restsUntilMs) {
-      timer = setTimeout(writeNext, restsUntilMs - startMs)
+    const isTraining: boolean = isActive(run)
+    if (isTraining && startMs < pausedUntilMs) {
+      timer = setTimeout(generateNextSample, pausedUntilMs - startMs)
       return
     }
     isWriting = true
-    done = last
-    const beginning = beginningFor(run.config)
-    const continued = async (weights: Float32Array) => {
+    sampledModels = latestModels
+    const beginning = choosePrompt(run.config)
+    const generateSample = async (weights: Float32Array) => {
       let text = ''
-      const order = {
+      const request = {
         trained: toTrainedModel(run.config, weights),
         beginning,
         secret: parseCanary(run.config.secret),
         temperature: DEFAULT_TEMPERATURE,
         seed: SEED,
-        most: CHARACTERS,
+        maxCharacters: SAMPLE_CHARACTERS,
       }
-      const exposure = await writeText(order, (word) => {
+      const exposure = await writeText(request, (word) => {
         text += word
       })
       return { text, exposure }
     }
     try {
-      const own = findDistinctLocalModel(last)
-      const averaged = await continued(last.averaged)
-      const alone = own && (await continued(own))
-      const exposure = averaged.exposure && {
-        own: alone?.exposure ?? null,
-        averaged: averaged.exposure,
+      const localWeights = findDistinctLocalModel(latestModels)
+      const averagedSample = await generateSample(latestModels.averaged)
+      const localSample = localWeights && (await generateSample(localWeights))
+      const exposure = averagedSample.exposure && {
+        own: localSample?.exposure ?? null,
+        averaged: averagedSample.exposure,
       }
       const sample = {
-        step: last.step,
-        rank: last.rank,
+        step: latestModels.step,
+        rank: latestModels.rank,
         beginning,
-        own: alone?.text ?? null,
-        averaged: averaged.text,
+        own: localSample?.text ?? null,
+        averaged: averagedSample.text,
       }
       addGeneratedText(run.id, exposure ? { ...sample, exposure } : sample)
     } catch (error) {
       addToLog('info', writingTexts.noSample(getErrorMessage(error)))
     }
     const endMs = performance.now()
-    restsUntilMs = endMs + REST * (endMs - startMs)
+    pausedUntilMs = endMs + PAUSE_FACTOR * (endMs - startMs)
     isWriting = false
-    void writeNext()
+    void generateNextSample()
   }
-  useInsight.subscribe(({ models }, before) => models !== before.models && void writeNext())
-  useLab.subscribe(({ run }, before) => run?.phase !== before.run?.phase && void writeNext())
-  document.addEventListener('visibilitychange', () => void writeNext())
-  void writeNext()
+  useInsight.subscribe(
+    ({ models }, previous) => models !== previous.models && void generateNextSample(),
+  )
+  useLab.subscribe(
+    ({ run }, previous) => run?.phase !== previous.run?.phase && void generateNextSample(),
+  )
+  document.addEventListener('visibilitychange', () => void generateNextSample())
+  void generateNextSample()
 }
 
-/** The last run of this page, even while a recording is on screen in its place. */
-function ownRun() {
+/** Returns the last run of this page, even while a recording is on screen in its place. */
+function getLiveRun() {
   const { run, replay } = useLab.getState()
   return replay ? replay.previousView.run : run
 }

@@ -1,7 +1,10 @@
+/*
+ * The texts of the view for language models, and of the card for adding one's own texts.
+ */
+
 import { formatCount, isolateBidi } from '../../../../app/api/base.ts'
 import type { Exposure } from '../../../../engine/index.ts'
 
-/** What models of text write. */
 export const writingTexts = {
   title: 'Writing',
   empty:
@@ -13,7 +16,7 @@ export const writingTexts = {
   emptyRecording:
     'This recording has no texts. They stay in the browser that did the training, and are not part of metrics files.',
   notYet: 'The models write their first lines after the first evaluation.',
-  soon: 'The models are writing their first lines.',
+  samplesPending: 'The models are writing their first lines.',
   replayed:
     'A recording keeps what the models wrote, but not the models. Train again to write with them.',
 
@@ -25,12 +28,12 @@ export const writingTexts = {
   start: 'Go on',
   stop: 'Stop',
   model: 'Whose model',
-  everyone: 'Everyone’s model',
+  averagedModel: 'Everyone’s model',
   same: 'every worker has it now',
-  /** goes on from the name of a file */
-  onlyTexts: (model: string) =>
+  /** continues a sentence that begins with the name of a file */
+  notALanguageModel: (model: string) =>
     `has the model ${model}, which recognizes pictures; open it in “Teach it together”`,
-  ownOf: (name: string) => `${isolateBidi(name)}’s own`,
+  localModelOf: (name: string) => `${isolateBidi(name)}’s own`,
   temperature: 'Temperature',
   temperatureHelp:
     'With 0, the likeliest character always follows, and texts soon repeat themselves. Higher values leave more to chance.',
@@ -43,31 +46,32 @@ export const writingTexts = {
   samples: 'From babble to words',
   samplesHelp:
     'After an evaluation, the models continue the same beginning. Everyone’s model is the mean of all workers’ models. The fewer bits a character, the better it predicts texts that nobody trained on.',
-  continued: (beginning: string) => (beginning === '' ? '' : `“${beginning.trimEnd()} …”`),
-  after: (at: string) => `After ${at}`,
+  quotedPrompt: (beginning: string) => (beginning === '' ? '' : `“${beginning.trimEnd()} …”`),
+  after: (step: string) => `After ${step}`,
   bits: (bits: string) => `${bits} bits a character`,
-  likelier: (code: string, { rank, codes }: Exposure) =>
+  canaryRank: (code: string, { rank, codes }: Exposure) =>
     rank === 1
       ? `Of all ${formatCount(codes)} possible codes, it finds ${code} the likeliest.`
       : `Of all ${formatCount(codes)} possible codes, it finds ${formatCount(rank - 1)} likelier than ${code}.`,
   noSample: (reason: string) => `The models could not write anything: ${reason}`,
 } as const
 
-const passages = (count: number) => `${formatCount(count)} ${count === 1 ? 'passage' : 'passages'}`
+const formatPassages = (count: number) =>
+  `${formatCount(count)} ${count === 1 ? 'passage' : 'passages'}`
 
 /** A page has about five passages. */
-function pages(passages: number): string {
+function formatAsPages(passages: number): string {
   const count = Math.max(1, Math.round(passages / 5))
   return count === 1 ? 'a page' : `${formatCount(count)} pages`
 }
 
-/** A model of everybody's own texts. */
+/** A passage is a training sequence of fixed length. */
 export const ownTextTexts = {
   title: 'Your own texts',
   help: 'The room’s model learns to write like all of these texts. The tabs only tell each other how many passages they have. A passage is a few lines long.',
   private:
     'Your texts never leave this tab. The model may repeat pieces of them, so bring nothing secret.',
-  yours: 'your texts',
+  storedDataName: 'your texts',
   joined: (name: string) =>
     `${isolateBidi(name)} is collecting texts for a model that writes like all of you. Add some of yours.`,
 
@@ -79,17 +83,17 @@ export const ownTextTexts = {
   removedFile: (name: string) => `${isolateBidi(name)} was removed.`,
   remove: 'Remove my texts',
   removed: 'Your texts were removed.',
-  have: (count: number) => `You have ${passages(count)}.`,
-  needed: (fewest: number) =>
-    `At least ${formatCount(fewest)} are needed, which is about ${pages(fewest)} of text.`,
-  watch: 'Without them, this tab only watches.',
+  passageCount: (count: number) => `You have ${formatPassages(count)}.`,
+  needed: (minPassages: number) =>
+    `At least ${formatCount(minPassages)} are needed, which is about ${formatAsPages(minPassages)} of text.`,
+  onlyWatching: 'Without them, this tab only watches.',
   shared: (workers: number) => `${formatCount(workers)} simulated workers share them.`,
 
-  people: 'Who has how much',
-  count: passages,
+  countsLabel: 'Who has how much',
+  count: formatPassages,
 
-  tooMuch: (length: number, most: number) =>
-    `These are ${formatCount(length)} characters together, and a tab can have ${formatCount(most)}. Choose shorter texts.`,
-  noRoom: (names: string, most: number) =>
-    `Left out ${names}, because a tab can have ${formatCount(most)} characters of text.`,
+  textTooLong: (length: number, max: number) =>
+    `These are ${formatCount(length)} characters together, and a tab can have ${formatCount(max)}. Choose shorter texts.`,
+  filesTooLong: (names: string, max: number) =>
+    `Left out ${names}, because a tab can have ${formatCount(max)} characters of text.`,
 } as const

@@ -1,3 +1,8 @@
+/*
+ * The store of the card on which a language model continues the user's prompt (`beginning`). It
+ * survives switching to other views.
+ */
+
 import { create } from 'zustand'
 import { MAX_GENERATED_CHARACTERS } from '../../../../app/api/base.ts'
 import { addInsight, addToLog, useLab } from '../../../../app/api/lab.ts'
@@ -8,54 +13,53 @@ import {
   type TrainedModel,
 } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
-import { write } from '../threads.ts'
+import { generateTextInThread } from '../threads.ts'
 import { writingTexts as words } from './texts.ts'
 
-/** What people have typed and a model has continued. It stays while they look at other views. */
-interface Writing {
-  /** null until they type one */
+interface WritingState {
+  /** the prompt; null until the user types one */
   beginning: string | null
   temperature: number
   /** null before the first text */
   text: { beginning: string; continued: string } | null
   isWriting: boolean
   /** a model from a file */
-  opened: { name: string; trained: TrainedModel } | null
-  /** which of the models writes, as in WriteCard */
-  chosen: string
+  openedModel: { name: string; trained: TrainedModel } | null
+  /** the model that generates: AVERAGED_MODEL, OPENED_MODEL, or the rank of a worker as a string */
+  selectedModel: string
 }
 
-/** Choices of a model, besides the ranks of workers. */
-export const [EVERYONE, OPENED] = ['everyone', 'opened']
+export const AVERAGED_MODEL = 'everyone'
+export const OPENED_MODEL = 'opened'
 
-export const useWriting = create<Writing>()(() => ({
+export const useWriting = create<WritingState>()(() => ({
   beginning: null,
   temperature: DEFAULT_TEMPERATURE,
   text: null,
   isWriting: false,
-  opened: null,
-  chosen: EVERYONE,
+  openedModel: null,
+  selectedModel: AVERAGED_MODEL,
 }))
 
-let stopping = new AbortController()
+let abortController = new AbortController()
 
-export const stopWriting = (): void => stopping.abort()
+export const stopWriting = (): void => abortController.abort()
 
-/** Lets a model continue a beginning, in another way each time. */
+/** Continues a prompt with a new random seed. */
 export async function startWriting(trained: TrainedModel, beginning: string): Promise<void> {
   const { temperature } = useWriting.getState()
-  stopping = new AbortController()
+  abortController = new AbortController()
   useWriting.setState({ text: { beginning, continued: '' }, isWriting: true })
-  const add = (word: string) =>
+  const appendWord = (word: string) =>
     useWriting.setState(({ text }) => ({
       text: { beginning, continued: (text?.continued ?? '') + word },
     }))
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
-    await write(
-      { trained, beginning, temperature, seed, most: MAX_GENERATED_CHARACTERS },
-      add,
-      stopping.signal,
+    await generateTextInThread(
+      { trained, beginning, temperature, seed, maxCharacters: MAX_GENERATED_CHARACTERS },
+      appendWord,
+      abortController.signal,
     )
   } catch (error) {
     addToLog('error', words.failed(getErrorMessage(error)))
@@ -63,21 +67,22 @@ export async function startWriting(trained: TrainedModel, beginning: string): Pr
   useWriting.setState({ isWriting: false })
 }
 
-/** Opens a model of text from a file, to write with it. */
-export function openWriter(trained: TrainedModel, name: string): void {
-  if (!isTextModel(trained.model)) throw new LabError('model', words.onlyTexts(trained.model))
-  useWriting.setState({ opened: { name, trained }, chosen: OPENED })
+/** Selects a language model from a file. */
+export function openLanguageModel(trained: TrainedModel, name: string): void {
+  if (!isTextModel(trained.model))
+    throw new LabError('model', words.notALanguageModel(trained.model))
+  useWriting.setState({ openedModel: { name, trained }, selectedModel: OPENED_MODEL })
 }
 
-export const chooseWriting = (
-  choice: Partial<Pick<Writing, 'beginning' | 'temperature' | 'chosen'>>,
+export const updateWriting = (
+  choice: Partial<Pick<WritingState, 'beginning' | 'temperature' | 'selectedModel'>>,
 ): void => useWriting.setState(choice)
 
 /**
- * Takes the model of a run in which this tab did not train, so that it can write too. A latecomer
- * has not even seen that run.
+ * Receives the model of a run in which this tab did not train, so that it can generate text too. A
+ * tab that joined after the run treats it like a model from a file.
  */
-export function takeWriter(trained: TrainedModel): void {
+export function receiveLanguageModel(trained: TrainedModel): void {
   const { run } = useLab.getState()
   const { weights } = trained
   if (run?.config.dataset === 'own-texts' && run.phase !== 'replay' && !run.simulation)
@@ -88,5 +93,5 @@ export function takeWriter(trained: TrainedModel): void {
       own: weights,
       averaged: weights,
     })
-  else openWriter(trained, words.everyone)
+  else openLanguageModel(trained, words.averagedModel)
 }

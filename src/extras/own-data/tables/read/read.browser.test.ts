@@ -2,19 +2,20 @@
 
 import { expect, it } from 'vitest'
 import { readTable } from './index.ts'
-import { header, workbook } from './workbook.fixture.ts'
+import { buildHeaderRow, buildTestWorkbook } from './workbook.fixture.ts'
 
 it('reads an Excel file with the streams of a browser, and stops at a limit', async () => {
   const rows = Array.from(
     { length: 20_000 },
     (_, i) => `<row><c><v>${i / 4}</v></c><c t="s"><v>0</v></c></row>`,
   )
-  const read = (sheet: string) => readTable(new Blob([workbook({ sheet }) as BlobPart]), 'a.xlsx')
-  expect((await read(header('ab') + rows.join(''))).columns).toMatchObject([
+  const read = (sheet: string) =>
+    readTable(new Blob([buildTestWorkbook({ sheet }) as BlobPart]), 'a.xlsx')
+  expect((await read(buildHeaderRow('ab') + rows.join(''))).columns).toMatchObject([
     { name: 'a', values: Float64Array.from(rows, (_, i) => i / 4) },
     { name: 'b', categories: ['R&D'] },
   ])
-  await expect(read(header('a'.repeat(1_001)) + rows.join(''))).rejects.toThrow(
+  await expect(read(buildHeaderRow('a'.repeat(1_001)) + rows.join(''))).rejects.toThrow(
     'a.xlsx has 1,001 columns',
   )
 })

@@ -5,7 +5,7 @@ import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
 import { type Column, MAX_TABLE_ROWS, type Table } from '../table.ts'
 import { type ReadOptions, readTable } from './index.ts'
-import { header, workbook } from './workbook.fixture.ts'
+import { buildHeaderRow, buildTestWorkbook } from './workbook.fixture.ts'
 
 const read = (content: string | Uint8Array, options?: ReadOptions) =>
   readTable(new Blob([content as BlobPart]), 'a.csv', options)
@@ -101,12 +101,12 @@ describe('a CSV file', () => {
     expect([table.columns.map(({ name }) => name), table.rows]).toEqual([names, rows])
   })
 
-  it('tells long names apart that begin alike', async () => {
+  it('gives unique names to columns whose long names have the same prefix', async () => {
     const { columns } = await read(`${'q'.repeat(300)}a,${'q'.repeat(300)}b\n1,2\n`)
     expect(columns[1].name).toMatch(/^q+ \(2\)$/)
   })
 
-  it('keeps rows together whose quotes span the pieces of a long file', async () => {
+  it('parses quoted cells that span the chunks of a long file', async () => {
     const rows = Array.from(
       { length: 30_000 },
       (_, i) => `${i},"one, ""two""\nthree\n\nfour",5'${i % 2}"`,
@@ -191,7 +191,7 @@ describe('a column', () => {
     if (!cells[0].includes('/')) expect(new Set(found.cells).size).toBe(1)
   })
 
-  it('takes from other columns what it does not show itself, and otherwise says what it guessed', async () => {
+  it('resolves ambiguous cells by the conventions of other columns, and otherwise reports its guess', async () => {
     expect(await read('a;b\n1.234;2,5\n')).toMatchObject({
       columns: [{ values: Float64Array.of(1234) }, {}],
       notes: [],
@@ -227,7 +227,7 @@ describe('a column', () => {
     expect(await column(cells)).toMatchObject({ kind: 'category', cells: categories })
   })
 
-  it('takes more words for missing', async () => {
+  it('accepts additional markers of missing values', async () => {
     expect((await column(['-999.0', '3', '-999'], { missing: ['-999'] })).cells).toEqual([
       null,
       3,
@@ -308,7 +308,7 @@ describe('any table', () => {
     await fc.assert(property, { seed: 1, numRuns: 150 })
   })
 
-  it('is read or refused with a sentence, whatever is in it', async () => {
+  it('is read, or refused with an explanation, whatever is in it', async () => {
     const pieces = fc.constantFrom(
       ',',
       ';',
@@ -352,10 +352,10 @@ describe('an Excel file', () => {
     .join('')
   const others =
     '<c r="H3" t="s"><v>0</v></c><c t="b"><v>1</v></c><c t="e"><f>1/0</f><v>#DIV/0!</v></c><x:c><x:f>1+1</x:f><x:v>2</x:v></x:c>'
-  const data = `${header('abcdefghijk')}<row r="3">${styled}${others}</row>`
+  const data = `${buildHeaderRow('abcdefghijk')}<row r="3">${styled}${others}</row>`
 
   it('has its cells as they are shown', async () => {
-    const cells = Object.values(plain(await read(workbook({ data }))))
+    const cells = Object.values(plain(await read(buildTestWorkbook({ data }))))
     expect(cells.flat()).toEqual([
       1.234,
       day('2024-02-01'),
@@ -372,14 +372,14 @@ describe('an Excel file', () => {
   })
 
   it('may count days from 1904', async () => {
-    expect(plain(await read(workbook({ data }, '<workbookPr date1904="1"/>'))).b).toEqual([
+    expect(plain(await read(buildTestWorkbook({ data }, '<workbookPr date1904="1"/>'))).b).toEqual([
       day('2028-02-02'),
     ])
   })
 
   it('gives its largest sheet, or the one that is named', async () => {
-    const file = workbook({
-      Cover: `${header('yz')}<row><c><v>1</v></c><c><f>A1</f><v/></c></row>`,
+    const file = buildTestWorkbook({
+      Cover: `${buildHeaderRow('yz')}<row><c><v>1</v></c><c><f>A1</f><v/></c></row>`,
       Patients: data,
     })
     expect((await read(file)).notes[0]).toBe(
@@ -413,7 +413,10 @@ it.each<[string, () => string | Uint8Array]>([
   ['has a quote in row 3 that is never closed', () => 'a,b\n1,2\n3,"four\n5,6\n'],
   ['has 4 cells in row 2, but 2 names of columns', () => 'a,b\n1,5,2,5\n'],
   ['has 1,001 columns; at most 1,000', () => 'a,'.repeat(1_000).concat('a\n')],
-  ['has 1,001 columns; at most 1,000', () => workbook({ wide: header('a'.repeat(1_001)) })],
+  [
+    'has 1,001 columns; at most 1,000',
+    () => buildTestWorkbook({ wide: buildHeaderRow('a'.repeat(1_001)) }),
+  ],
   ['has more than 1,000,000 rows', () => `a\n${'1\n'.repeat(MAX_TABLE_ROWS + 1)}`],
   ['is an old Excel file', () => Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0)],
   ['is an OpenDocument file', () => zipSync({ 'content.xml': strToU8('<a/>') })],
@@ -425,8 +428,11 @@ it.each<[string, () => string | Uint8Array]>([
     () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i),
   ],
   ['is JSON', () => '[{"a": 1}]'],
-  ['is damaged', () => workbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],
-  ['damaged, its end is missing', () => workbook({ a: header('ab') }).slice(0, 300)],
+  ['is damaged', () => buildTestWorkbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],
+  [
+    'damaged, its end is missing',
+    () => buildTestWorkbook({ a: buildHeaderRow('ab') }).slice(0, 300),
+  ],
 ])('refuses a file that %s', async (sentence, content) => {
   await expect(read(content())).rejects.toMatchObject({
     kind: 'dataset',

@@ -237,7 +237,7 @@ export class TableBuilder {
   private isTotalsRow({ cells }: FileRow, columns: readonly ColumnBuilder[]): boolean {
     const numbers = cells
       .map((cell, i) => ({ ...parseCell(cell), sum: columns[i]?.sum }))
-      .filter(({ format: form }) => isNumberFormat(form))
+      .filter(({ format }) => isNumberFormat(format))
     const isSum = ({ value, sum }: (typeof numbers)[number]) =>
       Math.abs(value - sum) <= 1e-6 * Math.abs(sum)
     return (

@@ -2,7 +2,7 @@
 
 import { strToU8, zipSync } from 'fflate'
 
-export function workbook(sheets: Record<string, string>, properties = ''): Uint8Array {
+export function buildTestWorkbook(sheets: Record<string, string>, properties = ''): Uint8Array {
   const relation = (id: string, type: string, target: string) =>
     `<Relationship Id="${id}" Type="http://x/${type}" Target="${target}"/>`
   const names = Object.keys(sheets)
@@ -29,5 +29,5 @@ export function workbook(sheets: Record<string, string>, properties = ''): Uint8
 }
 
 /** A row with one letter in each cell. */
-export const header = (names: string) =>
+export const buildHeaderRow = (names: string) =>
   `<row>${[...names].map((name) => `<c t="inlineStr"><is><t>${name}</t></is></c>`).join('')}</row>`

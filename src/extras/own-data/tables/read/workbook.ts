@@ -73,9 +73,9 @@ export async function readWorkbook(
   )
   const table = builder.finish(name)
   if (sheetName === undefined && sheets.length > 1) {
-    const others = names.filter((other) => other !== sheet.name).map(truncateText)
+    const otherSheets = names.filter((other) => other !== sheet.name).map(truncateText)
     table.notes.unshift(
-      `Read the sheet ${truncateText(sheet.name)}, which is the largest, and not ${others.join(', ')}.`,
+      `Read the sheet ${truncateText(sheet.name)}, which is the largest, and not ${otherSheets.join(', ')}.`,
     )
   }
   if (mergedFillCount > 0)
@@ -122,8 +122,8 @@ async function openWorkbook(parts: ReadonlyMap<string, ZippedFile>) {
       if (tag === 'workbookPr' && /^(?:1|true)$/.test(attributes().date1904 ?? ''))
         epochSerial = UNIX_EPOCH_IN_1904_SYSTEM
       if (tag !== 'sheet') return
-      const { name = '', state = 'visible', ...others } = attributes()
-      const [, id] = Object.entries(others).find(([key]) => key.endsWith(':id')) ?? []
+      const { name = '', state = 'visible', ...otherAttributes } = attributes()
+      const [, id] = Object.entries(otherAttributes).find(([key]) => key.endsWith(':id')) ?? []
       const target = targets.find(
         (candidate) => candidate.id === id && candidate.type === 'worksheet',
       )
@@ -211,13 +211,13 @@ type MergedRange = Record<'column' | 'top' | 'bottom', number>
  */
 async function scanSheet(part: ZippedFile): Promise<{ size: number; merged: MergedRange[] }> {
   const merged: MergedRange[] = []
-  let [size, rest] = [0, '']
+  let [size, unfinishedTag] = [0, '']
   await readPartText(part, (chunk) => {
-    const text = rest + chunk
+    const text = unfinishedTag + chunk
     const end = text.lastIndexOf('>') + 1
     const tags = text.slice(0, end)
     // An unfinished tag is carried over to the next chunk. No tag has 1,000 characters.
-    rest = text.slice(end).slice(-1_000)
+    unfinishedTag = text.slice(end).slice(-1_000)
     size += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
     for (const [, letters, top, bottom] of tags.matchAll(
       /<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g,

@@ -1,16 +1,16 @@
 import { isActive, isLockedByOtherTab } from '../../../app/api/base.ts'
 import { findProtectedActivity, isUserDataScreen, type LabState } from '../../../app/api/lab.ts'
 /**
- * Whether this tab may follow others who begin to collect images, texts or tables: if nothing would
- * be lost from its screen, or its teacher leads.
+ * Returns whether this tab may switch screens when another tab begins to collect images, texts or
+ * tables. It may if nothing on its screen would be lost, or if a teacher's tab has locked the room.
  */
-export function mayBeTakenAlong(state: LabState): boolean {
+export function canFollowOtherTab(state: LabState): boolean {
   const { room, run, replay, lesson, extras, screen } = state
-  const isFree =
+  const isIdle =
     !isActive(run) &&
     (!replay || replay.isExample) &&
     !lesson &&
     !extras.some((extra) => extra.isOccupied?.(state)) &&
     !isUserDataScreen(screen)
-  return !findProtectedActivity(state) && (isFree || isLockedByOtherTab(room))
+  return !findProtectedActivity(state) && (isIdle || isLockedByOtherTab(room))
 }

@@ -8,8 +8,8 @@ const hints = {
   table: 'Saves the model as a page with a form for a new row, which also works offline.',
 }
 
-/** Offers what the finished run on screen has learned as a page. */
-export function TakeAlong() {
+/** A button that saves the model of the finished run as a standalone page. */
+export function SaveModelPageButton() {
   const run = useLab((state) => state.run)
   const model = useTrainedModel(run)
   if (!model) return null
@@ -19,7 +19,7 @@ export function TakeAlong() {
         size="sm"
         variant="light"
         leftSection={<DownloadIcon />}
-        onClick={() => void savePageLater(model.name, model.trained)}
+        onClick={() => void saveModelPageLazily(model.name, model.trained)}
       >
         Try it on your own {getDataNouns(run?.config.dataset).examples}
       </Button>
@@ -28,5 +28,6 @@ export function TakeAlong() {
   )
 }
 
-export const savePageLater = async (name: string, trained: TrainedModel): Promise<void> =>
-  (await import('./save-page.ts')).savePage(name, trained)
+/** Loads the code for exporting on demand, and saves the model as a standalone page. */
+export const saveModelPageLazily = async (name: string, trained: TrainedModel): Promise<void> =>
+  (await import('./save-page.ts')).saveModelPage(name, trained)
