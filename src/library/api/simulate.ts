@@ -7,7 +7,7 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { RunningSummary, toModelWithProvenance, type WorkerEvent } from '../../cluster/index.ts'
 import {
   ConfigError,
-  findUserData,
+  getDataTraits,
   PASSAGE_BYTES,
   type ResolveOptions,
   type RunConfig,
@@ -144,7 +144,7 @@ async function planSimulation(
   options: ResolveOptions,
 ) {
   if (data === undefined) {
-    if (findUserData(choices))
+    if (!getDataTraits(choices).isLoadable)
       throw createArgumentError('dataset', choices.dataset, 'a data set; your own goes into `data`')
     return {
       ...resolveWithNotes(choices, options),
@@ -214,7 +214,12 @@ function createDataSource(parts: readonly OwnData[], areShards: boolean): UserDa
     }
   }
   const tables = parts.flatMap((part) => ('table' in part ? [part.table] : []))
-  const { wanted, problem, exclusionNotes, leftOut } = matchTables(
+  const {
+    selection: wanted,
+    problem,
+    exclusionNotes,
+    leftOut,
+  } = matchTables(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     firstPart.choice,
   )

@@ -23,7 +23,11 @@ describe('the classes in a folder', () => {
       cat: ['cat/1.png', 'cat/2.png', 'cat/old/3.png'],
       dog: ['dog/1.png'],
     })
-    expect(findClassesInFolders(pictures)).toMatchObject({ base: '', outside: [4], splits: [] })
+    expect(findClassesInFolders(pictures)).toMatchObject({
+      base: '',
+      unclassifiedPositions: [4],
+      splits: [],
+    })
   })
 
   it('are found below the folders that an archive or a download puts around them', () => {
@@ -35,7 +39,10 @@ describe('the classes in a folder', () => {
       'pets/all/dog/2.png',
     ]
     expect(Object.keys(classesOf(pictures))).toEqual(['cat', 'dog'])
-    expect(findClassesInFolders(pictures)).toMatchObject({ base: 'pets/all', outside: [0] })
+    expect(findClassesInFolders(pictures)).toMatchObject({
+      base: 'pets/all',
+      unclassifiedPositions: [0],
+    })
     // This is one class, with a few of its pictures in subfolders.
     expect(
       Object.keys(classesOf(['cat/1.png', 'cat/2.png', 'cat/3.png', 'cat/a/4.png', 'cat/b/5.png'])),
@@ -54,7 +61,10 @@ describe('the classes in a folder', () => {
       cat: ['train/cat/1.png', 'val/cat/1.png'],
       dog: ['train/dog/1.png', 'val/dog/9.png'],
     })
-    expect(findClassesInFolders(pictures)).toMatchObject({ outside: [4], splits: ['train', 'val'] })
+    expect(findClassesInFolders(pictures)).toMatchObject({
+      unclassifiedPositions: [4],
+      splits: ['train', 'val'],
+    })
     expect(
       Object.keys(
         classesOf(['set/seg_train/sea/1.png', 'set/seg_test/sea/2.png', 'set/seg_test/ice/2.png']),

@@ -5,7 +5,6 @@
  */
 
 import { transfer } from 'comlink'
-import { groupIntoWords } from '../../../app/api/base.ts'
 import { fetchBackbone } from '../../../cluster/index.ts'
 import type { Canary, ImageShape, TrainedModel } from '../../../engine/index.ts'
 import { type Embed, openBackbone } from '../embeddings/embed.ts'
@@ -14,6 +13,7 @@ import { type ReadOptions, readTable } from '../tables/read/index.ts'
 import type { Table } from '../tables/table.ts'
 import { continueText, type SamplingOptions } from '../text/continue-text.ts'
 import { measureExposure } from '../text/exposure.ts'
+import { groupIntoWords } from '../text/generated-words.ts'
 
 /** A request to generate text. `beginning` is the prompt. */
 export interface GenerationRequest extends SamplingOptions {

@@ -113,7 +113,7 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
     }
   })
 
-  const testPositions = createTestPositionGetter(shards, toTypedArrays(positions), config)
+  const getTestPositions = createTestPositionGetter(shards, toTypedArrays(positions), config)
   const unassignedCount =
     trainPositions.length - new Set((listedTests ? positions : positionsByRank).flat()).size
   const notes = [
@@ -126,19 +126,19 @@ export function partitionExamples(pool: ExamplePool, config: RunConfig): Partiti
       Number(getOwnIndices(config)?.shared) > 0 &&
       `One worker may be tested on ${examplesNoun} from which another learns. Give each shard a test split.`,
     firstCopyPositions &&
-      describeDuplicates(firstCopyPositions, positions, testPositions(), examplesNoun),
+      describeDuplicates(firstCopyPositions, positions, getTestPositions(), examplesNoun),
     parent && describeParentSplit(parent, parentTests !== null, config),
   ].filter((note) => typeof note === 'string')
   const fingerprint = computePublicFingerprint(
     allExamples,
     findDifferentialPrivacy(config) !== null,
   )
-  const indices = createIndicesGetter(toTypedArrays(positionsByRank), pool.indices)
+  const getIndices = createIndicesGetter(toTypedArrays(positionsByRank), pool.indices)
   return {
     shards,
     notes,
-    getTestPositions: testPositions,
-    getIndices: indices,
+    getTestPositions,
+    getIndices,
     provenance: { fingerprint, split: (parentTests && parent?.split) ?? pickSplitSettings(config) },
   }
 }
@@ -412,8 +412,8 @@ function applyPartition(
           scheme,
           records: examplesNoun,
         })
-  const positionsByRank = pieces.map((positionList) =>
-    positionList.flatMap((piece) =>
+  const positionsByRank = pieces.map((workerPieces) =>
+    workerPieces.flatMap((piece) =>
       positionsByClass[piece.class].slice(piece.start, piece.start + piece.count),
     ),
   )

@@ -109,7 +109,7 @@ export const formatCountWithNoun = (number: number, noun: string) =>
 
 /** Lists the unused columns, with one line for each reason. */
 function describeUnusedColumns(
-  { leftOut, used }: TableMatch,
+  { leftOut, usedColumns: used }: TableMatch,
   layout: TableLayout,
   ownerColumn = '',
 ): string[] {
@@ -159,7 +159,7 @@ export function agreeOnLayoutLocally(
     tables.map((table) => ({ name: table.name, outline: getTableOutline(table) })),
     choice,
   )
-  const { wanted: selection, problem } = match
+  const { selection, problem } = match
   if (!selection) throw new LabError('dataset', String(problem))
   const members = match.members.map((position) => tables[position])
   return {

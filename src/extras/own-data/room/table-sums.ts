@@ -202,8 +202,8 @@ export class TableSums {
     continueWith: (layout: TableLayout, about: string) => Result | Promise<Result>,
   ): Promise<Result> {
     const { selfId } = this.room
-    const { wanted, about, problem } = this.deriveRequest(selfId)
-    if (!wanted)
+    const { selection, about, problem } = this.deriveRequest(selfId)
+    if (!selection)
       throw new RunRefused(
         problem ??
           'To train, a tab needs a table with something to predict. Add one under “Learn from a table”.',
@@ -216,7 +216,7 @@ export class TableSums {
         'The tabs are already agreeing on their columns. A run begins in a moment.',
       )
     try {
-      const layout = buildTableLayout(wanted, await this.requestSums({ about }))
+      const layout = buildTableLayout(selection, await this.requestSums({ about }))
       if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(TOO_LONG_MESSAGE)
       return await continueWith(layout, about)
     } finally {
@@ -279,11 +279,11 @@ export class TableSums {
     const { tabs, match, isMasked } = this.tables
     const owners = match?.members.map((position) => tabs[position].id) ?? []
     const members = [...new Set([...owners, requester])]
-    const { wanted = null, problem = null } = match ?? {}
+    const { selection = null, problem = null } = match ?? {}
     const about = bytesToHex(
-      sha256(new TextEncoder().encode(JSON.stringify([members, wanted, isMasked]))),
+      sha256(new TextEncoder().encode(JSON.stringify([members, selection, isMasked]))),
     )
-    return { owners, members, wanted, problem, isMasked, about }
+    return { owners, members, selection, problem, isMasked, about }
   }
 
   /** Starts or ends this tab's part in a round when the room's state changes. */
@@ -310,16 +310,16 @@ export class TableSums {
 
   private beginRound(
     { id, validation }: SumsRequest,
-    { owners, members, wanted, isMasked }: ReturnType<TableSums['deriveRequest']>,
+    { owners, members, selection, isMasked }: ReturnType<TableSums['deriveRequest']>,
   ): void {
     const { room, table } = this
     const self = room.selfId
-    if (!wanted || (owners.includes(self) && !table)) return
-    const ownInput =
+    if (!selection || (owners.includes(self) && !table)) return
+    const ownTable =
       table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
     const contribution = validation
-      ? crossValidateOwnTable(ownInput, validation, owners.indexOf(self))
-      : computeTableSums(ownInput, wanted)
+      ? crossValidateOwnTable(ownTable, validation, owners.indexOf(self))
+      : computeTableSums(ownTable, selection)
     const partners = listGatherPartners(members.indexOf(self), members.length).map(
       (rank) => members[rank],
     )
@@ -353,8 +353,8 @@ export class TableSums {
       mixing: () => [],
       rosterChanged: (number) => new RosterChanged(number),
     })
-    const sums = Promise.resolve(contribution).then(async (ownInput) => {
-      const values = splitSumsIntoLimbs(ownInput)
+    const sums = Promise.resolve(contribution).then(async (ownSums) => {
+      const values = splitSumsIntoLimbs(ownSums)
       await exchange.average([{ kind: 'evaluation', values }])
       return recoverSumsFromLimbs(values, members.length)
     })
@@ -399,7 +399,7 @@ export class TableSums {
 }
 
 async function crossValidateOwnTable(
-  ownInput: Table,
+  ownTable: Table,
   { table, seed }: NonNullable<SumsRequest['validation']>,
   rank: number,
 ): Promise<bigint[]> {
@@ -407,11 +407,11 @@ async function crossValidateOwnTable(
   if (
     !layout ||
     !shouldCrossValidate(layout) ||
-    !isCompatibleWithLayout(getTableOutline(ownInput), layout)
+    !isCompatibleWithLayout(getTableOutline(ownTable), layout)
   )
     return createEmptyValidationSums()
   return computeValidationSums(
-    encodeTable(ownInput, layout),
+    encodeTable(ownTable, layout),
     parseRunConfig({ ...buildTableRecipe(layout, 1), seed }),
     rank,
   )

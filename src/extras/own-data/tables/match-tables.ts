@@ -4,7 +4,7 @@
  * kinds and common categories, but no cells), and is deterministic, so every tab gets the same
  * result.
  *
- *     const { wanted, leftOut, problem } = matchTables([{ name: 'Ada', outline }], { label: 'ill' })
+ *     const { selection, leftOut, problem } = matchTables([{ name: 'Ada', outline }], { label: 'ill' })
  */
 
 import { z } from 'zod'
@@ -79,9 +79,9 @@ export interface TableMatch {
   /** the indices of the tables that can take part */
   members: number[]
   /** the target and the feature columns; null if there is a `problem` */
-  wanted: ColumnSelection | null
+  selection: ColumnSelection | null
   /** the feature columns, which are listed even if there is a `problem` */
-  used: SelectedColumn[]
+  usedColumns: SelectedColumn[]
   leftOut: LeftOutColumn[]
   /** a sentence for each table that cannot take part */
   exclusionNotes: string[]
@@ -115,8 +115,8 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
       : didYouMean(choice.label, [...new Set(names)]).slice(1)
     return {
       members,
-      wanted: null,
-      used: [],
+      selection: null,
+      usedColumns: [],
       leftOut: [],
       exclusionNotes,
       problem: `${exclusionNotes[0] ?? 'There is no table.'}${hint}`,
@@ -170,11 +170,11 @@ export function matchTables(tables: readonly NamedOutline[], choice: ColumnChoic
         )
   return {
     members,
-    used: usedColumns,
+    usedColumns,
     leftOut,
     exclusionNotes,
     problem,
-    wanted:
+    selection:
       typeof label === 'string' || problem
         ? null
         : {

@@ -98,7 +98,7 @@ describe('several tables', () => {
   })
 
   it('are matched in any column order and letter case, and mismatched columns are reported with their owners', () => {
-    const { wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
+    const { selection: wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
     expect(wanted).toEqual({
       version: 2,
       label: { name: 'ill', kind: 'category', categories: ['0', '1', '2'] },
@@ -116,7 +116,7 @@ describe('several tables', () => {
   it('exclude a table that lacks the column to predict', () => {
     expect(fitOf([ben, ada], { label: 'smoker' })).toMatchObject({
       members: [1],
-      outside: ['Ben has no column “smoker”.'],
+      exclusionNotes: ['Ben has no column “smoker”.'],
       problem: null,
     })
   })

@@ -3,15 +3,10 @@
  * camera, from files or from a drawing pad. It also has the helpers that the other parts share.
  */
 
-import {
-  PEN_WIDTH,
-  rasterizeStrokes,
-  readPointerPath,
-  type Stroke,
-} from '../../../../app/api/base.ts'
 import { backbone, getInputShape, ownImageSizes, sleep } from '../../../../engine/index.ts'
 import { openBackbone } from '../../embeddings/embed.ts'
 import { getStoredImageShape } from '../../images/own-images.ts'
+import { PEN_WIDTH, rasterizeStrokes, readPointerPath, type Stroke } from '../../images/pen.ts'
 import { captureModelImage } from '../../page/images/shrink.ts'
 import { classify } from '../classify.ts'
 import type { PageModel } from '../write-page.ts'

@@ -2,8 +2,8 @@
 
 import { createRoot, type Root } from 'react-dom/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { rasterizeStrokes, type Stroke } from '../../../../app/base/pen.ts'
 import { ThemeProvider } from '../../../../app/base/widgets/ThemeProvider.tsx'
+import { rasterizeStrokes, type Stroke } from '../../images/pen.ts'
 import { DrawingPad } from './DrawingPad.tsx'
 
 const SIZE = 32

@@ -5,13 +5,8 @@
 
 import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { type KeyboardEvent, type PointerEvent, useRef, useState } from 'react'
-import {
-  PEN_WIDTH,
-  pageTexts,
-  rasterizeStrokes,
-  readPointerPath,
-  type Stroke,
-} from '../../../../app/api/base.ts'
+import { pageTexts } from '../../../../app/api/base.ts'
+import { PEN_WIDTH, rasterizeStrokes, readPointerPath, type Stroke } from '../../images/pen.ts'
 import { sketchGenerators } from './drawings.ts'
 import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 import { teachTexts as words } from './texts.ts'

@@ -1,3 +1,9 @@
+/*
+ * The screen “Teach it together”, which replaces the dashboard. The tabs of a room collect their
+ * own images of shared classes, train a classifier together, and try it. "Friends" are simulated
+ * workers who join a user who is alone in a room.
+ */
+
 import './teach.css'
 import { Stack } from '@mantine/core'
 import { useState } from 'react'
@@ -12,10 +18,6 @@ import { TrainCard } from './TrainCard.tsx'
 import { TryIt } from './TryIt.tsx'
 import { teachTexts as words } from './texts.ts'
 
-/**
- * The screen “Teach it together”, which replaces the dashboard. The tabs of a room collect their
- * own images of shared classes, train a classifier together, and try it.
- */
 export default function Teach() {
   const hasClasses = useLab((state) => state.room.classes.length > 0)
   // Only one card at a time uses the camera: that of the class with this key, or the one for trying

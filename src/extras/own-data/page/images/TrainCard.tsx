@@ -195,6 +195,7 @@ function ScrollToTryItButton() {
 
 function Outcome() {
   const metrics = useLab((state) => state.metrics)
+  // The metrics are changed in place, so their version triggers the rendering.
   useLab((state) => state.metricsVersion)
   const accuracy = findLatestResult(metrics)?.accuracy.averaged ?? null
   return accuracy !== null && <p>{words.outcome(formatPercent(accuracy))}</p>

@@ -1,5 +1,5 @@
-import { rasterizeStrokes, type Stroke } from '../../../../app/api/base.ts'
 import { randomStream } from '../../../../engine/index.ts'
+import { rasterizeStrokes, type Stroke } from '../../images/pen.ts'
 import { MAX_STORED_IMAGE_SIDE } from './own-images.ts'
 
 /*

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest'
-import { rasterizeStrokes, type Stroke } from '../../../../app/base/pen.ts'
 import { createShownRoom, createShownTab } from '../../../../app/base/state.fixture.ts'
 import { simulate, toTrainedModel } from '../../../../cluster/index.ts'
 import {
@@ -9,6 +8,7 @@ import {
   type TrainedModel,
 } from '../../../../engine/index.ts'
 import { resizeStoredImage } from '../../images/own-images.ts'
+import { rasterizeStrokes, type Stroke } from '../../images/pen.ts'
 import { ownDataSource } from '../../loader/index.ts'
 import { generateSketches } from './drawings.ts'
 import { buildFriendShards, listSimulatedFriends } from './friends.ts'
@@ -21,7 +21,7 @@ const room = { ...createShownRoom([own]), classes }
 
 it('a tab that is alone gets a simulated friend for each class of which it has no images', () => {
   expect(listSimulatedFriends(room).map(({ className: draws }) => draws)).toEqual(['Sun', 'House'])
-  expect(checkTeachingReadiness(room)).toMatchObject({ workers: 3, missing: null })
+  expect(checkTeachingReadiness(room)).toMatchObject({ workers: 3, blocker: null })
   const begun = { ...own, pictures: [{ key: 'fish', count: 4 }] }
   expect(
     checkTeachingReadiness({ ...room, tabs: [begun] }).blocker,

@@ -39,7 +39,10 @@ it('requires the backbone in tabs that train, and counts tabs of older releases 
     createShownTab('e', 4, { pictures, photos: 'busy', sitsOut: true }),
     createShownTab('f', 5, { photos: undefined }),
   ])
-  expect(checkBackboneReadiness(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
+  expect(checkBackboneReadiness(room)).toEqual({
+    tabsWithoutBackbone: ['Tab c', 'Tab f'],
+    busyTabs: ['Tab b'],
+  })
 })
 
 it('offers a fine-tuning run of bounded length if there are many images and the linear probe makes mistakes', () => {

@@ -54,7 +54,7 @@ import { teachTexts } from './texts.ts'
  * Images may arrive by the dozen, so announcing their counts is throttled, and storing them
  * debounced, by this time.
  */
-const REPORT_EVERY_MS = 400
+const SYNC_DELAY_MS = 400
 
 /** Restores what this tab has stored, and starts the subscriptions. */
 export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): Promise<void> {
@@ -96,7 +96,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     // images.
     if (storedState.classes.length > 0) leaveStartPage()
   }
-  const announceCounts = throttle(REPORT_EVERY_MS, () => {
+  const announceCounts = throttle(SYNC_DELAY_MS, () => {
     coordinator.updateAbout({
       pictures: countImagesByClass(
         useOwnImages.getState().pictures,
@@ -127,7 +127,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
     // Storing rewrites all images. With hundreds, the page would do little else while more of them
     // come.
     clearTimeout(saveTimer)
-    saveTimer = setTimeout(saveState, REPORT_EVERY_MS)
+    saveTimer = setTimeout(saveState, SYNC_DELAY_MS)
     announceCounts()
   }
   // This subscribes first, so that the room hears of new images and of their pending embedding
@@ -154,14 +154,14 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
 
   let hasMeasured = false
   let hasEntered = false
-  const handleRoomChange = (state: LabState, previous: readonly TaughtClass[]) => {
+  const handleRoomChange = (state: LabState, previousClasses: readonly TaughtClass[]) => {
     const { room } = state
     if (!hasEntered && room.phase === 'open') {
       hasEntered = true
       if (storedState && isStoredRoom(room) && room.classes.length === 0 && room.tabs.length === 1)
         restoreClasses(coordinator, storedState)
     }
-    if (room.classes === previous) return
+    if (room.classes === previousClasses) return
     announceAndSave()
     if (room.classes.length > 0 && !hasMeasured) {
       hasMeasured = true
@@ -181,7 +181,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
-    if (previous.length === 0 && room.classes.length > 0 && canFollowOtherTab(state)) {
+    if (previousClasses.length === 0 && room.classes.length > 0 && canFollowOtherTab(state)) {
       showScreen('teach')
       addToLog('info', teachTexts.teachingBegun(room.classes.map(({ name }) => name)))
     }

@@ -42,7 +42,7 @@ export function Columns() {
     ({ name }) => toNameKey(name) === toNameKey(choice.label),
   )
   const canBeEither = labelVersions.every(({ kind, categories }) => kind === 'number' && categories)
-  const isNumber = choice.isNumber ?? match.wanted?.label.kind === 'number'
+  const isNumber = choice.isNumber ?? match.selection?.label.kind === 'number'
   const mismatchedColumns = match.leftOut.filter(
     ({ why }) => why === 'lacking' || why === 'differs',
   )
@@ -82,7 +82,7 @@ export function Columns() {
             </ul>
           </div>
         )}
-        {match.wanted && <Audit tabs={tabs} selection={match.wanted} />}
+        {match.selection && <Audit tabs={tabs} selection={match.selection} />}
         <FeatureColumnList choice={choice} match={match} order={allColumns} />
       </fieldset>
     </Card>
@@ -134,7 +134,7 @@ function FeatureColumnList({
     [tabTable],
   )
   const findColumn = createNameLookup<SelectedColumn | LeftOutColumn>([
-    ...match.used,
+    ...match.usedColumns,
     ...match.leftOut.filter(({ why }) => why !== 'lacking' && why !== 'differs'),
   ])
   const columns = [...new Set(order.flatMap(({ name }) => findColumn(name) ?? []))]

@@ -1,3 +1,8 @@
+/*
+ * The screen “Learn from a table”, which replaces the dashboard: add a table, choose its columns,
+ * train with the other tabs, and try the model.
+ */
+
 import { Stack } from '@mantine/core'
 import { useEffect } from 'react'
 import { AddWorker } from '../../../../app/api/dashboard.ts'
@@ -14,10 +19,6 @@ import { TryRow } from './TryRow.tsx'
 import { tableTexts as words } from './texts.ts'
 import './table.css'
 
-/**
- * The screen “Learn from a table”, which replaces the dashboard: add a table, choose its columns,
- * train with the other tabs, and try the model.
- */
 export default function TableScreen() {
   const hasTables = useNextTables(({ tabs }) => tabs.length > 0)
   const trainedModel = useTableResults((state) => state.trained)

@@ -56,7 +56,7 @@ export function TrainTables() {
         variant={isRunning ? 'default' : 'filled'}
         leftSection={isRunning ? <SquareIcon /> : <PlayIcon />}
         disabled={
-          isRunning ? isLockedByOther && !run?.simulation : isLockedByOther || !match?.wanted
+          isRunning ? isLockedByOther && !run?.simulation : isLockedByOther || !match?.selection
         }
         aria-disabled={isAgreeing}
         onClick={isRunning ? actions.stop : handleStart}

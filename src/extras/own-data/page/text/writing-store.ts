@@ -4,7 +4,6 @@
  */
 
 import { create } from 'zustand'
-import { MAX_GENERATED_CHARACTERS } from '../../../../app/api/base.ts'
 import { addInsight, addToLog, useLab } from '../../../../app/api/lab.ts'
 import {
   getErrorMessage,
@@ -13,6 +12,7 @@ import {
   type TrainedModel,
 } from '../../../../engine/index.ts'
 import { DEFAULT_TEMPERATURE } from '../../text/continue-text.ts'
+import { MAX_GENERATED_CHARACTERS } from '../../text/generated-words.ts'
 import { generateTextInThread } from '../threads.ts'
 import { writingTexts as words } from './texts.ts'
 

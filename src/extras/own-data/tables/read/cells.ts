@@ -89,9 +89,12 @@ function parsePlainNumber(text: string): ParsedCell | null {
   return { format: text.includes('.') ? CellFormat.decimalPoint : CellFormat.number, value }
 }
 
-const UNIT =
+const CURRENCY_OR_PERCENT =
   /(?:US|[ACR])?\p{Sc}|%|\b(?:EUR|USD|GBP|CHF|JPY|CAD|AUD|INR|CNY|SEK|NOK|DKK|PLN|CZK|kr|Fr)\b\.?|zł|Kč/u
-const UNIT_AT_AN_END = new RegExp(`^([+-]?)\\s*(?:${UNIT.source})\\s*|\\s*(?:${UNIT.source})$`, 'u')
+const LEADING_OR_TRAILING_UNIT = new RegExp(
+  `^([+-]?)\\s*(?:${CURRENCY_OR_PERCENT.source})\\s*|\\s*(?:${CURRENCY_OR_PERCENT.source})$`,
+  'u',
+)
 
 /**
  * Parses numbers with digit groups, a currency or a percent sign, and negative numbers as
@@ -101,7 +104,7 @@ function parseFormattedNumber(cellText: string): ParsedCell | null {
   const text = cellText
     .replace(/^'/, '')
     .replace(/^(\p{Sc}?)\s*\((.*)\)$/u, '-$1$2')
-    .replace(UNIT_AT_AN_END, '$1')
+    .replace(LEADING_OR_TRAILING_UNIT, '$1')
     .replace(/[.,]--?$/, '')
     .replace(/^([\d.,]+)-$/, '-$1')
   const plainResult = parsePlainNumber(text)
@@ -187,8 +190,10 @@ function parseDate(cellText: string): ParsedCell | null {
 }
 
 /** As in Excel, 29 is 2029 and 30 is 1930. */
-const toFullYear = (year: string) =>
-  Number(year) + (year.length > 2 ? 0 : Number(year) < 30 ? 2000 : 1900)
+function toFullYear(year: string): number {
+  if (year.length > 2) return Number(year)
+  return Number(year) + (Number(year) < 30 ? 2000 : 1900)
+}
 
 /**
  * The month names in English, German, French, Spanish, Italian and Dutch. They are written out,
@@ -248,11 +253,11 @@ export function formatCell(cell: Cell): string {
  * "None" and "unknown" are not among these, because they are often answers. The second half is what
  * spreadsheets show for a failed formula.
  */
-const MISSING =
+const MISSING_MARKER =
   /^(?:|n[./]?a\.?|nan|nat|null|<na>|\\n|k\.?a\.?|n\.[dv]\.?|missing|\(blank\)|[-–—−]+|\?+|\.+|#+|#(?:n\/?[adv]|nv|div\/0|value|wert|valeur|ref|bezug|name|nom|num|zahl|nombre|null|spill|calc)[!?]?|err:\d+)$/
 
 /** Returns whether this word commonly marks a missing value. */
-export const isMissingMarker = (word: string): boolean => MISSING.test(toNameKey(word))
+export const isMissingMarker = (word: string): boolean => MISSING_MARKER.test(toNameKey(word))
 
 /** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
 export const removeSingleQuotes = (cell: Cell): Cell =>

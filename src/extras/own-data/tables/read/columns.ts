@@ -248,6 +248,7 @@ export class ColumnBuilder {
       observedDecimalComma ??
       (separator === ';' || (separator !== ',' && counts[CellFormat.ambiguousComma] > 0))
     const dayFirst = observedDayFirst ?? separator === ';'
+    // If the separator turns out to group thousands, the cell that was parsed as 1.234 is 1234.
     const resolveValue = (format: number, value: number) => {
       if (format === (decimalComma ? CellFormat.ambiguousPoint : CellFormat.ambiguousComma))
         return Math.round(1000 * value)
@@ -259,11 +260,8 @@ export class ColumnBuilder {
     const { format, value } = parseCell(this.firstAmbiguousCell)
     const resolvedValue = resolveValue(format, value)
     const isStandardDecimal = format === CellFormat.ambiguousPoint && !decimalComma
-    if (
-      (isDateFormat(format) ? observedDayFirst : observedDecimalComma) !== null ||
-      isStandardDecimal
-    )
-      return null
+    const observedConvention = isDateFormat(format) ? observedDayFirst : observedDecimalComma
+    if (observedConvention !== null || isStandardDecimal) return null
     const [interpretation, advice] = isDateFormat(format)
       ? [formatCell({ days: resolvedValue }), 'write dates with the year first']
       : [resolvedValue, 'save numbers with a decimal point and without separators of thousands']

@@ -23,7 +23,7 @@ export interface TableStart {
   /** the index of the header row, or null if there is none */
   header: number | null
   /** the index of the first data row */
-  first: number
+  firstDataRow: number
 }
 
 /** A `value` is a number or a date. */
@@ -59,6 +59,7 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
   )
   const countInValueColumns = (row: number, kind: CellKind) =>
     valueColumns.filter((column) => kinds[row][column] === kind).length
+  // A header fills about half of the columns or more, which a title does not.
   const isWide = (row: number) =>
     2 * filledCounts[row] > medianFilledCount ||
     (filledCounts[row] > 1 && 2 * filledCounts[row] === medianFilledCount)
@@ -73,13 +74,9 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
       filledCounts[row] >= medianFilledCount
     )
       dataRows++
-    // Below a row of data, a single word is more likely a typing error than a column name.
-    if (
-      !isWide(row) ||
-      wordCount === 0 ||
-      (dataRows > 0 && (header !== null || 2 * wordCount <= valueColumns.length))
-    )
-      continue
+    if (!isWide(row) || wordCount === 0) continue
+    // Below a row of data, a few words are more likely typing errors than column names.
+    if (dataRows > 0 && (header !== null || 2 * wordCount <= valueColumns.length)) continue
     // The row with the most filled cells wins, and among equals the one with the most words.
     if (
       header === null ||
@@ -101,7 +98,7 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
       nextRow < rows.length - 1 &&
       countInValueColumns(nextRow, 'word') >= minUnitWords &&
       countInValueColumns(nextRow, 'value') === 0
-    return { header, first: hasUnits ? nextRow + 1 : nextRow }
+    return { header, firstDataRow: hasUnits ? nextRow + 1 : nextRow }
   }
   const first = filledCounts.findIndex((cells, row) =>
     valueColumns.length > 0 ? isWide(row) : cells >= medianFilledCount,
@@ -110,7 +107,9 @@ export function findTableStart(rows: readonly FileRow[]): TableStart {
     valueColumns.length > 0
       ? isNumberedHeader(valueColumns.map((column) => rows[first].cells[column]))
       : hasUniqueCells(rows, first)
-  return isHeader ? { header: first, first: first + 1 } : { header: null, first }
+  return isHeader
+    ? { header: first, firstDataRow: first + 1 }
+    : { header: null, firstDataRow: first }
 }
 
 /**

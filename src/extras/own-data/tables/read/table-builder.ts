@@ -28,16 +28,16 @@ const MAX_FOOTER_ROWS = 30
 const SUMMARY_WORD =
   /^(?:(?:grand |sub)?totals?|totale|totaal|sum|summe|suma|somme|gesamt(?:summe|ergebnis)?|insgesamt|ergebnis|mean|average|avg|median|mittelwert|durchschnitt|moyenne|count|anzahl|min(?:imum)?|max(?:imum)?|std|Σ|Ø)(?!\p{L})/iu
 
-const formatRowCount = (number: number) => number.toLocaleString('en-US')
+const formatInteger = (number: number) => number.toLocaleString('en-US')
 
 function checkTableSize(rows: number, columns: number): void {
   if (rows > MAX_TABLE_ROWS)
     throw new TextError(
-      `has more than ${formatRowCount(MAX_TABLE_ROWS)} rows, which is the most that is allowed. Use a part of them`,
+      `has more than ${formatInteger(MAX_TABLE_ROWS)} rows, which is the most that is allowed. Use a part of them`,
     )
   if (rows * columns > MAX_TABLE_CELLS)
     throw new TextError(
-      `has more than ${formatRowCount(MAX_TABLE_CELLS)} cells, which is the most that is allowed: ${formatRowCount(Math.floor(MAX_TABLE_CELLS / columns))} rows of its ${formatRowCount(columns)} columns. Use fewer rows or columns`,
+      `has more than ${formatInteger(MAX_TABLE_CELLS)} cells, which is the most that is allowed: ${formatInteger(Math.floor(MAX_TABLE_CELLS / columns))} rows of its ${formatInteger(columns)} columns. Use fewer rows or columns`,
     )
 }
 
@@ -46,19 +46,19 @@ function checkTableSize(rows: number, columns: number): void {
  * may be a million.
  */
 class RowTally {
-  private readonly numbers: number[] = []
+  private readonly rowNumbers: number[] = []
   private total = 0
 
   add({ number }: FileRow): void {
-    if (this.total++ < 3) this.numbers.push(number)
+    if (this.total++ < 3) this.rowNumbers.push(number)
   }
 
   /** Returns a sentence about "row 7" or "rows 7, 9, 12 and 5 more", if there are any. */
   toNotes(buildSentence: (rows: string) => string): string[] {
-    const more = this.total > 3 ? ` and ${formatRowCount(this.total - 3)} more` : ''
+    const more = this.total > 3 ? ` and ${formatInteger(this.total - 3)} more` : ''
     return this.total === 0
       ? []
-      : [buildSentence(`${this.total === 1 ? 'row' : 'rows'} ${this.numbers.join(', ')}${more}`)]
+      : [buildSentence(`${this.total === 1 ? 'row' : 'rows'} ${this.rowNumbers.join(', ')}${more}`)]
   }
 }
 
@@ -90,7 +90,7 @@ export class TableBuilder {
   add(row: FileRow): void {
     if (row.cells.length > MAX_COLUMNS && row.cells.slice(MAX_COLUMNS).some((cell) => cell !== ''))
       throw new TextError(
-        `has ${formatRowCount(row.cells.length)} columns; at most ${formatRowCount(MAX_COLUMNS)} are allowed. Delete some`,
+        `has ${formatInteger(row.cells.length)} columns; at most ${formatInteger(MAX_COLUMNS)} are allowed. Delete some`,
       )
     this.bufferedRows.push(
       this.options.isLegacy ? row : { ...row, cells: row.cells.map(removeSingleQuotes) },
@@ -140,8 +140,11 @@ export class TableBuilder {
 
   /** Finds the header among the buffered rows, and creates the columns. */
   private createColumns(): ColumnBuilder[] {
-    const { header, first } = findTableStart(this.bufferedRows)
-    const [leadingRows, rows] = [this.bufferedRows.slice(0, first), this.bufferedRows.slice(first)]
+    const { header, firstDataRow } = findTableStart(this.bufferedRows)
+    const [leadingRows, rows] = [
+      this.bufferedRows.slice(0, firstDataRow),
+      this.bufferedRows.slice(firstDataRow),
+    ]
     for (const row of leadingRows.filter((_, i) => i !== header)) this.tallies.aboveTable.add(row)
     this.header = header === null ? [] : leadingRows[header].cells
     const lengths = rows.map(({ cells }) => cells.length).sort((a, b) => a - b)
@@ -156,7 +159,7 @@ export class TableBuilder {
       this.notes.push(
         `Some columns have the same name, so the later ones are called ${formatNameList(renamedDuplicates.map(truncateText))}.`,
       )
-    checkTableSize(this.minRowCount - first - MAX_FOOTER_ROWS, names.length)
+    checkTableSize(this.minRowCount - firstDataRow - MAX_FOOTER_ROWS, names.length)
     this.bufferedRows = rows
     this.columns = names.map((name) => createColumnBuilder(name, this.options))
     return this.columns
