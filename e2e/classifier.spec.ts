@@ -2,7 +2,6 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
-import { rasterizeStrokes } from '../src/app/base/pen.ts'
 import { toTrainedModel } from '../src/cluster/index.ts'
 import {
   buildModel,
@@ -15,6 +14,7 @@ import {
   shapes10,
   speeches,
 } from '../src/engine/index.ts'
+import { rasterizeStrokes } from '../src/extras/own-data/images/pen.ts'
 import { classify } from '../src/extras/own-data/inference/classify.ts'
 import { writeClassifierPage } from '../src/extras/own-data/inference/write-page.ts'
 import { agreeOnLayoutLocally } from '../src/extras/own-data/pipeline/table-source.ts'

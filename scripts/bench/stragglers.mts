@@ -8,13 +8,9 @@ import { execFileSync } from 'node:child_process'
 import { setUp } from '../../setup/index.mjs'
 import { startServer } from '../../src/cli/server/server.ts'
 import { getChromiumLaunchOptions, launchChromium } from '../../src/cli/system/chromium.ts'
+import { chooseBatchSizesBySpeed } from '../../src/cluster/coordinator/host/straggler-batches.ts'
 import { predictStepSeconds } from '../../src/cluster/limits/dry-run.ts'
-import {
-  chooseBatchSizesBySpeed,
-  measureRunSpeed,
-  resolveConfig,
-  sleep,
-} from '../../src/engine/index.ts'
+import { measureRunSpeed, resolveConfig, sleep } from '../../src/engine/index.ts'
 import { getWorkerBatchSize } from '../../src/engine/settings/batch-sizes.ts'
 import { beginTable, machine, readFlags, until } from '../support/harness.mts'
 

@@ -3,7 +3,6 @@
  * drawings. npx tsx scripts/tools/few-photos.mts [photos | drawings]
  */
 
-import { rasterizeStrokes, type Stroke } from '../../src/app/base/pen.ts'
 import { ensureBackbone } from '../../src/cli/datasets/backbone.ts'
 import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { simulate, toTrainedModel } from '../../src/cluster/index.ts'
@@ -24,6 +23,7 @@ import {
   getStoredImageShape,
   resizeStoredImage,
 } from '../../src/extras/own-data/images/own-images.ts'
+import { rasterizeStrokes, type Stroke } from '../../src/extras/own-data/images/pen.ts'
 import { classify } from '../../src/extras/own-data/inference/classify.ts'
 import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
 import { sketchGenerators } from '../../src/extras/own-data/page/images/drawings.ts'

@@ -1,3 +1,7 @@
+/* What the rest of the lab may import from the engine, by subject. */
+
+// Training algorithms: their definitions, their pseudocode, and what they see of a step.
+
 export {
   buildEquations,
   formatBox,
@@ -22,6 +26,9 @@ export type {
   StepContext,
 } from './algorithms/types.ts'
 export { computeUpdateDirection, takeObservedStep } from './algorithms/watch.ts'
+
+// Backends, which compute a model on the CPU or with WebGPU.
+
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasFloat16Shaders, setWebGpuInstaller } from './backends/gpu.ts'
 export {
@@ -48,6 +55,9 @@ export {
   type WgslName,
 } from './backends/types.ts'
 export type { DispatchWork } from './backends/wgsl/estimate.ts'
+
+// Basics: errors, the debug log, seeded random numbers, vectors and messages.
+
 export { addDebugChannels, logIgnored, takeDebugChannels } from './base/debug-log.ts'
 export {
   asSentence,
@@ -82,6 +92,9 @@ export { inBrowser } from './base/runtime.ts'
 export { computeMean, computeMedian, computeProduct, sum } from './base/sums.ts'
 export type { Vector } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
+
+// Compressors, which choose the part of a vector that is sent.
+
 export { createBlockCompressor } from './compression/block.ts'
 export {
   compressorSchema,
@@ -92,6 +105,9 @@ export {
 } from './compression/index.ts'
 export { exactTopK } from './compression/top-k.ts'
 export type { Compressor } from './compression/types.ts'
+
+// Data sets: their formats and files, their partition into shards, and batches.
+
 export { backbone } from './data/backbone.ts'
 export { BatchStream } from './data/batches.ts'
 export { createInMemoryClients, openClients } from './data/clients.ts'
@@ -131,7 +147,6 @@ export {
 export {
   imageFormatSchema,
   listStoredFiles,
-  PART_BYTES,
   parseManifest,
   type StoredFile,
 } from './data/manifest.ts'
@@ -201,6 +216,10 @@ export {
 } from './data/stored-images.ts'
 export { createDetokenizer, detokenize, tokenize } from './data/vocabulary.ts'
 export { type RangeReadable, unpackZip, type ZippedFile } from './data/zip.ts'
+
+// Modalities: what follows from learning images, text or tables.
+
+export { getDataTraits } from './modalities/data-traits.ts'
 export { describeMissingClasses } from './modalities/images.ts'
 export {
   countAssignedExamples,
@@ -213,7 +232,6 @@ export {
   modalities,
   scores,
   usesBackbone,
-  WHY_NO_QUEUE,
 } from './modalities/index.ts'
 export {
   type DataChoice,
@@ -223,16 +241,13 @@ export {
   type UserData,
 } from './modalities/modality.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
+
+// Models as graphs of layers, their parameter groups and their initial values.
+
 export { activate, createArithmetic } from './models/activations.ts'
 export { packBackbone } from './models/backbone-file.ts'
 export { ModelBuilder } from './models/builder.ts'
-export {
-  embeddingModel,
-  hasAdapters,
-  isPretrained,
-  pickLoraSettings,
-  withBackbone,
-} from './models/dinov2.ts'
+export { embeddingModel, isPretrained, pickLoraSettings, withBackbone } from './models/dinov2.ts'
 export { isTextModel } from './models/gpt.ts'
 export { copyToLayout, getSharedPart, hasFrozen, hasGroups, withGroups } from './models/groups.ts'
 export {
@@ -259,14 +274,18 @@ export {
   type Parameter,
   WHITENING_SIDE,
 } from './models/types.ts'
-export { ADAM_BOX } from './optimizers/adam.ts'
+
+// The optimizers of a worker's local steps.
+
 export {
   getGradientDecay,
   type OptimizerConfig,
   optimizerSchema,
   optimizers,
 } from './optimizers/index.ts'
-export { MUON_BOX, MUON_SGD_BOX } from './optimizers/muon.ts'
+
+// Privacy, Byzantine attacks and the defenses against them.
+
 export { DELTA } from './protection/accountant.ts'
 export {
   attackNames,
@@ -285,10 +304,16 @@ export {
   MIN_SECURE_AGGREGATION_WORKERS,
 } from './protection/privacy.ts'
 export { drawParticipants } from './protection/sampling.ts'
+
+// Update rules that users type as pseudocode.
+
 export { compileRule, type Rule } from './rules/compile.ts'
 export { MAX_RULE_CHARACTERS } from './rules/syntax.ts'
 export { ASSIGNMENT_SEPARATOR } from './rules/time-indices.ts'
 export type { Equation } from './rules/typeset.ts'
+
+// Choosing a device's fastest backend, and measuring its speed.
+
 export {
   getSpeedKey,
   measureRunSpeed,
@@ -309,11 +334,10 @@ export {
 } from './selection/training-loop.ts'
 export { TUNING_TURN_TIMEOUT_MS, type TuningStore } from './selection/tuning-store.ts'
 export { getWorkload, measureSustainedStepMs } from './selection/workload.ts'
-export {
-  chooseBatchSizesBySpeed,
-  getWorkerBatchSize,
-  resetMeasuredBatchSizes,
-} from './settings/batch-sizes.ts'
+
+// A run's settings: their schema, recipes, validation and stored versions.
+
+export { getWorkerBatchSize, resetMeasuredBatchSizes } from './settings/batch-sizes.ts'
 export { ConfigError, type ConfigIssue, toConfigIssue } from './settings/errors.ts'
 export {
   countImagesPerStep,
@@ -407,6 +431,9 @@ export {
   isConfigVersion,
   usesLegacyPipeline,
 } from './settings/versions/versions.ts'
+
+// Reading what people type: names, numbers and text files.
+
 export {
   compareNames,
   foldName,
@@ -432,6 +459,9 @@ export {
   type TypedNumber,
   toAsciiDigits,
 } from './text/typed-number.ts'
+
+// The graphs over which workers gossip, and their mixing matrices.
+
 export {
   buildGraph,
   buildUnionGraph,
@@ -445,6 +475,9 @@ export {
 } from './topology/graphs.ts'
 export { MAX_GRAPH_FILE_LENGTH, readGraph, resolveTopology } from './topology/own-graph.ts'
 export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
+
+// One worker's training loop, what it needs of the network, and the events that it reports.
+
 export {
   averageWithNumbers,
   beginExchange,
@@ -462,7 +495,7 @@ export {
 export {
   createStateFromModel,
   DeviceLoader,
-  MODEL,
+  MODEL_VECTOR_NAME,
   type RunModel,
 } from './trainer/device-loader.ts'
 export { computeNoisyGradient } from './trainer/dp-sgd.ts'
@@ -472,8 +505,8 @@ export {
   evaluationEvent,
   type FinishedEvent,
   type MetricEvent,
-  measured,
   metricEvent,
+  numberOrNaN,
   type PayloadByKind,
   type RefusedEvent,
   readMetricEvent,
@@ -484,12 +517,12 @@ export {
   type WaitedFor,
 } from './trainer/events.ts'
 export {
+  type ClientProgress,
   countTrainedClients,
   type Insight,
   type JointPredictions,
-  type LearningClients,
   type Predictions,
-  SHARD_SAMPLE,
+  SHARD_PREVIEW_IMAGES,
   STRIP_IMAGES,
   sampleBalanced,
   sampleUniformly,

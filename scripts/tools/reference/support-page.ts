@@ -12,10 +12,10 @@ import {
   parseChoices,
   toDocumentedName,
   tryResolveConfig,
-  WHY_NO_QUEUE,
   WRONG_VALUE_PATTERN,
 } from '../../../src/engine/index.ts'
 import { WHY_NO_CLIENTS } from '../../../src/engine/modalities/index.ts'
+import { WHY_NO_QUEUE } from '../../../src/extras/experiments/commands/sweep.ts'
 import { formatMarkdownTable } from '../../../src/library/index.ts'
 
 const all: Modality[] = Object.values(modalities)

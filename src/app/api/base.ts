@@ -19,7 +19,6 @@ export {
 export { decodeLinkCode, encodeLinkCode } from '../base/link-code.ts'
 export { listExclusiveLocks, takeLock } from '../base/locks.ts'
 export { readPageQuery } from '../base/page-query.ts'
-export { PEN_WIDTH, rasterizeStrokes, readPointerPath, type Stroke } from '../base/pen.ts'
 export {
   isActive,
   isLockedByOtherTab,
@@ -35,4 +34,4 @@ export { adaptAxisNames, formatStep, getFieldLabel } from '../base/texts/labels.
 export { pageTexts } from '../base/texts/page.ts'
 export { throttle } from '../base/throttle.ts'
 export { isAppleMobile } from '../base/webgpu-advice.ts'
-export { groupIntoWords, MAX_GENERATED_CHARACTERS, matchesSearch } from '../base/words.ts'
+export { matchesSearch } from '../base/words.ts'

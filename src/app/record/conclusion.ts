@@ -13,8 +13,8 @@ import {
   computePrivacyBudget,
   describePrivacyCaveats,
   findPartnerKind,
-  findUserData,
   getDataNouns,
+  getDataTraits,
   getMaxSplitExamples,
   getPrivacyUnit,
   getTask,
@@ -207,7 +207,7 @@ function listComparableRuns(
   { id, config, workers }: EndedRun,
   earlierRuns: readonly EarlierResult[],
 ): EarlierResult[] {
-  if (findUserData(config) || !hadStableWorkers(config, workers)) return []
+  if (!getDataTraits(config).isLoadable || !hadStableWorkers(config, workers)) return []
   return earlierRuns.filter(
     (otherRun) =>
       otherRun.id !== id &&
@@ -454,7 +454,7 @@ function describeMissingClass({ config, workers, shards, metrics }: EndedRun): s
 
   // With the user's own data, each worker is tested on its own examples, so its accuracy on a class
   // that it lacks is unknown.
-  if (findUserData(config)) return null
+  if (!getDataTraits(config).hasCommonTestSet) return null
   if (countLocalTestImages(config) / classNames.length < MIN_TEST_IMAGES_PER_CLASS) return null
   const unseenClasses = classAccuracies.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
@@ -481,7 +481,8 @@ function describeAveragingGain(
   { accuracy: { mean, averaged } }: RunResult,
 ): string | null {
   // With the user's own data, local models and the averaged model have different test sets.
-  if (averaged === null || !hasCommonModel(config) || findUserData(config)) return null
+  if (averaged === null || !hasCommonModel(config) || !getDataTraits(config).hasCommonTestSet)
+    return null
   if (
     averaged - mean <=
     computeAccuracyNoise(mean, countLocalTestImages(config), countTestImages(config))

@@ -3,7 +3,7 @@
  * replay (*recording*) of the last run.
  */
 
-import { findUserData, logIgnored } from '../../engine/index.ts'
+import { getDataTraits, logIgnored } from '../../engine/index.ts'
 import { isActive, isLockedByOtherTab } from '../base/state.ts'
 import { browserStorage, canStoreData, tabStorage } from '../base/storage.ts'
 import { leaveStartPage, showScreen, showView } from '../lab/page-actions.ts'
@@ -75,7 +75,7 @@ export async function showInitialScreen(address: URL): Promise<void> {
   const restoreFromRuns = (storedRuns: readonly ArchivedRun[]) => {
     const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
     // A run with user data is not reopened, because its room opens a screen of its own for that.
-    if (lastShownRun && !findUserData(lastShownRun.config))
+    if (lastShownRun && getDataTraits(lastShownRun.config).isLoadable)
       reopenRecording(lastShownRun, isPlainUrl)
     if (isPlainUrl && storedRuns.length > 0)
       startFromLastRun(storedRuns[0], lastShownRun !== undefined)
@@ -135,7 +135,7 @@ function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void 
  */
 function startFromLastRun(storedRun: ArchivedRun, isRunAlreadyShown: boolean): void {
   // User data does not outlive its page, so such a run cannot be repeated.
-  if (findUserData(storedRun.config)) return
+  if (!getDataTraits(storedRun.config).isLoadable) return
   if (!isRaceConfig(storedRun.config)) setInitialSettings(storedRun.config)
   if (!isRunAlreadyShown) reopenRecording(storedRun, true)
 }

@@ -4,17 +4,23 @@
 
 import { slug } from 'github-slugger'
 import {
-  ADAM_BOX,
   type AlgorithmDefinition,
   algorithms,
   type Backend,
   describeRange,
   formatBox,
-  MUON_BOX,
-  MUON_SGD_BOX,
 } from '../../engine/index.ts'
 import { type FieldSpec, formatMarkdownTable, listSchemaFields } from '../../library/index.ts'
 import { evaluateBytesFormula, measureBytesPerStep, referenceSetup } from './bytes.ts'
+
+// The pseudocode of the optimizers in engine/optimizers.
+const ADAM_BOX = `x = x - eta weightDecay x                                (AdamW)
+m = beta1 m + (1 - beta1) g,   v = beta2 v + (1 - beta2) g^2
+x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
+const MUON_BOX = `b = matrixBeta b + g
+x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
+const MUON_SGD_BOX = `b = matrixBeta b + g
+x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
 
 const definitions = algorithms as readonly AlgorithmDefinition[]
 const listTitlesWhere = (matches: (definition: AlgorithmDefinition) => unknown) =>

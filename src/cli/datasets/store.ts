@@ -9,10 +9,15 @@ import { isAlive } from '../../../setup/lock.mjs'
 import {
   listStoredFiles,
   logIgnored,
-  PART_BYTES,
   type PreparedDataset,
   preparedFileNames,
 } from '../../engine/index.ts'
+
+/**
+ * The size of the parts into which large files are split. It is 24.6 MB because Cloudflare Pages
+ * refuses files above 25 MiB, as does GitHub when they are uploaded in a browser.
+ */
+const PART_BYTES = 24_576_000
 
 const TEMPORARY_FOLDER_NAME = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
 

@@ -13,7 +13,7 @@ import {
   type RunSummary,
 } from '../../cluster/index.ts'
 import {
-  findUserData,
+  getDataTraits,
   getProgressUnit,
   type RunConfig,
   readPastConfig,
@@ -112,7 +112,7 @@ async function explainFinishedRun(
  * the same run must repeat them.
  */
 export function listUserDataFlags({ dataset }: RunConfig, flags: ResumeFlags): string[] {
-  if (!findUserData({ dataset })) return []
+  if (getDataTraits({ dataset }).isLoadable) return []
   const flagsWithDataset: ResumeFlags = {
     ...flags,
     dataset: flags.dataset ?? formatDatasetFlagValue(dataset),

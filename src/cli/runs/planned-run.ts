@@ -17,7 +17,7 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type Examples,
-  findUserData,
+  getDataTraits,
   getFrontEndBehavior,
   getModelModality,
   type Insight,
@@ -149,7 +149,7 @@ function addModelFlags(
     model: initialModel.model,
     layers: initialModel.layers,
     whitening: `${initialModel.whitening ?? false}`,
-    ...(dataset && takesDataset && !findUserData({ dataset }) && { dataset }),
+    ...(dataset && takesDataset && getDataTraits({ dataset }).isLoadable && { dataset }),
     /** `photos` is the stored name of the value `backbone`. */
     ...(getModelModality(initialModel).needsBackbone && { startFrom: 'photos' }),
     ...(isPretrained(initialModel.model) && getLoraFlags(initialModel)),

@@ -8,8 +8,8 @@ import type { OpenedCheckpoint } from '../../cluster/index.ts'
 import {
   ConfigError,
   findDifferentialPrivacy,
-  findUserData,
   formatNameList,
+  getDataTraits,
   isTextModel,
   listNoteTexts,
   parseChoices,
@@ -59,7 +59,8 @@ export async function resolveRunSettings(
   })
   // The settings ask for user data, but --dataset has not said where it is. Passing the bare name
   // makes the responsible extra throw an error that says what it expects.
-  if (!userFiles && findUserData(run.config)) await findData({ dataset: run.config.dataset }, {})
+  if (!userFiles && !getDataTraits(run.config).isLoadable)
+    await findData({ dataset: run.config.dataset }, {})
   if (start.trained) run.notes.push(...listParentModelNotes(start.trained, run.config))
   run.notes.push(...(findMoreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) print(note)

@@ -6,7 +6,7 @@
 
 import type { Page } from 'playwright'
 import { readSavedWorker, type SavedWorkers } from '../../cluster/index.ts'
-import { findUserData, type RunConfig } from '../../engine/index.ts'
+import { getDataTraits, type RunConfig } from '../../engine/index.ts'
 import type { RecoveryOutcome, RoomListener } from '../runs/room-run.ts'
 import { TabsError } from './pages.ts'
 import type { RunFollower } from './run-follower.ts'
@@ -40,7 +40,9 @@ export class CrashRecovery {
    */
   get shouldRecover(): boolean {
     return (
-      this.tabs.hasCrashedTab && this.config.privacy.id === 'none' && !findUserData(this.config)
+      this.tabs.hasCrashedTab &&
+      this.config.privacy.id === 'none' &&
+      !getDataTraits(this.config).isPrivate
     )
   }
 

@@ -6,7 +6,7 @@
 import type { Browser } from 'playwright'
 import { setUp } from '../../../setup/index.mjs'
 import {
-  findUserData,
+  getDataTraits,
   MAX_WORKERS,
   type RunConfig,
   type SettingValues,
@@ -111,7 +111,7 @@ export const openCluster: typeof publicApi.openCluster = async (browser, options
 function setWorkersToTabs(choices: SettingValues, tabCount: number): SettingValues {
   if (choices.workers !== undefined && choices.workers !== tabCount)
     throw createArgumentError('workers', choices.workers, `${tabCount}, one for each tab`)
-  if (findUserData(choices))
+  if (!getDataTraits(choices).isLoadable)
     throw createArgumentError(
       'dataset',
       choices.dataset,

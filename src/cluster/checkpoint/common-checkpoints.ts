@@ -5,7 +5,7 @@
  */
 
 import {
-  findUserData,
+  getDataTraits,
   LARGE_MODEL_SIZE,
   type RunConfig,
   type WorkerState,
@@ -50,7 +50,7 @@ export function explainNoCheckpoints({
 }: CheckpointedRun): string | null {
   if (config.privacy.id !== 'none')
     return 'with secure aggregation or differential privacy, no round may be sent twice'
-  if (findUserData(config)) return 'your own data stays only in its tab'
+  if (getDataTraits(config).isPrivate) return 'your own data stays only in its tab'
   if (parameters > LARGE_MODEL_SIZE) return 'its model is too large for the browser’s storage'
   if (browsers.includes(null) || new Set(browsers).size > 1)
     return 'its workers are not all in one browser'

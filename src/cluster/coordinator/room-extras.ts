@@ -6,7 +6,7 @@
  */
 
 import type { z } from 'zod'
-import { type DataChoice, findUserData } from '../../engine/index.ts'
+import { type DataChoice, getDataTraits } from '../../engine/index.ts'
 import type { RoomState } from '../../p2p/index.ts'
 import {
   type About,
@@ -104,7 +104,7 @@ export class RoomFields {
   /** For a run with user data, a tab must have enough of it, or a shard from a script. */
   hasDataFor(run: DataChoice, about: About): boolean {
     return (
-      !findUserData(run) ||
+      getDataTraits(run).isLoadable ||
       about.hasShard ||
       this.extras.some((extra) => extra.hasDataFor?.(run, about))
     )

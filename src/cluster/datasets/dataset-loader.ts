@@ -12,7 +12,7 @@ import {
   type DatasetCopy,
   describeMissingClasses,
   type Examples,
-  findUserData,
+  getDataTraits,
   getModality,
   getRunPartition,
   hasClients,
@@ -23,7 +23,7 @@ import {
   openClients,
   type Partition,
   type RunConfig,
-  SHARD_SAMPLE,
+  SHARD_PREVIEW_IMAGES,
   sampleUniformly,
   shapes10,
   type WorkerData,
@@ -39,7 +39,7 @@ export function createDatasetLoader({ openDataset, loadBackbone }: DataAccess = 
   return async ({ config, worker, onProgress }) => {
     const datasetPromise =
       datasetsByName.get(config.dataset) ??
-      (findUserData(config) ? undefined : openDataset?.(config.dataset))
+      (getDataTraits(config).isLoadable ? openDataset?.(config.dataset) : undefined)
     if (!datasetPromise)
       throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
     datasetsByName.set(config.dataset, datasetPromise)
@@ -86,7 +86,7 @@ async function loadShardData(
       shard: await loadShard(dataset, partitions[partitions.length - 1], rank, onProgress),
       shardSize: partitions[0].shardSize,
       test: await loadEvaluationSet(dataset, config),
-      testIsOwn: false,
+      hasOwnTestSet: false,
       counts: partitions.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
       checksum: getPartitionChecksum(partitions[0]),
     },
@@ -144,11 +144,13 @@ async function loadClientData(
     canFlip,
     shard: images
       ? { images, labels }
-      : await clients.readExamples(sampleUniformly(labels, SHARD_SAMPLE, config.seed, worker)),
+      : await clients.readExamples(
+          sampleUniformly(labels, SHARD_PREVIEW_IMAGES, config.seed, worker),
+        ),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),
-    testIsOwn: false,
+    hasOwnTestSet: false,
     counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () =>
       countExamplesByClass(labels, classes),
     ),

@@ -10,9 +10,9 @@ import {
   computeMean,
   type EvaluationEvent,
   type FinishedEvent,
-  findUserData,
   formatNameList,
   getDataNouns,
+  getDataTraits,
   getRunBehavior,
   type RunConfig,
   resolveInputFormat,
@@ -188,7 +188,7 @@ export function describeTestSets(
   )
   const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
   const tester =
-    getRunBehavior(config).firstTestsAveraged && !findUserData(config)
+    getRunBehavior(config).firstTestsAveraged && getDataTraits(config).hasCommonTestSet
       ? 'worker 0'
       : 'whoever tests, which no single file has'
   const isSplit = config.splitLocalTests && most !== averaged

@@ -7,7 +7,7 @@ import {
   type Backend,
   type BackendChoice,
   type BackendSelector,
-  findUserData,
+  getDataTraits,
   isOnGpu,
   isPretrained,
   type RunConfig,
@@ -120,4 +120,4 @@ export async function placeSimulation(
 }
 
 const needsDatasetFiles = (config: RunConfig) =>
-  config.dataset !== 'shapes10' && !findUserData(config)
+  config.dataset !== 'shapes10' && getDataTraits(config).isLoadable

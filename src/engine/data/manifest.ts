@@ -115,12 +115,6 @@ export function computePreparedFileSizes(
   }
 }
 
-/**
- * The size of the parts into which large files are split. It is 24.6 MB because Cloudflare Pages
- * refuses files above 25 MiB, as does GitHub when they are uploaded in a browser.
- */
-export const PART_BYTES = 24_576_000
-
 /** A stored file: either a file of the data set or a part of one. */
 export interface StoredFile {
   name: string

@@ -107,7 +107,6 @@ export const scores: Readonly<Record<Task, Score>> = {
 
 export const WHY_NO_CLIENTS =
   'any worker may have to play any sampled client, so every worker would need the data of all'
-export const WHY_NO_QUEUE = 'other machines would need the data, which does not leave this one'
 
 /**
  * Whether workers have different numbers of images of a common data set, or of rows in their

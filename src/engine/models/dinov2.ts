@@ -140,6 +140,3 @@ function addBackbone(
   }
   return g.layerNorm('norm', g.firstToken('class', x), EPSILON)
 }
-
-export const hasAdapters = (trained: { model: string; loraRank?: number }): boolean =>
-  isPretrained(trained.model) && pickLoraSettings(trained).loraRank > 0

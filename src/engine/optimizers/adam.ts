@@ -25,11 +25,6 @@ const MIN_EPSILON = 1e-30
 export const adamSchema = z.strictObject({ id: z.literal('adam'), ...adamFields })
 export const adamwSchema = z.strictObject({ id: z.literal('adamw'), ...adamFields })
 
-/** Adam's pseudocode, for the manual. */
-export const ADAM_BOX = `x = x - eta weightDecay x                                (AdamW)
-m = beta1 m + (1 - beta1) g,   v = beta2 v + (1 - beta2) g^2
-x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
-
 /** Kingma, Ba: Adam (ICLR 2015), Algorithm 1, in step t = 1, 2, ... of this worker. */
 export const adam: OptimizerDefinition<typeof adamSchema> = {
   family: 'adam',

@@ -35,13 +35,6 @@ export const muonSgdSchema = z.strictObject({
   beta1: momentumField(0.85),
 })
 
-/** Muon's pseudocode, for the manual. */
-export const MUON_BOX = `b = matrixBeta b + g
-x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
-
-export const MUON_SGD_BOX = `b = matrixBeta b + g
-x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
-
 /**
  * What distinguishes the two forms. `others` is the optimizer of the weights that are no inner
  * matrices.

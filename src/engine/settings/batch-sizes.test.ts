@@ -1,20 +1,8 @@
 import { expect, it } from 'vitest'
 import { BatchStream } from '../data/batches.ts'
-import { chooseBatchSizesBySpeed, resetMeasuredBatchSizes } from './batch-sizes.ts'
+import { resetMeasuredBatchSizes } from './batch-sizes.ts'
 import { parseRunConfig, resolveConfig } from './resolve.ts'
 import { getRunIdentity } from './versions/stored.ts'
-
-it.each([
-  [36, [1, 1, 1, 4], '36,36,36,12'],
-  [36, [1, 1, 1, 2], '36,36,36,18'],
-  [36, [1, 50], '36,12'],
-  [8, [1, 50], '8,4'],
-  [2, [1, 50], null],
-  [36, [0.1, 1, 1], null],
-])('a batch of %i with the times %j gives %s', (batchSize, times, expected) => {
-  const workers = times.map((stepMs, k) => ({ computer: `${k}`, stepMs }))
-  expect(chooseBatchSizesBySpeed(batchSize, workers)).toBe(expected)
-})
 
 it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])(
   '%j is refused for two workers with batches of 32',

@@ -3,7 +3,7 @@
 import { sum } from '../base/sums.ts'
 import { sampleClients } from '../data/clients.ts'
 import { parseProvenance } from '../data/provenance.ts'
-import { findUserData } from '../modalities/index.ts'
+import { getDataTraits } from '../modalities/data-traits.ts'
 import { computeEpsilon } from '../protection/accountant.ts'
 import { findDifferentialPrivacy } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
@@ -24,17 +24,20 @@ export interface PrivacyBudget {
   isPublic: boolean
 }
 
-/** Simulations can be repeated, unless the noise is there to protect somebody's data. */
+/**
+ * Whether the noise follows from the run's seed. That is so in simulations, which should be
+ * repeatable. On the user's own data, the noise is secret unless `repeatableNoise` is set.
+ */
 export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean =>
-  isSimulated && (config.repeatableNoise || !findUserData(config))
+  isSimulated && (config.repeatableNoise || !getDataTraits(config).isPrivate)
 
 /**
- * A limit for what a run has revealed about any example; null without noise.
+ * Returns an upper bound on what a run has revealed about any example; null without noise.
  *
- * Each example is in at most one batch of each pass over its shard. Epsilon would be smaller if the
- * others did not know in which, but they do: the order follows from the run's seed. With clients,
- * it is a limit for what was revealed about any client, and follows from the one that has taken
- * part most often.
+ * Each example is in at most one batch of each pass over its shard. Amplification by sampling does
+ * not apply, because the order of the batches follows from the run's seed, which all workers know.
+ * With simulated clients, the bound is about a whole client, and follows from the client that has
+ * taken part most often.
  * @param events at least the last step of each worker
  */
 export function computePrivacyBudget(
@@ -44,12 +47,12 @@ export function computePrivacyBudget(
 ): PrivacyBudget | null {
   const { noise } = findDifferentialPrivacy(config) ?? {}
   if (!noise) return null
-  const before = parseProvenance(config.parent)?.privacy
-  const rho = (before?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
+  const parentBudget = parseProvenance(config.parent)?.privacy
+  const rho = (parentBudget?.rho ?? 0) + countMaxUses(events, config) / (2 * noise * noise)
   return {
     rho,
     epsilon: computeEpsilon(2 * rho, 1),
-    isPublic: hasPublicNoise(config, isSimulated) || Boolean(before?.isPublic),
+    isPublic: hasPublicNoise(config, isSimulated) || Boolean(parentBudget?.isPublic),
   }
 }
 
@@ -60,22 +63,24 @@ function countMaxUses(events: readonly MetricEvent[], config: RunConfig): number
     0,
   )
   if (hasClients(config)) return countMaxParticipations(config, steps)
-  // Latecomers get their shards from another deal of the same data set, so their passes come on
-  // top.
+  // Workers that join later than the first `config.workers` get their shards from a new partition
+  // of the same data set. So the passes over all partitions add up.
   const passesByPartition = new Map<number, number>()
   for (const event of events) {
-    const partition = findUserData(config) ? 0 : Math.floor(event.rank / config.workers)
+    const partition = getDataTraits(config).hasPartition
+      ? Math.floor(event.rank / config.workers)
+      : 0
     if (event.type === 'step')
       passesByPartition.set(
         partition,
         Math.max(passesByPartition.get(partition) ?? 0, Math.ceil(event.epoch)),
       )
   }
-  // If no worker has said how small its shard is, it may be a single batch.
+  // Without any step event, assume the worst: every step is a whole pass over a shard.
   return sum(passesByPartition.values()) || steps
 }
 
-/** What must stand beside an epsilon; mostly nothing. */
+/** Returns the caveats to show after an epsilon, in parentheses. Usually the text is empty. */
 export function describePrivacyCaveats(config: RunConfig, isPublic?: boolean): string {
   const parent = parseProvenance(config.parent)
   const caveats = [
@@ -94,19 +99,19 @@ function countMaxParticipations(
 ): number {
   const key = `${clients} ${clientsPerRound} ${seed}`
   if (participationCache.key !== key)
-    participationCache = { key, times: new Uint32Array(clients), mostAfter: [0] }
-  const { times, mostAfter } = participationCache
-  for (let round = mostAfter.length - 1; round < rounds; round++) {
-    let max = mostAfter[round]
+    participationCache = { key, countsByClient: new Uint32Array(clients), maxCountAfterRound: [0] }
+  const { countsByClient, maxCountAfterRound } = participationCache
+  for (let round = maxCountAfterRound.length - 1; round < rounds; round++) {
+    let max = maxCountAfterRound[round]
     for (const client of sampleClients({ clients, clientsPerRound, seed }, round))
-      max = Math.max(max, ++times[client])
-    mostAfter.push(max)
+      max = Math.max(max, ++countsByClient[client])
+    maxCountAfterRound.push(max)
   }
-  return mostAfter[rounds]
+  return maxCountAfterRound[rounds]
 }
 
 /**
- * How often the client that took part most often has done so, after each round. Pages ask again and
- * again, also about earlier rounds.
+ * Caches how often each client has taken part, and the maximum of these counts after each round.
+ * The dashboard asks for the budget repeatedly, also for earlier rounds.
  */
-let participationCache = { key: '', times: new Uint32Array(), mostAfter: [0] }
+let participationCache = { key: '', countsByClient: new Uint32Array(), maxCountAfterRound: [0] }

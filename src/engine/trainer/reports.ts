@@ -1,7 +1,12 @@
+/*
+ * Turns a worker's steps, evaluations and final result into metric events (events.ts). Predictions
+ * and models are too large for events, and go to the worker's own page through `onInsight`.
+ */
+
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { computeEffectiveClasses, findMainClasses } from '../data/partition.ts'
-import { findUserData } from '../modalities/index.ts'
+import { getDataTraits } from '../modalities/data-traits.ts'
 import { findDifferentialPrivacy, findDpSgd } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { Counters } from './counters.ts'
@@ -37,16 +42,19 @@ export class MetricReporter {
     { exchangeMs, writeMs, decodeMs, sendMs, waitMs }: RoundRunner['times'],
   ): (loss: number, stepMs: number) => void {
     const { worker, config, batches, datasetCopy, communicator, onEvent } = this.options
-    // A worker that has trained on alone has used more batches than the run has steps.
-    const taken = Math.max(step + 1, findDpSgd(config) ? (batches.takenCount ?? 0) : 0)
+    // With DP-SGD, the privacy budget is computed from `epoch`, so it must count every batch. A
+    // worker that was cut off and trained on alone has used more batches than the run has steps.
+    const batchesUsed = Math.max(step + 1, findDpSgd(config) ? (batches.takenCount ?? 0) : 0)
+    const dpBatchesPerPass = findDpSgd(config) && batches.batchesPerPass
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
       onEvent({
         type: 'step',
         rank: worker,
         step: step + 1,
-        epoch: taken / ((findDpSgd(config) && batches.batchesPerPass) || batches.batchesPerEpoch),
-        // The loss is computed from the images that differential privacy protects.
+        epoch: batchesUsed / (dpBatchesPerPass || batches.batchesPerEpoch),
+        // Differential privacy hides the loss, which depends on the protected examples. For text,
+        // the loss is per character.
         loss: findDifferentialPrivacy(config) ? Number.NaN : loss / batches.charactersPerLabel,
         learningRate: computeLearningRate(config, step, batches.batchesPerEpoch),
         computeMs: stepMs - exchangeMs,
@@ -85,8 +93,9 @@ export class MetricReporter {
     const { worker, config, batches, classCounts, datasetCopy, communicator, onEvent } =
       this.options
     const seconds = this.counters.seconds()
-    // Workers divide the clients of a round.
-    const share = hasClients(config)
+    // The share of a step's images that this worker has processed. Simulated clients are divided
+    // evenly among the workers.
+    const activeShare = hasClients(config)
       ? 1 / communicator.size
       : computeActiveShare(config, communicator.size, worker)
     onEvent({
@@ -103,10 +112,11 @@ export class MetricReporter {
         .map(([rank, ms]) => ({ rank, ms }))
         .sort((a, b) => b.ms - a.ms),
       ...(classCounts && { effectiveClasses: computeEffectiveClasses(classCounts) }),
-      ...(classCounts && !findUserData(config) && { mainClasses: findMainClasses(classCounts) }),
+      ...(classCounts &&
+        !getDataTraits(config).isPrivate && { mainClasses: findMainClasses(classCounts) }),
       ...(datasetCopy && { datasetCopy }),
       imagesPerSecond:
-        (steps * share * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),
+        (steps * activeShare * batches.imagesPerStep) / (seconds - this.counters.otherMs / 1000),
       seconds,
     })
   }

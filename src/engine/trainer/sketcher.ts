@@ -1,6 +1,7 @@
 /*
- * Reports sketches of a worker's model, gradient and direction. They show how far the workers
- * disagree, although no model travels for them.
+ * Reports *sketches*, which are small random projections, of a worker's model, gradient and update
+ * direction. They show how far the workers disagree, without sending any model. A step is sketched
+ * at its *marks*, the points within it that `STEP_MARKS` lists.
  */
 
 import type { Algorithm, StepContext } from '../algorithms/types.ts'
@@ -16,7 +17,7 @@ import type { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { SKETCH_SIZE } from '../base/sketch.ts'
 import type { Vector } from '../base/vector.ts'
-import { findUserData } from '../modalities/index.ts'
+import { getDataTraits } from '../modalities/data-traits.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { findRoundEnd } from '../settings/rounds.ts'
@@ -24,32 +25,37 @@ import type { SketchEvent } from './events.ts'
 
 /** Gradient and direction are means over this many steps, since one mini-batch is mostly noise. */
 const WINDOW_STEPS = 10
-const REPORTS = { ofAllWorkers: 600, min: 20, max: 150, valuesForEach: 200_000 }
+/** The limits on the number of reports of one worker in a run. */
+const MIN_REPORTS = 20
+const MAX_REPORTS = 150
+const MAX_REPORTS_OF_ALL_WORKERS = 600
+/** A short run or a small model gets fewer reports: one for this many parameter updates. */
+const PARAMETER_UPDATES_PER_REPORT = 200_000
 
-export function findReasonAgainstSketches(run: RunConfig): string | null {
-  if (run.privacy.id !== 'none')
+export function findReasonAgainstSketches(config: RunConfig): string | null {
+  if (config.privacy.id !== 'none')
     return 'Protected runs send no sketches, since these would reveal what the protection hides.'
-  if (findUserData(run))
+  if (getDataTraits(config).isPrivate)
     return 'Runs on your own data send no sketches, since every tab of the room would see them.'
-  if (hasClients(run)) return 'Clients keep no model between rounds, so they have no sketches.'
-  return run.workers === 1 ? 'A single worker has nobody to disagree with.' : null
+  if (hasClients(config)) return 'Clients keep no model between rounds, so they have no sketches.'
+  return config.workers === 1 ? 'A single worker has nobody to disagree with.' : null
 }
 
 /**
  * The steps after which sketches are reported: the first two, and then ends of rounds that lie ever
  * further apart.
  */
-export function listSketchedSteps(run: RunConfig, parameters: number): number[] {
+export function listSketchedSteps(config: RunConfig, parameterCount: number): number[] {
   const affordableCount = Math.min(
-    REPORTS.max,
-    REPORTS.ofAllWorkers / run.workers,
-    (parameters * run.steps) / REPORTS.valuesForEach,
+    MAX_REPORTS,
+    MAX_REPORTS_OF_ALL_WORKERS / config.workers,
+    (parameterCount * config.steps) / PARAMETER_UPDATES_PER_REPORT,
   )
-  const count = Math.max(REPORTS.min, Math.floor(affordableCount))
+  const count = Math.max(MIN_REPORTS, Math.floor(affordableCount))
   const laterSteps = Array.from({ length: count }, (_, k) =>
-    findRoundEnd(run, (run.steps * (k + 1) * (k + 1)) / (count * count)),
+    findRoundEnd(config, (config.steps * (k + 1) * (k + 1)) / (count * count)),
   )
-  return [...new Set([1, 2, ...laterSteps].map((step) => Math.min(step, run.steps)))].sort(
+  return [...new Set([1, 2, ...laterSteps].map((step) => Math.min(step, config.steps)))].sort(
     (a, b) => a - b,
   )
 }
@@ -57,15 +63,18 @@ export function listSketchedSteps(run: RunConfig, parameters: number): number[] 
 export class Sketcher {
   private readonly reportSteps: number[]
   private readonly seed: number
-  /** Each has all sketches of a step. One is filled while the other waits for a read-back. */
-  private readonly buffers: Vector[]
-  private unread: (() => Promise<void>) | null = null
-  private reading: Promise<void> = Promise.resolve()
   /**
-   * Gradient and direction of the last steps, one after the other. They are saved with the worker,
-   * so a continued run reports the same.
+   * Two buffers, each for all sketches of one step. One is filled while the other waits to be read
+   * back.
    */
-  private readonly recent: { value: Float32Array }
+  private readonly buffers: Vector[]
+  private readPendingSketches: (() => Promise<void>) | null = null
+  private lastRead: Promise<void> = Promise.resolve()
+  /**
+   * The sketches of gradient and direction in the last steps, newest first. They are saved with the
+   * worker, so that a continued run reports the same values.
+   */
+  private readonly recentSketches: { value: Float32Array }
 
   constructor(
     private readonly parts: {
@@ -77,7 +86,7 @@ export class Sketcher {
     backend: Pick<Backend, 'vectors'>,
     memory: Memory,
   ) {
-    this.recent = memory.value('recent sketches', new Float32Array())
+    this.recentSketches = memory.value('recent sketches', new Float32Array())
     this.reportSteps = listSketchedSteps(parts.config, algorithm.model.size)
     this.seed = randomStream(parts.config.seed, 'sketches').bits()
     const space = backend.vectors(STEP_MARKS.length * SKETCH_SIZE)
@@ -91,17 +100,22 @@ export class Sketcher {
   async step(plainContext: StepContext): Promise<void> {
     const context = {
       ...plainContext,
-      gradient: (at: Vector) => plainContext.gradient(at).finally(() => void this.flush()),
+      gradient: (parameters: Vector) =>
+        plainContext.gradient(parameters).finally(() => void this.flush()),
     }
     const step = context.step + 1
-    if (!this.reportSteps.some((due) => due >= step && due < step + WINDOW_STEPS))
-      return this.algorithm.step(context)
+    const isBeforeReport = this.reportSteps.some(
+      (reportStep) => reportStep >= step && reportStep < step + WINDOW_STEPS,
+    )
+    if (!isBeforeReport) return this.algorithm.step(context)
+    // The two buffers swap places.
     const [buffer] = this.buffers.reverse()
     await takeObservedStep(this.algorithm, context, (mark, vector) =>
       vector.sketchInto?.(buffer, STEP_MARKS.indexOf(mark) * SKETCH_SIZE, this.seed),
     )
-    // If the device is lost, the trainer hears of it from the loss.
-    this.unread = () =>
+    // A failed read is only logged. If the device is lost, reading the loss fails too, which starts
+    // the recovery.
+    this.readPendingSketches = () =>
       buffer
         .read()
         .then(
@@ -112,13 +126,13 @@ export class Sketcher {
 
   /** Resolves when the sketches of all steps so far are reported. */
   flush(): Promise<void> {
-    this.reading = this.unread?.() ?? this.reading
-    this.unread = null
-    return this.reading
+    this.lastRead = this.readPendingSketches?.() ?? this.lastRead
+    this.readPendingSketches = null
+    return this.lastRead
   }
 
   dispose(): void {
-    this.unread = null
+    this.readPendingSketches = null
     for (const buffer of this.buffers) buffer.dispose()
   }
 
@@ -129,19 +143,16 @@ export class Sketcher {
     ])
     const sketches: Record<StepMark, Float32Array> = Object.fromEntries(entries)
     const floatsPerStep = 2 * SKETCH_SIZE
-    const olderSketches = this.recent.value.slice(0, (WINDOW_STEPS - 1) * floatsPerStep)
-    const recent = new Float32Array(floatsPerStep + olderSketches.length)
-    for (const [k, part] of [
-      sketches.gradient,
-      computeUpdateDirection(sketches, learningRate),
-      olderSketches,
-    ].entries())
-      recent.set(part, k * SKETCH_SIZE)
-    this.recent.value = recent
+    const olderSketches = this.recentSketches.value.slice(0, (WINDOW_STEPS - 1) * floatsPerStep)
+    const recentSketches = new Float32Array(floatsPerStep + olderSketches.length)
+    recentSketches.set(sketches.gradient)
+    recentSketches.set(computeUpdateDirection(sketches, learningRate), SKETCH_SIZE)
+    recentSketches.set(olderSketches, floatsPerStep)
+    this.recentSketches.value = recentSketches
     if (!this.reportSteps.includes(step)) return
     const mean = new Float32Array(floatsPerStep)
-    for (let k = 0; k < recent.length; k++)
-      mean[k % floatsPerStep] += (recent[k] * floatsPerStep) / recent.length
+    for (let k = 0; k < recentSketches.length; k++)
+      mean[k % floatsPerStep] += (recentSketches[k] * floatsPerStep) / recentSketches.length
     const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(
       encodeSketch,
     )

@@ -2,7 +2,7 @@
 
 import { type DBSchema, openDB } from 'idb'
 import { create } from 'zustand'
-import { findUserData } from '../../../engine/index.ts'
+import { getDataTraits } from '../../../engine/index.ts'
 import { awaitTransaction, createLazyConnection, withStorageTimeout } from '../../base/database.ts'
 import { isEmbedded } from '../../base/embedded.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -40,7 +40,12 @@ let lastStoredRunId = ''
  */
 export async function storeFinalModels({ id, config }: ShownRun): Promise<void> {
   const models = findModels(id)
-  if (models?.step !== config.steps || id === lastStoredRunId || isEmbedded || findUserData(config))
+  if (
+    models?.step !== config.steps ||
+    id === lastStoredRunId ||
+    isEmbedded ||
+    getDataTraits(config).isPrivate
+  )
     return
   lastStoredRunId = id
   await storeModels(id, models)

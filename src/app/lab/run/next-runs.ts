@@ -5,7 +5,7 @@
  */
 
 import {
-  findUserData,
+  getDataTraits,
   getEffectiveOptimizer,
   hasClients,
   isSameConfig,
@@ -74,7 +74,7 @@ export function findOriginalRun<Run extends Pick<StoredRun, 'id' | 'config' | 'e
 }
 
 const canRepeat = (config: RunConfig) =>
-  !findUserData(config) && !hasClients(config) && !config.parent
+  getDataTraits(config).isLoadable && !hasClients(config) && !config.parent
 
 const isControl = (config: RunConfig, { settings }: Control) =>
   isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))

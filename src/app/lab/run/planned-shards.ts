@@ -10,7 +10,7 @@ import {
   asSentence,
   type Dataset,
   detokenize,
-  findUserData,
+  getDataTraits,
   getRunPartition,
   LabError,
   loadShardSample,
@@ -81,7 +81,7 @@ export function usePlannedShards(settings: PlannedPartition | null): PlannedShar
     let isCurrent = true
     const setIfCurrent = (shards: PlannedShards) => isCurrent && setPlanned(shards)
     // With user data, each worker keeps its own examples, so there is no partition.
-    if (partition && !findUserData(partition)) planShards(partition).then(setIfCurrent)
+    if (partition && getDataTraits(partition).hasPartition) planShards(partition).then(setIfCurrent)
     else setIfCurrent(UNKNOWN_SHARDS)
     return () => {
       isCurrent = false

@@ -3,9 +3,9 @@
  * the host lists all batches, and they prepare again.
  */
 
-import { chooseBatchSizesBySpeed } from '../../../engine/index.ts'
 import type { PeerId } from '../../../p2p/index.ts'
 import { type RunStatus, readAbout } from '../plan.ts'
+import { chooseBatchSizesBySpeed } from './straggler-batches.ts'
 
 /** Asks the workers of a new run to measure, unless all may be on one computer. */
 export function requestSpeedMeasurement(

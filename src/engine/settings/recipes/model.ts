@@ -10,7 +10,8 @@
 
 import { findAlgorithm, getEffectiveOptimizer } from '../../algorithms/index.ts'
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
-import { findUserData, getModality } from '../../modalities/index.ts'
+import { getDataTraits } from '../../modalities/data-traits.ts'
+import { getModality } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
 import type { ModelName } from '../../models/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
@@ -286,7 +287,7 @@ function keepApplicableSettings(
     batchSize: isWholeCifar ? batchSize : Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS),
     // For whitening, workers share the moments of their pixels, which neither secure aggregation
     // nor differential privacy covers.
-    ...(!findUserData(run) && run.privacy.id === 'none' && { whitening }),
+    ...(!getDataTraits(run).isPrivate && run.privacy.id === 'none' && { whitening }),
     // BatchNorm calibration needs an exchange among all workers, which pays off only in longer runs.
     ...(isWholeCifar && !findDifferentialPrivacy(run) && communicates && { calibrationImages }),
     ...(!optimizers[getEffectiveOptimizer(run).id].isAdaptive && { biasRate }),

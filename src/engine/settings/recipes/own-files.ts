@@ -5,7 +5,7 @@
  */
 
 import { getOwnIndices } from '../../data/own-indices.ts'
-import { findUserData } from '../../modalities/index.ts'
+import { getDataTraits } from '../../modalities/data-traits.ts'
 import { findOwnGraph } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
@@ -33,6 +33,6 @@ export function deriveTrainImagesFromIndices({ run, choices, data }: StageInput)
     const trainImages = countEpochExamples(indices.count, workers, batchSize, data.hasTestSet)
     return [{ origin: 'implied', values: { trainImages } }]
   }
-  if (findUserData(run) || indices.end <= run.trainImages) return []
+  if (!getDataTraits(run).hasPartition || indices.end <= run.trainImages) return []
   return [{ origin: 'implied', values: { trainImages: indices.end } }]
 }

@@ -14,7 +14,7 @@ import { openBrowser } from '../../../cli/system/open-browser.ts'
 import { quoteShellWord, terminalCommand } from '../../../cli/system/paths.ts'
 import { ensurePrerequisites } from '../../../cli/system/set-up.ts'
 import { resolveDefaultPath } from '../../../cli/system/user-paths.ts'
-import { ConfigError, quoteValue, WHY_NO_QUEUE } from '../../../engine/index.ts'
+import { ConfigError, quoteValue } from '../../../engine/index.ts'
 import { renderSvg } from '../figures/drawing.ts'
 import { drawFigure, figureWidths, MAX_FIGURE_LINES } from '../figures/figure.ts'
 import { loadFont } from '../figures/font.ts'
@@ -32,6 +32,8 @@ import { readSweepFile } from './sweep/read.ts'
 import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
 import { attachUserData } from './sweep/user-data.ts'
 import { computeQueuedRuns } from './sweep/work.ts'
+
+export const WHY_NO_QUEUE = 'other machines would need the data, which does not leave this one'
 
 interface SweepFlags extends MachineFlags {
   out?: string

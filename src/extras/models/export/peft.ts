@@ -7,13 +7,13 @@ import { encodeSafetensors, ZipWriter } from '../../../cluster/index.ts'
 import {
   backbone,
   buildTrainedModel,
-  hasAdapters,
   LabError,
   listTensors,
   pickLoraSettings,
   type Tensor,
   type TrainedModel,
 } from '../../../engine/index.ts'
+import { hasAdapters } from './adapters.ts'
 
 const TENSOR_PREFIX = 'base_model.model.'
 

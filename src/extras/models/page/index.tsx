@@ -10,12 +10,12 @@ import type { PageExtra } from '../../../app/api/lab.ts'
 import { lazyExport } from '../../../app/api/lab.ts'
 import {
   getModality,
-  hasAdapters,
   isImported,
   isOnnxFile,
   type TrainedModel,
   usesBackbone,
 } from '../../../engine/index.ts'
+import { hasAdapters } from '../export/adapters.ts'
 
 const menuLabels = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
 

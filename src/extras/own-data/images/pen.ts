@@ -59,6 +59,7 @@ function distanceToSegment(
 ): number {
   const [dx, dy] = [bx - ax, by - ay]
   const t = Math.min(1, Math.max(0, ((x - ax) * dx + (y - ay) * dy) / (dx * dx + dy * dy || 1)))
+  // biome-ignore lint/plugin: a drawing is rasterized once, on one device, and then stored as pixels
   return Math.hypot(x - ax - t * dx, y - ay - t * dy)
 }
 
