@@ -4,7 +4,7 @@
  */
 
 import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
-import type { Insight, LearningClients } from '../engine/index.ts'
+import type { ClientProgress, Insight } from '../engine/index.ts'
 import {
   ANNOUNCE_EVERY_MS,
   createPeerjsSignaling,
@@ -36,7 +36,7 @@ export class HeadlessWorker {
   /** The progress of the current run. */
   progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
   /** With client sampling, the progress within a long round. */
-  clients: LearningClients | null = null
+  clients: ClientProgress | null = null
   /** The models of the last evaluation, if this worker keeps them. */
   models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null

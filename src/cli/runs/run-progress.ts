@@ -13,10 +13,10 @@ import {
 } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
+  type ClientProgress,
   countTrainedClients,
   getProgressUnit,
   getTask,
-  type LearningClients,
   type MetricEvent,
   type RunConfig,
   scores,
@@ -30,7 +30,7 @@ const REDRAW_MS = 1_000
 
 export class RunProgress {
   readonly paceMeter = new PaceMeter()
-  private readonly line: ProgressLine = createProgressLine('run', process.stderr, {
+  private readonly progressLine: ProgressLine = createProgressLine('run', process.stderr, {
     maxSilenceMs: LOG_EVERY_MS,
   })
   private redrawTimer: NodeJS.Timeout | undefined
@@ -39,7 +39,7 @@ export class RunProgress {
   private lastStepAtMs = performance.now()
   private readonly stepByRank = new Map<number, number>()
   /** With client sampling, each worker's progress within a long round. */
-  private readonly clientProgressByRank = new Map<number, LearningClients>()
+  private readonly clientProgressByRank = new Map<number, ClientProgress>()
   private lossSuffix = ''
   private accuracySuffix = ''
   /** The last change of the set of workers that was shown. Every worker reports the same change. */
@@ -52,16 +52,16 @@ export class RunProgress {
   }
 
   showPreparation(stage: string, fraction: number, detail?: string): void {
-    this.line.update(`preparing ${stage}`, fraction, detail)
+    this.progressLine.update(`preparing ${stage}`, fraction, detail)
   }
 
   print(message: string): void {
-    this.line.print(message)
+    this.progressLine.print(message)
   }
 
   handleEvent(event: MetricEvent): void {
     this.paceMeter.add(event)
-    for (const warning of this.detectWarnings(event)) this.line.print(`warning: ${warning}`)
+    for (const warning of this.detectWarnings(event)) this.progressLine.print(`warning: ${warning}`)
     if (event.type === 'step') {
       this.stepByRank.set(event.rank, event.step)
       this.trainingSeconds = event.seconds
@@ -79,13 +79,13 @@ export class RunProgress {
       }
     } else if (event.type === 'view' && event.message !== this.rosterMessage) {
       this.rosterMessage = event.message
-      this.line.print(event.message)
+      this.progressLine.print(event.message)
     }
     this.draw()
   }
 
   /** Shows how many of a worker's clients have trained in a long round. */
-  showClientProgress(clients: LearningClients): void {
+  showClientProgress(clients: ClientProgress): void {
     this.clientProgressByRank.set(clients.rank, clients)
     this.draw()
   }
@@ -108,9 +108,9 @@ export class RunProgress {
     const positionText = `${getProgressUnit(this.config)} ${slowestStep} of ${steps}${clientsText}`
     const remainingSeconds = estimateSecondsLeft(this.config, slowestStep, this.trainingSeconds)
     const timeText = remainingSeconds ? `, ${formatDuration(remainingSeconds)} left` : ''
-    this.line.update(
+    this.progressLine.update(
       'training',
-      (slowestStep + (roundProgress?.withParts ?? 0) / clientsPerRound) / steps,
+      (slowestStep + (roundProgress?.includingUnfinished ?? 0) / clientsPerRound) / steps,
       `${positionText}${timeText}${this.lossSuffix}${this.accuracySuffix}`,
     )
   }
@@ -120,7 +120,7 @@ export class RunProgress {
     const timeText = progress.secondsLeft
       ? `${formatDuration(progress.secondsLeft)} left`
       : undefined
-    this.line.update('testing the trained models', progress.fraction, timeText)
+    this.progressLine.update('testing the trained models', progress.fraction, timeText)
   }
 
   private get isScoredByLoss(): boolean {
@@ -135,7 +135,7 @@ export class RunProgress {
 
   finish(message: string): void {
     clearInterval(this.redrawTimer)
-    this.line.finish(message)
+    this.progressLine.finish(message)
   }
 }
 
@@ -144,16 +144,16 @@ export class RunProgress {
  * before the first step.
  */
 export async function formatBottleneckLine(run: RunPace): Promise<string> {
-  const limit = await findBottleneck(run)
-  if (!limit) return ''
+  const bottleneck = await findBottleneck(run)
+  if (!bottleneck) return ''
   const currentDraft = toDraft(run.config)
-  const advisedChanges = limit.advice
-    ? Object.entries(toDraft(limit.advice.config)).filter(
+  const advisedChanges = bottleneck.advice
+    ? Object.entries(toDraft(bottleneck.advice.config)).filter(
         ([path, value]) => value !== currentDraft[path],
       )
     : []
   const flags = advisedChanges
     .map(([path, value]) => `${getFieldFlag({ path })} ${value}`)
     .join(' ')
-  return `${describeBottleneck(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
+  return `${describeBottleneck(bottleneck, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
 }

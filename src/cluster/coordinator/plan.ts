@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod'
-import { backendNames, findUserData, measured, parseRunConfig } from '../../engine/index.ts'
+import { backendNames, findUserData, numberOrNaN, parseRunConfig } from '../../engine/index.ts'
 import { hasUnknownType, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { sentSoFar } from './sent-so-far.ts'
 
@@ -141,7 +141,12 @@ const about = z.object({
       adapter: text.nullable(),
       hardware: z.boolean(),
       selfTest: z
-        .object({ loss: measured, gradient: measured, speedup: measured, kernels: text.optional() })
+        .object({
+          loss: numberOrNaN,
+          gradient: numberOrNaN,
+          speedup: numberOrNaN,
+          kernels: text.optional(),
+        })
         .nullable(),
     })
     .nullable(),

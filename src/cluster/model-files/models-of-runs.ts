@@ -20,7 +20,7 @@ import {
   type Lora,
   listGraphTensors,
   listTensors,
-  MODEL,
+  MODEL_VECTOR_NAME,
   type Provenance,
   parseProvenance,
   pickLoraSettings,
@@ -179,7 +179,7 @@ function buildStartingStates(
   }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,
-    algorithm: { vectors: { [MODEL]: parameters }, values: {} },
+    algorithm: { vectors: { [MODEL_VECTOR_NAME]: parameters }, values: {} },
     start: snapshot.parameters,
     ...(hasGroups(config) && { personal }),
     modelState: state,

@@ -1,6 +1,6 @@
 import type {
   BackendChoice,
-  LearningClients,
+  ClientProgress,
   MetricEvent,
   RunConfig,
   RunConfigInput,
@@ -37,7 +37,7 @@ export interface AutomationState {
     /** Gradient steps that the slowest of these workers has done. */
     step: number
     /** How far the clients that this tab simulates have come in a round that takes long. */
-    clients: LearningClients[]
+    clients: ClientProgress[]
   } | null
 }
 

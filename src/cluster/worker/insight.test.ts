@@ -12,7 +12,7 @@ import {
   parseRunConfig,
   type RunConfigInput,
   readMetricEvent,
-  SHARD_SAMPLE,
+  SHARD_PREVIEW_IMAGES,
   STRIP_IMAGES,
   type StepEvent,
   shapes10,
@@ -64,7 +64,7 @@ describe('a run on screen', () => {
     for (const { strip, own } of shown) {
       expect(strip).toEqual(shown[0].strip)
       expect(strip.images).toHaveLength(STRIP_IMAGES * 3072)
-      expect(own.labels).toHaveLength(SHARD_SAMPLE)
+      expect(own.labels).toHaveLength(SHARD_PREVIEW_IMAGES)
     }
     expect(new Set(shown.map(({ own }) => `${own.labels}`)).size).toBe(3)
     const said = insights.filter((insight) => insight.type === 'predictions')

@@ -41,7 +41,7 @@ export function createRecoveryOptions(
 
   return {
     recovery: deviceLoader.canBeReplaced
-      ? { start: initialModel, replace: replaceDevice, fallsBack: backend.fallsBack }
+      ? { start: initialModel, replace: replaceDevice, fallsBackToCpu: backend.fallsBack }
       : null,
     restartFrom: hasSecureAggregation(config) ? restartFrom : null,
   }

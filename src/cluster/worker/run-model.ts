@@ -93,7 +93,7 @@ export async function buildRunModel(
     return {
       model: ungrouped,
       start,
-      weightsOf: ({ parameters, state }) => joinWeights(parameters, state),
+      toFileWeights: ({ parameters, state }) => joinWeights(parameters, state),
     }
   const checksum = crc32(new Uint8Array(start.buffer, start.byteOffset, start.byteLength))
   const cached = modelsByConfig.get(config)
@@ -116,7 +116,7 @@ export async function buildRunModel(
         }
       : grouped,
     start: copyToLayout(start, ungrouped.parameters, grouped.parameters),
-    weightsOf: ({ parameters, state }) =>
+    toFileWeights: ({ parameters, state }) =>
       joinWeights(
         copyToLayout(parameters, grouped.parameters, ungrouped.parameters, start.slice()),
         state && copyToLayout(state, grouped.state, ungrouped.state),

@@ -86,6 +86,7 @@ async function prepareWorker(
   const hasClassCounts = !hasClients(config) && getTask(config) !== 'regression'
   const trainer = new Trainer({
     ...options,
+    savedState,
     ...batches.createTrainerOptions(definition, savedState?.batches),
     ...createExchangeOptions(options, exchange),
     ...createRecoveryOptions(options, exchange, deviceLoader, sharedTensors),

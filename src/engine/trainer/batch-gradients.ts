@@ -1,4 +1,8 @@
-/* Takes the next batch from a worker's shard, and computes its gradient. */
+/*
+ * Takes the next batch from a worker's shard, and computes its gradient. With DP-SGD (differential
+ * privacy for each example), the gradient is clipped and gets noise. *Personal* tensors are those
+ * that a worker trains but never sends.
+ */
 
 import { stepsPerRound } from '../algorithms/index.ts'
 import type { ModelRunner } from '../backends/types.ts'
@@ -14,7 +18,7 @@ import type { TrainerOptions } from './trainer-options.ts'
 
 export class BatchGradients {
   /** Before this step, DP-SGD's gradients are pure noise. */
-  private noiseOnlyUntil = 0
+  private noiseOnlyUntilStep = 0
 
   constructor(
     private readonly options: TrainerOptions,
@@ -22,7 +26,7 @@ export class BatchGradients {
     private readonly losses: PendingLosses,
   ) {}
 
-  /** Returns the gradient at these parameters. The next call uses the same vector again. */
+  /** Returns the gradient at these parameters. The next call overwrites the returned vector. */
   async compute(parameters: Vector, step: number, learningRate: number): Promise<Vector> {
     const { gradient } = this.device
     const { runner, personal } = this.device.current
@@ -39,14 +43,15 @@ export class BatchGradients {
   }
 
   /**
-   * For a worker that has been away, and does not know which batches it used after its state was
-   * stored. It may have sent the next round too, so DP-SGD must not use that round's examples
-   * again.
+   * Skips the batches before this step. A worker that returns to a run needs this, since it does
+   * not know which batches it used after its state was stored. It may even have sent gradients of
+   * the coming rounds. DP-SGD must not use those examples again, so it sends only noise during
+   * these rounds.
    */
   skipBatchesUntil(step: number): void {
     const { config, batches } = this.options
     batches.skipTo?.(step)
-    this.noiseOnlyUntil =
+    this.noiseOnlyUntilStep =
       findRoundEnd(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
   }
 
@@ -59,11 +64,13 @@ export class BatchGradients {
     const { config, communicator, randomness, batches } = this.options
     const batch = batches.take()
     const dpSgd = findDpSgd(config)
+    // The fraction of the noise that this worker adds. It is below 1 if the workers share the
+    // noise.
     const noiseShare = dpSgd ? computeNoiseShare(config, communicator.size) : 1
     if (dpSgd) {
       await computeNoisyGradient(runner, parameters, batch, gradient, {
         clip: dpSgd.clip,
-        isNoiseOnly: step < this.noiseOnlyUntil,
+        isNoiseOnly: step < this.noiseOnlyUntilStep,
         deviation: dpSgd.noise * dpSgd.clip * noiseShare,
         random: randomness(step),
       })
@@ -75,8 +82,8 @@ export class BatchGradients {
       )
     }
     this.losses.onNewGradient()
-    // If workers share the noise, only their sum is private, so nothing nonlinear may come before
-    // it.
+    // If the workers share the noise, only the sum of their gradients is private. Clipping is
+    // nonlinear and would break that guarantee, so it is switched off.
     await applyClippingAndDecay(
       gradient,
       parameters,

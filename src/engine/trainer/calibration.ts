@@ -1,8 +1,9 @@
 /*
  * BatchNorm calibration. Under label skew, each worker's running statistics describe its own few
- * classes, and their mean lacks the variance between the shards. So workers measure them again
- * together. A layer's inputs depend on the statistics before it, so they go layer by layer, and
- * share only two means for each channel. The result is that of one batch with the images of all.
+ * classes, and their mean lacks the variance between the shards. So the workers measure the
+ * statistics again together. A layer's inputs depend on the statistics of the earlier layers, so
+ * the layers are measured one by one. Workers share only each channel's mean and mean square. The
+ * result equals that of one batch with the images of all workers.
  */
 
 import { sliceBatch, splitForEvaluation } from '../backends/parts.ts'
@@ -25,102 +26,127 @@ export interface CalibrationParts {
   average(values: Float32Array): Promise<void>
 }
 
-const IMAGES_AT_ONCE = 16
-/** What a worker's paused passes may hold together. Further images start again for every layer. */
+const IMAGES_PER_BATCH = 16
+/**
+ * On a CPU, a forward pass can pause at a BatchNorm layer and continue later. This limits the
+ * memory of all paused passes. Batches that do not fit are recomputed from the pixels for every
+ * layer.
+ */
 const MAX_PAUSED_BYTES = 32 * 2 ** 20
 
 /**
  * Replaces the runner's statistics by those of the model with these parameters. All workers must
- * call it. If a round is rejected, nothing changes.
+ * call this function. If an exchange between them fails, nothing changes.
  */
-export async function calibrate(parts: CalibrationParts, at: Vector): Promise<void> {
+export async function calibrate(parts: CalibrationParts, parameters: Vector): Promise<void> {
   const { model, state } = parts.runner
   if (!state) return
-  const values = await state.read()
+  const statistics = await state.read()
   const batches = splitIntoBatches(parts)
-  // This runner gets the new statistics layer by layer, so the worker's own stay until the end.
+  // A temporary runner gets the new statistics layer by layer. The worker's own runner keeps the
+  // old ones until all layers are measured.
   const runner = parts.backend.runner(model)
   try {
     const measureLayer = runner.measureMoments
-      ? prepareOnGpu(runner.measureMoments, at, batches)
-      : prepareOnCpu(parts.backend, runner, at, batches)
+      ? prepareOnGpu(runner.measureMoments, parameters, batches)
+      : prepareOnCpu(parts.backend, runner, parameters, batches)
     for (const { node, inputs } of fuseLayers(model)) {
       const { layer } = node
+      // `follow` is the momentum of the running statistics. With 0, they never change.
       if (layer.op !== 'batch-norm' || layer.follow === 0) continue
-      runner.state?.write(values)
+      runner.state?.write(statistics)
       const moments = new ChannelMoments(layer.mean.size)
-      await measureLayer({ inputNode: inputs[0], meanOffset: layer.mean.offset, values }, moments)
+      await measureLayer(
+        { inputNode: inputs[0], meanOffset: layer.mean.offset, statistics },
+        moments,
+      )
       const means = moments.computeMeans()
+      // The statistics of a personal layer belong to this worker alone.
       if (layer.mean.group !== 'personal') await parts.average(means)
       const channels = layer.mean.size
       for (let c = 0; c < channels; c++) {
-        values[layer.mean.offset + c] = means[c]
-        values[layer.variance.offset + c] = Math.max(0, means[channels + c] - means[c] * means[c])
+        statistics[layer.mean.offset + c] = means[c]
+        statistics[layer.variance.offset + c] = Math.max(
+          0,
+          means[channels + c] - means[c] * means[c],
+        )
       }
     }
   } finally {
     runner.dispose()
   }
-  state.write(values)
+  state.write(statistics)
 }
 
 /** A BatchNorm, and the model's state with the new statistics of all layers before it. */
 interface CalibratedLayer {
   inputNode: number
   meanOffset: number
-  values: Float32Array
+  statistics: Float32Array
 }
 
-/** Adds what all batches give as a layer's input to the moments. */
+/** Computes a layer's input for all batches, and adds it to the moments. */
 type MeasureLayer = (layer: CalibratedLayer, moments: ChannelMoments) => Promise<void>
 
 /** All batches are submitted before any is awaited, so a layer needs only one read-back. */
 function prepareOnGpu(
   measureMoments: NonNullable<ModelRunner['measureMoments']>,
-  at: Vector,
+  parameters: Vector,
   batches: Batch[],
 ): MeasureLayer {
   return async ({ meanOffset }, moments) => {
-    const means = await Promise.all(batches.map((batch) => measureMoments(at, batch, meanOffset)))
+    const means = await Promise.all(
+      batches.map((batch) => measureMoments(parameters, batch, meanOffset)),
+    )
     for (const [index, { labels }] of batches.entries())
       moments.addMeans(means[index], labels.length)
   }
 }
 
-/** As many batches as fit into memory pause at each layer. The others start from the pixels. */
+/**
+ * Keeps a paused forward pass for as many batches as fit into memory, and recomputes the others.
+ */
 function prepareOnCpu(
   backend: CalibrationParts['backend'],
   { model, beginPass }: ModelRunner,
-  at: Vector,
+  parameters: Vector,
   batches: Batch[],
 ): MeasureLayer {
   const pausedCount = beginPass ? countPausableBatches(model) : 0
-  const passes = batches.slice(0, pausedCount).flatMap((batch) => beginPass?.(at, batch) ?? [])
-  return async ({ inputNode, meanOffset, values }, moments) => {
-    for (const continueTo of passes) {
+  const pausedPasses = batches
+    .slice(0, pausedCount)
+    .flatMap((batch) => beginPass?.(parameters, batch) ?? [])
+  return async ({ inputNode, meanOffset, statistics }, moments) => {
+    for (const continueTo of pausedPasses) {
       await yieldToMessages()
       moments.add(await continueTo(meanOffset))
     }
     const prefix = truncateModel(model, inputNode)
-    await addOutputs(moments, backend, { model: prefix, at, values }, batches.slice(pausedCount))
+    await addOutputs(
+      moments,
+      backend,
+      { model: prefix, parameters, statistics },
+      batches.slice(pausedCount),
+    )
   }
 }
 
 function splitIntoBatches({ runner, examples, table }: CalibrationParts): Batch[] {
   const { images, labels } = examples
+  // A crop has three numbers for each image. Zeros leave the image as it is.
   const wholeBatch = {
     images: { bytes: images, crops: new Int8Array(3 * labels.length), table },
     labels,
   }
-  return splitForEvaluation(labels.length, IMAGES_AT_ONCE).map((part) =>
+  return splitForEvaluation(labels.length, IMAGES_PER_BATCH).map((part) =>
     sliceBatch(runner.model, wholeBatch, part),
   )
 }
 
-/** A paused pass holds about two values: a layer's input, and a residual. */
+/** A paused pass holds about two float32 activations: a layer's input, and a residual. */
 function countPausableBatches({ nodes }: Model): number {
   const sizes = nodes.map(({ shape }) => shape.reduce((size, length) => size * length, 1))
-  const bytesPerBatch = 2 * 4 * IMAGES_AT_ONCE * Math.max(...sizes)
+  const bytesPerBatch = 2 * Float32Array.BYTES_PER_ELEMENT * IMAGES_PER_BATCH * Math.max(...sizes)
   return Math.floor(MAX_PAUSED_BYTES / bytesPerBatch)
 }
 
@@ -128,16 +154,16 @@ function countPausableBatches({ nodes }: Model): number {
 async function addOutputs(
   moments: ChannelMoments,
   backend: CalibrationParts['backend'],
-  { model, at, values }: { model: Model; at: Vector; values: Float32Array },
+  { model, parameters, statistics }: { model: Model; parameters: Vector; statistics: Float32Array },
   batches: Batch[],
 ): Promise<void> {
   if (batches.length === 0) return
   const runner = backend.runner(model)
   try {
-    runner.state?.write(values)
+    runner.state?.write(statistics)
     for (const batch of batches) {
       await yieldToMessages()
-      moments.add(await runner.logits(at, batch, 'evaluation'))
+      moments.add(await runner.logits(parameters, batch, 'evaluation'))
     }
   } finally {
     runner.dispose()
@@ -155,10 +181,10 @@ class ChannelMoments {
   /** @param values with the channel as their last axis */
   add(values: Float32Array): void {
     const { sums, channels } = this
-    for (let at = 0; at < values.length; at += channels)
+    for (let offset = 0; offset < values.length; offset += channels)
       for (let c = 0; c < channels; c++) {
-        sums[c] += values[at + c]
-        sums[channels + c] += values[at + c] * values[at + c]
+        sums[c] += values[offset + c]
+        sums[channels + c] += values[offset + c] * values[offset + c]
       }
     this.count += values.length / channels
   }
@@ -178,8 +204,8 @@ class ChannelMoments {
 const truncatedModels = new WeakMap<Model, Model[]>()
 
 /**
- * The model that ends with this node. It is always the same object, so that workers in one process
- * share what is compiled for it.
+ * Returns the model up to and including this node. The result is cached, so that workers in one
+ * process share its compiled code.
  */
 function truncateModel(model: Model, node: number): Model {
   const modelsByLastNode = truncatedModels.get(model) ?? []

@@ -1,12 +1,13 @@
 /*
- * Cross-device federated learning. A round samples many clients, which the workers divide among
- * themselves and simulate one after the other. Each client begins with the global model, trains on
- * its own images, and adds its update to a sum, so that 10,000 clients need no more memory than 10.
+ * Cross-device federated learning. A round samples many *clients* (devices with a few examples
+ * each), which the workers divide among themselves and simulate one after the other. In its *turn*,
+ * a client begins with the global model, trains on its own images, and adds its update to a sum. So
+ * 10,000 clients need no more memory than 10.
  *
- * The algorithm is the same object as without clients. Where it asks for an average, a client's
- * *turn* is over: its vectors go into the sum, and the algorithm's memory is rolled back. Finally
- * the algorithm takes the server's step, with a zero gradient and the average over all clients.
- * Sums are in fixed point, so the model is bitwise equal for any number of workers.
+ * The algorithm is the same object as in a run without clients. When it asks for an average, the
+ * turn ends: the client's vectors go into the sum, and the algorithm's memory is rolled back.
+ * Finally the algorithm takes the server's step, with a zero gradient and the average over all
+ * clients. Sums are in fixed point, so the model is bitwise equal for any number of workers.
  */
 
 import type { ExchangedVectors, StepContext } from '../algorithms/types.ts'
@@ -24,42 +25,46 @@ import type { RecoverableDevice } from './recoverable-device.ts'
 import type { StepContexts, StepParts } from './step-contexts.ts'
 import type { SimulatedClients } from './trainer-options.ts'
 
-/** value of 1 in a sum */
-const UNIT = 2 ** 32
+/** The integer that stands for 1 in a fixed-point sum. */
+const FIXED_POINT_SCALE = 2 ** 32
 
-/** Shorter rounds need no progress of their own. */
+/** Progress within a round is reported only once the round has taken this long. */
 const LONG_ROUND_MS = 2_000
 const PROGRESS_INTERVAL_MS = 500
 
+/**
+ * The vectors that clients keep until they take part again, such as control variates. A key is the
+ * vector's name and the client's number.
+ */
 type ClientStates = Record<string, Float32Array>
 
 /** What all clients of a round have in common, and what they add up. */
 interface Round {
-  number: number
+  roundIndex: number
   context: StepContext
   privacy: ReturnType<typeof findDifferentialPrivacy>
-  /** The share of a client in the sums. */
-  getShare(turn: SampledClient): number
+  /** Returns a client's weight in the average. */
+  getShare(participant: SampledClient): number
   /**
-   * With clipping: the longest update, and the vectors with which a client begins, by what they
-   * hold. Those that are not here begin at zero.
+   * Null unless updates are clipped. `norm` is the largest allowed norm of an update. `start` has
+   * the values with which each client begins, by kind of vector; other kinds begin at zero.
    */
   clipping: {
     norm: number
     start: { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>>
   } | null
-  /** With compression: the common model. */
-  common: Vector | null
+  /** A copy of the global model. Null unless updates are compressed. */
+  globalModel: Vector | null
   sums: FixedPointSums
   losses: Promise<number>[]
-  /** what this round's clients keep until they take part again */
-  kept: ClientStates
+  /** The states of this round's clients after their turns. */
+  newClientStates: ClientStates
 }
 
 export class ClientRounds {
   /**
-   * what clients keep until they take part again, and the memory in which it is saved with the
-   * worker
+   * The clients' states are stored in the algorithm's memory, so that they are saved with the
+   * worker. `memory` tells whether that has been replaced since.
    */
   private clientStates: { memory: unknown; clients: { value: ClientStates } } | null = null
 
@@ -82,45 +87,48 @@ export class ClientRounds {
   }
 
   /**
-   * Trains this worker's clients of a round, and takes the step that all of them make together.
-   * `loss` is their mean loss, null if there were none.
+   * Trains this worker's clients of a round, and takes the server's step with the other workers.
+   * `loss` is the mean loss of this worker's clients, or null if it had none.
    */
-  async trainRound(number: number): Promise<{ loss: Promise<number> | null }> {
-    const { batches, kept } = this.clients
+  async trainRound(roundIndex: number): Promise<{ loss: Promise<number> | null }> {
+    const { batches, persistentVectorNames } = this.clients
     const { memory, runner } = this.parts.device.current
     const { config, communicator } = this.parts.options
-    const context = this.contexts.create(number)
-    const drawn =
+    const context = this.contexts.create(roundIndex)
+    const participants =
       config.candidates > 0
-        ? await this.chooseByHighestLoss(batches.sampleCandidates(number, config.candidates))
-        : batches.sampleParticipants(number)
-    if (drawn.length === 0 && !findDifferentialPrivacy(config)) return { loss: null }
+        ? await this.chooseByHighestLoss(batches.sampleCandidates(roundIndex, config.candidates))
+        : batches.sampleParticipants(roundIndex)
+    if (participants.length === 0 && !findDifferentialPrivacy(config)) return { loss: null }
 
-    const stored = this.getClientStates(memory)
+    const storedStates = this.getClientStates(memory)
     memory.setRestorePoint()
-    const state = runner.state && (await runner.state.read())
-    const round = await this.beginRound(number, context, drawn, state)
+    const modelState = runner.state && (await runner.state.read())
+    const round = await this.beginRound(roundIndex, context, participants, modelState)
     const restoreGlobalModel = () => {
       memory.rollBack()
-      if (state) runner.state?.write(state)
+      if (modelState) runner.state?.write(modelState)
     }
-    const turns = assignClientsToWorker(drawn, communicator, { keepWorkers: kept.length > 0 })
-    const reportProgress = this.createProgressReporter(number, turns.length)
+    const ownParticipants = assignClientsToWorker(participants, communicator, {
+      keepWorkers: persistentVectorNames.length > 0,
+    })
+    const reportProgress = this.createProgressReporter(roundIndex, ownParticipants.length)
     try {
-      for (const [before, turn] of turns.entries()) {
+      for (const [finishedCount, participant] of ownParticipants.entries()) {
         await yieldToMessages()
         if (this.isStopped()) return { loss: null }
         restoreGlobalModel()
-        await this.trainClient(round, turn, stored.value, (fraction) =>
-          reportProgress(before + fraction),
+        await this.trainClient(round, participant, storedStates.value, (fraction) =>
+          reportProgress(finishedCount + fraction),
         )
       }
     } finally {
       restoreGlobalModel()
-      round.common?.dispose()
+      round.globalModel?.dispose()
     }
-    await this.takeServerStep(round, drawn.length)
-    if (kept.length > 0) stored.value = { ...stored.value, ...round.kept }
+    await this.takeServerStep(round, participants.length)
+    if (persistentVectorNames.length > 0)
+      storedStates.value = { ...storedStates.value, ...round.newClientStates }
     const losses = round.clipping
       ? (await Promise.all(round.losses)).filter(Number.isFinite)
       : round.losses
@@ -128,90 +136,101 @@ export class ClientRounds {
   }
 
   private async beginRound(
-    number: number,
+    roundIndex: number,
     context: StepContext,
-    drawn: readonly SampledClient[],
-    state: Float32Array | null,
+    participants: readonly SampledClient[],
+    modelState: Float32Array | null,
   ): Promise<Round> {
     const { config } = this.parts.options
     const { algorithm, memory } = this.parts.device.current
     const privacy = findDifferentialPrivacy(config)
-    // With differential privacy, no client may count more than others, and one without images
-    // counts as one that has learned nothing.
+    // With differential privacy, all clients have the same weight. A client without images counts
+    // as a zero update.
     const getWeight = ({ images }: SampledClient) =>
       this.clients.isWeighted && !privacy ? images : 1
     const totalWeight = privacy
       ? config.clientsPerRound
-      : drawn.reduce((sum, turn) => sum + getWeight(turn), 0)
-    const norm = privacy ? privacy.clip : config.clipClients
+      : participants.reduce((sum, participant) => sum + getWeight(participant), 0)
+    const clipNorm = privacy ? privacy.clip : config.clipClients
     return {
-      number,
+      roundIndex,
       context: {
         ...context,
+        /**
+         * `own` says whether this worker's vectors count: true for a client, false for the server's
+         * step.
+         */
         participation: {
-          share: (privacy ? config.clientsPerRound : drawn.length) / config.clients,
+          share: (privacy ? config.clientsPerRound : participants.length) / config.clients,
           own: true,
         },
       },
       privacy,
-      getShare: (turn) => getWeight(turn) / totalWeight,
-      clipping: norm > 0 ? { norm, start: { model: await algorithm.model.read(), state } } : null,
-      common: config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null,
+      getShare: (participant) => getWeight(participant) / totalWeight,
+      clipping:
+        clipNorm > 0
+          ? { norm: clipNorm, start: { model: await algorithm.model.read(), state: modelState } }
+          : null,
+      globalModel: config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null,
       sums: new FixedPointSums(),
       losses: [],
-      kept: {},
+      newClientStates: {},
     }
   }
 
-  /** @param stored what all clients have kept from earlier rounds */
+  /** @param storedStates the states of all clients from earlier rounds */
   private async trainClient(
     round: Round,
-    turn: SampledClient,
-    stored: ClientStates,
+    participant: SampledClient,
+    storedStates: ClientStates,
     onProgress: (fraction: number) => void,
   ): Promise<void> {
     const { algorithm, memory } = this.parts.device.current
-    const kept = this.clients.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
-    for (const { name, key } of kept)
-      if (stored[key]) memory.findVector(name)?.write(stored[key])
+    const persistentVectors = this.clients.persistentVectorNames.map((name) => ({
+      name,
+      key: `${name} ${participant.client}`,
+    }))
+    for (const { name, key } of persistentVectors)
+      if (storedStates[key]) memory.findVector(name)?.write(storedStates[key])
       else memory.findVector(name)?.zero()
-    const gradient: StepContext['gradient'] = async (at) => {
-      const g = await round.context.gradient(at)
+    const gradient: StepContext['gradient'] = async (parameters) => {
+      const g = await round.context.gradient(parameters)
       round.losses.push(this.parts.losses.readLastLoss())
       return g
     }
     let clippingFactor = 1
-    const steps = await this.clients.batches.beginClient(turn.client, round.number)
+    const steps = await this.clients.batches.beginClient(participant.client, round.roundIndex)
     await takeTurn(algorithm, { ...round.context, gradient }, steps, {
-      send: async (vectors, numbers) => {
-        clippingFactor = await this.addUpdate(round, turn, vectors, numbers)
+      send: async (vectors, algorithmScalars) => {
+        clippingFactor = await this.addUpdate(round, participant, vectors, algorithmScalars)
       },
       onStep: (done) => onProgress(done / steps),
     })
-    for (const { name, key } of kept) {
-      const own = await memory.findVector(name)?.read()
-      if (own) round.kept[key] = scaleUpdate(own, stored[key], clippingFactor)
+    for (const { name, key } of persistentVectors) {
+      const trainedValues = await memory.findVector(name)?.read()
+      if (trainedValues)
+        round.newClientStates[key] = scaleUpdate(trainedValues, storedStates[key], clippingFactor)
     }
   }
 
   /**
-   * Compresses and clips what a client sends, and adds it to the sums. Returns the share of its
-   * update that clipping has left.
+   * Compresses and clips what a client sends, and adds it to the sums. Returns the factor by which
+   * clipping has scaled the update.
    */
   private async addUpdate(
     round: Round,
-    turn: SampledClient,
+    participant: SampledClient,
     vectors: ExchangedVectors,
-    numbers?: Float32Array,
+    algorithmScalars?: Float32Array,
   ): Promise<number> {
-    const { privacy, common, clipping } = round
-    if (privacy && numbers)
+    const { privacy, globalModel, clipping } = round
+    if (privacy && algorithmScalars)
       throw new Error(
         `${this.parts.options.config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`,
       )
-    const savedScalars =
-      common && vectors.model
-        ? await this.compress(vectors.model, common, turn.client, round.number)
+    const floatsSavedByCompression =
+      globalModel && vectors.model
+        ? await this.compress(vectors.model, globalModel, participant.client, round.roundIndex)
         : 0
     const arrays = await this.readBack(vectors)
     const clippingFactor = clipping
@@ -220,11 +239,11 @@ export class ClientRounds {
     if (clipping)
       for (const { kind, values } of arrays)
         scaleUpdate(values, clipping.start[kind], clippingFactor)
-    else this.parts.rounds.refuseDivergedModel(round.number, arrays)
-    if (numbers) arrays.push({ kind: 'state', values: numbers })
-    round.sums.add(arrays, round.getShare(turn))
-    const scalars = arrays.reduce((sum, { values }) => sum + values.length, 0)
-    this.parts.counters.countServerScalars(scalars - savedScalars, scalars)
+    else this.parts.rounds.refuseDivergedModel(round.roundIndex, arrays)
+    if (algorithmScalars) arrays.push({ kind: 'state', values: algorithmScalars })
+    round.sums.add(arrays, round.getShare(participant))
+    const floatCount = arrays.reduce((sum, { values }) => sum + values.length, 0)
+    this.parts.counters.countServerScalars(floatCount - floatsSavedByCompression, floatCount)
     return clippingFactor
   }
 
@@ -244,33 +263,39 @@ export class ClientRounds {
   }
 
   /**
-   * The algorithm steps once more, with a zero gradient, and gets the average over the clients of
-   * all workers.
+   * Takes the server's step: the algorithm steps with a zero gradient, and gets the average over
+   * the clients of all workers.
    */
   private async takeServerStep(
-    { number, context, privacy, clipping, sums }: Round,
-    drawn: number,
+    { roundIndex, context, privacy, clipping, sums }: Round,
+    participantCount: number,
   ): Promise<void> {
     const { config, communicator } = this.parts.options
-    // One worker adds the noise for all, and the unchanged model for each client without images.
+    // The first worker adds all of the noise. It also adds the unchanged model in place of the
+    // sampled clients that have no images.
     if (privacy && clipping && communicator.rank === 0) {
-      const draw = createNormalSampler(
-        this.parts.options.randomness(number),
+      const drawNoise = createNormalSampler(
+        this.parts.options.randomness(roundIndex),
         (privacy.noise * privacy.clip) / config.clientsPerRound,
       )
-      const idle = 1 - drawn / config.clientsPerRound
+      const missingShare = 1 - participantCount / config.clientsPerRound
       sums.add(
-        [{ kind: 'model', values: clipping.start.model.map((value) => idle * value + draw()) }],
+        [
+          {
+            kind: 'model',
+            values: clipping.start.model.map((value) => missingShare * value + drawNoise()),
+          },
+        ],
         1,
       )
     }
-    // A client that has diverged has been left out, so its loss must not end the run.
+    // Clipping drops the update of a diverged client, so its loss must not end the run.
     if (clipping) this.parts.losses.skipLastCheck()
     const { rounds, modelState } = this.parts
     const replaceByClientMeans = async (arrays: RoundArray[]) => {
       const ownSums = arrays.map(({ kind, values }, index) => ({
         kind,
-        integers: sums.at(index, values.length),
+        integers: sums.getSum(index, values.length),
       }))
       const means = await communicator.sumFixedPoint(ownSums)
       for (const [index, { values }] of arrays.entries()) values.set(means[index])
@@ -281,82 +306,92 @@ export class ClientRounds {
       isIdle: true,
       participation: context.participation && { ...context.participation, own: false },
       gradient: async () => this.parts.device.gradient.zero(),
-      average: (vectors, numbers) =>
-        rounds.runOnVectors(number, modelState.attachTo(vectors), (arrays) =>
-          averageWithNumbers(arrays, numbers, replaceByClientMeans),
+      average: (vectors, algorithmScalars) =>
+        rounds.runOnVectors(roundIndex, modelState.attachTo(vectors), (arrays) =>
+          averageWithNumbers(arrays, algorithmScalars, replaceByClientMeans),
         ),
     })
   }
 
   /**
-   * x = common + compress(x - common), as in FedPAQ (Reisizadeh et al. 2020). There is no error
-   * feedback, because a client may never take part again.
-   * @returns how many floats that saves
+   * Sets x = globalModel + compress(x - globalModel), as in FedPAQ (Reisizadeh et al. 2020). There
+   * is no error feedback, because a client may never take part again.
+   * @returns how many fewer floats the message has than x
    */
   private async compress(
     x: Vector,
-    common: Vector,
+    globalModel: Vector,
     client: number,
     round: number,
   ): Promise<number> {
     const { compressor, valueBits, seed } = this.parts.options.config
-    const place = {
+    const layout = {
       size: x.size,
       tensors: this.parts.device.current.runner.model.parameters.map(({ size }) => size),
       seed,
       worker: client,
     }
-    const sent = await createCompressor(compressor, place, valueBits).compress(
-      x.add(-1, common),
+    const message = await createCompressor(compressor, layout, valueBits).compress(
+      x.add(-1, globalModel),
       round,
     )
-    x.set(common).addMessage(1, sent)
-    // The scales of quantized values count too.
-    const scales =
-      'values' in sent && sent.codes
-        ? sent.codes.length / 4 - (sent.values.length * valueBits) / 32
+    x.set(globalModel).addMessage(1, message)
+    // A quantized message also carries scales: what remains of its bytes without the values' bits.
+    const scaleFloats =
+      'values' in message && message.codes
+        ? message.codes.length / 4 - (message.values.length * valueBits) / 32
         : 0
-    return Math.floor(x.size - countScalars(sent) - scales)
+    return Math.floor(x.size - countScalars(message) - scaleFloats)
   }
 
   /**
    * Returns a function that reports now and then how many clients have trained, if the round takes
    * long.
    */
-  private createProgressReporter(round: number, of: number): (learned: number) => void {
+  private createProgressReporter(
+    round: number,
+    totalCount: number,
+  ): (trainedCount: number) => void {
     const { worker: rank, onInsight } = this.parts.options
     let nextMs = performance.now() + LONG_ROUND_MS
-    return (learned) => {
+    return (trainedCount) => {
       const nowMs = performance.now()
       if (nowMs < nextMs) return
-      nextMs = learned === of ? Number.POSITIVE_INFINITY : nowMs + PROGRESS_INTERVAL_MS
-      onInsight?.({ type: 'clients', rank, round, learned, of })
+      nextMs = trainedCount === totalCount ? Number.POSITIVE_INFINITY : nowMs + PROGRESS_INTERVAL_MS
+      onInsight?.({ type: 'clients', rank, round, learned: trainedCount, of: totalCount })
     }
   }
 
-  /** Asks clients for the loss of the common model, and chooses those with the highest. */
+  /**
+   * Evaluates the global model on each candidate's images, and returns the candidates with the
+   * highest loss.
+   */
   private async chooseByHighestLoss(
     candidates: readonly SampledClient[],
   ): Promise<SampledClient[]> {
     const { config, communicator } = this.parts.options
     const { algorithm, runner } = this.parts.device.current
     const integers = new Float64Array(candidates.length)
-    for (const turn of assignClientsToWorker(candidates, communicator, { keepWorkers: false })) {
+    for (const participant of assignClientsToWorker(candidates, communicator, {
+      keepWorkers: false,
+    })) {
       await yieldToMessages()
       let loss = 0
       for await (const batch of this.clients.batches.readUnaugmented(
-        turn.client,
+        participant.client,
         runner.evaluationBatch,
       ))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
-      integers[candidates.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
+      integers[candidates.indexOf(participant)] = Math.round(
+        (loss / participant.images) * FIXED_POINT_SCALE,
+      )
     }
     const [losses] = await communicator.sumFixedPoint([{ kind: 'evaluation', integers }])
     return candidates
-      .map((turn, i) => ({ turn, loss: losses[i] }))
-      .sort((a, b) => b.loss - a.loss || a.turn.client - b.turn.client)
+      .map((participant, i) => ({ participant, loss: losses[i] }))
+      .sort((a, b) => b.loss - a.loss || a.participant.client - b.participant.client)
       .slice(0, config.clientsPerRound)
-      .map(({ turn }) => turn)
+      .map(({ participant }) => participant)
       .sort((a, b) => a.client - b.client)
   }
 
@@ -370,45 +405,47 @@ export class ClientRounds {
 type TrainerMemory = RecoverableDevice['current']['memory']
 
 /**
- * The factor that clips a client's update to this norm (McMahan et al. 2018). It is 0 for a model
- * that is not finite.
+ * Returns the factor that clips a client's update to this norm (McMahan et al. 2018). It is 0 for a
+ * model that is not finite.
  */
 function computeClippingFactor(maxNorm: number, model: Float32Array, start: Float32Array): number {
   const length = Math.sqrt(squaredDistance(model, start))
   return Number.isFinite(length) ? Math.min(1, maxNorm / length) : 0
 }
 
-/** values = start + share (values - start). Without `start`, that is zero. */
+/** Sets values = start + scale (values - start). A missing `start` counts as zeros. */
 function scaleUpdate(
   values: Float32Array,
   start: Float32Array | null | undefined,
-  share: number,
+  scale: number,
 ): Float32Array {
-  if (share === 1) return values
+  if (scale === 1) return values
   for (let k = 0; k < values.length; k++) {
     const from = start ? start[k] : 0
-    // Zero times infinity would be no number.
-    values[k] = share === 0 ? from : from + share * (values[k] - from)
+    // Zero times infinity would be NaN.
+    values[k] = scale === 0 ? from : from + scale * (values[k] - from)
   }
   return values
 }
 
-/** Sums of arrays as whole numbers, in float64, which has them exactly. */
+/**
+ * Sums of arrays in fixed point. The integers are stored in float64, which represents them exactly.
+ */
 class FixedPointSums {
   private readonly sums: Float64Array[] = []
 
   add(arrays: readonly RoundArray[], share: number): void {
     for (const [a, { values }] of arrays.entries()) {
-      const sum = this.at(a, values.length)
-      const factor = share * UNIT
+      const sum = this.getSum(a, values.length)
+      const factor = share * FIXED_POINT_SCALE
       // Math.round would take six times as long.
       for (let k = 0; k < sum.length; k++) sum[k] += Math.floor(factor * values[k] + 0.5)
     }
   }
 
-  /** Returns the sum of these arrays; zeros if nobody has added any. */
-  at(array: number, length: number): Float64Array {
-    this.sums[array] ??= new Float64Array(length)
-    return this.sums[array]
+  /** Returns the sum of the arrays at this index, which is zeros if none has been added. */
+  getSum(arrayIndex: number, length: number): Float64Array {
+    this.sums[arrayIndex] ??= new Float64Array(length)
+    return this.sums[arrayIndex]
   }
 }

@@ -1,7 +1,9 @@
 /*
- * Lets an algorithm that knows nothing of clients take a client's turn. An algorithm averages at
- * the end of each round of local steps, but every client has another number of them. So it is told
- * that a round has two steps, and gets the first number until the client's last batch.
+ * In cross-device federated learning, a worker simulates many clients. A client's *turn* is its
+ * local training in one round. An algorithm averages after a fixed number of local steps, but each
+ * client has a different number of batches. So the algorithm is created with rounds of two steps.
+ * It is given step 0 for every batch but the client's last, and step 1 for the last one, after
+ * which it averages.
  */
 
 import type { Algorithm, ExchangedVectors, StepContext } from '../algorithms/types.ts'
@@ -13,12 +15,12 @@ const LOCAL_STEP = 0
 export const LAST_STEP = STEPS_IN_TURN - 1
 
 /**
- * Unwinds an algorithm from its `average`: what follows that is the server's step, which a client
- * does not take.
+ * Thrown from `average` to leave the algorithm's step early. The rest of that step is the server's
+ * update, which a client does not make.
  */
 class TurnOver {}
 
-/** Takes so many local steps, and passes what the algorithm would then average to `send`. */
+/** Takes `steps` local steps, and passes what the algorithm would then average to `send`. */
 export async function takeTurn(
   algorithm: Algorithm,
   context: StepContext,
@@ -27,20 +29,24 @@ export async function takeTurn(
     send,
     onStep,
   }: {
-    send(vectors: ExchangedVectors, numbers?: Float32Array): Promise<void>
-    onStep(done: number): void
+    send(vectors: ExchangedVectors, scalars?: Float32Array): Promise<void>
+    onStep(stepsDone: number): void
   },
 ): Promise<void> {
-  const average: StepContext['average'] = async (vectors, numbers) => {
-    await send(vectors, numbers)
+  const average: StepContext['average'] = async (vectors, scalars) => {
+    await send(vectors, scalars)
     throw new TurnOver()
   }
-  for (let done = 1; done <= steps; done++) {
+  for (let stepsDone = 1; stepsDone <= steps; stepsDone++) {
     try {
-      await algorithm.step({ ...context, step: done < steps ? LOCAL_STEP : LAST_STEP, average })
+      await algorithm.step({
+        ...context,
+        step: stepsDone < steps ? LOCAL_STEP : LAST_STEP,
+        average,
+      })
     } catch (error) {
       if (!(error instanceof TurnOver)) throw error
     }
-    onStep(done)
+    onStep(stepsDone)
   }
 }

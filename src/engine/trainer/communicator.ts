@@ -1,6 +1,11 @@
 /*
  * How a worker talks to the others while it trains. The trainer knows only this interface, so it
  * trains in the same way over a network and in memory.
+ *
+ * A *round* is one exchange between the workers. The *roster* lists the workers that train now, and
+ * a worker's *rank* is its position there. After the roster has changed, the workers *settle*: they
+ * agree on the step from which to continue. W is the mixing matrix of the gossip graph, and a
+ * *frame* is a message on the wire.
  */
 
 import type { CountedSum, ExchangedVectors } from '../algorithms/types.ts'
@@ -8,14 +13,11 @@ import type { AveragingOptions, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { PayloadByKind } from './events.ts'
 
-/**
- * An array on the host that takes part in a round, and the kind of vector in it, by which bytes are
- * counted.
- */
+/** An array in main memory that is exchanged in a round. Its bytes are counted under `kind`. */
 export interface RoundArray {
   kind: VectorKind
   values: Float32Array
-  /** Sends the array of an evaluation as float16, which is otherwise always exact. */
+  /** Sends an array of the kind `evaluation` as float16. By default, that kind is sent exactly. */
   isApproximate?: boolean
 }
 
@@ -52,7 +54,7 @@ export interface RoundTimes {
    * any wait
    */
   waitedFor: number | null
-  /** waitMs for each of these workers */
+  /** `waitMs`, split by the worker whose frame ended each wait */
   waitedForMs: ReadonlyMap<number, number>
 }
 
@@ -91,20 +93,20 @@ export interface Communicator {
     options?: { isPublic?: boolean },
   ): Promise<void>
   /**
-   * Returns the values for which the sums over all workers stand. They are bitwise equal in any
-   * order. Rejects like mix.
+   * Adds up the arrays of all workers, and returns the sums as floats. The result does not depend
+   * on the order of the workers. Rejects like mix.
    */
   sumFixedPoint(parts: readonly FixedPointArray[]): Promise<Float32Array[]>
   /**
-   * Returns the sum of all workers' messages in rank order, divided by their number, with bitwise
-   * equal results on every worker. Sparse messages give a sparse one at the union of their
-   * positions. Blocks, which all have the same start and length, give a block. All others give a
-   * dense message. Rejects like mix.
+   * Returns the mean of the messages of all workers, or of the ranks in `options.of`. It is summed
+   * in rank order, so it is bitwise equal on every worker. Sparse messages give a sparse one at the
+   * union of their positions. Blocks, which all have the same start and length, give a block. All
+   * others give a dense message. Rejects like mix.
    */
   averageMessage(
     kind: VectorKind,
     message: Message,
-    how?: AveragingOptions & { of?: readonly number[] },
+    options?: AveragingOptions & { of?: readonly number[] },
   ): Promise<Message>
   /**
    * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are
@@ -172,46 +174,49 @@ export class RosterChanged extends Error {
 }
 
 /**
- * Copies vectors to the host, exchanges them in one round, and writes the results back. If the
+ * Copies vectors to main memory, exchanges them in one round, and writes the results back. If the
  * round is rejected, the vectors keep their values.
  */
 export async function exchangeVectors(
   vectors: ExchangedVectors,
   round: (arrays: RoundArray[]) => Promise<void>,
 ): Promise<void> {
-  const end = await beginExchange(vectors, async (arrays) => () => round(arrays))
-  await end()
+  const finishRound = await beginExchange(vectors, async (arrays) => () => round(arrays))
+  await finishRound()
 }
 
 /** Does `exchangeVectors` in two halves, as in Communicator.beginMix. */
 export async function beginExchange(
   vectors: ExchangedVectors,
-  begin: (arrays: RoundArray[]) => Promise<() => Promise<void>>,
+  beginRound: (arrays: RoundArray[]) => Promise<() => Promise<void>>,
 ): Promise<() => Promise<void>> {
   const entries = Object.entries(vectors) as [VectorKind, Vector][]
   const arrays = await Promise.all(
     entries.map(async ([kind, vector]) => ({ kind, values: await vector.read() })),
   )
-  const end = await begin(arrays)
+  const finishRound = await beginRound(arrays)
   return async () => {
-    await end()
+    await finishRound()
     entries.forEach(([, vector], i) => {
       vector.write(arrays[i].values)
     })
   }
 }
 
-/** Averages numbers in the same round as arrays, and replaces them by their means. */
+/**
+ * Averages an algorithm's scalars in the same round as the arrays, and replaces them by their
+ * means.
+ */
 export async function averageWithNumbers(
   arrays: RoundArray[],
-  numbers: Float32Array | undefined,
+  scalars: Float32Array | undefined,
   average: (arrays: RoundArray[]) => Promise<void>,
 ): Promise<void> {
-  if (!numbers) return average(arrays)
-  // Like a model's state, they are never rounded to float16.
-  const beside: RoundArray = { kind: 'state', values: numbers.slice() }
-  await average([...arrays, beside])
-  numbers.set(beside.values)
+  if (!scalars) return average(arrays)
+  // Arrays of the kind `state` are never rounded to float16.
+  const scalarArray: RoundArray = { kind: 'state', values: scalars.slice() }
+  await average([...arrays, scalarArray])
+  scalars.set(scalarArray.values)
 }
 
 /**
@@ -249,11 +254,12 @@ export async function averageWeighted(
   ranks?: readonly number[],
 ): Promise<void> {
   if (weight === undefined) return communicator.average(arrays, ranks)
-  // Like a model's state, weights are never rounded to float16.
-  const mean: RoundArray = { kind: 'state', values: Float32Array.of(weight) }
+  // Arrays of the kind `state` are never rounded to float16.
+  const weightArray: RoundArray = { kind: 'state', values: Float32Array.of(weight) }
   const scale = (factor: number) =>
     arrays.forEach(({ values }) => values.forEach((value, k) => (values[k] = factor * value)))
   scale(weight)
-  await communicator.average([...arrays, mean], ranks)
-  scale(1 / mean.values[0])
+  await communicator.average([...arrays, weightArray], ranks)
+  /** The array now holds the mean weight. */
+  scale(1 / weightArray.values[0])
 }

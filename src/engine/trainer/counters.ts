@@ -1,3 +1,8 @@
+/*
+ * Counts the time that a worker has spent and the bytes that it has sent. The counts go on across a
+ * save and a restore.
+ */
+
 import { payloadKinds } from '../base/message.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
 import type { PayloadByKind } from './events.ts'
@@ -8,12 +13,13 @@ export interface Totals {
   /** spent in pauses and evaluations */
   otherMs: number
   sent: SentBytes & { byKind: PayloadByKind }
+  /** The floats that would go to a parameter server and back, which is how papers count cost. */
   serverScalars: { up: number; down: number }
   /** waiting time by the rank of the worker that came last */
   waitedForMs: Record<string, number>
 }
 
-/** Counts a worker's time and bytes, and adds what it had counted before it was saved. */
+/** Adds what is counted now to `savedTotals`, the counts of a restored worker. */
 export class Counters {
   /** spent in pauses and evaluations */
   otherMs: number
@@ -22,10 +28,10 @@ export class Counters {
 
   constructor(
     private readonly communicator: Communicator,
-    private readonly before: Totals | undefined,
+    private readonly savedTotals: Totals | undefined,
   ) {
-    this.otherMs = before?.otherMs ?? 0
-    this.serverScalars = { ...(before?.serverScalars ?? { up: 0, down: 0 }) }
+    this.otherMs = savedTotals?.otherMs ?? 0
+    this.serverScalars = { ...(savedTotals?.serverScalars ?? { up: 0, down: 0 }) }
   }
 
   /** Starts the clock. */
@@ -39,28 +45,31 @@ export class Counters {
   }
 
   seconds(): number {
-    return (this.before?.seconds ?? 0) + (performance.now() - this.startedMs) / 1000
+    return (this.savedTotals?.seconds ?? 0) + (performance.now() - this.startedMs) / 1000
   }
 
   sent(): Totals['sent'] {
-    const now = { ...this.communicator.sentBytes(), byKind: this.communicator.sentBytesByKind() }
-    if (!this.before) return now
-    const { payload, framing, control, byKind } = this.before.sent
-    for (const kind of payloadKinds) now.byKind[kind] += byKind[kind]
+    const currentBytes = {
+      ...this.communicator.sentBytes(),
+      byKind: this.communicator.sentBytesByKind(),
+    }
+    if (!this.savedTotals) return currentBytes
+    const { payload, framing, control, byKind } = this.savedTotals.sent
+    for (const kind of payloadKinds) currentBytes.byKind[kind] += byKind[kind]
     return {
-      payload: now.payload + payload,
-      framing: now.framing + framing,
-      control: now.control + control,
-      byKind: now.byKind,
+      payload: currentBytes.payload + payload,
+      framing: currentBytes.framing + framing,
+      control: currentBytes.control + control,
+      byKind: currentBytes.byKind,
     }
   }
 
   /** waiting time by the rank of the worker that came last */
   waitedForMs(): Map<number, number> {
-    const now = new Map(this.communicator.roundTimes().waitedForMs)
-    for (const [rank, ms] of Object.entries(this.before?.waitedForMs ?? {}))
-      now.set(Number(rank), (now.get(Number(rank)) ?? 0) + ms)
-    return now
+    const waitMsByRank = new Map(this.communicator.roundTimes().waitedForMs)
+    for (const [rank, ms] of Object.entries(this.savedTotals?.waitedForMs ?? {}))
+      waitMsByRank.set(Number(rank), (waitMsByRank.get(Number(rank)) ?? 0) + ms)
+    return waitMsByRank
   }
 
   totals(): Totals {

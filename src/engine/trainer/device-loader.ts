@@ -1,3 +1,10 @@
+/*
+ * Builds a worker's model runner, algorithm and evaluator on its device (a GPU or the CPU), from a
+ * saved state. If the device is lost, it builds them again on another one. With *parameter groups*,
+ * some tensors are *personal* or frozen: they are never sent, and the algorithm sees only the
+ * *shared* ones.
+ */
+
 import { choosePull } from '../algorithms/pull.ts'
 import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import type { Backend, BackendChoice, ModelRunner, SelfTest } from '../backends/types.ts'
@@ -28,24 +35,24 @@ import type { WorkerData } from './worker-data.ts'
 import type { Snapshot, WorkerState } from './worker-state.ts'
 
 /** The name that algorithms use for the vector that they train. */
-export const MODEL = 'model'
+export const MODEL_VECTOR_NAME = 'model'
 
 /** State of a worker that has not trained yet and only has a model. */
-export const createStateFromModel = ({ parameters, state }: Snapshot): WorkerPart => ({
-  algorithm: { vectors: { [MODEL]: parameters }, values: {} },
+export const createStateFromModel = ({ parameters, state }: Snapshot): DeviceState => ({
+  algorithm: { vectors: { [MODEL_VECTOR_NAME]: parameters }, values: {} },
   modelState: state,
 })
 
 /** The part of a worker's state that is copied to its device. */
-type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> &
+type DeviceState = Pick<WorkerState, 'algorithm' | 'modelState'> &
   Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
 
 export interface RunModel {
   model: Model
   /** its parameters at the beginning of the run */
   start: Float32Array
-  /** Returns weights as files have them, from all parameters and state of `model`. */
-  weightsOf(whole: Snapshot): Float32Array
+  /** Converts all parameters and state of `model` to the weights that a model file stores. */
+  toFileWeights(fullModel: Snapshot): Float32Array
 }
 
 export interface DeviceLoaderOptions extends RunModel {
@@ -56,7 +63,7 @@ export interface DeviceLoaderOptions extends RunModel {
   onEvent(event: SketchEvent): void
   data: Pick<
     WorkerData,
-    'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'
+    'test' | 'hasOwnTestSet' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'
   >
   /** Present if the run calibrates BatchNorm. */
   calibration?: Pick<CalibrationParts, 'examples' | 'average'>
@@ -66,9 +73,6 @@ export interface DeviceLoaderOptions extends RunModel {
   distanceOrigin: Float32Array | undefined
 }
 
-/**
- * Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost.
- */
 export class DeviceLoader {
   private backend: Backend
   private personal?: PersonalTensors
@@ -86,13 +90,22 @@ export class DeviceLoader {
   }
 
   async open(
-    from: WorkerPart,
+    savedState: DeviceState,
     onProgress?: (fraction: number) => void,
   ): Promise<{ device: DeviceObjects; selfTest: SelfTest | null }> {
-    const { config, definition, worker, data, previewIndices, start, distanceOrigin, weightsOf } =
-      this.options
-    const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(
+    const {
+      config,
+      definition,
+      worker,
+      data,
+      previewIndices,
+      start,
+      distanceOrigin,
+      toFileWeights,
+    } = this.options
+    const fullRunner = this.backend.runner(this.options.model)
+    // DP-SGD computes the gradient of one example at a time.
+    const selfTest = await fullRunner.prepare(
       findDpSgd(config) ? 1 : getWorkerBatchSize(config, worker),
       {
         evaluated: config.testImages,
@@ -104,28 +117,29 @@ export class DeviceLoader {
     const personal = hasGroups(config)
       ? new PersonalTensors(
           this.backend,
-          whole,
+          fullRunner,
           config,
           start,
-          from.personal ?? (await this.personal?.saveOrRecall()),
+          savedState.personal ?? (await this.personal?.saveOrUseLastCopy()),
         )
       : undefined
     this.personal = personal
-    const runner = personal?.sharedRunner ?? whole
+    const runner = personal?.sharedRunner ?? fullRunner
     const { model } = runner
-    const memory = new Memory(runner.space, from.algorithm)
-    if (from.modelState) runner.state?.write(from.modelState)
+    const memory = new Memory(runner.space, savedState.algorithm)
+    if (savedState.modelState) runner.state?.write(savedState.modelState)
     const layout = {
       size: model.size,
       tensors: model.parameters.map(({ size }) => size),
       seed: config.seed,
       worker,
     }
-    const turn = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
+    // Simulated clients need a fixed number of local steps (client-turn.ts).
+    const clientOverrides = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
     const algorithm = definition.create(
-      { ...config.algorithm, ...turn },
+      { ...config.algorithm, ...clientOverrides },
       {
-        model: memory.vector(MODEL),
+        model: memory.vector(MODEL_VECTOR_NAME),
         memory,
         ...createWorkerCompressors(config, layout),
         optimizer: config.optimizer,
@@ -142,9 +156,10 @@ export class DeviceLoader {
       ...data,
       views: { count: config.testViews, canFlip: data.canFlip !== false },
       strip: previewIndices,
-      isCommon: hasClients(config),
+      hasCommonModel: hasClients(config),
       keepsOwnState: keepsOwnState(config),
-      firstTestsAll: config.personal !== 'none' && getRunBehavior(config).firstTestsAveraged,
+      firstWorkerTestsAlone:
+        config.personal !== 'none' && getRunBehavior(config).firstTestsAveraged,
       maxLocalExamples: config.ownModelTests || undefined,
       splitsLocalTests: config.splitLocalTests,
       maxSplitExamples: getMaxSplitExamples(config),
@@ -155,10 +170,10 @@ export class DeviceLoader {
         data.clients && !findDifferentialPrivacy(config)
           ? await loadClientSample(data.clients, config.seed)
           : undefined,
-      start: distanceOrigin,
+      initialModel: distanceOrigin,
       personal,
-      toFileWeights: weightsOf,
-      evaluated: from.evaluated,
+      toFileWeights,
+      lastEvaluatedModels: savedState.evaluated,
     })
     const { backend } = this
     const sketcher =
@@ -174,39 +189,39 @@ export class DeviceLoader {
         algorithm,
         evaluator,
         personal,
-        calibrate: this.createCalibration(whole, personal),
+        calibrate: this.createCalibration(fullRunner, personal),
         usable: backend.usable,
       },
     }
   }
 
   private createCalibration(
-    runner: ModelRunner,
+    fullRunner: ModelRunner,
     personal?: PersonalTensors,
   ): DeviceObjects['calibrate'] {
     const { backend } = this
     const { calibration, data } = this.options
     if (!calibration) return undefined
     return async (parameters, { isLocal = false, maxExamples = Number.POSITIVE_INFINITY } = {}) => {
-      const available = calibration.examples.labels.length
-      const count = Math.min(maxExamples, available)
+      const availableCount = calibration.examples.labels.length
+      const count = Math.min(maxExamples, availableCount)
       // The examples are sorted by class, so even spacing keeps the class proportions.
       const positions = Array.from({ length: count }, (_, k) =>
-        Math.floor(((k + 0.5) * available) / count),
+        Math.floor(((k + 0.5) * availableCount) / count),
       )
       const examples = selectExamples(calibration.examples, positions)
       const average = isLocal ? async () => {} : calibration.average
       await calibrate(
-        { examples, average, backend, runner, table: data.table },
+        { examples, average, backend, runner: fullRunner, table: data.table },
         personal?.join(parameters) ?? parameters,
       )
-      personal?.shareState()
+      personal?.copyStateToSharedRunner()
     }
   }
 
   /** Continues the worker on another device after a loss, with the last copy of its model. */
-  async reopen(last: Snapshot): Promise<DeviceObjects> {
+  async reopen(lastSnapshot: Snapshot): Promise<DeviceObjects> {
     if (this.backend.reopen) this.backend = await this.backend.reopen()
-    return (await this.open(createStateFromModel(last))).device
+    return (await this.open(createStateFromModel(lastSnapshot))).device
   }
 }

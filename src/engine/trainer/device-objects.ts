@@ -14,15 +14,18 @@ export interface DeviceObjects {
   memory: Memory
   algorithm: Algorithm
   evaluator: Evaluator
-  /** takes the algorithm's steps, if the run has sketches */
+  /** Wraps the algorithm's step, and reports small random projections of its vectors. Optional. */
   sketcher?: Sketcher
-  /** Present with parameter groups. `runner` then has only the shared tensors. */
+  /**
+   * The tensors that this worker never sends, if it has any. `runner` then has only the shared
+   * ones.
+   */
   personal?: PersonalTensors
   /**
    * Measures BatchNorm's statistics for a model again, by default with all other workers
-   * (calibration.ts). Absent if the run does not.
+   * (calibration.ts). Absent if the run does not calibrate.
    */
-  calibrate?(at: Vector, options?: CalibrationOptions): Promise<void>
+  calibrate?(parameters: Vector, options?: CalibrationOptions): Promise<void>
   /** False once the device is lost. */
   usable(): boolean
 }
@@ -38,10 +41,10 @@ export interface Recovery {
   /** the model with which the run begins */
   start: Snapshot
   /** whether a GPU that is lost repeatedly is replaced by the CPU */
-  fallsBack?: boolean
+  fallsBackToCpu?: boolean
   /**
-   * Creates a worker with this model on another device. Resolves when it is in a roster in which it
-   * has to settle. The reason is shown to the user.
+   * Sets the worker up with this model on another device. Resolves when the worker has rejoined the
+   * run; it must then agree with the others on the step. `reason` is shown to the user.
    */
   replace(model: Snapshot, reason: string): Promise<DeviceObjects>
 }

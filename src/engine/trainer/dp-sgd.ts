@@ -17,9 +17,9 @@ import type { Batch } from '../data/stored-images.ts'
  */
 export async function computeNoisyGradient(
   runner: ModelRunner,
-  at: Vector,
+  parameters: Vector,
   batch: Batch,
-  into: Vector,
+  output: Vector,
   {
     clip,
     deviation,
@@ -33,28 +33,33 @@ export async function computeNoisyGradient(
   },
 ): Promise<void> {
   const count = countExamples(runner.model, batch)
-  const sum = new Float32Array(into.size)
-  const sumOnGpu = into.gpu?.zerosLike()
-  for (let first = 0; first < count; first++) {
-    await runner.gradient(at, sliceBatch(runner.model, batch, { first, count: 1 }), into)
+  const sum = new Float32Array(output.size)
+  const sumOnGpu = output.gpu?.zerosLike()
+  for (let example = 0; example < count; example++) {
+    await runner.gradient(
+      parameters,
+      sliceBatch(runner.model, batch, { first: example, count: 1 }),
+      output,
+    )
+    // One gradient is computed even then, because the trainer reads a loss after every step.
     if (isNoiseOnly) break
     if (sumOnGpu) {
-      into.gpu?.addClippedTo(sumOnGpu, clip)
+      output.gpu?.addClippedTo(sumOnGpu, clip)
       continue
     }
-    const gradient = await into.read()
+    const gradient = await output.read()
     let squares = 0
     // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient
     // itself.
     for (let k = 0; k < gradient.length; k++) squares += gradient[k] * gradient[k]
-    const length = Math.sqrt(squares)
+    const norm = Math.sqrt(squares)
     // A gradient without a finite length would drown the noise, so it is left out.
-    const factor = Number.isFinite(length) ? Math.min(1, clip / length) : 0
+    const factor = Number.isFinite(norm) ? Math.min(1, clip / norm) : 0
     if (factor > 0) for (let k = 0; k < sum.length; k++) sum[k] += factor * gradient[k]
   }
-  const draw = createNormalSampler(random, deviation)
-  for (let k = 0; k < sum.length; k++) sum[k] = (sum[k] + draw()) / count
-  into.write(sum)
-  if (sumOnGpu) into.add(1 / count, sumOnGpu)
+  const drawNoise = createNormalSampler(random, deviation)
+  for (let k = 0; k < sum.length; k++) sum[k] = (sum[k] + drawNoise()) / count
+  output.write(sum)
+  if (sumOnGpu) output.add(1 / count, sumOnGpu)
   sumOnGpu?.dispose()
 }

@@ -6,12 +6,12 @@ export interface EvaluatedModels {
   size: number
 }
 
-/** The mean that a worker of this thread has kept last. */
+/** The most recent mean model of any worker in this thread. */
 let lastMean: WeakRef<Float32Array> | null = null
 
 /**
- * Returns an array with the same values that simulated workers can have in common: all have the
- * same mean, bit by bit.
+ * Returns the array of another simulated worker if it has the same values, and otherwise `mean`.
+ * All workers compute a bitwise equal mean, so they can share one copy and save memory.
  */
 function deduplicateMean(mean: Float32Array): Float32Array {
   const sharedMean = lastMean?.deref()
@@ -22,8 +22,8 @@ function deduplicateMean(mean: Float32Array): Float32Array {
 }
 
 /**
- * Measures how far a worker goes its own way: the cosine between its update and the mean update,
- * from one evaluation to the next. Keeps two models in memory.
+ * Measures a worker's drift: the cosine between its update and the mean update of all workers, from
+ * one evaluation to the next. Keeps two models in memory.
  */
 export class Drift {
   constructor(private previous: EvaluatedModels | null = null) {}
@@ -34,20 +34,20 @@ export class Drift {
   }
 
   /**
-   * Takes this worker's model and the mean over all `size` workers, which it keeps, so they must
-   * not be changed. Returns null if there is nothing to compare: at first, after the number of
-   * workers has changed, and if one of the updates is zero.
+   * Returns the cosine. Both arrays are kept for the next call, so they must not be changed.
+   * Returns null if there is nothing to compare: at first, after the number of workers has changed,
+   * and if one of the updates is zero.
    */
-  measure(own: Float32Array, mean: Float32Array, size: number): number | null {
+  measure(ownModel: Float32Array, meanModel: Float32Array, workerCount: number): number | null {
     const { previous } = this
-    this.previous = { own, mean: deduplicateMean(mean), size }
-    if (previous?.size !== size) return null
+    this.previous = { own: ownModel, mean: deduplicateMean(meanModel), size: workerCount }
+    if (previous?.size !== workerCount) return null
     let product = 0
     let ownSquared = 0
     let meanSquared = 0
-    for (let i = 0; i < own.length; i++) {
-      const update = own[i] - previous.own[i]
-      const meanUpdate = mean[i] - previous.mean[i]
+    for (let i = 0; i < ownModel.length; i++) {
+      const update = ownModel[i] - previous.own[i]
+      const meanUpdate = meanModel[i] - previous.mean[i]
       product += update * meanUpdate
       ownSquared += update * update
       meanSquared += meanUpdate * meanUpdate

@@ -12,9 +12,9 @@ import { beginSnapshot, flushStepReports } from './step-reports.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
 /**
- * All workers must call this after the same step.
- * @param limitsTraffic leaves out the averaged model if sending it would cost too much beside
- * training
+ * Evaluates the local and the averaged model. All workers must call this after the same step.
+ * @param limitsTraffic skips the averaged model if sending the models would cost too many bytes,
+ * compared with training
  */
 export async function evaluateWorker(
   parts: TrainerParts,
@@ -27,6 +27,7 @@ export async function evaluateWorker(
   await contexts.finishPendingMix()
 
   const startedMs = performance.now()
+  // Reads the model back, which throws if it has diverged.
   const finishSnapshot = beginSnapshot(parts, step)
   await finishSnapshot()
   const evaluation = await runEvaluator(parts, sentBytes)
@@ -52,13 +53,15 @@ function runEvaluator(
     calibration &&
     ((model: Vector) => calibration(model, { maxExamples: quickSizes?.calibrationImages }))
   if (quickSizes) {
-    // Checking the sum of the trackers would double its bytes.
+    // In gradient tracking, an evaluation also averages the `correction` vectors to check that they
+    // sum to zero. That would double the bytes of a quick evaluation, so it is left out.
     const withoutTrackerCheck = { ...algorithm, correction: undefined }
-    // Secure aggregation has a number format of its own.
-    const isApproximate = getRunBehavior(config).evaluatesCheaply && !hasSecureAggregation(config)
+    // Models can be sent as float16, except with secure aggregation, which has its own number
+    // format.
+    const sendsFloat16 = getRunBehavior(config).evaluatesCheaply && !hasSecureAggregation(config)
     return evaluator
       .limitExamples(quickSizes)
-      .evaluate(withoutTrackerCheck, communicator, { calibrate, isApproximate })
+      .evaluate(withoutTrackerCheck, communicator, { calibrate, isApproximate: sendsFloat16 })
   }
   const isFinal = progress.step >= config.steps
   const batches = isFinal ? options.fineTuningBatches?.() : undefined

@@ -1,6 +1,9 @@
 /*
  * The vectors that an evaluation copies from the device and averages, and what they say about how
- * far the workers agree.
+ * far the workers agree. Two kinds of algorithms have an *invariant*, a vector whose sum over the
+ * workers must stay zero. In gradient tracking it is the *correction*: the tracker minus the last
+ * gradient. In compressed gossip it is the *pull*: the step toward the neighbors' public copies of
+ * their models.
  */
 
 import type { Algorithm } from '../algorithms/types.ts'
@@ -14,21 +17,21 @@ import { asEvaluationArray } from './evaluation-average.ts'
 import type { ScoringParts } from './scoring.ts'
 
 /**
- * What an evaluation compares: this worker's vectors on the host, and copies of them that are
- * averaged over all workers.
+ * What an evaluation compares: this worker's vectors in main memory (`own`), and copies of them
+ * that are averaged over all workers in place (`mean`).
  */
 export interface EvaluatedVectors {
-  /**
-   * `correction` is the gradient tracker minus the last gradient. `pull` is a sketch of the gossip
-   * step in compressed gossip, and otherwise empty. Both must sum to zero over the workers.
-   */
+  /** `state` has BatchNorm's statistics. `pull` is the result of `sketchPull`, or empty. */
   own: {
     model: Float32Array
     state: Float32Array | null
     correction: Float32Array | null
     pull: number[]
   }
-  /** `point` is the evaluation point, null if that is the model itself */
+  /**
+   * `point` has the parameters at which the algorithm wants to be tested; null if that is the
+   * model.
+   */
   mean: {
     model: RoundArray
     point: RoundArray | null
@@ -42,6 +45,13 @@ export interface VectorParts extends Pick<ScoringParts, 'runner' | 'test'> {
   samplesInvariants?: boolean
 }
 
+/** The distance between the entries of a vector that are sampled. */
+const SAMPLE_STRIDE = 101
+/** The number of strided sums in the sketch of a pull. */
+const SKETCH_SUMS = 7
+/** The share of the model's squared norm that is added to the pull's, as a floor for rounding errors. */
+const ROUNDING_FLOOR = 1e-4
+
 export async function readEvaluatedVectors(
   parts: VectorParts,
   algorithm: Algorithm,
@@ -49,26 +59,26 @@ export async function readEvaluatedVectors(
   const { state } = parts.runner
   const own = { model: await algorithm.model.read(), state: state && (await state.read()) }
   const writeAndRead = (
-    write: (into: Vector) => void,
+    write: (output: Vector) => void,
     read: (vector: Vector) => Promise<Float32Array>,
   ) =>
     borrowVector(parts, (vector) => {
       write(vector)
       return read(vector)
     })
-  const point = algorithm.evaluationPoint
+  const evaluationPoint = algorithm.evaluationPoint
     ? await writeAndRead(
-        (into) => algorithm.evaluationPoint?.(into),
+        (output) => algorithm.evaluationPoint?.(output),
         (vector) => vector.read(),
       )
     : null
-  // Invariants hold for each entry, so a large model checks only some. All corrections would double
-  // what an evaluation sends.
-  const stride = parts.samplesInvariants || own.model.length > LARGE_MODEL_SIZE ? 101 : 1
+  // An invariant holds for each entry, so a sample of the entries is enough. Sending the whole
+  // correction would double the bytes of an evaluation.
+  const stride = parts.samplesInvariants || own.model.length > LARGE_MODEL_SIZE ? SAMPLE_STRIDE : 1
   const readSample = (vector: Vector) =>
     stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read()
   const correction = algorithm.correction
-    ? await writeAndRead((into) => algorithm.correction?.(into), readSample)
+    ? await writeAndRead((output) => algorithm.correction?.(output), readSample)
     : null
   const pull =
     algorithm.writeCopiesPull && (await writeAndRead(algorithm.writeCopiesPull, readSample))
@@ -82,7 +92,7 @@ export async function readEvaluatedVectors(
     },
     mean: {
       model: asEvaluationArray(own.model.slice()),
-      point: point && asEvaluationArray(point),
+      point: evaluationPoint && asEvaluationArray(evaluationPoint),
       state: own.state && asEvaluationArray(own.state.slice()),
       correction: correction && asEvaluationArray(correction.slice()),
     },
@@ -90,16 +100,16 @@ export async function readEvaluatedVectors(
 }
 
 /**
- * Returns the vector's norm, with a floor for rounding errors, and seven strided sums of its
- * values. If the workers' vectors sum to zero, so do these.
+ * Returns the pull's norm, followed by strided sums of its values. If the workers' pulls sum to
+ * zero, so does each of these sums.
  */
 function sketchPull(pull: Float32Array, model: Float32Array): number[] {
-  const sums = new Array<number>(7).fill(0)
+  const sums = new Array<number>(SKETCH_SUMS).fill(0)
   for (let k = 0; k < pull.length; k++) sums[k % sums.length] += pull[k]
-  return [Math.sqrt(squaredNorm(pull) + 1e-4 * squaredNorm(model)), ...sums]
+  return [Math.sqrt(squaredNorm(pull) + ROUNDING_FLOOR * squaredNorm(model)), ...sums]
 }
 
-/** What each worker adds to the sums from which `measureConsensus` follows. */
+/** Returns this worker's terms. `measureConsensus` needs their means over all workers. */
 export const listConsensusTerms = ({ own, mean }: EvaluatedVectors) => ({
   squaredDistance: [squaredDistance(own.model, mean.model.values)],
   squaredCorrection: [own.correction ? squaredNorm(own.correction) : 0],
@@ -107,15 +117,16 @@ export const listConsensusTerms = ({ own, mean }: EvaluatedVectors) => ({
 })
 
 /**
- * How far models, statistics, trackers and public copies are from what they should be together.
- * @param means of `listConsensusTerms`
+ * Measures how far the workers' models and statistics differ, and how far the invariants are from
+ * zero.
+ * @param means the means of `listConsensusTerms` over all workers
  */
 export function measureConsensus(
   { own, mean }: EvaluatedVectors,
   means: Record<keyof ReturnType<typeof listConsensusTerms>, Float32Array>,
 ) {
-  const pullSize = means.pull[0]
-  const pull = means.pull.subarray(1)
+  const meanPullNorm = means.pull[0]
+  const meanPullSums = means.pull.subarray(1)
   return {
     consensusDistance: Math.sqrt(means.squaredDistance[0]),
     stateError:
@@ -127,7 +138,8 @@ export function measureConsensus(
     trackerError:
       mean.correction &&
       divideOrZero(euclideanNorm(mean.correction.values), Math.sqrt(means.squaredCorrection[0])),
-    copiesError: pull.length > 0 ? divideOrZero(euclideanNorm(pull), pullSize) : null,
+    copiesError:
+      meanPullSums.length > 0 ? divideOrZero(euclideanNorm(meanPullSums), meanPullNorm) : null,
   }
 }
 
@@ -135,14 +147,15 @@ export function measureConsensus(
 const lastBorrowings = new WeakMap<Examples, Promise<unknown>>()
 
 /**
- * Lends a vector of zeros, after everything else with the same test images. Simulated workers share
- * those and evaluate at the same time, so all would need another vector at once.
+ * Lends a temporary vector of zeros to `work`. Simulated workers evaluate at the same time, and a
+ * vector for each would take much memory. So they queue, and the test set that they share
+ * identifies the queue.
  */
 export function borrowVector<T>(
   { runner, test }: VectorParts,
   work: (vector: Vector) => Promise<T>,
 ): Promise<T> {
-  const done = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {
+  const result = (lastBorrowings.get(test) ?? Promise.resolve()).then(async () => {
     const vector = runner.space.zeros()
     try {
       return await work(vector)
@@ -150,6 +163,6 @@ export function borrowVector<T>(
       vector.dispose()
     }
   })
-  lastBorrowings.set(test, done.catch(logIgnored('run', 'an evaluation')))
-  return done
+  lastBorrowings.set(test, result.catch(logIgnored('run', 'an evaluation')))
+  return result
 }

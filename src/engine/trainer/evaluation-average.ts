@@ -10,12 +10,15 @@ export const asEvaluationArray = (values: Float32Array): RoundArray => ({
 
 /** Evaluations may send this share of the training bytes. */
 const MAX_EVALUATION_TRAFFIC_SHARE = 0.1
-/** Bytes that each worker sends for every value of a mean (p2p/exchange/slices.ts). */
+/**
+ * Estimates the bytes that each worker sends for one value of a mean. With more workers, the
+ * all-reduce has more stages (p2p/exchange/slices.ts).
+ */
 function estimateBytesPerValue(workers: number): number {
-  let hops = 4
-  if (workers <= 64) hops = 3
-  if (workers <= 8) hops = 2
-  return (hops * 4 * (workers - 1)) / workers
+  let transfersPerValue = 4
+  if (workers <= 64) transfersPerValue = 3
+  if (workers <= 8) transfersPerValue = 2
+  return (transfersPerValue * Float32Array.BYTES_PER_ELEMENT * (workers - 1)) / workers
 }
 
 /** Number of bytes of each vector's sha256 that workers compare. */
@@ -24,14 +27,16 @@ const FINGERPRINT_BYTES = 8
 /**
  * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like
  * models after a global average, are not sent. To find them, workers average a few bytes of each
- * array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2. Resolves with false,
- * without averaging, if evaluations would send too much; all workers decide by the mean of what
- * they have `sent`.
+ * array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2.
+ *
+ * Resolves with false, without averaging, if evaluations would exceed their share of the traffic.
+ * All workers reach the same decision, because it uses the mean of their `sentBytes`. Null means no
+ * limit.
  */
 export async function averageWhatDiffers(
   arrays: RoundArray[],
   communicator: Communicator,
-  sent: SentBytes | null,
+  sentBytes: SentBytes | null,
 ): Promise<boolean> {
   const { size } = communicator
   const fingerprints = arrays.flatMap(({ values }) => [
@@ -40,31 +45,38 @@ export async function averageWhatDiffers(
       FINGERPRINT_BYTES,
     ),
   ])
-  const sharedNumbers = Float32Array.from([
+  const summary = Float32Array.from([
     ...fingerprints,
     ...fingerprints.map((byte) => byte * byte),
-    sent?.payload ?? 0,
-    sent?.control ?? 0,
+    sentBytes?.payload ?? 0,
+    sentBytes?.control ?? 0,
   ])
-  await communicator.average([asEvaluationArray(sharedNumbers)])
+  await communicator.average([asEvaluationArray(summary)])
   // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them
   // exactly.
-  const sums = Array.from(sharedNumbers, (mean) => Math.round(mean * size))
-  const isSame = fingerprints.map(
+  const sums = Array.from(summary, (mean) => Math.round(mean * size))
+  const isByteSame = fingerprints.map(
     (_, i) => size * sums[fingerprints.length + i] === sums[i] * sums[i],
   )
   const differingArrays = arrays.filter(
-    (_, a) => !isSame.slice(a * FINGERPRINT_BYTES, (a + 1) * FINGERPRINT_BYTES).every(Boolean),
+    (_, arrayIndex) =>
+      !isByteSame
+        .slice(arrayIndex * FINGERPRINT_BYTES, (arrayIndex + 1) * FINGERPRINT_BYTES)
+        .every(Boolean),
   )
   if (differingArrays.length === 0) return true
-  const [payload, control] = sharedNumbers.subarray(2 * fingerprints.length)
-  // The last evaluation always sends its models, so its bytes are counted in advance: hence the
-  // factor 2.
+  const [meanPayloadBytes, meanControlBytes] = summary.subarray(2 * fingerprints.length)
+  // The factor 2 reserves the bytes of the final evaluation, which always sends its models.
   const expectedBytes =
     2 *
     estimateBytesPerValue(size) *
     differingArrays.reduce((sum, { values }) => sum + values.length, 0)
-  if (sent && control + expectedBytes > MAX_EVALUATION_TRAFFIC_SHARE * payload) return false
+  // Earlier evaluations are counted among the control bytes, and training among the payload.
+  if (
+    sentBytes &&
+    meanControlBytes + expectedBytes > MAX_EVALUATION_TRAFFIC_SHARE * meanPayloadBytes
+  )
+    return false
   await communicator.average(differingArrays)
   return true
 }

@@ -89,7 +89,7 @@ async function evaluated(
         table,
         classes: CLASSES,
         strip,
-        start,
+        initialModel: start,
         maxLocalExamples: mostAlone,
         splitsLocalTests,
         maxSplitExamples,

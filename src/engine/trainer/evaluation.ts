@@ -1,6 +1,7 @@
 /*
- * Every worker tests its local model, and all together test the averaged model (joint-test.ts). The
- * *strip* is a few test images whose single predictions the dashboard shows.
+ * Evaluates a run: every worker tests its *local* model, and all together test the *averaged* model
+ * (joint-test.ts). A model's *state* is BatchNorm's statistics, and *calibration* measures them
+ * again. The *strip* is a few test images whose single predictions the dashboard shows.
  */
 
 import type { Algorithm } from '../algorithms/types.ts'
@@ -39,7 +40,7 @@ export interface JointEvaluation {
     EvaluationEvent,
     'type' | 'rank' | 'step' | 'epoch' | 'payloadBytes' | 'framingBytes' | 'seconds'
   >
-  /** null for regression, and for text, where a token says nothing about an author */
+  /** null unless the model is a classifier */
   predictions: JointPredictions | null
   /** null when the averaged model was not evaluated */
   averaged: {
@@ -54,36 +55,47 @@ export interface JointEvaluation {
 
 /** Fine-tunes, tests the result, and leaves the worker as it was. */
 export type FineTuning = <T extends object>(
-  test: (runner: ModelRunner, at: Vector) => Promise<T>,
+  test: (runner: ModelRunner, parameters: Vector) => Promise<T>,
 ) => Promise<T & { tuned: Snapshot }>
 
 export interface EvaluatorParts extends JointTestParts {
-  /** whether all workers always have the same model, so that none tests it alone */
-  isCommon?: boolean
-  /** whether a calibration is only for the averaged model */
+  /**
+   * Whether all workers always have the same model. The test of the averaged model then suffices.
+   */
+  hasCommonModel?: boolean
+  /**
+   * Whether the local model keeps its own statistics when those of the averaged model are
+   * calibrated.
+   */
   keepsOwnState?: boolean
   /** on how many of the first test images a worker tests its local model; absent: on all */
   maxLocalExamples?: number
-  /** whether it takes its part of the test images instead, extended to at least that many */
+  /**
+   * Whether each worker tests its local model on a different part of the test set. A part is
+   * extended to at least `maxLocalExamples`.
+   */
   splitsLocalTests?: boolean
-  /** the most examples of all these parts together. Each worker takes the first ones of its part */
+  /**
+   * With `splitsLocalTests`: the most examples of all parts together. Each worker takes the first
+   * ones of its part.
+   */
   maxSplitExamples?: number
   /**
-   * this worker's distribution: its examples of each class, and with feature skew the test images
-   * as it would see them; or a test split of its own
+   * This worker's data distribution, for the personalized accuracy. `counts`: its training examples
+   * of each class. `test`: the test images with its feature skew. `split`: a test set of its own.
    */
   local?: { counts: readonly number[]; test?: Examples; split?: Examples }
   /** the model with which the run began, from which distances are measured; absent: they are not */
-  start?: Float32Array
+  initialModel?: Float32Array
   /** from a saved worker: the models of its last evaluation */
-  evaluated?: EvaluatedModels | null
-  /** with parameter groups: what this worker has beside the shared tensors */
+  lastEvaluatedModels?: EvaluatedModels | null
+  /** The tensors that this worker never sends, if it has any. */
   personal?: Pick<PersonalTensors, 'completeModel'>
   /**
    * Returns weights as in `TrainedModel`. By default, they are the parameters followed by the
    * state.
    */
-  toFileWeights?(whole: Snapshot): Float32Array
+  toFileWeights?(fullModel: Snapshot): Float32Array
 }
 
 interface EvaluationOptions {
@@ -97,7 +109,7 @@ interface EvaluationOptions {
    * and keep them.
    */
   calibrate?(parameters: Vector): Promise<void>
-  /** Applied to the local model before it is tested. */
+  /** Fine-tunes the local model before it is tested. */
   fineTune?: FineTuning
   /** Whether the models are sent as float16. */
   isApproximate?: boolean
@@ -110,16 +122,16 @@ type LocalResult = Awaited<ReturnType<Evaluator['testLocalModel']>>
 
 export class Evaluator {
   private readonly parts: EvaluatorParts
-  private readonly classifies: boolean
+  private readonly isClassifier: boolean
 
   constructor(
     parts: EvaluatorParts,
-    private readonly drift = new Drift(parts.evaluated),
+    private readonly drift = new Drift(parts.lastEvaluatedModels),
   ) {
     const { model } = parts.runner
-    // Of text, no single predictions are reported.
+    // A text model (more than one prediction per example) has no strip.
     this.parts = model.positions > 1 ? { ...parts, strip: [] } : parts
-    this.classifies = isClassifier(model)
+    this.isClassifier = isClassifier(model)
   }
 
   /** Returns an evaluator for a part of the test examples, which begins with those of the strip. */
@@ -138,7 +150,7 @@ export class Evaluator {
   }
 
   /** The models at the last evaluation of the averaged model. */
-  get evaluated(): EvaluatedModels | null {
+  get lastEvaluatedModels(): EvaluatedModels | null {
     return this.drift.last
   }
 
@@ -149,12 +161,14 @@ export class Evaluator {
     options: EvaluationOptions = {},
   ): Promise<JointEvaluation> {
     const { sentBytes = null, calibrate, fineTune, isApproximate } = options
-    const { isCommon, start } = this.parts
-    const testsLocalModel = !isCommon || communicator.size === 1
+    const { hasCommonModel, initialModel } = this.parts
+    const testsLocalModel = !hasCommonModel || communicator.size === 1
     const testLocalModel = () => this.testLocalModel(algorithm.model, communicator, fineTune)
     const vectors = await readEvaluatedVectors(this.parts, algorithm)
     const { own, mean } = vectors
-    const distanceFromStart = start ? Math.sqrt(squaredDistance(own.model, start)) : null
+    const distanceFromStart = initialModel
+      ? Math.sqrt(squaredDistance(own.model, initialModel))
+      : null
 
     for (const model of [mean.model, mean.point]) if (model) model.isApproximate = isApproximate
     const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter(
@@ -169,24 +183,27 @@ export class Evaluator {
       const { scores, predictions } = await testLocalModel()
       return {
         scores: { ...scores, ...nullAveragedScores, distanceFromStart },
-        predictions: this.classifies
+        predictions: this.isClassifier
           ? { ...predictions, averagedConfusion: null, averagedStrip: null }
           : null,
         averaged: null,
       }
     }
-    // This changes the statistics with which the local model is tested too.
+    // Calibration comes first, because the local model is tested with the new statistics too.
     if (calibrate) await this.calibrate(vectors, calibrate)
 
     // The average over a single worker is its local model, so one test serves for both.
-    const soleResult = communicator.size === 1 ? await testLocalModel() : null
-    const knownScore = mean.point || soleResult?.tuned ? undefined : soleResult?.fullTestScore
+    const singleWorkerResult = communicator.size === 1 ? await testLocalModel() : null
+    // That holds only if the very same parameters are tested: no evaluation point, and no
+    // fine-tuning.
+    const knownScore =
+      mean.point || singleWorkerResult?.tuned ? undefined : singleWorkerResult?.fullTestScore
     const averagedResult = await testAveraged(this.parts, vectors, communicator, knownScore)
-    if (this.classifies)
+    if (this.isClassifier)
       options.onAveragedAccuracy?.(computeMetrics(this.parts, averagedResult.score).accuracy)
-    const localResult = soleResult ?? (testsLocalModel ? await testLocalModel() : null)
+    const localResult = singleWorkerResult ?? (testsLocalModel ? await testLocalModel() : null)
 
-    const { scores, ...others } = await this.combineResults(
+    const { scores, ...predictionsAndModels } = await this.combineResults(
       vectors,
       communicator,
       averagedResult,
@@ -199,7 +216,7 @@ export class Evaluator {
         distanceFromStart,
         ...(await testClients(this.parts, algorithm.model, communicator)),
       },
-      ...others,
+      ...predictionsAndModels,
     }
   }
 
@@ -220,21 +237,28 @@ export class Evaluator {
     return selectExamples(test, positions)
   }
 
-  /** The examples for the local model. `partSize` is 0 unless the workers split the test set. */
+  /**
+   * Returns the range of test examples for the local model. `partSize` is 0 unless the workers
+   * split the test set.
+   */
   private findLocalRange({ rank, size }: Communicator) {
-    const { test, splitsLocalTests, testIsOwn, maxLocalExamples, maxSplitExamples } = this.parts
+    const { test, splitsLocalTests, hasOwnTestSet, maxLocalExamples, maxSplitExamples } = this.parts
     const total = test.labels.length
-    const isSplit = splitsLocalTests && !testIsOwn
+    const isSplit = splitsLocalTests && !hasOwnTestSet
     const [first, end] = isSplit ? findTestRange(total, rank, size) : [0, 0]
     const partSize = end - first
     const sampleSize = Math.min(partSize, Math.ceil((maxSplitExamples ?? total) / size))
     return { first, partSize, count: Math.max(sampleSize, maxLocalExamples ?? total) }
   }
 
-  /** Lets the local model be compared with the averaged one if it has seen only a sample of its part. */
+  /**
+   * Returns the averaged model's accuracy on the sample on which the local model was tested, so
+   * that the two can be compared. Null unless that was a sample of this worker's part of the test
+   * set.
+   */
   private scoreAveragedOnSample(communicator: Communicator, { ownPredictions }: AveragedResult) {
     const { first, count, partSize } = this.findLocalRange(communicator)
-    if (!this.classifies || this.parts.firstTestsAll || count >= partSize) return null
+    if (!this.isClassifier || this.parts.firstWorkerTestsAlone || count >= partSize) return null
     const labels = this.parts.test.labels.subarray(first, first + count)
     const correctCount = labels.filter((label, index) => label === ownPredictions[index]).length
     return correctCount / count
@@ -243,7 +267,7 @@ export class Evaluator {
   private async testModel(model: Vector, runner: ModelRunner, examples: Examples) {
     const parts = { ...this.parts, runner }
     const { test, local, strip, classes, maxLocalExamples = test.labels.length } = parts
-    const isWhole = examples === test
+    const isWholeTestSet = examples === test
     const score = await scoreModel(parts, model, 0, examples.labels.length, examples)
     const skewedCount = Math.min(maxLocalExamples, test.labels.length)
     const skewedScore = local?.test
@@ -252,7 +276,7 @@ export class Evaluator {
     const splitScore =
       local?.split && (await scoreModel(parts, model, 0, local.split.labels.length, local.split))
     let personalizedAccuracy: number | null = null
-    if (local && this.classifies) {
+    if (local && this.isClassifier) {
       personalizedAccuracy = splitScore
         ? computeMetrics(parts, splitScore).accuracy
         : reweightAccuracy(
@@ -261,12 +285,12 @@ export class Evaluator {
             local.counts,
           )
     }
-    // The images of the strip may not be among these.
-    const stripScore = isWhole
+    // A part of the test set may lack the strip's images, which are then tested separately.
+    const stripScore = isWholeTestSet
       ? selectPredictions(score, strip)
       : await scoreModel(parts, model, 0, strip.length, selectExamples(test, strip))
     return {
-      fullTestScore: isWhole ? score : undefined,
+      fullTestScore: isWholeTestSet ? score : undefined,
       scores: { ...computeMetrics(parts, score), personalizedAccuracy },
       predictions: {
         confusion: score.confusion,
@@ -281,7 +305,8 @@ export class Evaluator {
     calibrate: (parameters: Vector) => Promise<void>,
   ): Promise<void> {
     const { space, state } = this.parts.runner
-    // A calibration waits for all workers, so it cannot take turns with them for this vector.
+    // `borrowVector` would deadlock here: simulated workers queue for it, but a calibration needs
+    // all of them at once.
     const parameters = space.zeros()
     try {
       parameters.write((mean.point ?? mean.model).values)
@@ -289,13 +314,16 @@ export class Evaluator {
     } finally {
       parameters.dispose()
     }
-    const common = (await state?.read()) ?? null
-    mean.state = common && asEvaluationArray(common)
+    const calibratedState = (await state?.read()) ?? null
+    mean.state = calibratedState && asEvaluationArray(calibratedState)
     if (this.parts.keepsOwnState && own.state) state?.write(own.state)
-    else own.state = common
+    else own.state = calibratedState
   }
 
-  /** The averaged model's results stand for the local model's too, if that was not tested. */
+  /**
+   * Combines the results of both models. If the local model was not tested, it gets those of the
+   * averaged one.
+   */
   private async combineResults(
     { own, mean }: EvaluatedVectors,
     communicator: Communicator,
@@ -313,14 +341,14 @@ export class Evaluator {
         averagedClassAccuracy: metrics.classAccuracy,
         averagedLoss: metrics.loss,
         averagedBalancedAccuracy: metrics.balancedAccuracy,
-        classSupport: this.classifies ? countSupport(confusion, this.parts.classes) : null,
+        classSupport: this.isClassifier ? countSupport(confusion, this.parts.classes) : null,
         averagedR2: metrics.r2,
         averagedRmse: metrics.rmse,
         averagedMae: metrics.mae,
         ...agreement,
         drift: this.drift.measure(own.model, mean.model.values, communicator.size),
       },
-      predictions: this.classifies
+      predictions: this.isClassifier
         ? {
             ...(localResult?.predictions ?? { confusion, strip }),
             averagedConfusion: confusion,
@@ -348,8 +376,10 @@ export class Evaluator {
     return this.parts.personal?.completeModel({ parameters, state }) ?? { parameters, state }
   }
 
-  private toFileWeights(whole: Snapshot): Float32Array {
-    return this.parts.toFileWeights?.(whole) ?? joinWeights(whole.parameters, whole.state)
+  private toFileWeights(fullModel: Snapshot): Float32Array {
+    return (
+      this.parts.toFileWeights?.(fullModel) ?? joinWeights(fullModel.parameters, fullModel.state)
+    )
   }
 }
 

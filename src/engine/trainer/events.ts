@@ -1,7 +1,8 @@
 /*
  * Everything that workers report while they train. Charts, files and summaries consist of these
- * events. Their fields are stored, so old names stay: `rank` is always the number of the worker,
- * which never changes during a run. A `view` is a new roster, and `members` is its length.
+ * events. Their keys are stored in files, and some are easy to misread: `rank` is always the number
+ * of the worker, which never changes during a run. A `view` is a new version of the *roster*, the
+ * list of the workers that train now. A *frame* is a message on the wire.
  */
 
 import { z } from 'zod'
@@ -11,25 +12,25 @@ import { type PayloadKind, payloadKinds } from '../base/message.ts'
  * A number that can be missing. JSON has neither NaN nor infinity, so both are written as null, and
  * null is read as NaN.
  */
-export const measured = z
+export const numberOrNaN = z
   .number()
   .nullable()
   .transform((value) => value ?? Number.NaN)
 
-const text = z.string().max(2_000)
+const shortText = z.string().max(2_000)
 const count = z.int().min(0)
-const someCount = count.nullable()
-const number = z.number().nullable()
+const countOrNull = count.nullable()
+const numberOrNull = z.number().nullable()
 /** accuracy of each class, from 0 to 1 */
-const accuracies = z.array(measured).max(1_000)
+const accuracies = z.array(numberOrNaN).max(1_000)
 /** Payload bytes by kind of vector. */
-const byKind = z.object(
+const payloadByKindSchema = z.object(
   Object.fromEntries(payloadKinds.map((kind) => [kind, count])) as Record<
     PayloadKind,
     typeof count
   >,
 )
-export type PayloadByKind = z.output<typeof byKind>
+export type PayloadByKind = z.output<typeof payloadByKindSchema>
 
 // Fields with a default are missing in files that the first releases have written. Fields that are
 // not known here are ignored: newer ones write more.
@@ -48,42 +49,42 @@ export const stepEvent = z.object({
   /** gradient steps done, 1-based */
   step: count,
   /** number of passes over this worker's shard so far */
-  epoch: measured,
+  epoch: numberOrNaN,
   /** mini-batch cross-entropy in nats, without weight decay */
-  loss: measured,
-  learningRate: measured,
+  loss: numberOrNaN,
+  learningRate: numberOrNaN,
   /** time for the gradient and vector algebra of this step */
-  computeMs: measured,
-  /** time for the exchange: the sum of the three below */
-  exchangeMs: measured,
+  computeMs: numberOrNaN,
+  /** time for the exchange: the sum of `encodeMs`, `sendMs` and `waitMs` */
+  exchangeMs: numberOrNaN,
   /** encoding and decoding frames, and adding up vectors */
-  encodeMs: measured.default(Number.NaN),
+  encodeMs: numberOrNaN.default(Number.NaN),
   /** two parts of `encodeMs`: decoding the others' frames, and checking and adding up vectors */
-  decodeMs: measured.default(Number.NaN),
-  mixMs: measured.default(Number.NaN),
+  decodeMs: numberOrNaN.default(Number.NaN),
+  mixMs: numberOrNaN.default(Number.NaN),
   /** handing frames to the transport */
-  sendMs: measured.default(Number.NaN),
+  sendMs: numberOrNaN.default(Number.NaN),
   /** waiting for the others' frames */
-  waitMs: measured.default(Number.NaN),
+  waitMs: numberOrNaN.default(Number.NaN),
   /**
    * the worker whose frame ended the last wait; null if this one has never waited, and in files
    * that lack it
    */
-  waitedFor: someCount.default(null),
+  waitedFor: countOrNull.default(null),
   /**
-   * how long this worker has waited for that one since the start, including evaluations; null
-   * before any wait
+   * how long this worker has waited for the worker `waitedFor` since the start, including
+   * evaluations; null before any wait
    */
-  waitedForMs: number.default(null),
+  waitedForMs: numberOrNull.default(null),
   /** bytes that this worker has sent so far */
   payloadBytes: count,
   framingBytes: count,
   /** the kinds add up to `payloadBytes` */
-  payloadByKind: byKind,
+  payloadByKind: payloadByKindSchema,
   /** only in the first step, so that a warning about the copy need not wait for the end */
   datasetCopy: datasetCopy.optional(),
   /** time since the run started on this worker */
-  seconds: measured,
+  seconds: numberOrNaN,
 })
 export type StepEvent = z.output<typeof stepEvent>
 
@@ -94,100 +95,101 @@ export const evaluationEvent = z.object({
   type: z.literal('evaluation'),
   rank: count,
   step: count,
-  epoch: measured,
+  epoch: numberOrNaN,
   /**
    * test accuracy (from 0 to 1) and mean cross-entropy of the local model; for regression,
    * R² but at least 0, and the mean loss
    */
-  accuracy: measured,
-  loss: measured,
+  accuracy: numberOrNaN,
+  loss: numberOrNaN,
   /**
    * The same for the averaged model, with the same numbers on every worker. All fields about it are
    * null if it was not evaluated (config.evaluateAveraged).
    */
-  averagedAccuracy: number,
-  averagedLoss: number,
+  averagedAccuracy: numberOrNull,
+  averagedLoss: numberOrNull,
   /** accuracy of this worker's local model for each class */
   classAccuracy: accuracies,
   averagedClassAccuracy: accuracies.nullable(),
   /**
    * sqrt(mean_i ||x_i - mean x||^2) over all workers; null if the averaged model was not evaluated
    */
-  consensusDistance: number,
+  consensusDistance: numberOrNull,
   /**
    * Cosine between this worker's update and the mean update since the averaged model was last
    * evaluated. Null at first, after a worker was lost, without an update, and if the averaged model
    * was not evaluated.
    */
-  drift: number.default(null),
+  drift: numberOrNull.default(null),
   /**
    * ||mean_i r_i|| / sqrt(mean_i ||r_i||^2), where r is the vector whose sum over the workers gradient tracking keeps at zero (tracker minus
    * last gradient). It is 0 except for rounding as long as the mean of the trackers equals that of
    * the gradients. Null for algorithms without trackers, and if the averaged model was not
    * evaluated.
    */
-  trackerError: number.default(null),
+  trackerError: numberOrNull.default(null),
   /**
-   * The same for the pulls of public copies on a fixed graph, from a sketch of them. Null without
-   * such copies.
+   * The same ratio for compressed gossip, where r is the step toward the neighbors' public copies
+   * of their models. It is estimated from a sketch. Null without such copies, or if the graph
+   * changes.
    */
-  copiesError: number.default(null),
+  copiesError: numberOrNull.default(null),
   /**
-   * How far this worker's frozen statistics are from their mean, relative to that. Null unless all
-   * must have the same.
+   * The relative distance of this worker's frozen BatchNorm statistics from the mean over all
+   * workers. Null unless all workers must have the same statistics.
    */
-  stateError: number.default(null),
+  stateError: numberOrNull.default(null),
   /**
    * On how many examples this worker's local model and the averaged one were tested; null in older
    * files.
    */
-  examples: someCount.default(null),
-  averagedExamples: someCount.default(null),
+  examples: countOrNull.default(null),
+  averagedExamples: countOrNull.default(null),
   /**
    * The accuracy of the averaged model on the examples on which this worker's local model was tested.
    * Null unless the local models were tested on a sample of their parts of the test set.
    */
-  averagedAccuracyOnSample: number.default(null),
+  averagedAccuracyOnSample: numberOrNull.default(null),
   /**
-   * How far this worker's model is from the mean of all models, whose root mean square is
-   * `consensusDistance`. Null if that was not evaluated.
+   * The distance of this worker's model from the averaged model; null if that was not evaluated.
+   * `consensusDistance` is the root mean square of these distances.
    */
-  distanceToMean: number.default(null),
+  distanceToMean: numberOrNull.default(null),
   /**
-   * How far it is from the model with which the run began. Null if this worker does not know that
-   * one.
+   * The distance of this worker's model from the initial model. Null if this worker does not know
+   * the initial model.
    */
-  distanceFromStart: number.default(null),
+  distanceFromStart: numberOrNull.default(null),
   /**
-   * Accuracy of the common model on the own images of some clients: what a tenth, half and nine
-   * tenths of them do not exceed. Null without clients.
+   * With simulated clients: the 10th, 50th and 90th percentile of the global model's accuracy on a
+   * client's own images, over a sample of clients. Otherwise null.
    */
-  clientsLow: number.default(null),
-  clientsMedian: number.default(null),
-  clientsHigh: number.default(null),
+  clientsLow: numberOrNull.default(null),
+  clientsMedian: numberOrNull.default(null),
+  clientsHigh: numberOrNull.default(null),
   /** For classification: the mean recall of the classes that the test set has. */
-  balancedAccuracy: number.default(null),
-  averagedBalancedAccuracy: number.default(null),
+  balancedAccuracy: numberOrNull.default(null),
+  averagedBalancedAccuracy: numberOrNull.default(null),
   /** on how many examples of each class the averaged model was tested */
   classSupport: z.array(count).max(1_000).nullable().default(null),
   /**
    * For regression: R², which can be negative, and the root mean square and mean absolute errors in
    * the target's own unit.
    */
-  r2: number.default(null),
-  rmse: number.default(null),
-  mae: number.default(null),
-  averagedR2: number.default(null),
-  averagedRmse: number.default(null),
-  averagedMae: number.default(null),
+  r2: numberOrNull.default(null),
+  rmse: numberOrNull.default(null),
+  mae: numberOrNull.default(null),
+  averagedR2: numberOrNull.default(null),
+  averagedRmse: numberOrNull.default(null),
+  averagedMae: numberOrNull.default(null),
   /**
    * For classification: accuracy of the local model on this worker's distribution, with its class
    * frequencies and feature skew.
    */
-  personalizedAccuracy: number.default(null),
+  personalizedAccuracy: numberOrNull.default(null),
   payloadBytes: count,
   framingBytes: count,
-  seconds: measured,
+  seconds: numberOrNaN,
 })
 export type EvaluationEvent = z.output<typeof evaluationEvent>
 
@@ -195,8 +197,8 @@ export type EvaluationEvent = z.output<typeof evaluationEvent>
 const sketch = z.string().regex(/^[A-Za-z0-9+/]{683}=$/)
 
 /**
- * Count sketches, now and then: of the model before this step's round, and of the mean gradient and
- * direction of the last ten steps.
+ * Count sketches (small random projections), sent at some steps: of the model before this step's
+ * exchange, and of the mean gradient and update direction of the last ten steps.
  */
 const sketchEvent = z.object({
   type: z.literal('sketch'),
@@ -215,13 +217,13 @@ const viewEvent = z.object({
   step: count,
   view: count,
   members: count,
-  message: text,
+  message: shortText,
 })
 export type ViewEvent = z.output<typeof viewEvent>
 
 /**
- * This worker did not mix what another one sent, because it cannot be right. Reported at the 1st,
- * 10th, 100th, ... time for each sender and reason.
+ * This worker discarded another worker's vector, because its values were implausible. Reported at
+ * the 1st, 10th, 100th, ... time for each sender and reason.
  */
 const refusedEvent = z.object({
   type: z.literal('refused'),
@@ -237,8 +239,8 @@ const refusedEvent = z.object({
 export type RefusedEvent = z.output<typeof refusedEvent>
 
 /** How long a worker has waited for another one whose frame came last. */
-const waitedFor = z.object({ rank: count, ms: measured })
-export type WaitedFor = z.output<typeof waitedFor>
+const waitedForSchema = z.object({ rank: count, ms: numberOrNaN })
+export type WaitedFor = z.output<typeof waitedForSchema>
 
 /** This worker has finished the run. */
 const finishedEvent = z.object({
@@ -250,7 +252,12 @@ const finishedEvent = z.object({
   /** sha256 (hex) of the averaged parameters as little-endian float32: the same on every worker */
   parametersSha256: z.string().regex(/^[0-9a-f]{64}$/),
   /** the kinds in `byKind` add up to `payload` */
-  sentBytes: z.object({ payload: count, framing: count, control: count, byKind }),
+  sentBytes: z.object({
+    payload: count,
+    framing: count,
+    control: count,
+    byKind: payloadByKindSchema,
+  }),
   /**
    * Number of float values sent to a parameter server (by this worker) and back from it (one
    * broadcast for all), as the GMC paper counts them; 0 for gossip. Quantized messages count as
@@ -258,8 +265,11 @@ const finishedEvent = z.object({
    */
   serverScalars: z.object({ up: z.number().min(0), down: z.number().min(0) }),
   /** waiting times in the whole run, longest first */
-  waitedFor: z.array(waitedFor).max(1_024).default([]),
-  /** of this worker's shard; absent for regression, with clients, and in older files */
+  waitedFor: z.array(waitedForSchema).max(1_024).default([]),
+  /**
+   * the effective number of classes in this worker's shard; absent for regression, with clients,
+   * and in older files
+   */
   effectiveClasses: z.number().min(0).optional(),
   /**
    * labels that each make up at least a twentieth of this worker's shard, the most frequent first;
@@ -269,8 +279,8 @@ const finishedEvent = z.object({
   /** absent for built-in and the user's own data, and in older files */
   datasetCopy: datasetCopy.optional(),
   /** training images of this worker per second, without evaluations and pauses */
-  imagesPerSecond: measured,
-  seconds: measured,
+  imagesPerSecond: numberOrNaN,
+  seconds: numberOrNaN,
 })
 export type FinishedEvent = z.output<typeof finishedEvent>
 
@@ -288,14 +298,17 @@ export const metricEvent = z.discriminatedUnion('type', [
 ])
 export type MetricEvent = z.output<typeof metricEvent>
 
-const order = { step: 0, sketch: 1, evaluation: 2, view: 3, refused: 4, finished: 5 }
+const orderOfTypes = { step: 0, sketch: 1, evaluation: 2, view: 3, refused: 4, finished: 5 }
 
 /** Sorts events in place: by step, then type, then rank. */
 export function sortEvents(events: MetricEvent[]): MetricEvent[] {
-  const stepOf = (event: MetricEvent) =>
+  const getSortStep = (event: MetricEvent) =>
     event.type === 'finished' ? Number.MAX_SAFE_INTEGER : event.step
   return events.sort(
-    (a, b) => stepOf(a) - stepOf(b) || order[a.type] - order[b.type] || a.rank - b.rank,
+    (a, b) =>
+      getSortStep(a) - getSortStep(b) ||
+      orderOfTypes[a.type] - orderOfTypes[b.type] ||
+      a.rank - b.rank,
   )
 }
 
@@ -306,9 +319,10 @@ export function readMetricEvent(value: unknown): MetricEvent | null {
   return result.success ? result.data : null
 }
 
-/** A first step with its `datasetCopy` is left to the schema. */
+/** The number of fields of a usual step event. Only the first step has a `datasetCopy`. */
 const stepFieldCount = Object.keys(stepEvent.omit({ datasetCopy: true }).shape).length
-const stepNumbers = Object.entries(stepEvent.shape).flatMap(([name, field]) =>
+/** The numeric fields of a step event, found by trying sample values on their schemas. */
+const numericStepFields = Object.entries(stepEvent.shape).flatMap(([name, field]) =>
   field.safeParse(0).success
     ? [
         {
@@ -337,10 +351,11 @@ function isUsualStep(value: unknown): value is StepEvent {
     return false
   for (const kind of payloadKinds)
     if (!isCount((payloadByKind as Record<string, unknown>)[kind])) return false
-  for (const { name, isCount: counts, mayBeNull } of stepNumbers) {
-    const number = step[name]
-    if (!(counts ? isCount(number) : Number.isFinite(number)) && !(mayBeNull && number === null))
-      return false
+  for (const { name, isCount: mustBeCount, mayBeNull } of numericStepFields) {
+    const fieldValue = step[name]
+    if (mayBeNull && fieldValue === null) continue
+    const isValid = mustBeCount ? isCount(fieldValue) : Number.isFinite(fieldValue)
+    if (!isValid) return false
   }
   return true
 }

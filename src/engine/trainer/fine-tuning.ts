@@ -17,6 +17,10 @@ import { createLocalOptimizer } from './personal-tensors.ts'
 /** Tensors that belong to no other group are shared between the workers. */
 const SHARED_GROUP = undefined
 
+/**
+ * Returns a function that fine-tunes a copy of the model, passes it to `test`, and then restores
+ * the worker's statistics.
+ */
 export const createFineTuning =
   (
     { algorithm, personal, runner: sharedRunner }: DeviceObjects,
@@ -25,7 +29,8 @@ export const createFineTuning =
     isStopped: () => boolean,
   ): FineTuning =>
   async (test) => {
-    // The algorithm has only the shared tensors, but fine-tuning also trains the personal ones.
+    // The algorithm has only the shared tensors. Fine-tuning also trains the *personal* ones, which
+    // a worker never sends.
     const runner = personal?.fullRunner ?? sharedRunner
     const start = personal?.join(algorithm.model) ?? algorithm.model
     const { model, space, state } = runner

@@ -8,26 +8,29 @@ import { getGradientDecay } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 
 /**
- * Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the
- * weight decay.
+ * Clips the gradient, scales it for the tensors that have their own learning rate factor (`rate`),
+ * and adds the weight decay.
  */
 export async function applyClippingAndDecay(
   gradient: Vector,
-  at: Vector,
+  parameters: Vector,
   model: Model,
   config: RunConfig,
 ): Promise<void> {
   if (config.clipNorm > 0) await clip(gradient, config.clipNorm)
-  const parts = model.parameters.filter(({ rate }) => rate !== undefined)
-  for (const { rate = 1, offset, size } of parts) gradient.scalePart(rate, offset, size)
+  const tensorsWithOwnRate = model.parameters.filter(({ rate }) => rate !== undefined)
+  for (const { rate = 1, offset, size } of tensorsWithOwnRate)
+    gradient.scalePart(rate, offset, size)
   const decay = getGradientDecay(getEffectiveOptimizer(config), config.weightDecay)
-  if (decay > 0) gradient.add(decay, at)
-  for (const { rate, offset, size } of parts) if (rate === 0) gradient.scalePart(0, offset, size)
+  if (decay > 0) gradient.add(decay, parameters)
+  // A tensor with the factor 0 must never change, so its weight decay is removed again.
+  for (const { rate, offset, size } of tensorsWithOwnRate)
+    if (rate === 0) gradient.scalePart(0, offset, size)
 }
 
 /** g <- g min(1, maxNorm / ||g||) (Pascanu et al. 2013) */
 async function clip(gradient: Vector, maxNorm: number): Promise<void> {
   if (gradient.gpu) return gradient.gpu.clip(maxNorm)
-  const length = euclideanNorm(await gradient.read())
-  if (length > maxNorm) gradient.scale(maxNorm / length)
+  const norm = euclideanNorm(await gradient.read())
+  if (norm > maxNorm) gradient.scale(maxNorm / norm)
 }

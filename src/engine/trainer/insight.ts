@@ -1,10 +1,16 @@
+/*
+ * *Insights* are what a worker tells its own page beside its metrics: sample images, predictions,
+ * models and progress. The *strip* is a few test images whose single predictions the dashboard
+ * shows.
+ */
+
 import { randomStream, shuffle } from '../base/random.ts'
 import type { Examples } from '../data/shard.ts'
 
 /** Number of test images that are shown with the models' predictions. */
 export const STRIP_IMAGES = 12
 /** Number of images that are shown of a worker's shard. */
-export const SHARD_SAMPLE = 24
+export const SHARD_PREVIEW_IMAGES = 24
 
 /** A model's predictions for some images, in their order. */
 export interface Predictions {
@@ -14,10 +20,9 @@ export interface Predictions {
 }
 
 /**
- * What a worker shows its own page, beside its metrics. It is large and only of use while somebody
- * looks at it, so it is sent to no other page, written to no file and not counted in bytes. The
- * page may keep it with the run. In a run on text, the pictures are passages of text
- * (data/passages.ts), and there are no predictions.
+ * An insight is large, and only of use while somebody looks at it. So it is sent to no other page,
+ * written to no file and not counted in bytes. The page may keep it with the run. In a run on text,
+ * the pictures are passages of text (data/passages.ts), and there are no predictions.
  */
 export type Insight =
   /**
@@ -26,7 +31,7 @@ export type Insight =
    */
   | { type: 'pictures'; rank: number; strip: Examples; own: Examples }
   | ({ type: 'predictions'; rank: number; step: number } & JointPredictions)
-  | ({ type: 'clients' } & LearningClients)
+  | ({ type: 'clients' } & ClientProgress)
   /** sent in the last evaluation: the averaged model's accuracy, before the local models are tested */
   | { type: 'result'; rank: number; averagedAccuracy: number }
   /**
@@ -36,31 +41,33 @@ export type Insight =
   | { type: 'models'; rank: number; step: number; own: Float32Array; averaged: Float32Array }
 
 /**
- * How many of the clients that a worker simulates have trained, the current one as a fraction. Sent
- * now and then in a round that takes long.
+ * How far a worker is with the clients that it simulates in a round of cross-device federated
+ * learning. Sent now and then in a round that takes long.
  */
-export interface LearningClients {
+export interface ClientProgress {
   rank: number
   /** 0-based */
   round: number
+  /** The number of clients that have trained, with the current one as a fraction. */
   learned: number
+  /** The number of this worker's clients in the round. */
   of: number
 }
 
 /**
- * Sums up what workers have said about a round: how many clients have learned, also with parts of
- * those under way. Null if there is nothing to tell.
+ * Adds up the workers' progress in a round. `learned` counts finished clients only, and `of` all
+ * clients. Returns null if no worker has reported on this round.
  */
 export function countTrainedClients(
   round: number,
-  workers: Iterable<LearningClients>,
-): { learned: number; withParts: number; of: number } | null {
-  const sum = { learned: 0, withParts: 0, of: 0 }
-  for (const worker of workers) {
-    if (worker.round !== round) continue
-    sum.learned += Math.floor(worker.learned)
-    sum.withParts += worker.learned
-    sum.of += worker.of
+  reports: Iterable<ClientProgress>,
+): { learned: number; includingUnfinished: number; of: number } | null {
+  const sum = { learned: 0, includingUnfinished: 0, of: 0 }
+  for (const report of reports) {
+    if (report.round !== round) continue
+    sum.learned += Math.floor(report.learned)
+    sum.includingUnfinished += report.learned
+    sum.of += report.of
   }
   return sum.of > 0 ? sum : null
 }

@@ -1,11 +1,15 @@
-/* Two things interrupt a worker without ending its run: a new roster, and the loss of its GPU. */
+/*
+ * Two things interrupt a worker without ending its run: the loss of its GPU, and a change of the
+ * *roster*, the list of the workers that train now.
+ */
 
 import { RosterChanged } from './communicator.ts'
 import type { TrainerParts } from './trainer-parts.ts'
 
 /**
- * Returns the result of the work, or `interrupted`. A lost device has then been replaced, and in
- * both cases the worker is in a new roster, in which it must settle. Other errors are thrown.
+ * Returns the result of the work, or `interrupted` if the roster has changed or the GPU was lost. A
+ * lost GPU is replaced here, which also starts a new roster. So after `interrupted`, the caller
+ * must call `settleInRoster` to agree with the others on how to continue. Other errors are thrown.
  */
 export async function runInterruptibly<Result>(
   parts: TrainerParts,
@@ -28,6 +32,7 @@ async function recoverDevice(
   const startedMs = performance.now()
   await device.replace(cause)
   losses.discardPending()
+  // Tells the others that this worker has only its model left, and no momentum or tracker.
   if (progress.joinKind === 'stayed') progress.joinKind = 'recovered'
   counters.otherMs += performance.now() - startedMs
 }

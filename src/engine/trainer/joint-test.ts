@@ -1,6 +1,7 @@
 /*
- * The tests that all workers do together: each takes a part of the examples, and one round adds up
- * what they found.
+ * The tests that all workers do together: each takes a part of the examples, and one all-reduce
+ * adds up the results. The *strip* is a few test images whose single predictions the dashboard
+ * shows. A model's *state* is BatchNorm's statistics.
  */
 
 import type { Vector } from '../base/vector.ts'
@@ -20,13 +21,13 @@ export interface JointTestParts extends ScoringParts, VectorParts {
   /** positions of the test images whose predictions are reported one by one */
   strip: number[]
   /** whether each worker has test images of its own, and so tests on all of them */
-  testIsOwn?: boolean
+  hasOwnTestSet?: boolean
   /**
-   * With personal tensors, each worker completes the averaged model differently. The run's file has
-   * that of the first, which then tests it alone.
+   * Whether the first worker tests the averaged model alone. With personal tensors, which are never
+   * averaged, the model differs between workers, and the run's file has the first worker's.
    */
-  firstTestsAll?: boolean
-  /** with clients: images of some of them */
+  firstWorkerTestsAlone?: boolean
+  /** With simulated clients: the images of a sample of them. */
   clients?: ClientSample
 }
 
@@ -41,14 +42,14 @@ export async function testAveraged(
   communicator: Communicator,
   knownScore?: Score,
 ) {
-  const { test, testIsOwn, runner } = parts
+  const { test, hasOwnTestSet, runner } = parts
   const { own, mean } = vectors
   const { rank, size } = communicator
   const count = test.labels.length
-  const [first, end] = testIsOwn
+  const [first, end] = hasOwnTestSet
     ? [0, count]
-    : findTestRange(count, rank, parts.firstTestsAll ? 1 : size)
-  const part =
+    : findTestRange(count, rank, parts.firstWorkerTestsAlone ? 1 : size)
+  const ownScore =
     knownScore ??
     (await borrowVector(parts, async (averaged) => {
       averaged.write((mean.point ?? mean.model).values)
@@ -60,31 +61,31 @@ export async function testAveraged(
   // Each image of the strip is in the part of one worker only. The others add zeros for it, so the
   // sum is that worker's prediction.
   const stripPredictions = selectPredictions(
-    part,
+    ownScore,
     parts.strip.map((position) => position - first),
   )
-  const disagreement = listConsensusTerms(vectors)
+  const consensusTerms = listConsensusTerms(vectors)
   const means = await averageLists(communicator, {
-    lossSum: [part.lossSum],
-    tested: [part.tested],
-    ...disagreement,
-    errors: part.errors,
-    confusion: part.confusion,
-    classes: testIsOwn ? [] : stripPredictions.classes,
-    probabilities: testIsOwn ? [] : stripPredictions.probabilities,
+    lossSum: [ownScore.lossSum],
+    tested: [ownScore.tested],
+    ...consensusTerms,
+    errors: ownScore.errors,
+    confusion: ownScore.confusion,
+    classes: hasOwnTestSet ? [] : stripPredictions.classes,
+    probabilities: hasOwnTestSet ? [] : stripPredictions.probabilities,
   })
   const toSum = (mean: number) => mean * size
   const toCount = recoverIntegerSum(size)
   return {
     /** The predicted classes of this worker's part of the examples. */
-    ownPredictions: part.classes,
+    ownPredictions: ownScore.classes,
     score: {
       confusion: Uint32Array.from(means.confusion, toCount),
       lossSum: toSum(means.lossSum[0]),
       errors: Array.from(means.errors, toSum),
       tested: toCount(means.tested[0]),
     },
-    strip: testIsOwn
+    strip: hasOwnTestSet
       ? stripPredictions
       : {
           classes: Uint8Array.from(means.classes, toCount),
@@ -92,14 +93,17 @@ export async function testAveraged(
         },
     agreement: {
       ...measureConsensus(vectors, means),
-      distanceToMean: Math.sqrt(disagreement.squaredDistance[0]),
+      distanceToMean: Math.sqrt(consensusTerms.squaredDistance[0]),
     },
   }
 }
 
 export const clientsNotTested = { clientsLow: null, clientsMedian: null, clientsHigh: null }
 
-/** Tests the common model on images of some clients. Texts of a client are too few to say much. */
+/**
+ * Tests the global model on the images of some simulated clients, and returns percentiles of their
+ * accuracies. Text models are skipped, because a client has too little text.
+ */
 export async function testClients(
   parts: JointTestParts,
   model: Vector,
@@ -128,20 +132,19 @@ export async function testClients(
 }
 
 /**
- * Where a worker's part of so many examples begins and ends. Workers beyond the testers get none.
+ * Returns the start and end of a worker's part of `count` examples. Only the first `testerCount`
+ * ranks get any.
  */
-export const findTestRange = (count: number, rank: number, testers: number) =>
-  [rank, rank + 1].map((boundary) => Math.min(count, Math.floor((boundary * count) / testers)))
+export const findTestRange = (count: number, rank: number, testerCount: number) =>
+  [rank, rank + 1].map((boundary) => Math.min(count, Math.floor((boundary * count) / testerCount)))
 
 /**
- * Of whole numbers below 2^24, the mean in float32 times the number of workers rounds to their sum.
+ * Returns a function that turns a float32 mean over the workers back into the sum. That is exact
+ * for whole numbers below 2^24.
  */
 const recoverIntegerSum = (workers: number) => (mean: number) => Math.round(mean * workers)
 
-/**
- * Averages named lists of numbers over all workers in one round. They are sent one after the other,
- * in the order of their names.
- */
+/** Averages named lists of numbers over all workers, by joining them into one array. */
 async function averageLists<Name extends string>(
   communicator: Communicator,
   lists: Record<Name, ArrayLike<number>>,

@@ -10,23 +10,23 @@ interface UnreportedStep {
   step: number
   startedMs: number
   report(loss: number, stepMs: number): void
-  /** takes what else was read back with the loss */
-  afterwards?(): Promise<void>
+  /** Handles other values that were read back together with the loss. */
+  afterReport?(): Promise<void>
 }
 
-interface Source {
+interface LossSource {
   /** the loss of the last gradient */
   readLoss(): Promise<number>
   /**
-   * the error to throw for a loss that is not finite, or without `loss` for a model with such
-   * values
+   * Creates the error for a loss that is not finite. Without `loss`, the error says that the
+   * model's values are not finite.
    */
   createDivergenceError(step: number, loss?: number): Error
 }
 
 /**
- * A model is checked at least this often. Where none is sent, it must be read for that, which takes
- * a GPU about as long as a step.
+ * The model is checked for NaN and infinity at least this often. A model that is not being sent
+ * must be read back just for the check, which takes a GPU about as long as a step.
  */
 const STEPS_BETWEEN_CHECKS = 100
 
@@ -42,22 +42,22 @@ const STEPS_BETWEEN_CHECKS = 100
 export class PendingLosses {
   /** steps whose loss is not reported yet, oldest first */
   private readonly unreported: UnreportedStep[] = []
-  private reportedMs = Number.NEGATIVE_INFINITY
+  private lastReportMs = Number.NEGATIVE_INFINITY
   /** loss of the last gradient; null: nobody has asked for it */
-  private last: Promise<number> | null = null
-  private isLastKnown = true
-  private checkedStep = 0
+  private lastLoss: Promise<number> | null = null
+  private isLastLossChecked = true
+  private lastModelCheckStep = 0
 
-  constructor(private readonly source: Source) {}
+  constructor(private readonly source: LossSource) {}
 
   get isUpToDate(): boolean {
-    return this.isLastKnown
+    return this.isLastLossChecked
   }
 
   /** To be called after each new gradient, whose loss is not known yet. */
   onNewGradient(): void {
-    this.last = null
-    this.isLastKnown = false
+    this.lastLoss = null
+    this.isLastLossChecked = false
   }
 
   /**
@@ -65,11 +65,11 @@ export class PendingLosses {
    * everything recorded so far.
    */
   readLastLoss(): Promise<number> {
-    this.last ??= this.source.readLoss()
+    this.lastLoss ??= this.source.readLoss()
     // If the device is lost, nobody may be waiting for this promise, and its rejection must not
     // count as unhandled.
-    this.last.catch(logIgnored('backend', 'reading a loss'))
-    return this.last
+    this.lastLoss.catch(logIgnored('backend', 'reading a loss'))
+    return this.lastLoss
   }
 
   /**
@@ -86,27 +86,28 @@ export class PendingLosses {
    */
   async report(maxPending = 0): Promise<void> {
     while (this.unreported.length > maxPending) {
-      const [{ loss, step, startedMs, report, afterwards }] = this.unreported
+      const [{ loss, step, startedMs, report, afterReport }] = this.unreported
       const value = loss ? await this.requireFinite(loss, step) : Number.NaN
-      // A GPU computes steps one after the other, so each takes from the previous loss to its own.
-      report(value, performance.now() - Math.max(startedMs, this.reportedMs))
+      // A GPU computes steps one after the other, so a step's time begins when the previous loss
+      // has arrived.
+      report(value, performance.now() - Math.max(startedMs, this.lastReportMs))
       this.unreported.shift()
-      this.reportedMs = performance.now()
-      await afterwards?.()
+      this.lastReportMs = performance.now()
+      await afterReport?.()
     }
   }
 
   /** Reports all losses, and also waits for the loss of the current step. */
   async waitForAll(step: number): Promise<void> {
     await this.report()
-    if (!this.isLastKnown) await this.requireFinite(this.readLastLoss(), step)
-    this.isLastKnown = true
+    if (!this.isLastLossChecked) await this.requireFinite(this.readLastLoss(), step)
+    this.isLastLossChecked = true
   }
 
-  /** Returns true once whenever the model has not been checked for a while. */
-  isCheckDue(step: number): boolean {
-    if (step - this.checkedStep < STEPS_BETWEEN_CHECKS) return false
-    this.checkedStep = step
+  /** Returns true if the model has not been checked for a while, and then restarts the count. */
+  isModelCheckDue(step: number): boolean {
+    if (step - this.lastModelCheckStep < STEPS_BETWEEN_CHECKS) return false
+    this.lastModelCheckStep = step
     return true
   }
 
@@ -114,18 +115,18 @@ export class PendingLosses {
   checkModel(step: number, parameters: Float32Array, state: Float32Array | null = null): void {
     if (!areFinite(parameters) || (state && !areFinite(state)))
       throw this.source.createDivergenceError(step)
-    this.checkedStep = step
+    this.lastModelCheckStep = step
   }
 
   /** Leaves the last gradient's loss unchecked, so that it cannot end the run. */
   skipLastCheck(): void {
-    this.isLastKnown = true
+    this.isLastLossChecked = true
   }
 
   /** Forgets all steps without a loss, because their device is lost. */
   discardPending(): void {
     this.unreported.length = 0
-    this.isLastKnown = true
+    this.isLastLossChecked = true
   }
 
   private async requireFinite(loss: Promise<number>, step: number): Promise<number> {
@@ -135,19 +136,22 @@ export class PendingLosses {
   }
 }
 
-/** Adds up v - v, which is 0 or NaN. Four sums side by side do not wait for each other. */
+/**
+ * Adds up v - v, which is 0 for a finite v and NaN otherwise. Four independent sums let the CPU
+ * work on them in parallel.
+ */
 function areFinite(values: Float32Array): boolean {
   let a = 0
   let b = 0
   let c = 0
   let d = 0
-  const whole = values.length - (values.length % 4)
-  for (let k = 0; k < whole; k += 4) {
+  const unrolledLength = values.length - (values.length % 4)
+  for (let k = 0; k < unrolledLength; k += 4) {
     a += values[k] - values[k]
     b += values[k + 1] - values[k + 1]
     c += values[k + 2] - values[k + 2]
     d += values[k + 3] - values[k + 3]
   }
-  for (let k = whole; k < values.length; k++) a += values[k] - values[k]
+  for (let k = unrolledLength; k < values.length; k++) a += values[k] - values[k]
   return a + b + c + d === 0
 }

@@ -18,19 +18,25 @@ import type { TrainerParts } from './trainer-parts.ts'
 /** The index in this list is what workers send. */
 const joinKindsOnWire: readonly JoinKind[] = ['stayed', 'returned', 'new', 'recovered']
 
+/** What all workers of a new roster know after they have compared their progress. */
 interface Agreement {
-  /** By rank. */
+  /**
+   * How each worker came into the roster, by rank: it `stayed`, `returned` with an old state, is
+   * `new`, or has `recovered` from a lost GPU.
+   */
   joinKinds: JoinKind[]
   /** The workers whose models count: those that stayed, or all if nobody did. */
   stayedRanks: number[]
   step: number
-  /** The first of these workers that has already reached that step. */
+  /**
+   * The first rank in `stayedRanks` that has already reached `step`. This worker is the *leader*.
+   */
   leadingRank: number
 }
 
 type Averaging = (arrays: RoundArray[]) => Promise<void>
 
-/** Begins again whenever the roster changes meanwhile. */
+/** Settles with the other workers, and begins again whenever the roster changes meanwhile. */
 export async function settleInRoster(parts: TrainerParts): Promise<void> {
   await restartForSecureAggregation(parts)
   while (!parts.progress.isStopped) {
@@ -59,6 +65,7 @@ async function settleOnce(parts: TrainerParts): Promise<void> {
   const context = contexts.createForSettling(progress.step, averageOverStayed)
   clients?.forgetClientStates()
   await device.current.algorithm.onRosterChange(
+    /** With simulated clients, the algorithm's averages also copy from the leader. */
     clients ? { ...context, average: context.makeCommon } : context,
   )
   progress.joinKind = 'stayed'
@@ -85,13 +92,13 @@ async function restartForSecureAggregation({
 
 async function agreeOnStep(
   communicator: Communicator,
-  own: { joinKind: JoinKind; step: number },
+  ownProgress: { joinKind: JoinKind; step: number },
 ): Promise<Agreement> {
-  const [codes, steps] = await gatherIntegers(communicator, [
-    joinKindsOnWire.indexOf(own.joinKind),
-    own.step,
+  const [joinKindCodes, steps] = await gatherIntegers(communicator, [
+    joinKindsOnWire.indexOf(ownProgress.joinKind),
+    ownProgress.step,
   ])
-  const joinKinds = codes.map((code) => joinKindsOnWire[code])
+  const joinKinds = joinKindCodes.map((code) => joinKindsOnWire[code])
   const allRanks = [...joinKinds.keys()]
   const stayedRanks = joinKinds.includes('stayed')
     ? allRanks.filter((rank) => joinKinds[rank] === 'stayed')
@@ -118,7 +125,9 @@ async function gatherIntegers(
 }
 
 /**
- * With secure aggregation, only what all had in common is averaged here, so it counts as public.
+ * Returns a function that averages over these ranks. Secure aggregation normally refuses to average
+ * very few workers. Here it may (`isPublic`), because all workers have restarted from a model that
+ * they all knew.
  */
 function createAveraging(communicator: Communicator, ranks: number[]): Averaging {
   const subset = ranks.length === communicator.size ? undefined : ranks

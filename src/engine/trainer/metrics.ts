@@ -15,9 +15,9 @@ export const computeBalancedAccuracy = (
 export function reweightAccuracy(
   recalls: readonly number[],
   support: readonly number[],
-  counts: readonly number[],
+  shardCounts: readonly number[],
 ): number | null {
-  const weights = recalls.map((_, label) => (support[label] > 0 ? counts[label] : 0))
+  const weights = recalls.map((_, label) => (support[label] > 0 ? shardCounts[label] : 0))
   return sum(weights) > 0
     ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights)
     : null
@@ -36,36 +36,44 @@ export function sumErrors(targets: ArrayLike<number>, outputs: ArrayLike<number>
   return sums
 }
 
-/** Sums travel as float32, so a smaller share of the squares is rounding and no variance. */
-const MIN_SPREAD = 1e-6
+/**
+ * The sums are sent as float32. A variance below this share of the targets' mean square is only
+ * rounding error.
+ */
+const MIN_RELATIVE_VARIANCE = 1e-6
 
 /**
- * R², RMSE and MAE from `sumErrors`. If all targets are equal, R² is 0, as in scikit-learn.
- * @param deviation by which the targets were divided
+ * Computes R², RMSE and MAE from the result of `sumErrors`. If all targets are equal, R² is 0, as
+ * in scikit-learn.
+ * @param targetDeviation the standard deviation by which the targets were divided
  */
 export function computeRegressionMetrics(
-  [total, squares, squaredErrors, absoluteErrors]: readonly number[],
+  [targetSum, targetSquareSum, squaredErrors, absoluteErrors]: readonly number[],
   count: number,
-  deviation = 1,
+  targetDeviation = 1,
 ) {
-  const totalSquares = squares - (total * total) / count
+  const totalSquares = targetSquareSum - (targetSum * targetSum) / count
   return {
-    r2: totalSquares > MIN_SPREAD * squares ? 1 - squaredErrors / totalSquares : 0,
-    rmse: deviation * Math.sqrt(squaredErrors / count),
-    mae: (deviation * absoluteErrors) / count,
+    r2:
+      totalSquares > MIN_RELATIVE_VARIANCE * targetSquareSum ? 1 - squaredErrors / totalSquares : 0,
+    rmse: targetDeviation * Math.sqrt(squaredErrors / count),
+    mae: (targetDeviation * absoluteErrors) / count,
   }
 }
 
 /**
- * For a target in a layout of version 1, whose classes are evenly spaced steps: the share of its
- * variance that the predictions explain (R squared), or 0 if the mean would be better. It takes the
- * place of the accuracy.
+ * Returns R², but at least 0, for a numeric target that is predicted as one of several evenly
+ * spaced bins. Tables in the layout of version 1 do regression that way. The result takes the place
+ * of the accuracy.
  */
 export function computeExplainedVariance(confusion: readonly Uint32Array[]): number {
   const counts = confusion.map((row) => sum(row))
-  const mean = sum(counts.map((count, step) => count * step)) / sum(counts)
-  const squares = (weights: ArrayLike<number>, center: number) =>
-    sum(Array.from(weights, (count, step) => count * (step - center) * (step - center)))
-  const totalSquares = squares(counts, mean)
-  return totalSquares === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / totalSquares)
+  const mean = sum(counts.map((count, bin) => count * bin)) / sum(counts)
+  const sumSquaredDistances = (weights: ArrayLike<number>, center: number) =>
+    sum(Array.from(weights, (count, bin) => count * (bin - center) * (bin - center)))
+  const totalSquares = sumSquaredDistances(counts, mean)
+  // A row's index is its true bin, so `map` measures each row's predictions from the truth.
+  return totalSquares === 0
+    ? 0
+    : Math.max(0, 1 - sum(confusion.map(sumSquaredDistances)) / totalSquares)
 }

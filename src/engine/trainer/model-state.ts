@@ -21,8 +21,9 @@ import type { Snapshot } from './worker-state.ts'
 
 /**
  * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which
- * classes it has. The network learns to rely on that, and then fails on test images. Training on
- * with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
+ * classes it has. The network learns to rely on that, and then fails on test images. The remedy is
+ * to train the last steps with fixed statistics that all workers share: FixBN (Zhong, Chen, Chao,
+ * arXiv 2303.06530).
  */
 export const isFrozenAt = (config: FreezeSettings, step: number): boolean =>
   config.freezeBatchNorm > 0 && step >= countUnfrozenSteps(config)
@@ -42,16 +43,22 @@ export function getBatchNormMode(config: RunConfig, step: number): FrozenMode | 
   if (isFrozenAt(config, step)) return getRunBehavior(config).foldsBatchNorm ? 'folded' : 'frozen'
 }
 
-/** Workers that never exchange have different models, which the statistics of all would not fit. */
+/**
+ * Whether each worker keeps its own statistics. Workers that never exchange have different models,
+ * which shared statistics would not fit.
+ */
 export const keepsOwnState = (config: RunConfig): boolean =>
   findPartnerKind(config) === 'nobody' && getRunBehavior(config).keepsOwnStatistics
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
-  private whitened: Float32Array | null = null
+  private whitenedInitialState: Float32Array | null = null
 
   constructor(
-    private readonly options: Pick<TrainerOptions, 'config' | 'communicator' | 'pixelProducts'>,
+    private readonly options: Pick<
+      TrainerOptions,
+      'config' | 'communicator' | 'computePixelMoments'
+    >,
     private readonly device: RecoverableDevice,
   ) {}
 
@@ -62,23 +69,28 @@ export class ModelState {
   }
 
   /**
-   * The state, if it needs a round of its own beside compressed updates. Statistics that will be
-   * calibrated are not worth their bytes.
+   * The state that must be sent in its own exchange when an algorithm sends compressed updates and
+   * no model. Null if the statistics will be calibrated anyway, which saves these bytes.
    */
-  get separatelySent(): Vector | null {
+  get separatelySentState(): Vector | null {
     return this.options.config.calibrationImages > 0 ? null : this.device.current.runner.state
   }
 
   /**
-   * Whitens before the first step. Frozen statistics are part of the model, so they are calibrated
-   * just before.
+   * Computes the whitening filters before the first step. Calibrates or averages the statistics
+   * just before they freeze, since they never change afterwards.
    */
   async beforeStep(step: number, finishPendingMix: () => Promise<void>): Promise<void> {
-    const { config, communicator, pixelProducts } = this.options
+    const { config, communicator, computePixelMoments } = this.options
     const { algorithm, calibrate, runner } = this.device.current
-    if (step === 0 && pixelProducts)
-      this.whitened = await whitenTogether(runner, communicator, await pixelProducts())
-    if (step === 0 && this.whitened) this.device.keepSnapshot(await this.device.readSnapshot())
+    if (step === 0 && computePixelMoments)
+      this.whitenedInitialState = await whitenTogether(
+        runner,
+        communicator,
+        await computePixelMoments(),
+      )
+    if (step === 0 && this.whitenedInitialState)
+      this.device.keepSnapshot(await this.device.readSnapshot())
     if (!isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
     await finishPendingMix()
     if (calibrate) await calibrate(algorithm.model, { isLocal: keepsOwnState(config) })
@@ -87,8 +99,8 @@ export class ModelState {
   }
 
   /**
-   * Whether all workers have the same statistics once they are frozen. Elsewhere, these go on
-   * traveling with the models.
+   * Whether all workers have the same statistics once they are frozen. If not, the frozen
+   * statistics are still sent and mixed with the models.
    */
   get freezesCommonStatistics(): boolean {
     const { config } = this.options
@@ -100,8 +112,9 @@ export class ModelState {
   }
 
   /**
-   * All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends
-   * only what its paper counts.
+   * Averages the state after a step of an algorithm that all-reduces gradients (`commonModel`),
+   * because that sends no model with which the state could travel. Plain SGD is excluded: DMSGD,
+   * which has its own momentum, must send only what its paper counts.
    */
   async afterStep(context: StepContext): Promise<void> {
     const { config } = this.options
@@ -109,7 +122,10 @@ export class ModelState {
       await context.averageSideData?.()
   }
 
-  /** The calibration for an evaluation after so many steps, if it has one. */
+  /**
+   * Returns the function that calibrates the statistics for the evaluation at this step, if that
+   * calibrates.
+   */
   findCalibration(step: number): DeviceObjects['calibrate'] {
     const { config } = this.options
     return (config.calibrateEvaluations || step >= config.steps) && !isFrozenAt(config, step - 1)
@@ -118,9 +134,10 @@ export class ModelState {
   }
 
   /**
-   * A worker that has missed the whitening or the calibration would never get their results. So all
-   * copy them from the worker that has trained furthest.
-   * @param copyFromLeader replaces arrays by those of that worker
+   * Called when workers have come or gone. A worker that has missed the whitening or the
+   * calibration would never get their results. So all copy them from the *leader*, the worker that
+   * has trained furthest.
+   * @param copyFromLeader replaces arrays by the leader's
    */
   async onRosterChange(
     step: number,
@@ -130,53 +147,57 @@ export class ModelState {
     const filters = model.nodes
       .map(({ layer }) => layer)
       .find((layer) => layer.op === 'whiten')?.filters
-    const common =
+    const sharedRange =
       this.freezesCommonStatistics && isFrozenAt(this.options.config, step - 1)
         ? { offset: 0, size: model.stateSize }
         : filters
-    if (!state || !common) return
+    if (!state || !sharedRange) return
     const values = await state.read()
-    const part = values.slice(common.offset, common.offset + common.size)
+    const part = values.slice(sharedRange.offset, sharedRange.offset + sharedRange.size)
     await copyFromLeader([{ kind: 'state', values: part }])
-    values.set(part, common.offset)
+    values.set(part, sharedRange.offset)
     state.write(values)
   }
 
   /**
-   * The model from which a worker restarts under secure aggregation. Frozen statistics stay,
-   * because they would never be learned again.
+   * Returns the last model that all workers shared, from which they restart under secure
+   * aggregation. Frozen statistics are kept, because they would never be measured again.
    */
-  async findLastCommonModel(step: number, averaged: Snapshot | null): Promise<Partial<Snapshot>> {
+  async findLastCommonModel(
+    step: number,
+    lastAveragedModel: Snapshot | null,
+  ): Promise<Partial<Snapshot>> {
     const { config } = this.options
     // In algorithms with an all-reduce at every step, each worker's current model is the common
     // one.
-    const current = findAlgorithm(config.algorithm)?.commonModel
+    const currentModel = findAlgorithm(config.algorithm)?.commonModel
       ? await this.device.readSnapshot()
       : null
-    const sourceOfState = current && isFrozenAt(config, step - 1) ? current : averaged
+    const sourceOfState =
+      currentModel && isFrozenAt(config, step - 1) ? currentModel : lastAveragedModel
     return {
-      parameters: (current ?? averaged)?.parameters,
-      state: sourceOfState?.state ?? this.whitened,
+      parameters: (currentModel ?? lastAveragedModel)?.parameters,
+      state: sourceOfState?.state ?? this.whitenedInitialState,
     }
   }
 }
 
 /**
- * Gives a model that whitens its images the filters for them: those for the mean products of pixel
- * values over all workers. A model that has learned before keeps its own. All workers must call
+ * Computes the filters of the model's whitening layer from the second moments of the pixels,
+ * averaged over all workers. A model that already has filters keeps them. All workers must call
  * this before their first step.
- * @param products what `computePatchMoments` returns for this worker's images
+ * @param patchMoments what `computePatchMoments` returns for this worker's images
  * @returns the model's state
  */
 async function whitenTogether(
   runner: ModelRunner,
   communicator: Communicator,
-  products: Float32Array,
+  patchMoments: Float32Array,
 ): Promise<Float32Array | null> {
   const { model, state } = runner
   const layer = model.nodes.map((node) => node.layer).find((layer) => layer.op === 'whiten')
   if (!state || !layer) return null
-  const mean = products.slice()
+  const mean = patchMoments.slice()
   await communicator.average([{ kind: 'state', values: mean }])
   const { offset, size } = layer.filters
   const values = await state.read()

@@ -1,3 +1,8 @@
+/*
+ * Partial participation and slow workers: which workers take part in a round (one exchange, with
+ * the local steps before it), and in which steps a worker is idle.
+ */
+
 import { findPartnerKind, stepsPerRound } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { drawParticipants, type ParticipationSettings } from '../protection/sampling.ts'
@@ -5,15 +10,16 @@ import type { RunConfig } from '../settings/fields/index.ts'
 
 /** Who takes part in a round, as one worker sees it. */
 export interface Participation {
+  /** The fraction of the workers that take part. */
   share: number
-  /** whether this worker does */
+  /** Whether this worker takes part. */
   own: boolean
   ranks: number[]
 }
 
 /**
- * Says who takes part in the round that contains this step; undefined if everybody does. In gossip,
- * only the mixing matrix leaves some out.
+ * Returns who takes part in the round that contains this step, or undefined if everybody does. It
+ * is also undefined in gossip, where the mixing matrix leaves workers out instead.
  */
 export function findParticipation(
   config: ParticipationSettings,
@@ -26,10 +32,10 @@ export function findParticipation(
 }
 
 /**
- * The number of local steps that a worker takes in each round, in the time in which the fastest one
- * takes all of them. It takes the first ones of a round, and is idle during the others. From the
- * fastest worker to the slowest, the time for a step rises evenly; who is how fast is drawn from
- * the seed.
+ * Returns how many local steps a worker manages in a round, while the fastest worker takes all of
+ * them. A slower worker takes the first steps of the round, and is then idle. The time for a step
+ * rises linearly from the fastest worker to the slowest, by the factor `speedRatio`. The order of
+ * the workers is drawn from the seed.
  * @param worker its number, which stays the same when others leave
  */
 export function countLocalSteps(
@@ -47,8 +53,8 @@ export function countLocalSteps(
     Array.from({ length: workers }, (_, position) => position),
     randomStream(seed, 'speeds'),
   )
-  const duration = 1 + ((speedRatio - 1) * speedRanks[worker % workers]) / (workers - 1)
-  return Math.max(1, Math.floor(steps / duration))
+  const relativeStepTime = 1 + ((speedRatio - 1) * speedRanks[worker % workers]) / (workers - 1)
+  return Math.max(1, Math.floor(steps / relativeStepTime))
 }
 
 /**
@@ -60,9 +66,11 @@ export function isIdleAt(
   { worker, ...position }: { worker: number; rank: number; size: number },
   step: number,
 ): boolean {
-  const isSlow =
+  const isOutOfTime =
     config.speedRatio > 1 && step % stepsPerRound(config) >= countLocalSteps(config, worker)
-  return isSlow || findParticipation(config, position, step)?.own === false
+  if (isOutOfTime) return true
+  const takesPart = findParticipation(config, position, step)?.own ?? true
+  return !takesPart
 }
 
 /**

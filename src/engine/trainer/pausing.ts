@@ -1,4 +1,7 @@
-/* Pauses a worker, but only between two rounds: within one, its neighbors would wait for it. */
+/*
+ * Pauses a worker, but only between two rounds. A round is one exchange with the local steps before
+ * it; if a worker paused within one, its neighbors would wait for it.
+ */
 
 import { stepsPerRound } from '../algorithms/index.ts'
 import { yieldToMessages } from '../base/yield.ts'
@@ -24,8 +27,8 @@ export class PauseGate {
   }
 
   /**
-   * Lets commands and frames in. Between two rounds, waits out a pause, and offers to save the
-   * worker.
+   * Yields so that incoming messages are handled. Between two rounds, it also waits until a pause
+   * ends, and lets `onRoundEnd` save the worker's state.
    */
   async waitForNextStep(): Promise<void> {
     const { options, progress, counters } = this.parts
@@ -36,7 +39,7 @@ export class PauseGate {
     const startedMs = performance.now()
     while (this.mustPause()) {
       const outcome = await runInterruptibly(this.parts, () => this.reportLastSteps())
-      // The pause may have been lifted while a GPU was being waited for.
+      // The pause may have ended while the last losses were being read from the GPU.
       if (outcome !== 'interrupted' && this.mustPause()) await this.sleep()
     }
     if (!progress.isStopped) await options.onRoundEnd?.(() => saveForReturn(this.parts))
@@ -46,10 +49,15 @@ export class PauseGate {
   private mustPause(): boolean {
     const { options, progress } = this.parts
     const hasReachedPause = this.pauseStep !== null && progress.step >= this.pauseStep
+    // After workers have come or gone, `settled` is false until all have agreed on the step. That
+    // cannot wait for the pause to end.
     return hasReachedPause && !progress.isStopped && options.communicator.settled
   }
 
-  /** On a GPU, the last sketches would cost another read-back, so they wait for the next loss. */
+  /**
+   * Reports the pending losses. On a CPU it also reports the pending sketches of the model; on a
+   * GPU those would cost another read-back, so they are read with the next loss.
+   */
   private reportLastSteps(): Promise<void> {
     return this.parts.device.gradient.gpu
       ? this.parts.losses.report()

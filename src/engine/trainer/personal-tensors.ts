@@ -1,7 +1,8 @@
 /*
- * What a worker has beside the shared tensors (models/groups.ts). Algorithms, the exchange and
- * evaluations get a runner whose vectors have only the shared ones, so they cannot send anything
- * else.
+ * With parameter groups (models/groups.ts), a model's tensors are *shared*, *personal* (trained,
+ * but never sent) or *frozen*, and lie in its vector in this order. This file keeps the personal
+ * and frozen ones. The algorithm, the exchange and the evaluation get a runner whose vectors have
+ * only the shared tensors, so they cannot send anything else.
  */
 
 import { findAlgorithm, getEffectiveOptimizer } from '../algorithms/index.ts'
@@ -16,8 +17,8 @@ import type { PersonalState, Snapshot } from './worker-state.ts'
 import { SNAPSHOT_INTERVAL_MS } from './worker-state.ts'
 
 /**
- * Steps outside of the algorithm. They have its momentum, for which the run's learning rate is
- * made.
+ * Creates the optimizer for steps that are taken outside of the distributed algorithm. It uses the
+ * algorithm's momentum, because the run's learning rate is tuned for that momentum.
  */
 export function createLocalOptimizer(
   config: RunConfig,
@@ -25,7 +26,7 @@ export function createLocalOptimizer(
   tensors: ReturnType<typeof listOptimizerTensors>,
 ) {
   const { beta } = config.algorithm
-  const take = createLocalStep(
+  const takeStep = createLocalStep(
     {
       weightDecay: config.weightDecay,
       optimizer: getEffectiveOptimizer(config),
@@ -34,14 +35,13 @@ export function createLocalOptimizer(
     },
     typeof beta === 'number' ? { beta } : undefined,
   )
-  // An algorithm's recipe may multiply the learning rate, because it averages its iterates. These
-  // plain steps do not, so they divide by that factor again.
-  const factor =
-    (getRunBehavior(config).keepsPersonalRate &&
-      findAlgorithm(config.algorithm)?.recipe?.rateFactor) ||
-    1
+  // An algorithm that averages its iterates may have multiplied the run's learning rate by
+  // `rateFactor`. This optimizer does not average, so it divides by that factor again.
+  const rateFactor = getRunBehavior(config).keepsPersonalRate
+    ? (findAlgorithm(config.algorithm)?.recipe?.rateFactor ?? 1)
+    : 1
   return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
-    take(x, g, { learningRate: learningRate / Math.max(1, factor) })
+    takeStep(x, g, { learningRate: learningRate / Math.max(1, rateFactor) })
 }
 
 export class PersonalTensors {
@@ -49,8 +49,11 @@ export class PersonalTensors {
   readonly sharedRunner: ModelRunner
   /** Has all tensors. The gradient of frozen ones is zero. */
   readonly fullRunner: ModelRunner
-  private readonly joined: Vector
-  private readonly gradient: Vector
+  private readonly allParameters: Vector
+  private readonly fullGradient: Vector
+  /**
+   * The personal parameters `x`, their gradient `g` and their optimizer. Absent if there are none.
+   */
   private readonly personal?: {
     memory: Memory
     x: Vector
@@ -60,28 +63,34 @@ export class PersonalTensors {
   private savedAtMs = performance.now()
 
   /**
-   * @param start all tensors at the beginning of the run
-   * @param lastSaved what has become of the personal ones since
+   * @param initialParameters all tensors at the beginning of the run
+   * @param lastSaved the personal tensors of a worker that has already trained
    */
   constructor(
     backend: Pick<Backend, 'vectors'>,
     runner: ModelRunner,
     config: RunConfig,
-    start: Float32Array,
+    initialParameters: Float32Array,
     private lastSaved?: PersonalState,
   ) {
     const { model, space } = runner
-    const part = getSharedPart(model)
-    const personal = sizeOfGroup(model.parameters, 'personal')
-    const frozen = sizeOfGroup(model.parameters, 'frozen')
-    this.joined = space.zeros()
-    this.gradient = space.zeros()
-    this.joined.write(start)
+    const sharedModel = getSharedPart(model)
+    const personalSize = sizeOfGroup(model.parameters, 'personal')
+    const frozenSize = sizeOfGroup(model.parameters, 'frozen')
+    this.allParameters = space.zeros()
+    this.fullGradient = space.zeros()
+    this.allParameters.write(initialParameters)
     if (lastSaved?.state) runner.state?.write(lastSaved.state)
-    if (personal > 0) {
-      const memory = new Memory(backend.vectors(personal), lastSaved?.memory)
-      const g = memory.scratch().setPart(0, this.joined, part.size, personal)
-      const tensors = listOptimizerTensors(model, getRunBehavior(config), ['personal'], part.size)
+    if (personalSize > 0) {
+      const memory = new Memory(backend.vectors(personalSize), lastSaved?.memory)
+      // The gradient's vector first carries the initial values of the personal tensors into `x`.
+      const g = memory.scratch().setPart(0, this.allParameters, sharedModel.size, personalSize)
+      const tensors = listOptimizerTensors(
+        model,
+        getRunBehavior(config),
+        ['personal'],
+        sharedModel.size,
+      )
       this.personal = {
         memory,
         x: memory.vector('model', g),
@@ -91,87 +100,88 @@ export class PersonalTensors {
     }
     this.fullRunner = {
       ...runner,
-      async gradient(at, batch, into) {
-        await runner.gradient(at, batch, into)
-        if (frozen > 0) into.scalePart(0, model.size - frozen, frozen)
+      async gradient(parameters, batch, output) {
+        await runner.gradient(parameters, batch, output)
+        if (frozenSize > 0) output.scalePart(0, model.size - frozenSize, frozenSize)
       },
     }
     this.sharedRunner = {
       ...runner,
-      model: part,
-      space: backend.vectors(part.size),
-      state: part.stateSize > 0 ? backend.vectors(part.stateSize).zeros() : null,
+      model: sharedModel,
+      space: backend.vectors(sharedModel.size),
+      state: sharedModel.stateSize > 0 ? backend.vectors(sharedModel.stateSize).zeros() : null,
       gradient: () =>
         Promise.reject(
           new Error(
             'with parameter groups, gradients come from PersonalTensors.computeGradientAndUpdate',
           ),
         ),
-      evaluate: (at, batch) => runner.evaluate(this.join(at), batch),
-      logits: (at, batch, mode) => runner.logits(this.join(at), batch, mode),
+      evaluate: (parameters, batch) => runner.evaluate(this.join(parameters), batch),
+      logits: (parameters, batch, mode) => runner.logits(this.join(parameters), batch, mode),
       dispose: () => {
-        for (const owned of [
-          this.joined,
-          this.gradient,
+        for (const resource of [
+          this.allParameters,
+          this.fullGradient,
           this.sharedRunner.state,
           this.personal?.memory,
           runner,
         ])
-          owned?.dispose()
+          resource?.dispose()
       },
     }
-    this.shareState()
+    this.copyStateToSharedRunner()
   }
 
   /**
-   * Returns all tensors, with these shared ones, and gives `fullRunner` the shared state. The next
-   * call uses the vector again.
+   * Joins these shared parameters with the personal and frozen ones, and gives `fullRunner` the
+   * shared state. The next call overwrites the returned vector.
    */
-  join(at: Vector): Vector {
-    const { joined, personal, sharedRunner, fullRunner } = this
+  join(parameters: Vector): Vector {
+    const { allParameters, personal, sharedRunner, fullRunner } = this
     if (sharedRunner.state)
       fullRunner.state?.setPart(0, sharedRunner.state, 0, sharedRunner.state.size)
-    if (personal) joined.setPart(at.size, personal.x, 0, personal.x.size)
-    return joined.setPart(0, at, 0, at.size)
+    if (personal) allParameters.setPart(parameters.size, personal.x, 0, personal.x.size)
+    return allParameters.setPart(0, parameters, 0, parameters.size)
   }
 
   /** To be called when `fullRunner` has changed its state. */
-  shareState(): void {
+  copyStateToSharedRunner(): void {
     const { sharedRunner, fullRunner } = this
     if (fullRunner.state)
       sharedRunner.state?.setPart(0, fullRunner.state, 0, sharedRunner.state.size)
   }
 
   /**
-   * Computes the gradient of all tensors. The personal ones take a step along it, and the rest goes
-   * to `into`.
+   * Computes the gradient of all tensors. The personal tensors take a step along their part of it,
+   * and the shared part is written to `sharedGradient`.
    */
   async computeGradientAndUpdate(
-    at: Vector,
-    into: Vector,
+    parameters: Vector,
+    output: Vector,
     learningRate: number,
-    compute: (runner: ModelRunner, at: Vector, into: Vector) => Promise<void>,
+    compute: (runner: ModelRunner, parameters: Vector, output: Vector) => Promise<void>,
   ) {
-    await compute(this.fullRunner, this.join(at), this.gradient)
-    this.shareState()
-    into.setPart(0, this.gradient, 0, into.size)
+    await compute(this.fullRunner, this.join(parameters), this.fullGradient)
+    this.copyStateToSharedRunner()
+    output.setPart(0, this.fullGradient, 0, output.size)
     if (!this.personal) return
     const { x, g, takeStep } = this.personal
-    await takeStep(x, g.setPart(0, this.gradient, into.size, g.size), { learningRate })
+    await takeStep(x, g.setPart(0, this.fullGradient, output.size, g.size), { learningRate })
+    // A GPU can be lost, so the personal tensors are copied to main memory now and then.
     if (!x.gpu || performance.now() - this.savedAtMs < SNAPSHOT_INTERVAL_MS) return
     this.savedAtMs = performance.now()
-    void this.saveOrRecall()
+    void this.saveOrUseLastCopy()
   }
 
   /** Adds the personal and frozen tensors to a copy of the shared ones in main memory. */
   async completeModel(shared: Snapshot): Promise<Snapshot> {
-    const [parameters, personal, state = null] = await Promise.all([
-      this.joined.read(),
+    const [parameters, personalValues, state = null] = await Promise.all([
+      this.allParameters.read(),
       this.personal?.x.read(),
       this.fullRunner.state?.read(),
     ])
     parameters.set(shared.parameters)
-    parameters.set(personal ?? [], shared.parameters.length)
+    parameters.set(personalValues ?? [], shared.parameters.length)
     state?.set(shared.state ?? [])
     return { parameters, state }
   }
@@ -184,8 +194,8 @@ export class PersonalTensors {
     return { memory, state }
   }
 
-  /** Like `save`, but if the device is lost, it has the last copy. */
-  async saveOrRecall(): Promise<PersonalState | undefined> {
+  /** Saves the personal tensors. If the device is lost, returns the copy that was saved last. */
+  async saveOrUseLastCopy(): Promise<PersonalState | undefined> {
     this.lastSaved = await this.save().catch(() => this.lastSaved)
     return this.lastSaved
   }

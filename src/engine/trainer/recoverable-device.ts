@@ -5,16 +5,16 @@ import type { DeviceObjects, Recovery } from './device-objects.ts'
 import { SNAPSHOT_INTERVAL_MS, type Snapshot } from './worker-state.ts'
 
 /**
- * The part of a worker that lives on a device. If the device is lost, the worker continues on
- * another one, from the last copy of its model on the host.
+ * The part of a worker that lives on a device, such as a GPU. If the device is lost, the worker
+ * continues on another one from the last *snapshot*, a copy of its model in main memory.
  */
 export class RecoverableDevice {
   /** the vector that gradients are written to */
   gradient: Vector
-  private lostMs = Number.NEGATIVE_INFINITY
-  /** the last copy; null: the model is still the initial one */
+  private lostAtMs = Number.NEGATIVE_INFINITY
+  /** The last snapshot. Null while the model is still the initial one. */
   private snapshot: Snapshot | null = null
-  private snapshotMs = Number.NEGATIVE_INFINITY
+  private snapshotAtMs = Number.NEGATIVE_INFINITY
 
   /** @param recovery null if the device cannot be lost */
   constructor(
@@ -32,14 +32,17 @@ export class RecoverableDevice {
     return this.recovery !== null && !this.device.usable()
   }
 
-  /** Returns true once whenever SNAPSHOT_INTERVAL_MS have passed without a copy of the model. */
+  /**
+   * Returns true if the last snapshot is older than SNAPSHOT_INTERVAL_MS, and then restarts that
+   * interval.
+   */
   isSnapshotDue(): boolean {
-    if (!this.recovery || performance.now() - this.snapshotMs < SNAPSHOT_INTERVAL_MS) return false
-    this.snapshotMs = performance.now()
+    if (!this.recovery || performance.now() - this.snapshotAtMs < SNAPSHOT_INTERVAL_MS) return false
+    this.snapshotAtMs = performance.now()
     return true
   }
 
-  /** Copies the model and its state to the host. */
+  /** Copies the model and its state to main memory. */
   async readSnapshot(): Promise<Snapshot> {
     const { algorithm, runner } = this.device
     const [parameters, state] = await Promise.all([
@@ -52,7 +55,7 @@ export class RecoverableDevice {
   keepSnapshot(snapshot: Snapshot): void {
     if (!this.recovery) return
     this.snapshot = snapshot
-    this.snapshotMs = performance.now()
+    this.snapshotAtMs = performance.now()
   }
 
   /**
@@ -63,15 +66,15 @@ export class RecoverableDevice {
     const reason = cause instanceof Error ? cause.message : String(cause)
     const now = performance.now()
     if (!this.recovery) throw cause
-    if (now - this.lostMs < REPEATED_LOSS_MS && !this.recovery.fallsBack)
+    if (now - this.lostAtMs < REPEATED_LOSS_MS && !this.recovery.fallsBackToCpu)
       throw new LabError(
         'backend',
         `${reason}. Device lost twice within a minute: start again with another backend, such as simd, which uses the CPU`,
         { cause },
       )
-    this.lostMs = now
-    const { start, replace } = this.recovery
-    this.moveTo(await replace(this.snapshot ?? start, reason))
+    this.lostAtMs = now
+    const { start: initialModel, replace } = this.recovery
+    this.moveTo(await replace(this.snapshot ?? initialModel, reason))
   }
 
   moveTo(device: DeviceObjects): void {

@@ -11,7 +11,7 @@ import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerOptions } from './trainer-options.ts'
 import type { Snapshot } from './worker-state.ts'
 
-/** Replaces the values of the arrays by what a round makes of them. */
+/** Exchanges the arrays with other workers, and replaces their values by the result. */
 export type ArrayRound = (arrays: RoundArray[]) => Promise<void>
 
 const createZeroTimes = () => ({ exchangeMs: 0, writeMs: 0, sendMs: 0, waitMs: 0, decodeMs: 0 })
@@ -19,7 +19,10 @@ const createZeroTimes = () => ({ exchangeMs: 0, writeMs: 0, sendMs: 0, waitMs: 0
 export class RoundRunner {
   /** The time that the rounds of the current step have taken. */
   times = createZeroTimes()
-  /** Kept only with secure aggregation, which restarts from it in a new roster. */
+  /**
+   * Kept only with secure aggregation, where all workers restart from this model after one has come
+   * or gone.
+   */
   lastAveragedModel: Snapshot | null = null
 
   constructor(
@@ -34,17 +37,17 @@ export class RoundRunner {
 
   /** Reads vectors from the device, runs the round on their values, and writes the results back. */
   runOnVectors(step: number, vectors: ExchangedVectors, round: ArrayRound): Promise<void> {
-    const exchanging = exchangeVectors(vectors, async (arrays) => {
+    const exchangeDone = exchangeVectors(vectors, async (arrays) => {
       await this.run(step, () => {
         this.refuseDivergedModel(step, arrays)
         return round(arrays)
       })
       this.keepModel(arrays)
     })
-    // The GPU is already sending the vectors. Asking for the loss now means waiting once instead of
-    // twice.
+    // The vectors are being read back from the GPU now. Requesting the loss at the same time saves
+    // a second wait.
     if (!this.losses.isUpToDate) void this.losses.readLastLoss()
-    return exchanging
+    return exchangeDone
   }
 
   /** Waits for all losses first, which throws if one is not finite. */
@@ -72,7 +75,8 @@ export class RoundRunner {
   }
 
   /**
-   * A model that was sent has been read back anyway, so the copy for a lost device costs nothing.
+   * Keeps a copy of the model in case the device is lost. A model that was sent has been read back
+   * anyway, so the copy costs nothing.
    */
   private keepModel(arrays: readonly RoundArray[]): void {
     const model = findModel(arrays)

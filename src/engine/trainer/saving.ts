@@ -7,37 +7,41 @@ import type { TrainerParts } from './trainer-parts.ts'
 import type { WorkerState } from './worker-state.ts'
 
 /**
- * @param part A large worker can be saved in parts, which each have some of the algorithm's
- * vectors. Part 0 has the model and all other long arrays, and a part after the last one has no
- * vectors.
+ * Returns the worker's state.
+ * @param pieceIndex To need less memory, a large state can be saved in pieces, each with some of
+ * the algorithm's vectors. Piece 0 has the model and all other long arrays. A piece after the last
+ * one has no vectors.
  */
-export async function saveWorker(parts: TrainerParts, part?: number): Promise<WorkerState> {
-  const { options, device, progress, counters } = parts
-  await flushStepReports(parts)
+export async function saveWorker(
+  trainerParts: TrainerParts,
+  pieceIndex?: number,
+): Promise<WorkerState> {
+  const { options, device, progress, counters } = trainerParts
+  await flushStepReports(trainerParts)
   const { memory, runner, evaluator, personal } = device.current
   const isWithinRound = progress.step % stepsPerRound(options.config) !== 0
-  const isFirstPart = part === undefined || part === 0
+  const isFirstPiece = pieceIndex === undefined || pieceIndex === 0
   const [algorithm, modelState] = await Promise.all([
-    memory.save(isWithinRound, part),
+    memory.save(isWithinRound, pieceIndex),
     runner.state?.read() ?? null,
   ])
   return {
     steps: progress.step,
     algorithm,
     modelState,
-    ...(personal && isFirstPart && { personal: await personal.save() }),
-    evaluated: isFirstPart ? evaluator.evaluated : null,
+    ...(personal && isFirstPiece && { personal: await personal.save() }),
+    evaluated: isFirstPiece ? evaluator.lastEvaluatedModels : null,
     batches: options.batches.save(),
     totals: counters.totals(),
   }
 }
 
 /**
- * The state with which a worker returns after a reload. A copy of all vectors of a large model
- * would double the memory of a tab, so such a worker returns with its model alone.
+ * Returns the state with which a worker rejoins its run after its page was reloaded. A copy of all
+ * vectors of a large model would double the memory of a tab, so such a worker keeps only its model.
  */
-export async function saveForReturn(parts: TrainerParts): Promise<WorkerState> {
-  if (parts.device.gradient.size <= LARGE_MODEL_SIZE) return saveWorker(parts)
-  const firstPart = await saveWorker(parts, 0)
-  return { ...firstPart, algorithm: { ...firstPart.algorithm, values: {} }, evaluated: null }
+export async function saveForReturn(trainerParts: TrainerParts): Promise<WorkerState> {
+  if (trainerParts.device.gradient.size <= LARGE_MODEL_SIZE) return saveWorker(trainerParts)
+  const firstPiece = await saveWorker(trainerParts, 0)
+  return { ...firstPiece, algorithm: { ...firstPiece.algorithm, values: {} }, evaluated: null }
 }

@@ -4,10 +4,11 @@ import type { RunConfig } from '../settings/fields/index.ts'
 const TRIANGLE_PEAK_AT = 0.23
 
 /**
- * Returns the learning rate of a gradient step (0-based). Schedules change per epoch, as in the
- * papers. cosine: eta_m = eta/2 (1 + cos(m pi / M)) in epoch m of M. step: x0.1 after half of the
- * epochs, and again after three quarters. triangle and linear change with every step. Warm-up rises
- * linearly with each step.
+ * Returns the learning rate of a gradient step (0-based). Warm-up rises linearly with each step.
+ *
+ * - `cosine`: eta/2 (1 + cos(m pi / M)) in epoch m of M, as in the papers.
+ * - `step`: falls tenfold after half of the epochs, and again after three quarters.
+ * - `triangle` and `linear` change with every step.
  */
 export function computeLearningRate(
   config: Pick<RunConfig, 'learningRate' | 'schedule' | 'warmupEpochs' | 'warmupSteps' | 'steps'>,
@@ -15,8 +16,10 @@ export function computeLearningRate(
   batchesPerEpoch: number,
 ): number {
   const epochs = Math.ceil(config.steps / batchesPerEpoch)
-  const isSmooth = config.schedule === 'triangle' || config.schedule === 'linear'
-  const progress = isSmooth ? step / config.steps : Math.floor(step / batchesPerEpoch) / epochs
+  const changesEveryStep = config.schedule === 'triangle' || config.schedule === 'linear'
+  const progress = changesEveryStep
+    ? step / config.steps
+    : Math.floor(step / batchesPerEpoch) / epochs
   const warmup = Math.min(
     1,
     (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch),

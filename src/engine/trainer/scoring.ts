@@ -1,4 +1,8 @@
-/* Tests one model on a range of examples. */
+/*
+ * Tests one model on a range of examples. `Examples.images` holds the bytes of any input, also of
+ * text passages, whose labels are their authors. A model's `positions` is its number of predictions
+ * per example: 1, or for text the length of its context.
+ */
 
 import type { ModelRunner } from '../backends/types.ts'
 import { divideOrZero, sum } from '../base/sums.ts'
@@ -27,7 +31,7 @@ export interface ScoringParts {
   views?: { count: ViewCount; canFlip: boolean }
   /** number of classes; for text, of authors */
   classes: number
-  /** for regression: by what the targets were divided */
+  /** for regression: the standard deviation by which the targets were divided */
   targetDeviation?: number
   /** whether BatchNorm may be folded into its convolutions */
   foldsBatchNorm?: boolean
@@ -37,15 +41,15 @@ export interface ScoringParts {
  * The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and
  * how many were not.
  */
-export const RIGHT = 0
-export const WRONG = 1
+export const CORRECT_COLUMN = 0
+export const WRONG_COLUMN = 1
 
 /**
  * A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum
  * of their cross-entropies in nats.
  */
 export interface Score extends Predictions {
-  /** for text, with the columns RIGHT and WRONG */
+  /** for text: a row for each author, with CORRECT_COLUMN and WRONG_COLUMN */
   confusion: Uint32Array
   /** for regression, as from `sumErrors`; otherwise empty */
   errors: number[]
@@ -57,16 +61,16 @@ export interface Score extends Predictions {
 /** Tests a model on images from `start` up to `end`. */
 export async function scoreModel(
   parts: ScoringParts,
-  at: Vector,
+  parameters: Vector,
   start: number,
   end: number,
   test = parts.test,
 ): Promise<Score> {
   const { positions } = parts.runner.model
-  if (positions > 1) return scoreText(parts, at, start, end, positions)
+  if (positions > 1) return scoreText(parts, parameters, start, end, positions)
   const { runner, table, classes, views } = parts
   const confusion = new Uint32Array(classes * classes)
-  const predicted = new Uint8Array(end - start)
+  const predictedClasses = new Uint8Array(end - start)
   const probabilities = new Float32Array(end - start)
   const valuesPerExample = test.images.length / test.labels.length
   let lossSum = 0
@@ -74,11 +78,12 @@ export async function scoreModel(
     await yieldToMessages()
     const size = Math.min(runner.evaluationBatch, end - first)
     const bytes = test.images.subarray(first * valuesPerExample, (first + size) * valuesPerExample)
+    // A crop has three numbers for each image. Zeros leave the image as it is.
     const images = { bytes, crops: new Int8Array(size * 3), table }
     const labels = test.labels.subarray(first, first + size)
     const result = await (views && views.count > 1
-      ? evaluateViews(runner, at, { images, labels }, views)
-      : runner.evaluate(at, {
+      ? evaluateViews(runner, parameters, { images, labels }, views)
+      : runner.evaluate(parameters, {
           images,
           labels,
           targets: test.targets?.subarray(first, first + size),
@@ -87,52 +92,60 @@ export async function scoreModel(
     labels.forEach((label, i) => {
       confusion[label * classes + result.predictions[i]]++
     })
-    predicted.set(result.predictions, first - start)
+    predictedClasses.set(result.predictions, first - start)
     probabilities.set(result.probabilities, first - start)
     lossSum += result.lossSum
   }
+  // For regression, `probabilities` holds the predicted values.
   const errors = test.targets ? sumErrors(test.targets.subarray(start, end), probabilities) : []
-  return { confusion, errors, lossSum, tested: end - start, classes: predicted, probabilities }
+  return {
+    confusion,
+    errors,
+    lossSum,
+    tested: end - start,
+    classes: predictedClasses,
+    probabilities,
+  }
 }
 
-/** Does the same with passages of text. */
+/** Tests a text model on the passages from `start` up to `end`. */
 async function scoreText(
   parts: ScoringParts,
-  at: Vector,
+  parameters: Vector,
   start: number,
   end: number,
-  context: number,
+  contextLength: number,
 ): Promise<Score> {
   const { runner, test, classes } = parts
   const confusion = new Uint32Array(classes * 2)
   const valuesPerExample = test.images.length / test.labels.length
   const passagesPerBatch = Math.max(
     1,
-    Math.floor(runner.evaluationBatch / countWindowsPerPassage(context)),
+    Math.floor(runner.evaluationBatch / countWindowsPerPassage(contextLength)),
   )
   let lossSum = 0
-  let tested = 0
+  let testedCount = 0
   for (let first = start; first < end; first += passagesPerBatch) {
     await yieldToMessages()
-    const next = Math.min(first + passagesPerBatch, end)
+    const batchEnd = Math.min(first + passagesPerBatch, end)
     const batch = buildAllWindowsBatch(
-      test.images.subarray(first * valuesPerExample, next * valuesPerExample),
-      context,
+      test.images.subarray(first * valuesPerExample, batchEnd * valuesPerExample),
+      contextLength,
     )
-    const result = await runner.evaluate(at, batch)
-    const predicted = batch.labels.length / (next - first)
+    const result = await runner.evaluate(parameters, batch)
+    const predictionsPerPassage = batch.labels.length / (batchEnd - first)
     for (const [i, token] of batch.labels.entries()) {
-      const author = test.labels[first + Math.floor(i / predicted)]
-      confusion[2 * author + (result.predictions[i] === token ? RIGHT : WRONG)]++
+      const author = test.labels[first + Math.floor(i / predictionsPerPassage)]
+      confusion[2 * author + (result.predictions[i] === token ? CORRECT_COLUMN : WRONG_COLUMN)]++
     }
     lossSum += result.lossSum
-    tested += countCharacters(batch.labels)
+    testedCount += countCharacters(batch.labels)
   }
   return {
     confusion,
     errors: [],
     lossSum,
-    tested,
+    tested: testedCount,
     classes: new Uint8Array(),
     probabilities: new Float32Array(),
   }
@@ -149,7 +162,10 @@ export function selectPredictions(
   }
 }
 
-/** Whether a model names classes. Others predict numbers or tokens. */
+/**
+ * Whether a model predicts classes. The others predict tokens, a number (`regression`), or the bin
+ * of a number (`number`).
+ */
 export const isClassifier = ({ positions, extras }: Model): boolean =>
   positions === 1 && !extras.number && !extras.regression
 
@@ -173,13 +189,13 @@ export function computeMetrics(
   { runner: { model }, classes, targetDeviation }: ScoringParts,
   score: Omit<Score, keyof Predictions>,
 ) {
-  const { confusion, errors, lossSum, tested } = score
-  const loss = lossSum / tested
+  const { confusion, errors, lossSum, tested: testedCount } = score
+  const loss = lossSum / testedCount
   if (errors.length > 0) {
-    const metrics = computeRegressionMetrics(errors, tested, targetDeviation)
+    const metrics = computeRegressionMetrics(errors, testedCount, targetDeviation)
     return {
       accuracy: Math.max(0, metrics.r2),
-      examples: tested,
+      examples: testedCount,
       loss,
       classAccuracy: [],
       balancedAccuracy: null,
@@ -188,7 +204,7 @@ export function computeMetrics(
   }
   const rows = splitRows(confusion, classes)
   const support = countSupport(confusion, classes)
-  const correct = rows.map((row, label) => row[model.positions > 1 ? RIGHT : label])
+  const correct = rows.map((row, label) => row[model.positions > 1 ? CORRECT_COLUMN : label])
   const classAccuracy = correct.map((count, label) => divideOrZero(count, support[label]))
   const accuracy = model.extras.number
     ? computeExplainedVariance(rows)

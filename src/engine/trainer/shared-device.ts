@@ -1,7 +1,9 @@
 /*
- * Rounds of simulated workers that share one GPU. Each posts copies of its vectors here, a dry
- * round tells it when its neighbors have done so, and it adds them up where they are. A GPU carries
- * out commands in the order of their recording, so nobody waits for it, and nothing is read back.
+ * Gossip and averaging for simulated workers that share one GPU, without reading anything back.
+ * Each worker *posts* GPU copies of its vectors here. It then takes part in a *dry round*, an
+ * exchange without values, which tells it when its neighbors have posted theirs. Finally it adds up
+ * the posted vectors on the GPU. A GPU runs its commands in order, so no worker needs to wait for
+ * it.
  */
 
 import type { ExchangedVectors } from '../algorithms/types.ts'
@@ -17,20 +19,20 @@ interface Post {
 /** What has been posted in a round. */
 interface Posts {
   byRank: Map<number, Post>
-  /** of an average, computed by the first worker that gets there */
+  /** The results of an average. The first worker computes them, and the others copy them. */
   means?: Vector[]
   /** number of workers that have not ended the round yet */
-  remaining: number
+  unfinishedWorkers: number
 }
 
 export class SharedDevice {
-  private readonly rounds = new Map<number, Posts>()
+  private readonly postsByRound = new Map<number, Posts>()
   private freeVectors: Vector[] = []
 
   /** Does `Communicator.mix` with vectors on the GPU. */
-  mix(rounds: DryRounds, exchanged: ExchangedVectors): Promise<void> {
-    return this.runRound(rounds, exchanged, 1, async (vectors, posts) => {
-      const terms = await rounds.dryMix(listShapes(exchanged))
+  mix(dryRounds: DryRounds, exchanged: ExchangedVectors): Promise<void> {
+    return this.runRound(dryRounds, exchanged, 1, async (vectors, posts) => {
+      const terms = await dryRounds.dryMix(listShapes(exchanged))
       writeWeightedSums(
         vectors,
         terms.map(({ rank, weight }) => ({ ...getPost(posts, rank), weight })),
@@ -40,36 +42,41 @@ export class SharedDevice {
 
   /** Does `averageWeighted` with vectors on the GPU. */
   average(
-    rounds: DryRounds,
+    dryRounds: DryRounds,
     exchanged: ExchangedVectors,
     weight?: number,
     ranks?: readonly number[],
   ): Promise<void> {
-    return this.runRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
-      await rounds.dryAverage(
-        listShapes(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }),
-        ranks,
-      )
+    return this.runRound(dryRounds, exchanged, weight ?? 1, async (vectors, posts) => {
+      const shapes = listShapes(exchanged)
+      // A real round would also send the weight, so its bytes are counted.
+      if (weight !== undefined) shapes.push({ kind: 'state', size: 1 })
+      await dryRounds.dryAverage(shapes, ranks)
       if (posts.means) return posts.means.forEach((mean, k) => void vectors[k].set(mean))
-      const parts = (ranks ?? [...Array(rounds.size).keys()]).map((rank) => getPost(posts, rank))
-      const total = parts.reduce((sum, part) => sum + part.weight, 0)
+      const contributions = (ranks ?? [...Array(dryRounds.size).keys()]).map((rank) =>
+        getPost(posts, rank),
+      )
+      const totalWeight = contributions.reduce((sum, post) => sum + post.weight, 0)
       writeWeightedSums(
         vectors,
-        parts.map((part) => ({ ...part, weight: part.weight / total })),
+        contributions.map((post) => ({ ...post, weight: post.weight / totalWeight })),
       )
       posts.means = vectors.map((vector) => this.copyVector(vector))
     })
   }
 
   /**
-   * Frees all copies. To be called when the run ends, and with a new roster, whose rounds count
-   * from 0 on another device.
+   * Frees all copies. Call this when the run ends, and when workers have come or gone: the rounds
+   * then count from 0 again, and the device may be another.
    */
   clear(): void {
-    for (const vector of [...this.freeVectors, ...[...this.rounds.values()].flatMap(listVectors)])
+    for (const vector of [
+      ...this.freeVectors,
+      ...[...this.postsByRound.values()].flatMap(listVectors),
+    ])
       vector.dispose()
     this.freeVectors = []
-    this.rounds.clear()
+    this.postsByRound.clear()
   }
 
   private async runRound(
@@ -79,12 +86,12 @@ export class SharedDevice {
     work: (vectors: Vector[], posts: Posts) => Promise<void>,
   ): Promise<void> {
     const vectors = Object.values(exchanged)
-    const posts = this.rounds.get(round) ?? { byRank: new Map(), remaining: size }
-    this.rounds.set(round, posts)
+    const posts = this.postsByRound.get(round) ?? { byRank: new Map(), unfinishedWorkers: size }
+    this.postsByRound.set(round, posts)
     posts.byRank.set(rank, { copies: vectors.map((vector) => this.copyVector(vector)), weight })
     await work(vectors, posts)
-    if (--posts.remaining > 0 || this.rounds.get(round) !== posts) return
-    this.rounds.delete(round)
+    if (--posts.unfinishedWorkers > 0 || this.postsByRound.get(round) !== posts) return
+    this.postsByRound.delete(round)
     this.freeVectors.push(...listVectors(posts))
   }
 

@@ -50,7 +50,7 @@ interface Contributors {
 }
 
 export class StepContexts {
-  /** Ends the gossip round that `beginMix` has begun last. Calling it again does no harm. */
+  /** Finishes the gossip round that `beginMix` started last. Calling it again does no harm. */
   private pendingMix: (() => Promise<void>) | null = null
 
   constructor(private readonly parts: StepParts) {}
@@ -61,7 +61,8 @@ export class StepContexts {
     const { rank, size } = communicator
     const learningRate = computeLearningRate(config, step, batches.batchesPerEpoch)
     const participation = findParticipation(config, communicator, step)
-    const contributors = { ranks: participation?.ranks, includesSelf: participation?.own ?? true }
+    const takesPart = participation?.own ?? true
+    const contributors = { ranks: participation?.ranks, includesSelf: takesPart }
     const isIdle = isIdleAt(config, { rank, size, worker }, step)
     return {
       rank,
@@ -79,12 +80,14 @@ export class StepContexts {
       beginMix: (vectors) => this.beginMix(step, vectors),
       mixMessages: (messages, kinds) =>
         rounds.run(step, () => communicator.mixMessages(kinds ?? 'model', messages)),
-      mixSideData: () => this.mixState(step, modelState.separatelySent),
+      mixSideData: () => this.mixState(step, modelState.separatelySentState),
 
-      average: (vectors, numbers) => this.average(step, contributors, vectors, numbers),
+      average: (vectors, algorithmScalars) =>
+        this.average(step, contributors, vectors, algorithmScalars),
       averageMessage: (message, averaging) =>
         this.averageMessage(step, contributors, message, averaging),
-      averageSideData: (numbers) => this.averageSideData(step, contributors, numbers),
+      averageSideData: (algorithmScalars) =>
+        this.averageSideData(step, contributors, algorithmScalars),
 
       // To *trade* is to send each neighbor something else, and to get theirs uncombined.
       tradeMessages: (messages, kind = 'model') =>
@@ -99,8 +102,8 @@ export class StepContexts {
   }
 
   /**
-   * The context in which an algorithm repairs its state after workers have come or gone. There, all
-   * workers contribute equally to an average.
+   * Creates the context for *settling*, in which an algorithm repairs its state after workers have
+   * come or gone. There, all workers contribute equally to an average.
    * @param averageOverStayed averages over the workers that were in the run before the change
    */
   createForSettling(step: number, averageOverStayed: ArrayRound): SettlingContext {
@@ -110,12 +113,12 @@ export class StepContexts {
       ...this.create(step),
       makeCommon: (vectors) =>
         rounds.runOnVectors(step, modelState.attachTo(vectors), averageOverStayed),
-      average: (algorithmVectors, numbers) => {
+      average: (algorithmVectors, algorithmScalars) => {
         const vectors = modelState.attachTo(algorithmVectors)
         this.countServerTraffic(vectors, { includesSelf: true })
         const averageEqually: ArrayRound = (arrays) => options.communicator.average(arrays)
         return rounds.runOnVectors(step, vectors, (arrays) =>
-          averageWithNumbers(arrays, numbers, averageEqually),
+          averageWithNumbers(arrays, algorithmScalars, averageEqually),
         )
       },
     }
@@ -167,12 +170,12 @@ export class StepContexts {
 
   // --- all-reduce ---
 
-  /** @param numbers scalars of the algorithm, which are averaged in the same round */
+  /** @param algorithmScalars scalars of the algorithm, which are averaged in the same round */
   private average(
     step: number,
     contributors: Contributors,
     algorithmVectors: ExchangedVectors,
-    numbers?: Float32Array,
+    algorithmScalars?: Float32Array,
   ): Promise<void> {
     const { options, modelState, rounds } = this.parts
     const { communicator, config, weight } = options
@@ -180,7 +183,7 @@ export class StepContexts {
     this.countServerTraffic(vectors, contributors)
 
     const sharedGpu = this.findSharedGpu()
-    const canStayOnGpu = !numbers && config.aggregation !== 'ring'
+    const canStayOnGpu = !algorithmScalars && config.aggregation !== 'ring'
     if (sharedGpu && canStayOnGpu)
       return rounds.measure(() =>
         sharedGpu.device.average(sharedGpu.rounds, vectors, weight, contributors.ranks),
@@ -188,7 +191,7 @@ export class StepContexts {
     const averageArrays: ArrayRound = (arrays) =>
       averageWeighted(communicator, arrays, weight, contributors.ranks)
     return rounds.runOnVectors(step, vectors, (arrays) =>
-      averageWithNumbers(arrays, numbers, averageArrays),
+      averageWithNumbers(arrays, algorithmScalars, averageArrays),
     )
   }
 
@@ -216,17 +219,17 @@ export class StepContexts {
   private async averageSideData(
     step: number,
     contributors: Contributors,
-    numbers: Float32Array = new Float32Array(),
+    algorithmScalars: Float32Array = new Float32Array(),
   ): Promise<number> {
     const { weight } = this.parts.options
-    const state = this.parts.modelState.separatelySent
-    const hasNothingToSend = !state && numbers.length === 0 && weight === undefined
+    const state = this.parts.modelState.separatelySentState
+    const hasNothingToSend = !state && algorithmScalars.length === 0 && weight === undefined
     if (hasNothingToSend) return 1
     // The weighted mean of 1 / w is sum(w / w) / sum(w), which is 1 / mean(w).
-    const scalars = Float32Array.of(1 / (weight ?? 1), ...numbers)
+    const scalars = Float32Array.of(1 / (weight ?? 1), ...algorithmScalars)
     await this.average(step, contributors, state ? { state } : {}, scalars)
     const inverseMeanWeight = scalars[0]
-    numbers.set(scalars.subarray(1))
+    algorithmScalars.set(scalars.subarray(1))
     return weight === undefined ? 1 : weight * inverseMeanWeight
   }
 

@@ -20,12 +20,12 @@ export function recordStep(
 ): void {
   const { device, losses, reporter, rounds } = parts
   const { step } = context
-  const needsSnapshot = device.isSnapshotDue() || losses.isCheckDue(step + 1)
+  const needsSnapshot = device.isSnapshotDue() || losses.isModelCheckDue(step + 1)
   const report = reporter.prepareStepReport(step, rounds.times)
   const afterwards = needsSnapshot ? beginSnapshot(parts, step + 1) : undefined
   let loss = clientResult?.loss ?? null
   if (!clientResult && !context.isIdle) loss = losses.readLastLoss()
-  losses.add({ step, startedMs, loss, report, afterwards })
+  losses.add({ step, startedMs, loss, report, afterReport: afterwards })
 }
 
 /** Reports the recorded steps, except the few that a GPU may still be computing. */
@@ -45,11 +45,11 @@ export async function flushStepReports({ losses, device }: TrainerParts): Promis
  * if it has diverged, and otherwise keeps it in case the device is lost.
  */
 export function beginSnapshot({ device, losses }: TrainerParts, step: number): () => Promise<void> {
-  const reading = device.readSnapshot()
+  const pendingSnapshot = device.readSnapshot()
   // If the device is lost, nobody may be waiting for it.
-  reading.catch(logIgnored('backend', 'reading a snapshot'))
+  pendingSnapshot.catch(logIgnored('backend', 'reading a snapshot'))
   return async () => {
-    const snapshot = await reading
+    const snapshot = await pendingSnapshot
     losses.checkModel(step, snapshot.parameters, snapshot.state)
     device.keepSnapshot(snapshot)
   }

@@ -1,5 +1,7 @@
 /*
- * A trained model as files store it, and how a new run begins from one.
+ * A trained model as files store it, and how a new run begins from one. Two stored keys need
+ * explaining: `layout` describes the columns of a table, and `rowsFrom` names the pretrained
+ * backbone whose embeddings are the model's inputs.
  */
 
 import { LabError, truncateText } from '../base/errors.ts'
@@ -19,13 +21,13 @@ import type { RunConfig } from '../settings/fields/index.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /**
- * How a program has passed its data to the library, so that `predict` takes and answers in the same
- * way.
+ * The form in which a program has passed its data to the library. `predict` then accepts inputs and
+ * returns labels in the same form.
  */
 export interface LibraryInputFormat {
-  /** absent: strings */
+  /** The type of the labels. If absent, they are strings. */
   labels?: 'boolean' | 'number'
-  /** of rows that were arrays */
+  /** The length of a row, if rows were passed as arrays. */
   rowLength?: number
 }
 
@@ -34,8 +36,9 @@ export interface TrainedModel extends RunInputFormat, Partial<Lora> {
   model: RunConfig['model']
   /** whether its first layer whitens images; absent: it does not */
   whitening?: boolean
-  /** those of `own-layers`, as JSON */
+  /** For the model `own-layers`: its layers, as JSON. */
   layers?: string
+  /** Present if the model was trained through the library. */
   given?: LibraryInputFormat
   /** absent in files of release 0.2.0 */
   provenance?: Provenance
@@ -52,7 +55,7 @@ export const buildTrainedModel = ({
   layers,
   mean,
   std,
-  ...others
+  ...otherFields
 }: Omit<TrainedModel, 'weights'>): Model =>
   buildModel(
     model,
@@ -61,12 +64,14 @@ export const buildTrainedModel = ({
       ...getHeadOptions(layout),
       ...(whitening && { whitening }),
       ...(model === 'own-layers' && { layers }),
-      ...(isPretrained(model) && { lora: pickLoraSettings(others) }),
+      ...(isPretrained(model) && { lora: pickLoraSettings(otherFields) }),
       ...((isPretrained(model) || isImported({ model, layers })) && { pixels: { mean, std } }),
     },
   )
 
-/** The shape in which a model should be shown pictures. */
+/**
+ * Returns the shape of the pictures that a model takes. Behind a backbone, that is the backbone's.
+ */
 export const getInputShape = ({ rowsFrom, imageShape }: TrainedModel): ImageShape =>
   rowsFrom ? backbone.input.imageShape : imageShape
 
@@ -99,7 +104,8 @@ export function joinWeights(parameters: Float32Array, state: Float32Array | null
   return weights
 }
 
-const listInputs = (layout?: TableLayout) =>
+/** Returns a text that is equal for two tables if the same model fits both. */
+const serializeInputs = (layout?: TableLayout) =>
   JSON.stringify([
     getHeadOptions(layout),
     layout?.columns.map((column) => [
@@ -113,7 +119,10 @@ const describeInputs = (layout?: TableLayout) =>
     ? `predicts ${layout.label.name} from ${truncateText(layout.columns.map(({ name }) => name).join(', '))}`
     : 'takes no table'
 
-/** Names the setting that scales own pictures for this model, if there is one. */
+/**
+ * Returns a hint for an error message: the `pictureSize` that scales the user's own pictures to
+ * this model's input. It is empty if no size fits.
+ */
 function suggestImageSize(
   { imageShape: [height, width, channels] }: TrainedModel,
   { dataset }: RunConfig,
@@ -126,38 +135,39 @@ function suggestImageSize(
 
 /**
  * Returns the initial model of a run that continues from a trained one. If the classes differ, the
- * last layer starts anew. For text, classes are authors, of whom the model knows nothing.
- * @throws LabError `model` if the images have another shape
+ * last layer is initialized anew. A text model keeps that layer: it predicts tokens, and its
+ * classes are only the authors.
+ * @throws LabError `model` if the trained model takes other inputs
  */
-export function readStartingSnapshot(trained: TrainedModel, config: RunConfig): Snapshot {
+export function readStartingSnapshot(trainedModel: TrainedModel, config: RunConfig): Snapshot {
   const { imageShape, classNames, layout, rowsFrom } = resolveInputFormat(config)
-  if (rowsFrom !== trained.rowsFrom)
+  if (rowsFrom !== trainedModel.rowsFrom)
     throw new LabError(
       'model',
-      `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the pretrained backbone; allowed: backbone' : 'without the pretrained backbone; allowed: scratch'}`,
+      `startFrom: got ${config.startFrom}, but the trained model has learned ${trainedModel.rowsFrom ? 'behind the pretrained backbone; allowed: backbone' : 'without the pretrained backbone; allowed: scratch'}`,
     )
-  if (listInputs(layout) !== listInputs(trained.layout))
+  if (serializeInputs(layout) !== serializeInputs(trainedModel.layout))
     throw new LabError(
       'model',
-      `the trained model ${describeInputs(trained.layout)}, and this run ${describeInputs(layout)}; their columns and categories must be the same`,
+      `the trained model ${describeInputs(trainedModel.layout)}, and this run ${describeInputs(layout)}; their columns and categories must be the same`,
     )
-  if (String(imageShape) !== String(trained.imageShape))
+  if (String(imageShape) !== String(trainedModel.imageShape))
     throw new LabError(
       'model',
-      `the trained model takes images of ${trained.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${suggestImageSize(trained, config)}`,
+      `the trained model takes images of ${trainedModel.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${suggestImageSize(trainedModel, config)}`,
     )
-  const trainedGraph = buildTrainedModel(trained)
-  const model = buildTrainedModel({ ...trained, classNames })
-  const state = model.stateSize > 0 ? trained.weights.slice(trainedGraph.size) : null
+  const trainedGraph = buildTrainedModel(trainedModel)
+  const model = buildTrainedModel({ ...trainedModel, classNames })
+  const state = model.stateSize > 0 ? trainedModel.weights.slice(trainedGraph.size) : null
   if (
-    isTextModel(trained.model) ||
-    JSON.stringify(trained.classNames) === JSON.stringify(classNames)
+    isTextModel(trainedModel.model) ||
+    JSON.stringify(trainedModel.classNames) === JSON.stringify(classNames)
   )
-    return { parameters: trained.weights.slice(0, model.size), state }
+    return { parameters: trainedModel.weights.slice(0, model.size), state }
   const parameters = initialParameters(model, config.seed)
   const lastLayerPrefix = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
   const trainedTensors = new Map(
-    listTensors(trainedGraph, trained.weights).map(({ name, values }) => [name, values]),
+    listTensors(trainedGraph, trainedModel.weights).map(({ name, values }) => [name, values]),
   )
   for (const { name, offset } of model.parameters)
     if (!name.startsWith(lastLayerPrefix)) parameters.set(trainedTensors.get(name) ?? [], offset)

@@ -1,3 +1,7 @@
+/*
+ * What a `Trainer` needs to run one worker.
+ */
+
 import type { RandomSource } from '../base/random.ts'
 import type { BatchSource } from '../data/batches.ts'
 import type { ClientBatches } from '../data/clients.ts'
@@ -26,7 +30,7 @@ export interface SimulatedClients {
   /** Whether clients with more images count more. */
   isWeighted: boolean
   /** The names of the algorithm's vectors that a client keeps until it takes part again. */
-  kept: readonly string[]
+  persistentVectorNames: readonly string[]
 }
 
 export interface TrainerOptions {
@@ -40,11 +44,11 @@ export interface TrainerOptions {
   evaluatesAtStart?: boolean
 
   batches: BatchSource
-  /** Begins the batches of local fine-tuning; absent if the run has none. */
+  /** Creates the source of batches for local fine-tuning; absent if the run has none. */
   fineTuningBatches?(): BatchSource
   clients?: SimulatedClients
   /** Present if the model whitens its input: the second moments of this worker's pixels. */
-  pixelProducts?(): Promise<Float32Array>
+  computePixelMoments?(): Promise<Float32Array>
   /** This worker's weight in averages, about 1 in the mean over all. Absent: all count the same. */
   weight?: number
   /** The source of the noise for differential privacy at a step. */
@@ -53,16 +57,19 @@ export interface TrainerOptions {
   sharedGpu?: { device: SharedDevice; rounds: DryRounds }
 
   /** The saved state to continue from, whose vectors are already on the device. */
-  from?: WorkerState
+  savedState?: WorkerState
   /** Set for a worker that joins a run under way. */
   joinsAs?: JoinKind
-  /** What this worker had sent when its last tab left. A stored state may be older, or missing. */
+  /**
+   * The bytes that this worker had sent before it left the run. Its saved state may have an older
+   * count, or be missing.
+   */
   sentBefore?: Pick<StepEvent, 'payloadBytes' | 'framingBytes' | 'payloadByKind'>
   /** Null if the device cannot be lost. */
   recovery: Recovery | null
   /**
-   * Only with secure aggregation: sets the worker up anew with nothing but a model, by default the
-   * initial one. membership.ts says why.
+   * Only with secure aggregation, where all workers go back to their last common model when one
+   * comes or goes. Sets the worker up anew with nothing but a model, by default the initial one.
    */
   restartFrom: ((model: Partial<Snapshot>) => Promise<DeviceObjects>) | null
 
@@ -75,6 +82,7 @@ export interface TrainerOptions {
   datasetCopy?: DatasetCopy
 
   onEvent(event: MetricEvent): void
+  /** Gets what is only for the worker's own page: sample images, predictions and models. */
   onInsight?(insight: Insight): void
   onPaused?(step: number): void
   /**

@@ -29,10 +29,11 @@ export interface TrainerParts extends StepParts {
 }
 
 export function createTrainerParts(options: TrainerOptions): TrainerParts {
-  const { from: savedState, joinsAs = 'stayed' } = options
+  const { savedState, joinsAs = 'stayed' } = options
+  // Only secure aggregation restarts workers from an earlier model.
   const hasSecureAggregation = options.restartFrom !== null
-  // A returned worker has trained its model alone, and a secure sum with few others would reveal
-  // it.
+  // A worker that returns to a run has trained its model alone. A secure sum with few others would
+  // reveal that model, so the worker drops it and joins as a new one.
   const joinKind = hasSecureAggregation && joinsAs === 'returned' ? 'new' : joinsAs
   const progress = { step: savedState?.steps ?? 0, joinKind, isStopped: false }
 
@@ -63,16 +64,16 @@ export function createTrainerParts(options: TrainerOptions): TrainerParts {
 }
 
 /**
- * A worker went on sending after its state was stored, so the host's count of its bytes may be
- * higher.
+ * Returns the counts from which a restored worker continues. It may have gone on sending after its
+ * state was saved, so `sentBefore`, which the room's host has recorded, wins if it is higher.
  */
-function findEarlierTotals({ from: savedState, sentBefore }: TrainerOptions): Totals | undefined {
-  const saved = savedState?.totals
-  if (!sentBefore || sentBefore.payloadBytes <= (saved?.sent.payload ?? 0)) return saved
+function findEarlierTotals({ savedState, sentBefore }: TrainerOptions): Totals | undefined {
+  const savedTotals = savedState?.totals
+  if (!sentBefore || sentBefore.payloadBytes <= (savedTotals?.sent.payload ?? 0)) return savedTotals
   const sent = {
     payload: sentBefore.payloadBytes,
     framing: sentBefore.framingBytes,
-    control: saved?.sent.control ?? 0,
+    control: savedTotals?.sent.control ?? 0,
     byKind: sentBefore.payloadByKind,
   }
   return {
@@ -80,7 +81,7 @@ function findEarlierTotals({ from: savedState, sentBefore }: TrainerOptions): To
     otherMs: 0,
     serverScalars: { up: 0, down: 0 },
     waitedForMs: {},
-    ...saved,
+    ...savedTotals,
     sent,
   }
 }
@@ -92,7 +93,8 @@ function createPendingLosses(
   return new PendingLosses({
     async readLoss() {
       const loss = await device.current.runner.loss()
-      // With differential privacy, nobody may learn a loss, not even that it has ended the run.
+      // With differential privacy the loss must stay secret. Even ending the run on a loss that is
+      // not finite would reveal something.
       return findDifferentialPrivacy(config) ? 0 : loss
     },
     createDivergenceError(step, loss) {

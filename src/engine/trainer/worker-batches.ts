@@ -21,12 +21,14 @@ import { countCalibrationImagesPerWorker } from '../settings/fields/training.ts'
 import { getRunBehavior } from '../settings/versions/behavior.ts'
 import { averageWeighted, type Communicator } from './communicator.ts'
 import type { DeviceLoaderOptions } from './device-loader.ts'
-import { SHARD_SAMPLE, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
+import { SHARD_PREVIEW_IMAGES, STRIP_IMAGES, sampleBalanced, sampleUniformly } from './insight.ts'
 import type { TrainerOptions } from './trainer-options.ts'
 import type { WorkerData } from './worker-data.ts'
 import type { WorkerState } from './worker-state.ts'
 
-/** Number of images from which a worker estimates how its pixels are related. */
+/**
+ * Number of images from which a worker estimates the second moments of its pixels, for whitening.
+ */
 const WHITENING_IMAGES = 500
 
 /**
@@ -40,9 +42,12 @@ function weighsWorkers(config: RunConfig): boolean {
 }
 
 export class WorkerBatches {
-  /** The shard as it is learned: with an attacker's labels, and with the canary. */
+  /**
+   * The shard that is trained on. A simulated attacker has changed labels in it, and a privacy
+   * audit adds a known example (the *canary*).
+   */
   private readonly shard: Examples
-  private readonly batching
+  private readonly batchOptions
   /** Indices of the test images whose predictions are shown. */
   readonly previewIndices: number[]
   /** This worker's weight in averages; undefined if all count the same. */
@@ -62,46 +67,48 @@ export class WorkerBatches {
     this.previewIndices = sampleBalanced(data.test.labels, STRIP_IMAGES, config.seed)
     this.weight =
       weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
-    this.batching = {
+    this.batchOptions = {
       ...config,
       worker,
       batchSize: getWorkerBatchSize(config, worker),
       nominalBatchSize: config.batchSize,
+      /** `whyNot.pixelSettings` is set for data that are not images. */
       augment: config.augment && !getModality(config).whyNot.pixelSettings,
       canFlip: config.mirroring !== 'none' && data.canFlip,
+      /** Only a text model predicts at several positions, and this is its context length. */
       context: positions > 1 ? positions : undefined,
       oncePerPass: findDpSgd(config) !== null && mayDifferInSize(config),
     }
   }
 
-  /** @param saved where the batches of a continued worker were */
-  createTrainerOptions(definition: AlgorithmDefinition, saved?: WorkerState['batches']) {
-    const { config, data, batching } = this
-    const stream = (seed: number) =>
-      new BatchStream(this.shard, data.table, { ...batching, seed }, data.shardSize)
-    const common = {
+  /** @param savedPosition where a restored worker was in its batches */
+  createTrainerOptions(definition: AlgorithmDefinition, savedPosition?: WorkerState['batches']) {
+    const { config, data, batchOptions } = this
+    const createStream = (seed: number) =>
+      new BatchStream(this.shard, data.table, { ...batchOptions, seed }, data.shardSize)
+    const commonOptions = {
       weight: this.weight,
-      fineTuningBatches: config.fineTuneSteps > 0 ? () => stream(config.seed + 1) : undefined,
-      pixelProducts: config.whitening ? () => this.pixelProducts() : undefined,
+      fineTuningBatches: config.fineTuneSteps > 0 ? () => createStream(config.seed + 1) : undefined,
+      computePixelMoments: config.whitening ? () => this.computePixelMoments() : undefined,
     } satisfies Partial<TrainerOptions>
     if (data.clients) {
       const batches = new ClientBatches(data.clients, data.table, {
-        ...batching,
+        ...batchOptions,
         ...getRunBehavior(config),
       })
       return {
-        ...common,
+        ...commonOptions,
         batches,
         clients: {
           batches,
           isWeighted: weighsWorkers(config),
-          kept: definition.keptByClients ?? [],
+          persistentVectorNames: definition.keptByClients ?? [],
         },
       }
     }
-    const batches = stream(config.seed)
-    if (saved) batches.restore(saved)
-    return { ...common, batches }
+    const batches = createStream(config.seed)
+    if (savedPosition) batches.restore(savedPosition)
+    return { ...commonOptions, batches }
   }
 
   /** Undefined unless the run calibrates BatchNorm. */
@@ -116,7 +123,10 @@ export class WorkerBatches {
     }
   }
 
-  /** The examples that a page shows of the test set and of the shard. */
+  /**
+   * Returns the examples that the page shows: `strip` from the test set, and `own` from the shard.
+   * `data.shown` can replace their images, or is null if nothing may be shown.
+   */
   listPreviewExamples(): { strip: Examples; own: Examples } {
     const { shown, test } = this.data
     const select = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
@@ -126,13 +136,13 @@ export class WorkerBatches {
       )
     return {
       strip: select('test', test, this.previewIndices),
-      own: select('shard', this.shard, this.samplePositions(SHARD_SAMPLE)),
+      own: select('shard', this.shard, this.samplePositions(SHARD_PREVIEW_IMAGES)),
     }
   }
 
-  private async pixelProducts(): Promise<Float32Array> {
+  private async computePixelMoments(): Promise<Float32Array> {
     const { clients, table, imageShape } = this.data
-    // With clients, all workers take the same images of theirs.
+    // With simulated clients, all workers use the same sample of the clients' images.
     const { images, labels } = clients
       ? await clients.readExamples(
           sampleUniformly(clients.labels, WHITENING_IMAGES, this.config.seed, 0),

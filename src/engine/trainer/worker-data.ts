@@ -10,9 +10,12 @@ export interface WorkerData extends DataShape {
   table: Float32Array
   /** False if mirroring would change what an image means. */
   canFlip?: boolean
-  /** With clients, the images of all of them, or only some to show if they stay in their file. */
+  /**
+   * This worker's training examples. With simulated clients, these are the examples of all clients,
+   * or only a few to show if the rest stay in their file.
+   */
   shard: Examples
-  /** The images of all clients, if the run has any. */
+  /** The shards of the simulated clients, in cross-device federated learning. */
   clients?: ClientShards
   /** Number of images in an epoch, which is the same for all workers. */
   shardSize: number
@@ -20,7 +23,7 @@ export interface WorkerData extends DataShape {
   /** For regression: the standard deviation by which the targets were divided. */
   targetDeviation?: number
   /** False if all workers have the same test images. */
-  testIsOwn: boolean
+  hasOwnTestSet: boolean
   /** counts[worker][class]. A worker that knows only its own counts has 0 for the others. */
   counts: number[][]
   /** This worker's own distribution, for the personalized accuracy. */
@@ -30,7 +33,10 @@ export interface WorkerData extends DataShape {
   datasetCopy?: DatasetCopy
   /** What a page shows in place of `shard` and `test`; null if it may show nothing. */
   shown?: Pick<WorkerData, 'shard' | 'test'> | null
-  /** What a checkpoint records of data that could change until it is continued. */
+  /**
+   * The count and hash of the user's own examples. A checkpoint records them to notice if the data
+   * have changed.
+   */
   identity?: WorkerState['examples']
   /** Resolves with the packed weights of a pretrained model. Absent if there are none here. */
   loadWeights?(): Promise<Uint8Array>

@@ -14,8 +14,8 @@ export interface Snapshot {
 }
 
 /**
- * Time between copies of the model to the host when no round brings it there. Steps since the last
- * copy are lost with a device.
+ * The time between two snapshots when no exchange reads the model back anyway. If the device is
+ * lost, so are the steps since the last snapshot.
  */
 export const SNAPSHOT_INTERVAL_MS = 1_000
 
@@ -41,8 +41,8 @@ export interface WorkerState {
   /** models of the last evaluation, for the drift; null before the first */
   evaluated: EvaluatedModels | null
   /**
-   * the model with which the run began, without groups; absent: the one that follows from its
-   * settings
+   * the initial model of the run, with its tensors not yet sorted into groups; absent if it follows
+   * from the settings
    */
   start?: Float32Array
   /** null: at the beginning of the first epoch */
@@ -56,8 +56,9 @@ export interface WorkerState {
   /** with a published data set: which copy this worker had; absent in files up to release 0.4.0 */
   datasetCopy?: DatasetCopy
   /**
-   * What it has learned about the others' messages: how large they usually are, and how often it
-   * has refused them. Absent: nothing.
+   * What the worker has recorded to detect implausible messages: their usual norms in gossip
+   * (`ofNeighbors`) and in averages (`ofAll`), and how often it has refused some. Absent if there
+   * is no record.
    */
   heard?: {
     ofNeighbors: Record<string, number>

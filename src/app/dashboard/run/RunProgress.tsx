@@ -24,10 +24,12 @@ export function RunProgress() {
   const silentSeconds = useStaleSeconds()
   const evaluatingSeconds = useLab(countFinalEvaluationSeconds)
   const nextRunSummary = useLab(summarizeNextRun)
-  const clients = useInsight(({ run: runId, clients }) =>
+  const clients = useInsight(({ runId, clients }) =>
     runId === run?.id ? clients : NO_CLIENT_REPORTS,
   )
-  const finalAccuracy = useInsight((state) => (state.run === run?.id ? state.finalAccuracy : null))
+  const finalAccuracy = useInsight((state) =>
+    state.runId === run?.id ? state.finalAccuracy : null,
+  )
   const isExample = useLab(({ replay }) => replay?.isExample)
   // The share of an imported model's weights that the slowest tab has received.
   const receivedFraction = useLab(({ room }) =>
@@ -54,7 +56,7 @@ export function RunProgress() {
   const staleSeconds = finalEvaluation?.secondsLeft ? null : silentSeconds
   const phaseText = finalEvaluation ? headerTexts.evaluating : headerTexts.runPhase[run.phase]
   const trainedFraction =
-    (step + (clientProgress ? clientProgress.withParts / clientProgress.of : 0)) / steps
+    (step + (clientProgress ? clientProgress.includingUnfinished / clientProgress.of : 0)) / steps
   const weightsProgress =
     receivedFraction < 1 ? { stage: 'weights', fraction: receivedFraction } : null
   const preparation = run.simulation ? run.simulation.preparing : weightsProgress

@@ -6,10 +6,10 @@
 import { create } from 'zustand'
 import { toModelWithProvenance } from '../../../cluster/index.ts'
 import {
+  type ClientProgress,
   computePrivacyBudget,
   type Insight,
   isPersonalized,
-  type LearningClients,
   type TrainedModel,
 } from '../../../engine/index.ts'
 import { buildRunFileName } from '../../base/download.ts'
@@ -29,14 +29,15 @@ import { useLab } from '../store.ts'
  * simulates.
  */
 interface InsightState {
-  run: string | null
+  runId: string | null
   insight: RecordedInsight
   /** the models of the last evaluation, by rank; they are not recorded */
   models: ReadonlyMap<number, ShownModels>
   /**
-   * how far the clients of a long round have come, by the rank of the worker that simulates them
+   * in cross-device federated learning, the progress of the clients within the current round, by
+   * the rank of the worker that simulates them
    */
-  clients: ReadonlyMap<number, LearningClients>
+  clients: ReadonlyMap<number, ClientProgress>
   /** the averaged model's final accuracy, which is known before the last evaluation ends */
   finalAccuracy: number | null
 }
@@ -44,8 +45,8 @@ interface InsightState {
 /** The weights of a worker's local model (`own`) and of the averaged model. */
 export type ShownModels = Extract<Insight, { type: 'models' }>
 
-const createInsightState = (run: string | null): InsightState => ({
-  run,
+const createInsightState = (runId: string | null): InsightState => ({
+  runId,
   insight: EMPTY_INSIGHT,
   models: new Map(),
   clients: new Map(),
@@ -55,11 +56,11 @@ const createInsightState = (run: string | null): InsightState => ({
 export const useInsight = create<InsightState>()(() => createInsightState(null))
 
 /** Adds an insight message of a run. A message of another run discards everything from before. */
-export function addInsight(run: string, insight: Insight): void {
+export function addInsight(runId: string, insight: Insight): void {
   // Progress of the clients counts as activity, or the page would report a long round as stalled.
   if (insight.type === 'clients') useLab.setState({ lastActivityAtMs: Date.now() })
   useInsight.setState((state) => {
-    const runState = state.run === run ? state : createInsightState(run)
+    const runState = state.runId === runId ? state : createInsightState(runId)
     if (insight.type === 'result') return { ...runState, finalAccuracy: insight.averagedAccuracy }
     if (insight.type === 'models')
       return { ...runState, models: new Map(runState.models).set(insight.rank, insight) }
@@ -70,9 +71,9 @@ export function addInsight(run: string, insight: Insight): void {
 }
 
 /** Adds what the models of a run have written, unless another run has begun. */
-export function addGeneratedText(run: string, sample: TextSample): void {
+export function addGeneratedText(runId: string, sample: TextSample): void {
   useInsight.setState((state) =>
-    state.run === run ? { insight: addTextSample(state.insight, sample) } : {},
+    state.runId === runId ? { insight: addTextSample(state.insight, sample) } : {},
   )
 }
 
@@ -82,26 +83,31 @@ const WEIGHT_TOLERANCE = 1e-5
 /**
  * Returns the weights of a worker's local model, or null if they equal those of the averaged model.
  */
-export const findDistinctLocalModel = ({ own, averaged }: ShownModels): Float32Array | null =>
-  own.every((value, i) => Math.abs(value - averaged[i]) < WEIGHT_TOLERANCE) ? null : own
+export function findDistinctLocalModel(models: ShownModels): Float32Array | null {
+  const { own: localWeights, averaged: averagedWeights } = models
+  const areEqual = localWeights.every(
+    (weight, i) => Math.abs(weight - averagedWeights[i]) < WEIGHT_TOLERANCE,
+  )
+  return areEqual ? null : localWeights
+}
 
 /** Returns the insight into a run, or null if there is none. */
-export function findInsight(run: string): RecordedInsight | null {
+export function findInsight(runId: string): RecordedInsight | null {
   const state = useInsight.getState()
-  return state.run === run && state.insight.pictures.size > 0 ? state.insight : null
+  return state.runId === runId && state.insight.pictures.size > 0 ? state.insight : null
 }
 
 /**
  * Returns the models of this tab's first worker in a run. All workers have the same averaged model.
  */
-export function findModels(run: string): ShownModels | undefined {
+export function findModels(runId: string): ShownModels | undefined {
   const state = useInsight.getState()
-  return state.run === run ? state.models.values().next().value : undefined
+  return state.runId === runId ? state.models.values().next().value : undefined
 }
 
 /**
- * Returns the last metric events of the run on screen. For a replay they come from the end of the
- * recording, as its model does.
+ * Returns the last metric events of the run on screen. During a replay, they come from the end of
+ * the recording, whatever the playback position, because only the final model is stored.
  */
 function listFinalEvents() {
   const { replay, metrics } = useLab.getState()

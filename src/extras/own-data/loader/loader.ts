@@ -77,7 +77,7 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
     shard,
     shardSize: Math.floor(config.trainImages / config.workers),
     test,
-    testIsOwn: true,
+    hasOwnTestSet: true,
     ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
     counts,
     checksum: computeJsonChecksum(layout ?? config.classNames),
