@@ -1,6 +1,7 @@
 /*
  * Implements `window.lab`, the interface through which scripts control the page. The names of its
- * methods are public.
+ * methods are public. A *room* is the group of tabs that train together, and the *draft* holds the
+ * form's values.
  */
 
 import {
@@ -31,6 +32,8 @@ declare global {
   }
 }
 
+const SHARD_POLL_INTERVAL_MS = 50
+
 function decodeBase64Pieces(pieces: string[]): Uint8Array {
   const text = pieces.map((piece) => atob(piece)).join('')
   const bytes = new Uint8Array(text.length)
@@ -45,20 +48,21 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
     async start(config, { simulated = shouldScriptSimulate(useLab.getState()) } = {}) {
       const { draft, room } = useLab.getState()
       const workers = countTabWorkers({ room, simulated })
-      const form = checkRunDraft(draft, workers)
-      const scripted =
+      const formResult = checkRunDraft(draft, workers)
+      const scriptResult =
         config &&
         resolveScripted(workers === null ? config : { ...config, workers }, {
           isSimulated: simulated,
         })
-      const runConfig = scripted ? scripted.config : form.config
+      const runConfig = scriptResult ? scriptResult.config : formResult.config
       if (!runConfig)
-        throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
-      if (scripted) useLab.setState({ settingsNotes: listNoteTexts(scripted.notes) })
+        throw new Error(`the form of this tab is not valid: ${JSON.stringify(formResult.issues)}`)
+      if (scriptResult) useLab.setState({ settingsNotes: listNoteTexts(scriptResult.notes) })
       await actions.start(runConfig, simulated)
       // Scripts expect the dashboard.
       leaveStartPage()
     },
+    /** Receives this tab's training data from the script, as arrays in pieces of base64. */
     async takeShard(shard) {
       const { images, labels, targets, ...otherArrays } = Object.fromEntries(
         Object.entries(shard).map(([name, pieces]) => [name, decodeBase64Pieces(pieces)]),
@@ -69,7 +73,7 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         labels,
         targets: targets && new Float32Array(targets.buffer),
       })
-      while (!tab.haveShards) await sleep(50)
+      while (!tab.doAllTabsHaveShards) await sleep(SHARD_POLL_INTERVAL_MS)
     },
     checkpoints: {
       restore(config) {
@@ -85,10 +89,14 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         return run && { runId: run.id, step: interrupted.step }
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
+      /** Returns the packed state of this tab's own worker. */
       async saveOwn(part) {
         const worker = await tab.coordinator.saveOwn(part)
         return worker ? packWorker(worker) : []
       },
+      /**
+       * Restores this tab's own worker from a packed state, which is fetched from `url` in ranges.
+       */
       async restoreOwn(url, size) {
         const slice = (start: number, end: number) => ({
           arrayBuffer: async () => (await fetch(`${url}?start=${start}&end=${end}`)).arrayBuffer(),
@@ -100,14 +108,16 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
     resume: actions.resume,
     stepRound: actions.stepRound,
     stop: actions.stop,
+    /** Imports results of GPU autotuning, and returns all that this browser has. */
     tunings: async (tunings = {}) =>
       (await import('../lab/threads/tuning-store.ts')).mergeTunings(tunings),
+    /** Injects faults: slow steps and lost messages. */
     misbehave: actions.injectFaults,
     metrics: (from = 0) => useLab.getState().metrics.eventsAfter(from),
     summary(): RunSummary | null {
       const { run, metrics, replay } = useLab.getState()
       if (!run) return null
-      // A recording is summed up to its end, wherever its replay is.
+      // The summary of a replayed run covers the whole run, whatever the playback position.
       const allMetrics = replay?.cursor.recording.allMetrics ?? metrics
       const facts = {
         run: run.id,
@@ -122,12 +132,12 @@ export function createAutomation({ actions, tab }: Session): LabAutomation {
         [...allMetrics.lastEvents(), ...allMetrics.notes],
       )
     },
-    model(which) {
+    model(modelKind) {
       const { run, replay } = useLab.getState()
       const models = run && (findModels(run.id) ?? replay?.models)
       if (!run || !models) return null
       return encodeBase64(
-        writeSafetensors(buildShownModel(run, which === 'own' ? models.own : models.averaged)),
+        writeSafetensors(buildShownModel(run, modelKind === 'own' ? models.own : models.averaged)),
       )
     },
     async links() {
@@ -185,7 +195,7 @@ function getAutomationState(backends: ReadonlyMap<string, BackendChoice>): Autom
       backends: listWorkerBackends(run, backends),
       workers: steps.length,
       step: steps.length > 0 ? Math.min(...steps) : 0,
-      clients: insight.run === run.id ? [...insight.clients.values()] : [],
+      clients: insight.runId === run.id ? [...insight.clients.values()] : [],
     },
   }
 }

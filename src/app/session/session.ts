@@ -63,8 +63,14 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   const address = repairLink(new URL(location.href))
   // The repaired link replaces the damaged one, so that copies of the URL work.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
-  const { roomIdentity, roomInUrl, isAnnounced, serverSecret, options, iceServers } =
-    await resolveRoomOptions(address)
+  const {
+    roomIdentity,
+    roomInUrl,
+    isAnnounced: maySuggestRoom,
+    serverSecret,
+    options,
+    iceServers,
+  } = await resolveRoomOptions(address)
   abortTransactionsOnPageHide()
   logPageEvents()
   if (!canStoreData()) addToLog('warning', pageTexts.storageBlocked)
@@ -78,18 +84,22 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
   watchDatasets(address)
   await showInitialScreen(address)
 
-  const worker = startWorker(() => tab)
+  const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, roomExtras)
+  const tab = new Tab(
+    options,
+    { post: trainingThread.post, datasetsUrl, openSwitchboard },
+    roomExtras,
+  )
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({
-    worker,
+    trainingThread,
     datasetsUrl,
     setBusy: (busy) => coordinator.setBusy(busy),
   })
   publishActivity(tab)
   yieldToSiblingTabs(simulation)
-  if (isAnnounced) announcePresence(address, tab)
+  if (maySuggestRoom) announcePresence(address, tab)
   syncRoomToStore(tab, roomIdentity)
   syncRunToStore(coordinator, simulation, () => syncLinksToStore(tab))
   syncPageTitle()
@@ -104,14 +114,18 @@ export async function startSession(roomExtras: readonly RoomExtra[]): Promise<Se
     iceServers,
   )
   reportPageVisibility(room)
-  const actions = createActions(tab, simulation, worker, (room, secret) =>
+  const actions = createActions(tab, simulation, trainingThread, (room, secret) =>
     isRoomOccupied(options.signaling, room, secret || serverSecret),
   )
   syncClassLesson((lesson) => actions.changePlan({ lesson }))
   forbidFaultsInLockedRoom(actions)
   watchRoomCheckpoints(tab)
   listenForContinuations(actions)
-  return { actions, tab, createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }) }
+  return {
+    actions,
+    tab,
+    createBackgroundRun: () => new SimulatedRun({ trainingThread, datasetsUrl }),
+  }
 }
 
 /**
@@ -127,7 +141,7 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
   logPageEvents()
   // Runs are stored even here, in memory, because lessons compare them.
   storeRunsAutomatically()
-  const worker = startWorker(() => tab)
+  const trainingThread = startTrainingThread(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
   const offlineOptions = {
     room: DEFAULT_ROOM,
@@ -138,15 +152,15 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
   }
   const tab = new Tab(
     offlineOptions,
-    { post: worker.post, datasetsUrl, openSwitchboard: () => null },
+    { post: trainingThread.post, datasetsUrl, openSwitchboard: () => null },
     roomExtras,
   )
-  const simulation = new SimulatedRun({ worker, datasetsUrl })
+  const simulation = new SimulatedRun({ trainingThread, datasetsUrl })
   syncRunToStore(tab.coordinator, simulation, () => {})
   return {
-    actions: createActions(tab, simulation, worker, async () => false),
+    actions: createActions(tab, simulation, trainingThread, async () => false),
     tab,
-    createBackgroundRun: () => new SimulatedRun({ worker, datasetsUrl }),
+    createBackgroundRun: () => new SimulatedRun({ trainingThread, datasetsUrl }),
   }
 }
 
@@ -157,11 +171,12 @@ export function startEmbeddedSession(roomExtras: readonly RoomExtra[]): Session 
 async function resolveRoomOptions(address: URL) {
   const settings = await loadSettings(address)
   const { server, own: isOwnServer, iceServers, problems } = resolveConnection(address, settings)
-  const { draft, simulated, lesson, ...requested } = parseUrl(address)
-  const { room: name, secret, isHome } = resolveRoom(address, requested, isOwnServer)
+  const { draft, simulated, lesson, ...urlState } = parseUrl(address)
+  const { room: name, secret, isHome } = resolveRoom(address, urlState, isOwnServer)
   const roomIdentity = { name, secret, isHome }
-  // The browser's default room (its home) stays out of the URL, so that a copy of the URL is no
-  // invitation. But a browser that stores nothing can find its home again only through the URL.
+  // The browser's default room (its home) stays out of the URL, so that sharing the URL does not
+  // invite anybody into it. A browser that stores nothing is the exception: it can find its home
+  // again only through the URL.
   const roomInUrl = { room: isHome && isOwnServer && canStoreData() ? '' : name, secret }
   if (isHome && roomInUrl.room) addRoomToUrl(address, roomInUrl)
   const signaling = {
@@ -174,8 +189,8 @@ async function resolveRoomOptions(address: URL) {
     draft: { ...draft, ...readInvalidFields() },
     simulated: simulated || !hasWebRtc,
     signaling,
-    urlProblems: [...requested.problems, ...problems],
-    settingsNotes: requested.notes,
+    urlProblems: [...urlState.problems, ...problems],
+    settingsNotes: urlState.notes,
   })
   useLab.setState(({ room }) => ({ room: { ...room, ...roomIdentity } }))
   // The server tells its secret to all of its pages, so links do not need it.
@@ -190,21 +205,21 @@ async function resolveRoomOptions(address: URL) {
     storage: tabStorage,
   }
   // Whether the server may suggest this room to its other visitors.
-  const isAnnounced = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)
-  return { roomIdentity, roomInUrl, isAnnounced, serverSecret, options, iceServers }
+  const maySuggestRoom = hasWebRtc && serverSecret !== '' && secret === '' && isHomeRoom(name)
+  return { roomIdentity, roomInUrl, isAnnounced: maySuggestRoom, serverSecret, options, iceServers }
 }
 
 /**
  * Starts the worker that trains for the room and for simulations in this tab. Its events about the
  * room's runs go to the tab.
  */
-function startWorker(getTab: () => Tab): PageWorker {
+function startTrainingThread(getTab: () => Tab): PageWorker {
   const sendThreadSettings = () => {
     const { faults, cores } = useLab.getState()
-    worker.post({ type: 'faults', faults })
-    worker.post({ type: 'cores', most: cores })
+    trainingThread.post({ type: 'faults', faults })
+    trainingThread.post({ type: 'cores', maxCount: cores })
   }
-  const worker = new PageWorker({
+  const trainingThread = new PageWorker({
     onEvent: (event) => handleWorkerEvent(event, getTab()),
     onDeath(message, wasReplaced) {
       addToLog(wasReplaced ? 'warning' : 'error', message)
@@ -218,19 +233,21 @@ function startWorker(getTab: () => Tab): PageWorker {
     onSilence: () =>
       addToLog('warning', pageTexts.threadUnresponsive, {
         label: pageTexts.restartThread,
-        onClick: worker.restart,
+        onClick: trainingThread.restart,
       }),
   })
   useLab.subscribe(
-    ({ cores }, before) => cores !== before.cores && worker.post({ type: 'cores', most: cores }),
+    ({ cores }, previousState) =>
+      cores !== previousState.cores && trainingThread.post({ type: 'cores', maxCount: cores }),
   )
   setCores(navigator.hardwareConcurrency || 1)
-  return worker
+  return trainingThread
 }
 
 /** Tells the user once when a small value, such as the name of this tab, is not stored. */
 function warnOnceIfStorageIsFull(): void {
   watchFullStorage(async (error) => {
+    /** {}) => XX */
     watchFullStorage(() => {})
     addToLog(
       'warning',

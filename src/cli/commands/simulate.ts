@@ -68,9 +68,10 @@ export function createSimulateCommand(extras: Extras): Command {
       createNumberParser('--loss-rate', { min: 0, max: 0.99 }),
     )
   return addConfigFlags(command).action(async (flags: SimulateFlags) => {
-    const run = await planRun(extras, flags, command, true)
+    const run = await planRun(extras, flags, command, { isSimulated: true })
     // With client sampling, each thread gets one worker to simulate clients, unless a flag or a
-    // file sets the number of workers.
+    // file sets the number of workers. The origin `schema` means that the setting still has its
+    // default.
     if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
       run.config.workers = Math.min(
         getMaxWorkersForClients(run.config),
@@ -92,7 +93,7 @@ export function createSimulateCommand(extras: Extras): Command {
  * @throws ConfigError if a flag asks for another one
  */
 function getResumedLinkModel(
-  { saved: { links } }: InterruptedRun,
+  { checkpoint: { links } }: InterruptedRun,
   flags: SimulateFlags,
 ): LinkModel | undefined {
   const { bitsPerSecond, latencyMs, lossRate } = links ?? {}
@@ -114,7 +115,7 @@ function getResumedLinkModel(
 
 /** Trains all workers in this process. */
 export async function simulateInProcess(
-  { extras, config, shards, saved, progress, recorder }: RunToTrain,
+  { extras, config, shards, savedWorkers: saved, progress, recorder }: RunToTrain,
   { links, ...flags }: { threads?: number; links?: LinkModel },
 ): Promise<SimulationResult> {
   const { signal } = recorder
@@ -145,7 +146,7 @@ export async function simulateInProcess(
         sources: extras.data,
         threads: flags.threads,
         signal,
-        tell: (line) => progress.print(line),
+        showMessage: (line) => progress.print(line),
       }),
     },
   )

@@ -4,7 +4,8 @@ import { loadBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { startSimulationThread } from './start-thread.ts'
 
-export interface LocalDataOptions extends Pick<DataAccess, 'sources' | 'tell' | 'openDataset'> {
+export interface LocalDataOptions
+  extends Pick<DataAccess, 'sources' | 'showMessage' | 'openDataset'> {
   /** The largest number of threads that prepare data. The default is one for each core. */
   threads?: number
   signal?: AbortSignal

@@ -31,7 +31,7 @@ export async function runHeadless({
   extras,
   config,
   shards,
-  saved,
+  savedWorkers: saved,
   progress,
   recorder,
 }: RunToTrain): Promise<RecordedRun> {
@@ -57,7 +57,8 @@ export async function runHeadless({
     if (shards) {
       const ids = host.tab.room.getState().tabs.map(({ id }) => id)
       for (const { tab } of workers) tab.takeShard(shards[ids.indexOf(tab.room.selfId)])
-      while (!host.tab.haveShards) await sleep(POLL_MS, undefined, { signal: recorder.signal })
+      while (!host.tab.doAllTabsHaveShards)
+        await sleep(POLL_MS, undefined, { signal: recorder.signal })
     }
     const { coordinator } = host.tab
     const unreadEvents: MetricEvent[] = []

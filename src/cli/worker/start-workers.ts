@@ -76,7 +76,7 @@ export function startHeadlessWorkers({
     })
     worker.tab.coordinator.updateAbout({ computer: identifyComputer(invitation.room) })
     port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.handleWorkerEvent(data)
-    port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
+    port1.postMessage({ type: 'cores', maxCount: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
   for (const workers of workersByThread)

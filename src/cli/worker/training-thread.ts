@@ -39,7 +39,9 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     cores: availableParallelism(),
     memory: null,
     createThreadStarter: () => startSimulationThread,
-    ...(hasOwnFiles && { ownFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone } }),
+    ...(hasOwnFiles && {
+      localFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone },
+    }),
     // The main thread has already said how many cores this worker may use.
     takeCores: async (maxCount) => ({ count: maxCount, release() {} }),
     countFairShareOfCores: async () => Number.POSITIVE_INFINITY,

@@ -12,16 +12,17 @@ export interface CheckpointStore {
   /** Lists the ids of the runs of which anything is stored. */
   listRuns(): Promise<string[]>
   /** Lists the steps of a run's *whole* checkpoints, which have the states of all its workers. */
-  listWholeSteps(run: string, workerCount: number): Promise<number[]>
+  listWholeSteps(runId: string, workerCount: number): Promise<number[]>
   /** Null if there is no such checkpoint. @throws CheckpointError */
-  load(run: string, step: number): Promise<SavedWorkers | null>
+  load(runId: string, step: number): Promise<SavedWorkers | null>
   /** Deletes everything of a run. */
-  delete(run: string): Promise<void>
+  delete(runId: string): Promise<void>
 }
 
 /**
- * Returns whether a stored step can be deleted while a checkpoint of `newStep` is written. The last
- * whole one stays until the checkpoint after the new one, so that the run's metrics can catch up.
+ * Returns whether a stored step can be deleted while a checkpoint of `newStep` is written. The
+ * latest whole checkpoint before it is kept as a fallback, because the run's metrics up to the new
+ * step may not be stored yet.
  */
 export function isCheckpointSuperseded(
   step: number,

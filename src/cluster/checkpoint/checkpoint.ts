@@ -34,8 +34,8 @@ export interface Checkpoint {
   /** The last event of each type and worker, from which the summary continues. */
   events: MetricEvent[]
   /**
-   * metrics.jsonl up to this point, compressed with gzip. In a results folder, which has that file
-   * already, only its length in bytes.
+   * The content of metrics.jsonl up to this point, compressed with gzip. A checkpoint in a results
+   * folder, which has that file already, stores only the file's length in bytes.
    */
   metrics: Uint8Array<ArrayBuffer> | number
 }
@@ -99,8 +99,8 @@ const placeholderSchema = z.union([
 ])
 
 /**
- * Returns the file in pieces, to be written one after the other. They hold the arrays of the run
- * themselves, not copies.
+ * Returns the file in pieces, to be written one after the other. The pieces are views of the run's
+ * arrays, not copies.
  */
 export async function writeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Array<ArrayBuffer>[]> {
   const pieces: Uint8Array<ArrayBuffer>[] = []
@@ -159,14 +159,14 @@ export async function* streamCheckpoint(
     yield* pieces
     pieces = []
   }
-  const { workers: _, metrics, config, ...rest } = checkpoint
+  const { workers: _, metrics, config, ...otherFields } = checkpoint
   const shortArrayBytes = concatenateBytes(shortArrays, shortBytes)
   addEntry(SHORT_ARRAYS_ENTRY, buildNpyHeader(shortArrayBytes), shortArrayBytes)
   if (typeof metrics !== 'number') addEntry(METRICS_ENTRY, metrics)
   const metricsBytes = typeof metrics === 'number' ? metrics : null
   addJson(RUN_ENTRY, {
     schema: `${SCHEMA_PREFIX}${VERSION}`,
-    ...rest,
+    ...otherFields,
     config: toStoredConfig(config),
     metricsBytes,
     workers: workerJsons,
@@ -198,10 +198,10 @@ export const unpackWorker = async (file: RangeReadable): Promise<SimulatedWorker
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: RangeReadable): Promise<Checkpoint> {
-  const { readWorker, steps, ...rest } = await openCheckpoint(file)
+  const { readWorker, steps, ...otherFields } = await openCheckpoint(file)
   const workers: SimulatedWorkerState[] = []
-  for (let rank = 0; rank < rest.config.workers; rank++) workers.push(await readWorker(rank))
-  return { ...rest, workers }
+  for (let rank = 0; rank < otherFields.config.workers; rank++) workers.push(await readWorker(rank))
+  return { ...otherFields, workers }
 }
 
 /** Reads a checkpoint, which may come from anybody, without its workers. @throws CheckpointError */
@@ -211,23 +211,23 @@ export async function openCheckpoint(file: RangeReadable): Promise<OpenedCheckpo
     const entry = entries.get(name)
     if (!entry) return undefined
     return readZipEntry(file, entry).catch((cause) => {
-      throw new CheckpointError(DAMAGED, { cause })
+      throw new CheckpointError(DAMAGED_MESSAGE, { cause })
     })
   }
   const runJson = parseJsonOrNull(await readUnverified(RUN_ENTRY))
   const schema = z.object({ schema: z.string() }).safeParse(runJson).data?.schema ?? ''
-  if (!schema.startsWith(SCHEMA_PREFIX)) throw new CheckpointError(NOT_A_CHECKPOINT)
+  if (!schema.startsWith(SCHEMA_PREFIX)) throw new CheckpointError(NOT_A_CHECKPOINT_MESSAGE)
   if (schema !== `${SCHEMA_PREFIX}${VERSION}`)
     throw new CheckpointError(
       `was saved by a newer Tabswarm (${schema}, and this one reads ${SCHEMA_PREFIX}${VERSION}); update this one to open it`,
     )
   const checksumsJson = parseJsonOrNull(await readUnverified(CHECKSUMS_ENTRY))
   const checksums = z.record(z.string(), z.number()).safeParse(checksumsJson).data ?? {}
-  if (!(RUN_ENTRY in checksums)) throw new CheckpointError(DAMAGED)
+  if (!(RUN_ENTRY in checksums)) throw new CheckpointError(DAMAGED_MESSAGE)
   const readVerified = async (name: string) => {
     const content = await readUnverified(name)
     if (content && crc32(content) === checksums[name]) return content
-    throw new CheckpointError(`${DAMAGED} (${name} is not as it was written)`)
+    throw new CheckpointError(`${DAMAGED_MESSAGE} (${name} is not as it was written)`)
   }
 
   await readVerified(RUN_ENTRY)
@@ -256,7 +256,7 @@ export async function openCheckpoint(file: RangeReadable): Promise<OpenedCheckpo
     readBytesByWorker[rank] += bytes
     totalReadBytes += bytes
     if (totalReadBytes > file.size)
-      throw new CheckpointError(`${DAMAGED} (its arrays have more bytes than the file)`)
+      throw new CheckpointError(`${DAMAGED_MESSAGE} (its arrays have more bytes than the file)`)
     if ('npy' in arrayReference) return readNpy(await readVerified(arrayReference.npy))
     return new shortArrayTypes[arrayReference.short](
       viewAsBytes(shortArrays as SavedArray).slice(arrayReference.at, arrayReference.at + bytes)
@@ -264,13 +264,13 @@ export async function openCheckpoint(file: RangeReadable): Promise<OpenedCheckpo
     )
   }
   try {
-    const { config, metricsBytes, workers, ...rest } = checkpointSchema.parse(runJson)
+    const { config, metricsBytes, workers, ...otherFields } = checkpointSchema.parse(runJson)
     const parsedConfig = readPastConfig(config)
     const workerCount = workers.length
     if (workerCount !== parsedConfig.workers)
       throw new CheckpointError(`has ${workerCount} workers for a run of ${parsedConfig.workers}`)
     return {
-      ...rest,
+      ...otherFields,
       config: parsedConfig,
       metrics: metricsBytes ?? (await readVerified(METRICS_ENTRY)),
       steps: workers[0].steps,
@@ -295,18 +295,22 @@ function toCheckpointError(error: unknown): CheckpointError {
     return new CheckpointError(
       `has a configuration that this Tabswarm does not know: ${error.message}`,
     )
-  return error instanceof CheckpointError ? error : new CheckpointError(DAMAGED, { cause: error })
+  return error instanceof CheckpointError
+    ? error
+    : new CheckpointError(DAMAGED_MESSAGE, { cause: error })
 }
 
-const NOT_A_CHECKPOINT =
+const NOT_A_CHECKPOINT_MESSAGE =
   'is no checkpoint; expected a file of "Save checkpoint", or saved-run.npz in the folder of a run'
-const DAMAGED = 'is damaged, or was cut off; nothing can go on from it'
+const DAMAGED_MESSAGE = 'is damaged, or was cut off; nothing can go on from it'
 
 async function readEntries(file: RangeReadable): ReturnType<typeof readZipDirectory> {
-  const [first, second] = new Uint8Array(await file.slice(0, 2).arrayBuffer())
-  const isZip = first === 0x50 && second === 0x4b // "PK"
+  const [firstByte, secondByte] = new Uint8Array(await file.slice(0, 2).arrayBuffer())
+  const isZip = firstByte === 0x50 && secondByte === 0x4b // "PK"
   return readZipDirectory(file).catch((cause) =>
-    Promise.reject(new CheckpointError(isZip ? DAMAGED : NOT_A_CHECKPOINT, { cause })),
+    Promise.reject(
+      new CheckpointError(isZip ? DAMAGED_MESSAGE : NOT_A_CHECKPOINT_MESSAGE, { cause }),
+    ),
   )
 }
 

@@ -27,9 +27,9 @@ export async function* yieldWithHookBeforeLast(
 }
 
 /**
- * The interval between two saves is 20 times as long as the last one took, within these limits.
- * What was trained since the last save is lost when the process is killed. Workers train while the
- * file is written, and only wait until they are copied.
+ * The interval between two saves is 20 times as long as the last save took, within these limits. A
+ * longer interval loses more training if the process is killed. Workers wait only while they are
+ * copied, and train while the file is written.
  */
 const MIN_SAVE_INTERVAL_MS = 5_000
 const MAX_SAVE_INTERVAL_MS = 60_000
@@ -77,7 +77,7 @@ export class Checkpointing implements SimulationControls {
       this.isPaused = step !== null
       this.simulation.runUntil(step)
       if (step === null) this.scheduleSave(MIN_SAVE_INTERVAL_MS)
-      else if (this.isSavingEnabled) await this.checkpoint()
+      else if (this.isSavingEnabled) await this.saveWorkers()
     })
   }
 
@@ -121,7 +121,7 @@ export class Checkpointing implements SimulationControls {
     await this.enqueue(async () => {
       if (!this.isSavingEnabled || this.isPaused) return
       this.simulation.runUntil(0)
-      startMs = await this.checkpoint()
+      startMs = await this.saveWorkers()
       this.simulation.runUntil(null)
     })
     await this.lastSave
@@ -135,7 +135,7 @@ export class Checkpointing implements SimulationControls {
    * time at which saving began. Never rejects: a run that has failed reports that itself, and one
    * that cannot be saved trains on.
    */
-  private async checkpoint(): Promise<number> {
+  private async saveWorkers(): Promise<number> {
     const workers = this.simulation.save()
     const firstWorker = await workers.next().catch(logIgnored('storage', 'saving a worker', null))
     await this.lastSave

@@ -20,12 +20,14 @@ export interface NpyHeader {
 /** Parses the header of a file. Returns null if it is not a .npy file. */
 export function readNpyHeader(file: Uint8Array): NpyHeader | null {
   if (!NPY_MAGIC.every((byte, i) => file[i] === byte)) return null
-  // The header's length follows the version. It has two bytes in version 1, and four in later ones.
+  // After the magic come the version (bytes 6 and 7), then the header's length from byte 8 on. The
+  // length has two bytes in version 1, and four in later ones.
   const isVersion1 = file[6] === 1
   const lowLength = file[8] + 256 * file[9]
   const highLength = file[10] + 256 * file[11]
   const start = isVersion1 ? 10 + lowLength : 12 + lowLength + 65_536 * highLength
-  if (!(start <= MAX_NPY_HEADER_BYTES)) return null
+  // The start is NaN if the file is too short.
+  if (Number.isNaN(start) || start > MAX_NPY_HEADER_BYTES) return null
   const text = new TextDecoder().decode(file.subarray(10, start))
   const descr = /'descr': '([^']*)'/.exec(text)?.[1]
   const sizes = /'shape': \(([^)]*)\)/.exec(text)?.[1]

@@ -194,9 +194,12 @@ function packFields(...parts: readonly (Field | Uint8Array)[]): Uint8Array<Array
   let offset = 0
   for (const part of parts) {
     if (part instanceof Uint8Array) bytes.set(part, offset)
-    else if (part[0] === 8) view.setBigUint64(offset, BigInt(part[1]), true)
-    else if (part[0] === 4) view.setUint32(offset, part[1], true)
-    else view.setUint16(offset, part[1], true)
+    else {
+      const [width, value] = part
+      if (width === 8) view.setBigUint64(offset, BigInt(value), true)
+      else if (width === 4) view.setUint32(offset, value, true)
+      else view.setUint16(offset, value, true)
+    }
     offset += countBytes(part)
   }
   return bytes

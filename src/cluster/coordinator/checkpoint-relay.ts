@@ -1,7 +1,8 @@
 /*
- * Saving a run that trains in many tabs brings the state of every worker to the host, which writes
- * them into one file. Opening such a file brings each state to the tab that continues it. On its
- * way, a state is a checkpoint with one worker.
+ * Saves and opens a run that trains in many tabs. To save it, the host (the tab that coordinates
+ * the room) collects the state of every worker, and writes them into one file. To open such a file,
+ * the host sends each state to the tab that continues that worker. A state travels as a checkpoint
+ * file with a single worker. The *roster* lists the tabs that train now.
  */
 
 import { logIgnored, type MetricEvent, type RunConfigInput, sum } from '../../engine/index.ts'
@@ -12,10 +13,13 @@ import type { CoordinatorState } from './coordinator-state.ts'
 import { readRoomPlan } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
-/** Time without any progress. It is long enough for the slowest round. */
-const TIMEOUT_MS = 180_000
+/** A save fails after this time without any progress. It is long enough for the slowest round. */
+const SILENCE_TIMEOUT_MS = 180_000
 
-/** @throws RunRefused if a packed worker does not fit into a message */
+/**
+ * Returns the size in bytes of a serialized worker state.
+ * @throws RunRefused if it does not fit into a message
+ */
 function checkPackedSize(pieces: Uint8Array[]): number {
   const bytes = sum(pieces.map(({ length }) => length))
   if (bytes <= MAX_MESSAGE_BYTES) return bytes
@@ -30,42 +34,45 @@ interface RunControls {
   subscribe(listener: () => void): () => void
   pause(): Promise<void>
   resume(): Promise<void>
-  setSaving(order: { isSaving: boolean }): void
+  setSaving(options: { isSaving: boolean }): void
   startFromCheckpoint(config: RunConfigInput, workerCount: number, events?: MetricEvent[]): void
-  restoreOwn(worker: SimulatedWorkerState): void
+  restoreOwn(workerState: SimulatedWorkerState): void
   onTransferProgress(from: PeerId, stage: string, fraction: number): void
 }
 
 export class CheckpointRelay {
-  /** On the host: workers that have arrived for the current save. */
-  private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
+  /** On the host: the states that have arrived for the current save. */
+  private readonly receivedStates = new Map<PeerId, SimulatedWorkerState>()
   /** Null while the host waits for nothing. */
-  private waiting: { check(): void; onProgress(): void; refuse(why: string): void } | null = null
-  private readonly ownStateWaiters: ((worker: SimulatedWorkerState | null) => void)[] = []
+  private pendingWait: { check(): void; onProgress(): void; refuse(reason: string): void } | null =
+    null
+  private readonly ownStateWaiters: ((workerState: SimulatedWorkerState | null) => void)[] = []
 
   constructor(
     private readonly room: Room,
     private readonly coordinator: RunControls,
   ) {
     room.setReceiver('worker', {
-      allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
+      allowedBytes: (from) => (this.expectsStateFrom(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => void this.receiveState(from, message),
       onProgress: (from, fraction) =>
         room.isHost
-          ? this.waiting?.onProgress()
+          ? this.pendingWait?.onProgress()
           : coordinator.onTransferProgress(from, 'checkpoint', fraction),
       onRefused: (_, reason) =>
-        this.waiting?.refuse(
+        this.pendingWait?.refuse(
           `The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`,
         ),
     })
   }
 
   /**
-   * On the host: pauses the run, collects the states of all workers, and passes them to `write`.
+   * On the host: pauses the run, collects the states of all workers, and passes them to
+   * `writeFile`.
    */
-  async save(write: Parameters<Run['save']>[0]): Promise<void> {
-    const { run, until, roster } = this.coordinator.getState()
+  async save(writeFile: Parameters<Run['save']>[0]): Promise<void> {
+    const { run, pauseAtStep, roster } = this.coordinator.getState()
+    const wasRunning = pauseAtStep === null
     if (!this.room.isHost) throw new RunRefused('Only the host of the room can save its run.')
     if (!run || !roster || (run.phase !== 'running' && run.phase !== 'paused'))
       throw new RunRefused('There is no run under way that could be saved.')
@@ -77,24 +84,24 @@ export class CheckpointRelay {
       throw new RunRefused(
         'A run can be saved only with the workers that it began with: some have come or gone since.',
       )
-    if (until === null) await this.coordinator.pause()
+    if (wasRunning) await this.coordinator.pause()
     try {
       await this.waitFor((phase) => phase === 'paused')
-      this.arrived.clear()
+      this.receivedStates.clear()
       this.coordinator.setSaving({ isSaving: true })
-      // Other tabs cannot report that their states are too large to send, so the host checks its
-      // own.
+      // Other tabs cannot report that their states are too large to send. All states have about the
+      // same size, so the host checks its own.
       const { selfId } = this.room
       if (roster.members.length > 1 && roster.members.includes(selfId)) {
-        await this.waitFor(() => this.arrived.has(selfId))
-        checkPackedSize(await packWorker(this.arrived.get(selfId) as SimulatedWorkerState))
+        await this.waitFor(() => this.receivedStates.has(selfId))
+        checkPackedSize(await packWorker(this.receivedStates.get(selfId) as SimulatedWorkerState))
       }
-      await this.waitFor(() => roster.members.every((id) => this.arrived.has(id)))
-      await write(roster.members.flatMap((id) => this.arrived.get(id) ?? []))
+      await this.waitFor(() => roster.members.every((id) => this.receivedStates.has(id)))
+      await writeFile(roster.members.flatMap((id) => this.receivedStates.get(id) ?? []))
     } finally {
-      this.arrived.clear()
+      this.receivedStates.clear()
       this.coordinator.setSaving({ isSaving: false })
-      if (until === null)
+      if (wasRunning)
         await this.coordinator.resume().catch(logIgnored('run', 'resuming after a checkpoint'))
     }
   }
@@ -104,26 +111,28 @@ export class CheckpointRelay {
    */
   async startFromStates(
     config: RunConfigInput,
-    workers: readonly SimulatedWorkerState[],
+    workerStates: readonly SimulatedWorkerState[],
     earlierEvents?: MetricEvent[],
   ): Promise<void> {
-    this.coordinator.startFromCheckpoint(config, workers.length, earlierEvents)
+    this.coordinator.startFromCheckpoint(config, workerStates.length, earlierEvents)
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])
-      if (id === this.room.selfId) this.coordinator.restoreOwn(workers[rank])
-      else await this.sendState(id, workers[rank])
+      if (id === this.room.selfId) this.coordinator.restoreOwn(workerStates[rank])
+      else await this.sendState(id, workerStates[rank])
   }
 
   /**
-   * The host takes one state from each worker of a run that it saves. A worker takes one from the
-   * host, to continue from.
+   * Whether this tab accepts a state from that one now. The host accepts one from each worker of a
+   * run that it is saving. A worker accepts one from the host while it prepares a run that is
+   * `restored` from a file.
    */
-  private isAwaited(from: PeerId): boolean {
+  private expectsStateFrom(from: PeerId): boolean {
     const state = this.room.getState()
     const { run } = readRoomPlan(state)
     if (!run) return false
     const { members } = run.roster
-    if (this.room.isHost) return run.saving && members.includes(from) && !this.arrived.has(from)
+    if (this.room.isHost)
+      return run.saving && members.includes(from) && !this.receivedStates.has(from)
     return (
       from === state.hostId &&
       run.phase === 'preparing' &&
@@ -134,43 +143,43 @@ export class CheckpointRelay {
 
   private async receiveState(from: PeerId, message: ArrayBuffer): Promise<void> {
     try {
-      const { run, workers } = await readCheckpoint(new Blob([message]))
-      if (run !== this.coordinator.getState().run?.id) return
-      if (this.room.isHost) this.addArrivedState(from, workers[0])
-      else this.coordinator.restoreOwn(workers[0])
+      const { run: runId, workers: workerStates } = await readCheckpoint(new Blob([message]))
+      if (runId !== this.coordinator.getState().run?.id) return
+      if (this.room.isHost) this.addArrivedState(from, workerStates[0])
+      else this.coordinator.restoreOwn(workerStates[0])
     } catch {
       this.room.banPeer(from, 'it sent a worker that makes no sense')
     }
   }
 
   /**
-   * Resolves with the next state that this page's own worker reports, for a program on this device;
-   * null if it has none.
+   * Resolves with the next state that this tab's own worker reports, or null if it has none. That
+   * state goes to the caller, such as the command line, and is not sent to the host.
    */
   waitForOwnState(): Promise<SimulatedWorkerState | null> {
     return new Promise((resolve) => this.ownStateWaiters.push(resolve))
   }
 
   /** Called with the state of this page's own worker. */
-  async onOwnState(worker: SimulatedWorkerState | null): Promise<void> {
+  async onOwnState(workerState: SimulatedWorkerState | null): Promise<void> {
     const { hostId, selfId } = this.room.getState()
     const localWaiter = this.ownStateWaiters.shift()
-    if (localWaiter) return localWaiter(worker)
-    if (!worker || !hostId) return
-    if (hostId === selfId) return this.addArrivedState(selfId, worker)
+    if (localWaiter) return localWaiter(workerState)
+    if (!workerState || !hostId) return
+    if (hostId === selfId) return this.addArrivedState(selfId, workerState)
     // With secure aggregation or differential privacy, the state stays here even if the host asks.
     const isUnprotected = this.coordinator.getState().run?.config.privacy.id === 'none'
-    if (isUnprotected) await this.sendState(hostId, worker)
+    if (isUnprotected) await this.sendState(hostId, workerState)
   }
 
-  private addArrivedState(from: PeerId, worker: SimulatedWorkerState): void {
-    this.arrived.set(from, worker)
-    this.waiting?.check()
+  private addArrivedState(from: PeerId, workerState: SimulatedWorkerState): void {
+    this.receivedStates.set(from, workerState)
+    this.pendingWait?.check()
   }
 
-  private async sendState(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
+  private async sendState(to: PeerId, workerState: SimulatedWorkerState): Promise<void> {
     const { run } = this.coordinator.getState()
-    const pieces = await packWorker(worker, run?.id)
+    const pieces = await packWorker(workerState, run?.id)
     this.room.sendData(to, 'worker', concatenateBytes(pieces, checkPackedSize(pieces)).buffer)
   }
 
@@ -181,30 +190,34 @@ export class CheckpointRelay {
   private waitFor(condition: (phase: 'running' | 'paused') => boolean): Promise<void> {
     const { run, roster } = this.coordinator.getState()
     return new Promise((resolve, reject) => {
-      const end = (settle: () => void) => {
+      const endWait = (resolveOrReject: () => void) => {
         clearTimeout(timer)
         unsubscribe()
-        this.waiting = null
-        settle()
+        this.pendingWait = null
+        resolveOrReject()
       }
-      const refuse = (why: string) => end(() => reject(new RunRefused(why)))
+      const refuse = (reason: string) => endWait(() => reject(new RunRefused(reason)))
       const check = () => {
-        const { run: now, roster: rosterNow } = this.coordinator.getState()
-        const isSame = now?.id === run?.id && rosterNow?.number === roster?.number
-        if (!isSame || (now?.phase !== 'running' && now?.phase !== 'paused'))
+        const { run: currentRun, roster: currentRoster } = this.coordinator.getState()
+        const isSameRunAndRoster =
+          currentRun?.id === run?.id && currentRoster?.number === roster?.number
+        if (
+          !isSameRunAndRoster ||
+          (currentRun?.phase !== 'running' && currentRun?.phase !== 'paused')
+        )
           refuse('The run has changed while it was being saved. Save it again.')
-        else if (condition(now.phase)) end(resolve)
+        else if (condition(currentRun.phase)) endWait(resolve)
       }
       let timer: ReturnType<typeof setTimeout> | undefined
       const onProgress = () => {
         clearTimeout(timer)
         timer = setTimeout(
           () => refuse('Not all tabs have sent their worker in time: the run was not saved.'),
-          TIMEOUT_MS,
+          SILENCE_TIMEOUT_MS,
         )
       }
       const unsubscribe = this.coordinator.subscribe(check)
-      this.waiting = { check, onProgress, refuse }
+      this.pendingWait = { check, onProgress, refuse }
       onProgress()
       check()
     })

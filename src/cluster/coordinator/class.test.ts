@@ -54,7 +54,7 @@ function withWorker(page: Page): Page {
           receive = handler
         },
       },
-      rosterChanged: (number) => new InterruptedRound(number),
+      createRosterChangedError: (number) => new InterruptedRound(number),
       onStalled: (stall) => coordinator.onWorkerEvent({ type: 'stalled', run: order.run, stall }),
     })
     setTimeout(() => page.ready(), 500)

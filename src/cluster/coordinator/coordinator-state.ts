@@ -11,31 +11,31 @@ export interface CoordinatorState extends Omit<RoomPlan, 'run'> {
   /** True if this page trains in the run; otherwise it only watches. */
   participates: boolean
   /** The workers pause, or will pause, before this gradient step; null for no pause. */
-  until: number | null
+  pauseAtStep: number | null
   /** What each tab in the room reports about itself. */
   tabs: ReadonlyMap<PeerId, About>
 }
 
 /** Turns the host's status of a run into the form that simulated runs have too. */
 export function toRunState({
-  run,
+  run: runId,
   config,
   phase,
   workers,
   roster,
-  coming,
+  coming: invitedTabs,
   message,
   facts,
 }: RunStatus): RunState {
   return {
-    id: run,
+    id: runId,
     config,
     phase,
     workers: workers.map(({ id, name }) => ({
       id,
       name,
       lost: !roster.members.includes(id),
-      coming: coming.some((tab) => tab.id === id),
+      coming: invitedTabs.some((tab) => tab.id === id),
     })),
     shards: facts?.shards ?? null,
     parameters: facts?.parameters ?? null,

@@ -1,16 +1,18 @@
 /*
- * A tab's part in the runs of its room. One tab is the host, and information goes in a circle:
+ * A tab's part in the runs of its *room*, the group of tabs that can train together. One tab is the
+ * *host*, and information goes in a circle:
  *
- *  1. Any tab asks the host to start, pause or stop a run (`askHost`).
- *  2. The host writes its decision into the plan, which the room copies to all tabs (run-host.ts).
- *  3. Every tab, including the host, makes its own worker follow the plan (own-worker.ts).
- *  4. Every tab sends a report on its worker to the host, which decides again.
+ * 1. Any tab asks the host to start, pause or stop a run (`askHost`).
+ * 2. The host writes its decision into the *plan*, which all tabs get (run-host.ts).
+ * 3. Every tab makes its own worker follow the plan, by sending *orders* (commands) to its training
+ * thread (own-worker.ts).
+ * 4. Every tab sends a *report* on its worker to the host, which decides again.
  *
  * Each tab also publishes an `About` of itself, such as its backend. plan.ts has all these schemas.
  * Models and gradients do not pass through here: workers send them directly to each other.
  *
- * Names on the wire cannot change: in the plan's status of a run, `run` is its id, and `until` the
- * step at which to pause. `About.before` is the worker that a tab was before a reload.
+ * `plan.run` is the *status* of the run. Its keys are sent between tabs: `status.run` is the run's
+ * id, and `status.roster` lists the workers that train now.
  */
 
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
@@ -83,14 +85,16 @@ export class RunCoordinator implements Run {
     const sentBytes = new KnownSentBytes(storage)
     this.worker = new OwnWorker(room, postOrder, sentBytes, storage)
     this.plan = this.fields.readPlan({ phase: 'joining', plan: null })
-    this.about = { ...this.fields.initialAbout, before: this.worker.readFormerIdentity() }
+    const workerBeforeReload = this.worker.readFormerIdentity()
+    this.about = { ...this.fields.initialAbout, before: workerBeforeReload }
     // While the owner of a locked room is away, another tab stands in as host, with fewer rights.
     room.setInterimPlanFilter(this.fields.restrictStandInPlan)
     room.setActiveRunFinder(findActiveRun)
     this.requests = new PendingRequests(room)
     this.metrics = new MetricsRelay(room, sentBytes)
     this.history = new HistoryRelay(room, (events) => {
-      if (this.plan.run) sentBytes.update(this.plan.run.run, events)
+      const status = this.plan.run
+      if (status) sentBytes.update(status.run, events)
       for (const listener of this.historyListeners) listener(events)
     })
     this.metrics.onEvents((events) => this.history.add(events))
@@ -155,9 +159,9 @@ export class RunCoordinator implements Run {
       .getState()
       .tabs.filter(({ id }) => id !== this.room.selfId && workerIds.has(id))
     const findMachine = ({ browser, computer }: About) => browser ?? computer
-    const own = findMachine(this.about)
+    const ownMachine = findMachine(this.about)
     const localTabs = otherTabs.filter(
-      ({ about }) => own && findMachine(this.fields.readAbout(about)) === own,
+      ({ about }) => ownMachine && findMachine(this.fields.readAbout(about)) === ownMachine,
     )
     return 1 + localTabs.length
   }
@@ -170,11 +174,11 @@ export class RunCoordinator implements Run {
    */
   start = (
     config: RunConfigInput,
-    saved?: SimulatedWorkerState[],
+    savedStates?: SimulatedWorkerState[],
     earlierEvents?: MetricEvent[],
   ): Promise<void> =>
-    saved
-      ? this.checkpoints.startFromStates(config, saved, earlierEvents)
+    savedStates
+      ? this.checkpoints.startFromStates(config, savedStates, earlierEvents)
       : this.askHost({ type: 'start', config })
   pause = (): Promise<void> => this.askHost({ type: 'pause' })
   resume = (): Promise<void> => this.askHost({ type: 'resume' })
@@ -192,7 +196,7 @@ export class RunCoordinator implements Run {
   }
 
   /**
-   * On the host: changes who trains in the next run, or another part of the plan beside the run.
+   * On the host: changes a part of the plan other than the run, such as who trains in the next run.
    */
   changePlan(changes: Partial<Omit<RoomPlan, 'run'>>): void {
     if (this.room.getState().isInterimHost)
@@ -219,8 +223,8 @@ export class RunCoordinator implements Run {
   /**
    * On the host, during a pause: orders all tabs to send their workers' states, or ends that order.
    */
-  setSaving(order: { isSaving: boolean }): void {
-    this.host.setSaving(order)
+  setSaving(options: { isSaving: boolean }): void {
+    this.host.setSaving(options)
   }
 
   /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
@@ -245,17 +249,17 @@ export class RunCoordinator implements Run {
    * @param part only one part of the state, which needs less memory (engine/trainer/saving.ts)
    */
   saveOwn(part?: number): Promise<SimulatedWorkerState | null> {
-    const saved = this.checkpoints.waitForOwnState()
+    const pendingState = this.checkpoints.waitForOwnState()
     this.postOrder({ type: 'save', part })
-    return saved
+    return pendingState
   }
 
   /**
    * Gives this tab's worker its saved state. With `isMoved`, the buffers are transferred, not
    * copied.
    */
-  restoreOwn(worker: SimulatedWorkerState, { isMoved = false } = {}): void {
-    this.postOrder({ type: 'restore', worker, isMoved })
+  restoreOwn(workerState: SimulatedWorkerState, { isMoved = false } = {}): void {
+    this.postOrder({ type: 'restore', worker: workerState, isMoved })
   }
 
   /**
@@ -287,14 +291,14 @@ export class RunCoordinator implements Run {
   }
 
   private isNeededInRun(): boolean {
-    const { run } = this.plan
-    if (!run || !isActive(run)) return false
-    return this.room.isHost || predictRoster(run).members.includes(this.room.selfId)
+    const { run: status } = this.plan
+    if (!status || !isActive(status)) return false
+    return this.room.isHost || predictRoster(status).members.includes(this.room.selfId)
   }
 
   /**
-   * In a room that another tab has locked, the host's runs end a simulation, so this tab counts as
-   * free.
+   * Tells the room whether this tab is too busy to join a run. In a room that another tab has
+   * locked, it never is, because the host's runs end this tab's simulation.
    */
   private publishBusy(): void {
     const mayOptOut = !this.room.getState().locked || this.hasHostRights
@@ -340,7 +344,8 @@ export class RunCoordinator implements Run {
   private reportToHost(event: ThreadEvent): void {
     if (event.type === 'ready') this.updateAbout({ backend: event.backend, preparing: null })
     if (event.type === 'metrics') this.metrics.addOwnEvents(event.run, event.events)
-    // Metrics usually wait for `tick`, but they must not arrive after a report that follows them.
+    // Metrics are usually sent with the next `tick`. But the host must get them before any report
+    // that follows them, so they are sent now if the report is about to change.
     const changesReport =
       event.type !== 'metrics' || event.events.some(({ type }) => type === 'finished')
     if (changesReport) this.metrics.send()
@@ -419,10 +424,11 @@ export class RunCoordinator implements Run {
 
     const isAnotherRun = status?.run !== previousStatus?.run
     if (isAnotherRun) {
+      // In a run that is `restored` from a checkpoint, only the host has the earlier metrics.
       const hasMissedStart = status?.phase === 'running' || status?.phase === 'paused'
       const isContinuedByOtherTab = status?.restored === true && !this.room.isHost
       this.metrics.reset()
-      this.history.begin(status?.run, hasMissedStart || isContinuedByOtherTab)
+      this.history.begin(status?.run, { needsHistory: hasMissedStart || isContinuedByOtherTab })
     }
     // A tab that has lost the room has an empty plan, so this also stops its worker.
     if (status !== previousStatus) this.worker.followPlan(status, { isBusy: this.about.busy })
@@ -433,7 +439,7 @@ export class RunCoordinator implements Run {
 
   private publishState(): void {
     const { run } = this.state
-    const next = this.buildState()
+    const newState = this.buildState()
     const hasLeftRoom = this.room.getState().phase === 'left'
     // The run stays on screen, although it is no longer in this tab's plan.
     this.state =
@@ -441,9 +447,9 @@ export class RunCoordinator implements Run {
         ? {
             ...this.state,
             run: { ...run, phase: 'stopped', message: 'This tab has left the room.' },
-            tabs: next.tabs,
+            tabs: newState.tabs,
           }
-        : next
+        : newState
     for (const listener of this.stateListeners) listener(this.state)
   }
 
@@ -453,10 +459,17 @@ export class RunCoordinator implements Run {
       this.room.getState().tabs.map(({ id, about }) => [id, this.fields.readAbout(about)]),
     )
     if (!status || status.run === this.forgottenRunId)
-      return { ...restOfPlan, tabs, run: null, roster: null, participates: false, until: null }
-    const { roster, until } = status
+      return {
+        ...restOfPlan,
+        tabs,
+        run: null,
+        roster: null,
+        participates: false,
+        pauseAtStep: null,
+      }
+    const { roster, until: pauseAtStep } = status
     const participates =
       roster.members.includes(this.room.selfId) && this.worker.lastRunId === status.run
-    return { ...restOfPlan, tabs, run: toRunState(status), roster, participates, until }
+    return { ...restOfPlan, tabs, run: toRunState(status), roster, participates, pauseAtStep }
   }
 }

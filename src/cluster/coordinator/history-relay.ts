@@ -1,7 +1,8 @@
 /*
- * A tab that joins a run late has missed what was measured before, and so has every tab of a run
- * that continues from a checkpoint. It asks the host, or if it is the host itself, the former host.
- * The answer comes in small parts, so that nobody's training has to wait.
+ * Sends a run's *history*, its metric events so far, to tabs that have missed them. That is a tab
+ * that joins late, or any tab in a run that continues from a checkpoint. It asks the room's host,
+ * or the former host if it is the host itself. The answer comes in small parts, so that no training
+ * has to wait.
  */
 
 import { type MetricEvent, sortEvents } from '../../engine/index.ts'
@@ -10,10 +11,11 @@ import { readEvents } from './metrics-relay.ts'
 import { type RunMessage, readRoomPlan } from './plan.ts'
 
 /**
- * Training continues in the meantime, so each flush sends only this much to each of a few tabs.
+ * The size of a part. Training continues meanwhile, so each flush sends only this much to each of a
+ * few tabs.
  */
-const PART = { maxItems: 250, maxBytes: 50_000 }
-const READERS_AT_ONCE = 4
+const PART_LIMITS = { maxItems: 250, maxBytes: 50_000 }
+const MAX_RECEIVERS_PER_FLUSH = 4
 /** After this time without a part, a tab asks again, because the host may have changed. */
 const RETRY_AFTER_MS = 5_000
 const MAX_REQUESTS = 6
@@ -23,7 +25,7 @@ const MAX_REQUESTS = 6
  */
 const MAX_EVENTS = 30_000
 /** Significant digits of numbers that are not whole: more than any chart shows. */
-const DIGITS = 5
+const SIGNIFICANT_DIGITS = 5
 
 type HistoryPart = Extract<RunMessage, { type: 'history' }>
 
@@ -36,25 +38,31 @@ export class HistoryRelay {
   private pendingRequest: {
     run: string
     from: PeerId | null
-    heardAtMs: number
-    asks: number
+    lastActivityMs: number
+    requestCount: number
     events: MetricEvent[]
   } | null = null
   /** Parts that have yet to be sent to each tab that has asked. */
-  private readonly parts = new Map<PeerId, HistoryPart[]>()
+  private readonly unsentParts = new Map<PeerId, HistoryPart[]>()
 
   constructor(
     private readonly room: Room,
     private readonly onHistory: (events: MetricEvent[]) => void,
   ) {}
 
-  /** Called when another run begins. `missed` is true if it began without this page. */
-  begin(run: string | undefined, missed: boolean): void {
+  /** Called when another run begins. `needsHistory` is true if it began without this tab. */
+  begin(runId: string | undefined, { needsHistory }: { needsHistory: boolean }): void {
     this.history = new RunHistory()
-    this.parts.clear()
+    this.unsentParts.clear()
     this.pendingRequest =
-      run && missed
-        ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] }
+      runId && needsHistory
+        ? {
+            run: runId,
+            from: null,
+            lastActivityMs: Number.NEGATIVE_INFINITY,
+            requestCount: 0,
+            events: [],
+          }
         : null
     this.requestIfDue()
   }
@@ -75,51 +83,59 @@ export class HistoryRelay {
   /** Must be called a few times per second. */
   flush(): void {
     this.requestIfDue()
-    for (const [id, parts] of [...this.parts].slice(0, READERS_AT_ONCE)) {
+    for (const [id, parts] of [...this.unsentParts].slice(0, MAX_RECEIVERS_PER_FLUSH)) {
       for (const part of takeNextParts(parts)) this.room.send(id, part)
-      if (parts.length === 0) this.parts.delete(id)
+      if (parts.length === 0) this.unsentParts.delete(id)
     }
   }
 
   private requestIfDue(): void {
     const request = this.pendingRequest
-    if (!request || performance.now() - request.heardAtMs < RETRY_AFTER_MS) return
+    if (!request || performance.now() - request.lastActivityMs < RETRY_AFTER_MS) return
     const { hostId, formerHostId, selfId } = this.room.getState()
     const from = hostId === selfId ? formerHostId : hostId
-    if (from === null || request.asks === MAX_REQUESTS) return
-    // A host with many newcomers continues where it was, so the events so far remain valid.
+    if (from === null || request.requestCount === MAX_REQUESTS) return
+    // A host that is merely slow goes on with its first answer, so the events from the same tab
+    // remain valid.
     const events = from === request.from ? request.events : []
     this.pendingRequest = {
       ...request,
       from,
-      heardAtMs: performance.now(),
-      asks: request.asks + 1,
+      lastActivityMs: performance.now(),
+      requestCount: request.requestCount + 1,
       events,
     }
     this.room.send(from, { type: 'askHistory', run: request.run } satisfies RunMessage)
   }
 
   /** Called when another tab has missed the beginning of the run. */
-  answer(to: PeerId, run: string): void {
-    if (!this.parts.has(to) && readRoomPlan(this.room.getState()).run?.run === run)
-      this.parts.set(to, splitHistory(run, this.history.events()))
+  answer(to: PeerId, runId: string): void {
+    if (!this.unsentParts.has(to) && this.readStatus()?.run === runId)
+      this.unsentParts.set(to, splitHistory(runId, this.history.events()))
   }
 
-  /** Handles a part. Returns false for one that no tab would send. */
-  receive(from: PeerId, { run, fields, rows, last }: HistoryPart): boolean {
+  /** Handles a part of the answer. Returns false if the part is invalid. */
+  receive(from: PeerId, { run: runId, fields, rows, last: isLastPart }: HistoryPart): boolean {
     const request = this.pendingRequest
-    const status = readRoomPlan(this.room.getState()).run
+    const status = this.readStatus()
     // A part of an earlier answer may arrive late.
-    if (!status || !request || request.from !== from || request.run !== run) return true
-    const sent = rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]])))
-    const events = readEvents(status, sent)
+    if (!status || !request || request.from !== from || request.run !== runId) return true
+    const uncheckedEvents = rows.map((row) =>
+      Object.fromEntries(fields.map((field, i) => [field, row[i]])),
+    )
+    const events = readEvents(status, uncheckedEvents)
     if (!events || request.events.length > MAX_EVENTS) return false
     request.events.push(...events)
-    request.heardAtMs = performance.now()
-    if (!last) return true
+    request.lastActivityMs = performance.now()
+    if (!isLastPart) return true
     this.pendingRequest = null
     this.addEarlier(request.events)
     return true
+  }
+
+  /** Returns the status of the room's run, whose key `run` is the run's id. */
+  private readStatus() {
+    return readRoomPlan(this.room.getState()).run
   }
 }
 
@@ -128,30 +144,30 @@ function takeNextParts(parts: HistoryPart[]): HistoryPart[] {
   let bytes = 0
   const end = parts.findIndex((part) => {
     bytes += JSON.stringify(part).length
-    return bytes > PART.maxBytes
+    return bytes > PART_LIMITS.maxBytes
   })
   return parts.splice(0, end < 0 ? parts.length : Math.max(1, end))
 }
 
 /** Returns the events as tables, which contain the names of the fields only once. */
-export function splitHistory(run: string, events: MetricEvent[]): HistoryPart[] {
+export function splitHistory(runId: string, events: MetricEvent[]): HistoryPart[] {
   const parts: HistoryPart[] = []
-  // Events of one type differ in their optional fields.
+  // Events of one type may differ in their optional fields, so they are grouped by their fields.
   const tables = new Map<string, MetricEvent[]>()
   for (const event of events) {
     const header = listFields(event).join()
     if (!tables.has(header)) tables.set(header, [])
     tables.get(header)?.push(event)
   }
-  for (const alike of tables.values()) {
-    const fields = listFields(alike[0])
-    const rows = alike.map((event) =>
+  for (const tableEvents of tables.values()) {
+    const fields = listFields(tableEvents[0])
+    const rows = tableEvents.map((event) =>
       fields.map((field) => roundNumbers(event[field as keyof MetricEvent])),
     )
-    for (const some of splitIntoMessageBatches(rows, PART))
-      parts.push({ type: 'history', run, fields, rows: some, last: false })
+    for (const rowsOfPart of splitIntoMessageBatches(rows, PART_LIMITS))
+      parts.push({ type: 'history', run: runId, fields, rows: rowsOfPart, last: false })
   }
-  return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]
+  return [...parts, { type: 'history', run: runId, fields: [], rows: [], last: true }]
 }
 
 const listFields = (event: MetricEvent): string[] =>
@@ -159,15 +175,17 @@ const listFields = (event: MetricEvent): string[] =>
 
 const roundNumbers = (value: unknown): unknown =>
   JSON.parse(
-    JSON.stringify(value, (_, part) =>
-      typeof part === 'number' && !Number.isInteger(part) ? Number(part.toPrecision(DIGITS)) : part,
+    JSON.stringify(value, (_, item) =>
+      typeof item === 'number' && !Number.isInteger(item)
+        ? Number(item.toPrecision(SIGNIFICANT_DIGITS))
+        : item,
     ),
   )
 
 /**
- * Largest numbers of events kept for tabs that join later, for any length of run and number of
- * workers. Together they take at most 2 MB, or 0.9 MB when sent. That is enough for charts with
- * over 600 steps of each worker if there are three, and 50 if there are 40.
+ * The most events that are kept, for any length of run and number of workers. Together they take at
+ * most 2 MB, or 0.9 MB when sent. That gives charts over 600 steps for each of three workers, or 50
+ * steps for each of 40.
  */
 const MAX_STEPS = 2_000
 const MAX_EVALUATIONS = 1_000
@@ -209,8 +227,8 @@ class ThinnedEvents {
   private byStep = new Map<number, EventWithStep[]>()
   private count = 0
   /** The first step that is far enough from the last one kept. */
-  private next = 0
-  private distance = 0
+  private nextKeptStep = 0
+  private stepSpacing = 0
 
   constructor(readonly limit: number) {}
 
@@ -218,10 +236,10 @@ class ThinnedEvents {
     let eventsOfStep = this.byStep.get(event.step)
     if (!eventsOfStep) {
       // The first worker to reach a step decides whether it is kept.
-      if (event.step < this.next) return
+      if (event.step < this.nextKeptStep) return
       eventsOfStep = []
       this.byStep.set(event.step, eventsOfStep)
-      this.next = event.step + Math.max(1, this.distance)
+      this.nextKeptStep = event.step + Math.max(1, this.stepSpacing)
     }
     if (eventsOfStep.some(({ rank }) => rank === event.rank)) return
     eventsOfStep.push(event)
@@ -237,8 +255,8 @@ class ThinnedEvents {
     this.byStep = new Map([...this.byStep].filter((_, i) => i % 2 === 0))
     this.count = this.events().length
     const steps = [...this.byStep.keys()]
-    const last = steps[steps.length - 1]
-    this.distance = steps.length > 1 ? Math.floor((last - steps[0]) / (steps.length - 1)) : 0
-    this.next = Math.max(this.next, last + this.distance)
+    const lastStep = steps[steps.length - 1]
+    this.stepSpacing = steps.length > 1 ? Math.floor((lastStep - steps[0]) / (steps.length - 1)) : 0
+    this.nextKeptStep = Math.max(this.nextKeptStep, lastStep + this.stepSpacing)
   }
 }

@@ -50,6 +50,7 @@ export interface HostTransition {
   effect: HostEffect
 }
 
+/** Ends the run, and with it any pause (`until`) and any invitations to join (`coming`). */
 const finishWhenDone: Rule = (_status, { members }) => {
   const haveAllFinished = members.every(({ report }) => report?.finished)
   return haveAllFinished ? { phase: 'finished', until: null, coming: [] } : null
@@ -72,6 +73,10 @@ const rules: Record<ActiveState['name'], Rule[]> = {
   paused: [...trainingRules, movePause],
 }
 
+/**
+ * Derives the state from the published status. Its key `until` is the step at which the workers
+ * pause, or null.
+ */
 export function readHostState(status: RunStatus | null): HostState {
   if (!status || !isActive(status)) return { name: 'idle' }
   if (status.phase === 'preparing' || status.phase === 'paused')
@@ -92,35 +97,35 @@ function decideWhileIdle(event: HostEvent): HostEffect {
   return 'refusal' in result ? refuse(result.refusal) : { type: 'publish', status: result.status }
 }
 
-function decideDuringRun({ name, status }: ActiveState, event: HostEvent): HostEffect {
+function decideDuringRun({ name: stateName, status }: ActiveState, event: HostEvent): HostEffect {
   const publish = (change: StatusChange): HostEffect => {
     // Tabs would refuse a plan with a longer message.
     const message = (change.message ?? status.message).slice(0, MAX_TEXT_LENGTH)
     return { type: 'publish', status: { ...status, ...change, message } }
   }
-  const trainUntil = (until: number) =>
-    publish({ phase: 'running', until, saving: false, message: '' })
-  const tooEarly = refuse('The run is still being prepared. Wait until it runs.')
+  const trainUntil = (pauseAtStep: number) =>
+    publish({ phase: 'running', until: pauseAtStep, saving: false, message: '' })
+  const notReadyRefusal = refuse('The run is still being prepared. Wait until it runs.')
   switch (event.type) {
     case 'start':
       return refuse('A run is under way. Stop it first.')
     case 'stop':
       return publish({ phase: 'stopped', message: `Stopped by ${event.requesterName}.` })
     case 'pause':
-      if (name === 'preparing') return tooEarly
-      if (name !== 'running') return { type: 'none' }
+      if (stateName === 'preparing') return notReadyRefusal
+      if (stateName !== 'running') return { type: 'none' }
       return trainUntil(choosePauseStep(status, event.observation))
     case 'stepRound':
-      if (name === 'preparing') return tooEarly
+      if (stateName === 'preparing') return notReadyRefusal
       return trainUntil(choosePauseStep(status, event.observation))
     case 'resume':
-      if (name === 'preparing') return tooEarly
+      if (stateName === 'preparing') return notReadyRefusal
       return publish({ phase: 'running', until: null, saving: false, message: '' })
     case 'setSaving':
-      if (name !== 'paused' || status.saving === event.isSaving) return { type: 'none' }
+      if (stateName !== 'paused' || status.saving === event.isSaving) return { type: 'none' }
       return publish({ saving: event.isSaving })
     case 'check':
-      for (const rule of rules[name]) {
+      for (const rule of rules[stateName]) {
         const change = rule(status, event.observation)
         if (change) return publish(change)
       }

@@ -1,8 +1,10 @@
 /*
- * Brings what each worker measures to the charts of all tabs. Each worker sends its own metrics to
- * the host, which has every step of every worker and sends them to all tabs. In a large run it
- * passes on only a few steps per second, each for all workers, so that the traffic of a tab does
- * not grow with the class.
+ * Brings each worker's metrics to the charts of all tabs. A worker sends its own metrics to the
+ * host, the tab that coordinates the room. The host has every step of every worker, and relays them
+ * to all tabs. In a large run it relays only a few steps per second, each for all workers, so that
+ * a tab's traffic does not grow with the number of workers.
+ *
+ * `status` is the run as the host publishes it, and `status.run` is the run's id.
  */
 
 import {
@@ -23,11 +25,14 @@ const EVENTS_PER_MESSAGE = 500
  * does.
  */
 const MAX_WORKERS_WITH_ALL_STEPS = 8
-/** With 40 workers, one step per second is passed on. */
-const PAUSE_MS_PER_WORKER = 25
 /**
- * For this long after a change of host, the former host may still pass on metrics of others. They
- * are ignored, but it is not accused.
+ * In a large run, the time between two relayed steps is this times the number of workers: one
+ * second for 40.
+ */
+const RELAY_INTERVAL_MS_PER_WORKER = 25
+/**
+ * For this long after a change of host, the former host may still relay the metrics of other
+ * workers. The new host ignores them, and does not ban the sender.
  */
 const HOST_CHANGE_GRACE_MS = 10_000
 
@@ -37,17 +42,18 @@ export class MetricsRelay {
   private outbox: MetricEvent[] = []
   /** Number of gradient steps done, by worker. */
   private steps = new Map<number, number>()
-  /**
-   * On the host: whether each step is passed on. `heldBack` has the last step of each worker that
-   * was not passed on.
-   */
+  /** On the host: for each step, whether it is relayed. */
   private relayedSteps = new Map<number, boolean>()
   private relayedAtMs = Number.NEGATIVE_INFINITY
-  private heldBack = new Map<number, StepEvent>()
+  /** On the host: each worker's latest step event, if that was not relayed. */
+  private heldBackSteps = new Map<number, StepEvent>()
   /** The last step event of each worker. */
   private readonly latestSteps = new Map<number, StepEvent>()
-  /** On the host: the tabs present at the last check. `newcomers` are those that were new then. */
-  private present = new Set<PeerId>()
+  /**
+   * On the host: the tabs that were present at the last `updateNewcomers`, and those that were new
+   * then.
+   */
+  private presentTabIds = new Set<PeerId>()
   private newcomers: PeerId[] = []
   private becameHostAtMs = Number.NEGATIVE_INFINITY
 
@@ -72,7 +78,7 @@ export class MetricsRelay {
     this.steps.clear()
     this.relayedSteps.clear()
     this.relayedAtMs = Number.NEGATIVE_INFINITY
-    this.heldBack.clear()
+    this.heldBackSteps.clear()
     this.latestSteps.clear()
   }
 
@@ -82,15 +88,15 @@ export class MetricsRelay {
    */
   updateNewcomers(): void {
     const { tabs, selfId } = this.room.getState()
-    const { run } = readRoomPlan(this.room.getState())
-    // They joined before the last check, so they know the run by now.
-    if (run?.phase === 'paused')
+    const { run: status } = readRoomPlan(this.room.getState())
+    // The newcomers joined before the previous call, so they know the run by now.
+    if (status?.phase === 'paused')
       for (const id of this.newcomers)
         if (id !== selfId)
-          for (const message of splitIntoMessages(run.run, [...this.latestSteps.values()]))
+          for (const message of splitIntoMessages(status.run, [...this.latestSteps.values()]))
             this.room.send(id, message)
-    this.newcomers = tabs.flatMap(({ id }) => (this.present.has(id) ? [] : [id]))
-    this.present = new Set(tabs.map(({ id }) => id))
+    this.newcomers = tabs.flatMap(({ id }) => (this.presentTabIds.has(id) ? [] : [id]))
+    this.presentTabIds = new Set(tabs.map(({ id }) => id))
   }
 
   /** Called when this page has become host during a run. */
@@ -107,19 +113,19 @@ export class MetricsRelay {
   }
 
   /** Takes events from another tab. */
-  receive(from: PeerId, id: string, events: readonly unknown[]): void {
-    const { run } = readRoomPlan(this.room.getState())
-    if (run?.run !== id) return
-    const ownWorker = findWorkerNumber(run, this.room.selfId)
-    const sender = findWorkerNumber(run, from)
-    const parsedEvents = readEvents(run, events)
+  receive(from: PeerId, runId: string, events: readonly unknown[]): void {
+    const { run: status } = readRoomPlan(this.room.getState())
+    if (status?.run !== runId) return
+    const ownWorker = findWorkerNumber(status, this.room.selfId)
+    const sender = findWorkerNumber(status, from)
+    const parsedEvents = readEvents(status, events)
     // A tab may report only its own worker; the host passes on the reports of all.
     const isAllowedFromSender = (event: MetricEvent) => !this.room.isHost || event.rank === sender
     const hasHostJustChanged = performance.now() - this.becameHostAtMs < HOST_CHANGE_GRACE_MS
     if (!parsedEvents || !(hasHostJustChanged || parsedEvents.every(isAllowedFromSender)))
       return this.room.banPeer(from, 'it sent metrics that cannot be')
     const acceptedEvents = parsedEvents.filter(isAllowedFromSender)
-    this.recordSteps(id, acceptedEvents)
+    this.recordSteps(runId, acceptedEvents)
     this.notifyHandlers(
       acceptedEvents.filter((event) => event.rank !== ownWorker || this.isTakenFromHost(event)),
     )
@@ -130,15 +136,14 @@ export class MetricsRelay {
   send(): void {
     this.sentBytes.store()
     const state = this.room.getState()
-    const { run } = readRoomPlan(state)
-    // After a change of host, the events wait for the channel to the new one. It accepts only those
-    // of this page's own worker.
-    if (!run || !state.hostId || !this.room.isConnectedTo([state.hostId])) return
-    const ownWorker = findWorkerNumber(run, state.selfId)
+    const { run: status } = readRoomPlan(state)
+    // After a change of host, the events wait until the channel to the new host is open.
+    if (!status || !state.hostId || !this.room.isConnectedTo([state.hostId])) return
+    const ownWorker = findWorkerNumber(status, state.selfId)
     const events = this.outbox
       .splice(0)
       .filter(({ rank }) => this.room.isHost || rank === ownWorker)
-    for (const message of splitIntoMessages(run.run, events)) {
+    for (const message of splitIntoMessages(status.run, events)) {
       if (this.room.isHost) this.room.broadcast(message)
       else this.room.send(state.hostId, message)
     }
@@ -149,8 +154,8 @@ export class MetricsRelay {
    * before the host's next decision.
    */
   sendAll(): void {
-    this.outbox.push(...this.heldBack.values())
-    this.heldBack.clear()
+    this.outbox.push(...this.heldBackSteps.values())
+    this.heldBackSteps.clear()
     this.send()
   }
 
@@ -180,28 +185,31 @@ export class MetricsRelay {
   private queueForSending(events: MetricEvent[]): void {
     for (const event of events) {
       if (event.type === 'step' && this.room.isHost && !this.isRelayedStep(event.step)) {
-        this.heldBack.set(event.rank, event)
+        this.heldBackSteps.set(event.rank, event)
         continue
       }
-      const before = this.heldBack.get(event.rank)
-      if (before && event.type === 'finished') this.outbox.push(before)
-      if (event.type === 'finished' || event.type === 'step') this.heldBack.delete(event.rank)
+      const heldBackStep = this.heldBackSteps.get(event.rank)
+      if (heldBackStep && event.type === 'finished') this.outbox.push(heldBackStep)
+      if (event.type === 'finished' || event.type === 'step') this.heldBackSteps.delete(event.rank)
       this.outbox.push(event)
     }
   }
 
-  /** Decided when the first worker has done a step, and then the same for all workers. */
+  /**
+   * Whether the host relays a step. That is decided when the first worker reports the step, and
+   * then holds for all workers.
+   */
   private isRelayedStep(step: number): boolean {
-    const workers = this.workerCount
-    if (workers <= MAX_WORKERS_WITH_ALL_STEPS) return true
-    let chosen = this.relayedSteps.get(step)
-    if (chosen === undefined) {
+    const workerCount = this.workerCount
+    if (workerCount <= MAX_WORKERS_WITH_ALL_STEPS) return true
+    let isRelayed = this.relayedSteps.get(step)
+    if (isRelayed === undefined) {
       const nowMs = performance.now()
-      chosen = nowMs - this.relayedAtMs >= workers * PAUSE_MS_PER_WORKER
-      if (chosen) this.relayedAtMs = nowMs
-      this.relayedSteps.set(step, chosen)
+      isRelayed = nowMs - this.relayedAtMs >= workerCount * RELAY_INTERVAL_MS_PER_WORKER
+      if (isRelayed) this.relayedAtMs = nowMs
+      this.relayedSteps.set(step, isRelayed)
     }
-    return chosen
+    return isRelayed
   }
 }
 
@@ -211,17 +219,17 @@ export class MetricsRelay {
  */
 export function readEvents(
   { workers, config }: RunStatus,
-  sent: readonly unknown[],
+  uncheckedEvents: readonly unknown[],
 ): MetricEvent[] | null {
-  const known = sent.filter((event) => !hasUnknownType(metricEvent, event))
-  const events = known.map(readMetricEvent).filter((event) => event !== null)
+  const eventsOfKnownType = uncheckedEvents.filter((event) => !hasUnknownType(metricEvent, event))
+  const events = eventsOfKnownType.map(readMetricEvent).filter((event) => event !== null)
   if (
-    events.length < known.length ||
+    events.length < eventsOfKnownType.length ||
     events.some((event) => event.rank >= workers.length || readStep(event) > config.steps)
   )
     return null
-  // Classes that the run does not have are cut off, not refused: a host of an older version passes
-  // them on in good faith.
+  // Entries for classes that the run does not have are cut off. They are no reason to refuse the
+  // event, because a host of an older version relays them unchecked.
   const classes = resolveInputFormat(config).classNames.length
   return events.map((event) =>
     event.type === 'evaluation'
@@ -236,12 +244,13 @@ export function readEvents(
 }
 
 /**
- * An evaluation has two numbers for each class, so it is not enough to limit the number of events.
+ * Splits events into messages of limited count and size. The size matters because an evaluation
+ * grows with the number of classes.
  */
-const splitIntoMessages = (run: string, events: MetricEvent[]): RunMessage[] =>
+const splitIntoMessages = (runId: string, events: MetricEvent[]): RunMessage[] =>
   splitIntoMessageBatches(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({
     type: 'metrics',
-    run,
+    run: runId,
     events: part,
   }))
 

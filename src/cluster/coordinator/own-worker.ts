@@ -1,6 +1,8 @@
 /*
  * Runs the state machine of this tab's worker (worker-machine.ts), and carries out its effects:
- * orders go to the training thread, and the report goes to the host.
+ * *orders* (commands) go to the training thread, and the worker's *report* goes to the room's host.
+ * `status` is the run as the host has published it; `status.run` is the run's id, and
+ * `status.roster` lists the workers that train now.
  */
 
 import type { PeerId, Room, TabStorage } from '../../p2p/index.ts'
@@ -59,8 +61,8 @@ export class OwnWorker {
   }
 
   /**
-   * Looks for what no event reports: links that have opened or broken, and an order to pause that
-   * came too late.
+   * Looks for what no event reports: links that have opened or broken, and a pause that the worker
+   * has missed.
    */
   check(): void {
     if (this.state.name !== 'idle')
@@ -78,11 +80,14 @@ export class OwnWorker {
     if (this.state.report !== previousReport) this.room.updateOwnTab({ report: this.state.report })
   }
 
-  /** A thread that joins a run under way counts on from what its worker has sent before. */
+  /**
+   * Adds the bytes that this worker has sent before to the order to prepare, so that a thread that
+   * joins a run under way can count on from there.
+   */
   private addSentBytes(order: WorkerOrder): WorkerOrder {
     if (order.type !== 'prepare' || !order.joins) return order
-    const inPlan = this.status?.workers[order.worker].sent
-    const sentBefore = chooseLaterCount(inPlan, this.sentBytes.find(order.run, order.worker))
+    const bytesInPlan = this.status?.workers[order.worker].sent
+    const sentBefore = chooseLaterCount(bytesInPlan, this.sentBytes.find(order.run, order.worker))
     return sentBefore ? { ...order, sentBefore } : order
   }
 
@@ -102,7 +107,10 @@ export class OwnWorker {
     return [...new Set([...currentPartners, ...futurePartners])]
   }
 
-  /** A worker that is still joining has only future partners. */
+  /**
+   * Whether the channels to all partners are open. For a worker that is still joining, these are
+   * its future partners.
+   */
   private reachesPartners(): boolean {
     const { status, room } = this
     if (!status) return false

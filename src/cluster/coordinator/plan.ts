@@ -1,8 +1,13 @@
 /*
- * Messages between tabs about runs. The host owns the plan. Each tab owns what it says about
- * itself, which all tabs receive, and the report on its worker, which the host receives. Everything
- * is checked against these schemas first. They ignore fields that they do not know, because other
- * tabs may have a newer version of the lab. Extras add fields of their own (room-extras.ts).
+ * The schemas of what tabs tell each other about runs:
+ *
+ * - The *plan* is what the room's host has decided. Its key "run" has the run's *status*.
+ * - Each tab publishes an *about* of itself, which all tabs receive.
+ * - Each tab sends a *report* on its worker to the host.
+ * - *Messages* carry requests and metrics.
+ *
+ * Tabs may have different versions of the lab. So keys cannot be renamed, and unknown keys are
+ * ignored. *Extras*, the optional features, add keys of their own (room-extras.ts).
  */
 
 import { z } from 'zod'
@@ -12,9 +17,9 @@ import { sentSoFar } from './sent-so-far.ts'
 
 const peerId = z.string().min(1).max(80)
 export const MAX_TEXT_LENGTH = 2_000
-const text = z.string().max(MAX_TEXT_LENGTH)
+const boundedText = z.string().max(MAX_TEXT_LENGTH)
 const count = z.int().min(0)
-const config = z.unknown().transform((input, context) => {
+const configSchema = z.unknown().transform((input, context) => {
   try {
     return parseRunConfig(input)
   } catch (error) {
@@ -42,11 +47,13 @@ const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed
 
 const runStatus = z
   .object({
+    /** The run's id. */
     run: z.string().regex(/^[0-9A-Za-z-]{8,64}$/),
-    config,
+    config: configSchema,
     /**
      * The tab of each worker, or the last one that it had. A tab that returns is the same worker
-     * again, with the same shard. `sent` is what the worker had sent when it last left the roster.
+     * again, with the same shard. `sent` counts the bytes that the worker had sent when it last
+     * left the roster.
      */
     workers: z
       .array(z.object({ id: peerId, name: z.string().max(60), sent: sentSoFar.optional() }))
@@ -67,8 +74,8 @@ const runStatus = z
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
     /**
-     * The tab that has the weights with which the run begins, from which each tab makes that state
-     * itself.
+     * The tab that has the imported weights with which the run begins. Each tab builds its worker's
+     * first state from them.
      */
     weightsFrom: peerId.optional(),
     /** The workers also evaluate the untrained model. */
@@ -82,7 +89,7 @@ const runStatus = z
     /** Every worker stores its state after this many steps, for a common checkpoint. */
     checkpointAt: count.optional(),
     /** Tells the user what has happened. */
-    message: text,
+    message: boundedText,
     facts: runFacts.nullable(),
   })
   .refine(({ workers, roster }) => {
@@ -99,12 +106,13 @@ const runStatus = z
     'tabs that are coming must be workers, and not in the roster yet',
   )
 
-/** Where the host is in a lesson that it shows in every tab. */
+/** The host's position in a lesson, which every tab then shows. */
 export const shownLesson = z.object({
   id: z.string().max(60),
-  /** The lesson itself, as in a link; null for one of the library. */
+  /** The lesson encoded as in a link; null for a built-in lesson. */
   code: z.string().max(12_000).nullable(),
   step: count.max(100),
+  /** Which of the step's runs is shown. */
   trial: count.max(100),
 })
 
@@ -122,7 +130,7 @@ export type Assignment = z.output<typeof assignmentSchema>
 /** All tabs take part, in the order in which they joined. */
 export const defaultAssignment: Assignment = { order: [], sitOut: [] }
 
-const plan = z.object({
+const planSchema = z.object({
   assignment: assignmentSchema,
   /** Tabs that join the room during a run train in it. */
   latecomers: z.boolean(),
@@ -130,22 +138,22 @@ const plan = z.object({
   run: runStatus.nullable(),
 })
 
-const workerBefore = z.object({ run: z.string().max(64), worker: count })
+const formerIdentitySchema = z.object({ run: z.string().max(64), worker: count })
 
-const about = z.object({
+const aboutSchema = z.object({
   /** Null until the page's worker has reported its backend. */
   backend: z
     .object({
       name: z.enum(backendNames).exclude(['auto']),
-      reason: text,
-      adapter: text.nullable(),
+      reason: boundedText,
+      adapter: boundedText.nullable(),
       hardware: z.boolean(),
       selfTest: z
         .object({
           loss: numberOrNaN,
           gradient: numberOrNaN,
           speedup: numberOrNaN,
-          kernels: text.optional(),
+          kernels: boundedText.optional(),
         })
         .nullable(),
     })
@@ -153,9 +161,9 @@ const about = z.object({
   /** The worker has other work and takes part in no run. */
   busy: z.boolean(),
   /** The worker that the tab was before it was reloaded. */
-  before: workerBefore.nullable(),
+  before: formerIdentitySchema.nullable(),
   /** Progress of the worker in preparing the run. */
-  preparing: z.object({ stage: text, fraction: z.number() }).nullable(),
+  preparing: z.object({ stage: boundedText, fraction: z.number() }).nullable(),
   /** A script has given the tab its shard for the next run. */
   hasShard: z.boolean().optional(),
   /** The tab shows somebody's results, and joins no run that is under way. */
@@ -172,13 +180,13 @@ const about = z.object({
   /** The same for the command line's workers on one computer, within this room. */
   computer: z.string().max(80).optional(),
   /**
-   * Its user is doing something else while strangers are in the room: bringing this kind of data,
-   * or something that concerns only `itself`.
+   * Set if the tab's user is busy, so that the tab stays out of runs that others start. The value
+   * names the only kind of own data whose runs it still joins, or is `itself` if it joins none.
    */
   keepsTo: z.string().max(20).nullable().default(null),
 })
 
-const report = z.object({
+const reportSchema = z.object({
   run: z.string().max(64),
   /** Number of the roster when the worker was asked to prepare. */
   since: count,
@@ -191,14 +199,17 @@ const report = z.object({
   /** The worker is waiting before this gradient step. */
   pausedAt: count.nullable(),
   /**
-   * The pause came too late: the worker is already in this step (counted from 0), and the others
-   * must do it too.
+   * Set if the pause came too late: the step (counted from 0) that the worker is already in. The
+   * others must do that step too.
    */
   beyond: count,
   finished: z.boolean(),
-  failure: text.nullable(),
-  /** The worker needs a new roster of the same members to replace this one, for this reason. */
-  renew: z.object({ roster: count, message: text }).nullable(),
+  failure: boundedText.nullable(),
+  /**
+   * The worker asks for a new roster of the same members, in place of the one with this number.
+   * `message` says why.
+   */
+  renew: z.object({ roster: count, message: boundedText }).nullable(),
   /**
    * The worker has been waiting long for these peers in this roster. `overdue`: far longer than a
    * round usually takes. `again`: even after a new roster.
@@ -214,7 +225,7 @@ const report = z.object({
 })
 
 /** What a tab can ask its host for. The host refuses what it does not know. */
-const ask = z.discriminatedUnion('type', [
+const requestSchema = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('start'),
     config: z.unknown(),
@@ -226,10 +237,10 @@ const ask = z.discriminatedUnion('type', [
   ),
 ])
 
-const message = z.discriminatedUnion('type', [
+const messageSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ask'), id: count, ask: z.unknown() }),
   /** The host's answer; null if it has done what was asked. */
-  z.object({ type: z.literal('answer'), id: count, error: text.nullable() }),
+  z.object({ type: z.literal('answer'), id: count, error: boundedText.nullable() }),
   /** From a tab to the host: events of its own worker. From the host: events of all workers. */
   z.object({
     type: z.literal('metrics'),
@@ -255,22 +266,22 @@ export type RunPhase = (typeof phases)[number]
 export type RunFacts = z.output<typeof runFacts>
 export type RunStatus = z.output<typeof runStatus>
 export type ShownLesson = z.output<typeof shownLesson>
-export type RoomPlan = z.output<typeof plan> & ExtraPlan
-export type About = z.output<typeof about> & ExtraAbout
+export type RoomPlan = z.output<typeof planSchema> & ExtraPlan
+export type About = z.output<typeof aboutSchema> & ExtraAbout
 /** The fields that extras declare. */
 export interface ExtraPlan extends Record<never, never> {}
 export interface ExtraAbout extends Record<never, never> {}
-export type WorkerReport = z.output<typeof report>
-export type RunRequest = z.output<typeof ask>
-export type RunMessage = z.output<typeof message>
+export type WorkerReport = z.output<typeof reportSchema>
+export type RunRequest = z.output<typeof requestSchema>
+export type RunMessage = z.output<typeof messageSchema>
 
-const emptyPlan: z.output<typeof plan> = {
+const emptyPlan: z.output<typeof planSchema> = {
   assignment: defaultAssignment,
   latecomers: true,
   lesson: null,
   run: null,
 }
-export const initialAbout: z.output<typeof about> = {
+export const initialAbout: z.output<typeof aboutSchema> = {
   backend: null,
   busy: false,
   before: null,
@@ -281,8 +292,10 @@ export const initialAbout: z.output<typeof about> = {
 }
 
 /** Whether a tab stays out of runs with this data set that others start. */
-export const declinesRun = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
-  keepsTo !== null && keepsTo !== findUserData({ dataset })?.presenceField
+export const declinesRun = (
+  { keepsTo: onlyDataKind }: Pick<About, 'keepsTo'>,
+  dataset: unknown,
+): boolean => onlyDataKind !== null && onlyDataKind !== findUserData({ dataset })?.presenceField
 
 export const isActive = ({ phase }: { phase: RunPhase }): boolean =>
   phase === 'preparing' || phase === 'running' || phase === 'paused'
@@ -291,29 +304,29 @@ export const isActive = ({ phase }: { phase: RunPhase }): boolean =>
 export const hasPaused = (report: WorkerReport | null, step: number): boolean =>
   report?.finished || (report?.pausedAt ?? -1) >= step
 
-const parsePlan = createReader(plan, emptyPlan)
+const parsePlan = createReader(planSchema, emptyPlan)
 /** Returns the host's decisions about runs. */
 export const readRoomPlan = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) =>
   phase === 'joined' ? parsePlan(plan) : emptyPlan
 /** Returns the id of a plan's run while that is under way. */
 export function findActiveRun(roomPlan: unknown): string | undefined {
-  const { run } = parsePlan(roomPlan)
-  return run && isActive(run) ? run.run : undefined
+  const { run: status } = parsePlan(roomPlan)
+  return status && isActive(status) ? status.run : undefined
 }
-export const readAbout = createReader(about, initialAbout)
-export const readReport = createReader(report, null)
+export const readAbout = createReader(aboutSchema, initialAbout)
+export const readReport = createReader(reportSchema, null)
 /**
- * Returns null for nonsense, and 'new' for a message of a kind that only extras or other versions
+ * Returns null for an invalid message, and 'new' for a type that only extras or newer versions
  * know.
  */
-export const readMessage = createKindReader(message)
+export const readMessage = createKindReader(messageSchema)
 /** Like `readMessage`. */
-export const readRequest = createKindReader(ask)
+export const readRequest = createKindReader(requestSchema)
 
 /** Reads which worker a tab was, as it has stored it for the time after a reload. */
 export function parseFormerIdentity(json: string | null | undefined): About['before'] {
   try {
-    return workerBefore.safeParse(JSON.parse(json ?? 'null')).data ?? null
+    return formerIdentitySchema.safeParse(JSON.parse(json ?? 'null')).data ?? null
   } catch {
     return null
   }
@@ -339,7 +352,7 @@ export function memoizeByObject<Value, Result>(
   const results = new WeakMap<object, Result>()
   const keyOfNonObjects = {}
   return (value) => {
-    // Whatever is no object means the same to all schemas here.
+    // All values that are not objects share one result, since every schema here rejects them.
     const key = typeof value === 'object' && value !== null ? value : keyOfNonObjects
     if (!results.has(key)) results.set(key, compute(value))
     return results.get(key) as Result

@@ -27,21 +27,21 @@ export interface RoomExtraFields {
   /** What tabs can ask the host for, by the `type` of the request. */
   requests?: Record<string, HostRequest>
   /** Whether a tab that says this about itself has enough data of its own for a run. */
-  hasDataFor?(run: DataChoice, about: About): boolean
+  hasDataFor?(settings: DataChoice, about: About): boolean
 }
 
 export interface Fields<Whole> {
   schema: z.ZodType<Partial<Whole>>
-  /** The values until somebody has said others, and in place of invalid ones. */
+  /** The default values, which also replace invalid ones. */
   initial: Partial<Whole>
 }
 
-export interface HostRequest<Ask = unknown> {
-  schema: z.ZodType<Ask>
+export interface HostRequest<Request = unknown> {
+  schema: z.ZodType<Request>
   /** Ends the sentence "only the host can …". */
-  doing: string
+  actionName: string
   /** Returns the changes of the plan, or a sentence that says why there are none. */
-  answer(ask: Ask, plan: RoomPlan): Partial<RoomPlan> | string
+  answer(request: Request, plan: RoomPlan): Partial<RoomPlan> | string
 }
 
 export type ParsedRequest =
@@ -57,7 +57,7 @@ export type ParsedRequest =
  */
 export class RoomFields {
   readonly readAbout: (about: unknown) => About
-  private readonly readPlanOfExtras: (decided: unknown) => Partial<RoomPlan>
+  private readonly readPlanOfExtras: (plan: unknown) => Partial<RoomPlan>
 
   constructor(readonly extras: readonly RoomExtraFields[]) {
     const readAboutOfExtras = combineReaders(extras.map(({ about }) => about))
@@ -79,42 +79,45 @@ export class RoomFields {
   }
 
   /**
-   * A tab that stands in as host of a locked room keeps the run going. It can start no other one,
-   * and decides nothing else.
+   * Limits what a stand-in may change. It is the host while the owner of a locked room is away, and
+   * may only keep the owner's run going: it can start no other run, and change nothing else.
    */
   restrictStandInPlan = (ownerPlan: unknown, standInPlan: unknown): RoomPlan => {
     const plan = this.readPlan({ phase: 'joined', plan: ownerPlan })
-    const { run } = this.readPlan({ phase: 'joined', plan: standInPlan })
-    if (!run || run.run !== plan.run?.run) return { ...plan, run: null }
-    return { ...plan, run: { ...run, config: plan.run.config } }
+    const { run: ownerStatus } = plan
+    const { run: standInStatus } = this.readPlan({ phase: 'joined', plan: standInPlan })
+    // In a run's status, the key `run` is the run's id.
+    if (!standInStatus || standInStatus.run !== ownerStatus?.run) return { ...plan, run: null }
+    return { ...plan, run: { ...standInStatus, config: ownerStatus.config } }
   }
 
-  parseRequest(unchecked: unknown): ParsedRequest {
-    const request = readRequest(unchecked)
+  parseRequest(uncheckedRequest: unknown): ParsedRequest {
+    const request = readRequest(uncheckedRequest)
     if (request === null) return { kind: 'invalid' }
     if (request !== 'new') return { kind: 'run', request }
-    const { type } = unchecked as { type: string }
+    // 'new' means that the core does not know the type, so an extra may.
+    const { type } = uncheckedRequest as { type: string }
     const handler = this.extras.find(({ requests = {} }) => Object.hasOwn(requests, type))
       ?.requests?.[type]
     if (!handler) return { kind: 'unknown' }
-    const { success, data } = handler.schema.safeParse(unchecked)
+    const { success, data } = handler.schema.safeParse(uncheckedRequest)
     return success ? { kind: 'extra', request: data, handler } : { kind: 'invalid' }
   }
 
   /** For a run with user data, a tab must have enough of it, or a shard from a script. */
-  hasDataFor(run: DataChoice, about: About): boolean {
+  hasDataFor(settings: DataChoice, about: About): boolean {
     return (
-      getDataTraits(run).isLoadable ||
+      getDataTraits(settings).isLoadable ||
       about.hasShard ||
-      this.extras.some((extra) => extra.hasDataFor?.(run, about))
+      this.extras.some((extra) => extra.hasDataFor?.(settings, about))
     )
   }
 }
 
 function combineReaders<Whole>(
-  all: (Fields<Whole> | undefined)[],
+  fieldSets: (Fields<Whole> | undefined)[],
 ): (value: unknown) => Partial<Whole> {
-  const readers = all.flatMap((fields) =>
+  const readers = fieldSets.flatMap((fields) =>
     fields ? [createReader(fields.schema, fields.initial)] : [],
   )
   return (value) => Object.assign({}, ...readers.map((read) => read(value)))

@@ -42,7 +42,9 @@ export class RunHost {
           this.handleRunRequest(requesterId, parsed.request)
         )
       case 'extra':
-        return this.checkLock(requesterId, parsed.handler.doing) ?? this.handleExtraRequest(parsed)
+        return (
+          this.checkLock(requesterId, parsed.handler.actionName) ?? this.handleExtraRequest(parsed)
+        )
       default:
         return parsed satisfies never
     }

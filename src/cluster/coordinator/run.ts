@@ -66,7 +66,7 @@ export interface SimulationState {
   storedStep?: number
 }
 
-/** Thrown for an order that cannot be carried out. The message tells the user why. */
+/** Thrown for a request that cannot be carried out. The message tells the user why. */
 export class RunRefused extends Error {
   readonly kind = 'run-refused'
 }

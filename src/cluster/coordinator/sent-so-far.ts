@@ -1,7 +1,7 @@
 /*
- * A worker's count of sent bytes outlives its training thread, which may crash, be reloaded, or be
- * replaced by that of another tab. Every tab remembers the last counts that it has seen, also
- * through a reload. The host writes a count into the room's plan when that worker leaves.
+ * A worker's count of sent bytes must outlive its training thread, which may crash, be reloaded, or
+ * be replaced by that of another tab. So every tab remembers the last counts that it has seen, also
+ * through a reload. When a worker leaves, the room's host also publishes its count to all tabs.
  */
 
 import { z } from 'zod'
@@ -36,8 +36,8 @@ export class KnownSentBytes {
     this.counts = parseCounts(storage?.getItem(STORAGE_KEY))
   }
 
-  update(run: string, events: readonly MetricEvent[]): void {
-    if (this.counts?.run !== run) this.counts = { run, byWorker: {} }
+  update(runId: string, events: readonly MetricEvent[]): void {
+    if (this.counts?.run !== runId) this.counts = { run: runId, byWorker: {} }
     const { byWorker } = this.counts
     for (const event of events) {
       if (event.type !== 'step') continue
@@ -48,15 +48,18 @@ export class KnownSentBytes {
     }
   }
 
-  /** Storing all counts after each worker's step would be quadratic in the size of the room. */
+  /**
+   * Writes the counts to the storage. `update` does not, because writing all counts after each
+   * worker's step would be quadratic in the number of workers.
+   */
   store(): void {
     if (this.isStored) return
     this.storage?.setItem(STORAGE_KEY, JSON.stringify(this.counts))
     this.isStored = true
   }
 
-  find(run: string, worker: number): SentSoFar | undefined {
-    return this.counts?.run === run ? this.counts.byWorker[worker] : undefined
+  find(runId: string, worker: number): SentSoFar | undefined {
+    return this.counts?.run === runId ? this.counts.byWorker[worker] : undefined
   }
 }
 

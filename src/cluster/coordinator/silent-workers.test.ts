@@ -57,7 +57,7 @@ class Swarm {
         roster: this.rosters[0],
         mixing: ringMatrix,
         transport: i === THIRD ? this.mortal(self) : this.network.transport(self),
-        rosterChanged: (number) => new InterruptedRound(number),
+        createRosterChangedError: (number) => new InterruptedRound(number),
         onStalled: (stall) => {
           if (i !== THIRD || this.framesLeft >= 0) this.stalls.set(self, stall)
         },

@@ -36,7 +36,7 @@ describe('starting', () => {
     await world.settle()
     expect(phases(world.pages)).toEqual(['running', 'running', 'running'])
     for (const page of world.pages) expect(page.types()).toEqual(['prepare', 'go'])
-    expect(c.state).toMatchObject({ participates: true, shards: facts.shards, until: null })
+    expect(c.state).toMatchObject({ participates: true, shards: facts.shards, pauseAtStep: null })
     expect([...c.state.tabs.values()]).toEqual(
       [1, 2, 3].map(() => ({
         backend,

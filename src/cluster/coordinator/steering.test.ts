@@ -15,7 +15,7 @@ describe('pausing', () => {
     await world.settle()
     await paused
     expect(world.pages.map((page) => page.limit)).toEqual([8, 8, 8])
-    expect(a.state).toMatchObject({ phase: 'running', until: 8 })
+    expect(a.state).toMatchObject({ phase: 'running', pauseAtStep: 8 })
     a.trainToLimit()
     b.trainToLimit()
     await world.settle()
@@ -38,7 +38,7 @@ describe('pausing', () => {
     }
     await a.coordinator.pause()
     await world.settle()
-    expect(a.state.until).toBe(8)
+    expect(a.state.pauseAtStep).toBe(8)
     for (const page of [a, b])
       for (const rank of [0, 1])
         expect(page.heard.filter((event) => event === `evaluation ${rank}`)).toHaveLength(400)
@@ -81,7 +81,7 @@ describe('pausing', () => {
     await world.settle()
     await resumed
     expect(world.pages.map((page) => page.limit)).toEqual([null, null])
-    expect(a.state).toMatchObject({ phase: 'running', until: null })
+    expect(a.state).toMatchObject({ phase: 'running', pauseAtStep: null })
   })
 
   it('takes the others along when a worker is further already', async () => {

@@ -1,12 +1,18 @@
 /*
- * The life of a tab's worker in the runs of its room, as a pure state machine. It turns the host's
- * plan into orders for the training thread, and that thread's events into a report for the host.
- * own-worker.ts connects it to the clock, the room and the thread.
+ * The life of a tab's worker in the runs of its room, as a pure state machine. The room's host
+ * publishes a *plan*, which has the run's *status* and its *roster*, the numbered list of the
+ * workers that train now. This machine turns the status into *orders* (commands) for the training
+ * thread, and that thread's events into a *report* for the host. own-worker.ts connects it to the
+ * clock, the room and the thread.
  *
- *     idle → preparing → linking → ready → training
+ * The states are: idle → preparing → linking → ready → training.
  *
  * Every state returns to `idle` when the run is stopped or goes on without this worker, and to
  * `preparing` when the training thread has crashed and was replaced.
+ *
+ * Some keys on the wire are terse: `status.run` is the run's id, `status.until` the step at which
+ * to pause, and `status.coming` lists the invited tabs. `report.since` is the number of the roster
+ * for which the worker has prepared.
  */
 
 import { findNextEvaluation, type MetricEvent } from '../../engine/index.ts'
@@ -56,7 +62,7 @@ interface InRun {
   status: RunStatus
   report: WorkerReport
   /** What the thread was last ordered, so that no order is sent twice. */
-  ordered: { pauseAt: number | null; roster: number; isSaving: boolean; checkpointAt?: number }
+  lastOrders: { pauseAt: number | null; roster: number; isSaving: boolean; checkpointAt?: number }
   /** `changedAtMs` is the time of the last metric or order to pause. */
   progress: { step: number; evaluatedStep: number; changedAtMs: number }
 }
@@ -125,18 +131,24 @@ function followPlan(
   const { status, isBusy } = plan
   if (!status || !includesTab(status, context)) return leaveRun(state)
 
-  const leaving = isOutdated(state, status, context) ? leaveRun(state) : { state, orders: [] }
-  const entering = enterIfNeeded(leaving.state, status, context)
-  if (entering && isBusy) {
+  const exitTransition = isOutdated(state, status, context)
+    ? leaveRun(state)
+    : { state, orders: [] }
+  const entryTransition = enterIfNeeded(exitTransition.state, status, context)
+  if (entryTransition && isBusy) {
     const failure = 'it has just become busy with simulated workers; start again without it'
     return {
-      state: { name: 'idle', report: { ...entering.state.report, failure } },
+      state: { name: 'idle', report: { ...entryTransition.state.report, failure } },
       orders: leaveRun(state).orders,
     }
   }
-  if (entering) return { state: entering.state, orders: [...leaving.orders, ...entering.orders] }
-  if (leaving.state.name === 'idle') return leaving
-  return forwardChanges(leaving.state, status, context)
+  if (entryTransition)
+    return {
+      state: entryTransition.state,
+      orders: [...exitTransition.orders, ...entryTransition.orders],
+    }
+  if (exitTransition.state.name === 'idle') return exitTransition
+  return forwardChanges(exitTransition.state, status, context)
 }
 
 /**
@@ -177,8 +189,8 @@ function enterIfNeeded({ name, report }: WorkerMachineState, status: RunStatus, 
   if (status.phase === 'preparing' && !isPrepared) return prepare(status, context)
 
   // A tab that loses the room stops its thread. If it is back quickly, it is still in the roster.
-  const isAwaited = isKnownRun && isActive(status) && !report.failure && !report.finished
-  if (isIdle && isAwaited)
+  const isExpectedToTrain = isKnownRun && isActive(status) && !report.failure && !report.finished
+  if (isIdle && isExpectedToTrain)
     return prepare(status, context, 'it lost the room for a moment, and is back.')
   return null
 }
@@ -188,33 +200,33 @@ function prepare(
   context: Context,
   restartReason: string | null = null,
 ): WorkerTransition & { state: StateInRun } {
-  const { run, config, restored } = status
+  const { run: runId, config, restored } = status
   const { selfId, nowMs } = context
   const invitation = findInvitation(status, context)
-  const joins = status.phase !== 'preparing'
-  // A report names the roster for which the worker has prepared, so that the host can tell an old
-  // one.
-  const since = invitation?.since ?? status.roster.number
+  const joinsLate = status.phase !== 'preparing'
+  // The report will name this roster, so that the host can tell it from a report on an earlier
+  // preparation.
+  const rosterNumber = invitation?.since ?? status.roster.number
   const order: WorkerOrder = {
     type: 'prepare',
-    run,
+    run: runId,
     config,
     // A worker that joins a run under way is alone until the host announces the next roster.
-    roster: joins ? { number: since, members: [selfId] } : status.roster,
+    roster: joinsLate ? { number: rosterNumber, members: [selfId] } : status.roster,
     self: selfId,
     worker: findWorkerNumber(status, selfId),
-    joins,
+    joins: joinsLate,
     restored,
   }
   // The host lists the workers' computers when it wants their speeds, to choose batch sizes.
-  if (status.computers) order.measures = true
+  if (status.computers) order.measuresSpeed = true
   if (status.evaluatesAtStart) order.evaluatesAtStart = true
   const state: StateInRun = {
     name: 'preparing',
     status,
     restartReason,
-    report: { ...emptyReport, run, since },
-    ordered: { pauseAt: null, roster: since, isSaving: false },
+    report: { ...emptyReport, run: runId, since: rosterNumber },
+    lastOrders: { pauseAt: null, roster: rosterNumber, isSaving: false },
     progress: { step: 0, evaluatedStep: 0, changedAtMs: nowMs },
   }
   return { state, orders: [order] }
@@ -239,29 +251,29 @@ function forwardChanges(state: StateInRun, status: RunStatus, context: Context):
   if (state.name === 'preparing' || state.name === 'linking' || !isMember(status, context))
     return { state: { ...state, status }, orders: [] }
 
-  const ordered = { ...state.ordered, pauseAt: status.until, isSaving: status.saving }
-  let next: LinkedState = { ...state, status, ordered }
+  const lastOrders = { ...state.lastOrders, pauseAt: status.until, isSaving: status.saving }
+  let nextState: LinkedState = { ...state, status, lastOrders }
   const orders: WorkerOrder[] = []
-  if (status.until !== state.ordered.pauseAt) {
+  if (status.until !== state.lastOrders.pauseAt) {
     orders.push({ type: 'runUntil', step: status.until })
-    next.progress = { ...state.progress, changedAtMs: context.nowMs }
+    nextState.progress = { ...state.progress, changedAtMs: context.nowMs }
   }
-  if (status.saving && !state.ordered.isSaving) orders.push({ type: 'save' })
-  if (status.checkpointAt !== undefined && status.checkpointAt !== state.ordered.checkpointAt) {
+  if (status.saving && !state.lastOrders.isSaving) orders.push({ type: 'save' })
+  if (status.checkpointAt !== undefined && status.checkpointAt !== state.lastOrders.checkpointAt) {
     orders.push({ type: 'checkpoint', step: status.checkpointAt })
-    ordered.checkpointAt = status.checkpointAt
+    lastOrders.checkpointAt = status.checkpointAt
   }
-  if (status.roster.number > state.ordered.roster) {
+  if (status.roster.number > state.lastOrders.roster) {
     orders.push({ type: 'roster', roster: status.roster, message: status.message })
-    ordered.roster = status.roster.number
+    lastOrders.roster = status.roster.number
     // A new roster ends the round whose frames were lost with the link.
-    next.hasLostLink = false
+    nextState.hasLostLink = false
   }
   if (state.name === 'ready' && status.phase !== 'preparing') {
     orders.push({ type: 'go' })
-    next = { ...next, name: 'training' }
+    nextState = { ...nextState, name: 'training' }
   }
-  return { state: next, orders }
+  return { state: nextState, orders }
 }
 
 // --- the training thread's events ---
@@ -270,9 +282,9 @@ function applyThreadEvent(state: StateInRun, event: ThreadEvent, context: Contex
   switch (event.type) {
     case 'ready': {
       const { browser, stepMs, parameters, shards, shardSize, checksums } = event
-      const next = updateReport(state, { browser, stepMs })
-      if (next.name === 'ready' || next.name === 'training') return next
-      return { ...next, name: 'linking', facts: { parameters, shards, shardSize, checksums } }
+      const nextState = updateReport(state, { browser, stepMs })
+      if (nextState.name === 'ready' || nextState.name === 'training') return nextState
+      return { ...nextState, name: 'linking', facts: { parameters, shards, shardSize, checksums } }
     }
     case 'metrics':
       return recordProgress(state, event.events, context)
@@ -295,9 +307,9 @@ function recordProgress(state: StateInRun, events: MetricEvent[], { nowMs }: Con
     if (event.type === 'step') progress.step = event.step
     if (event.type === 'evaluation') progress.evaluatedStep = event.step
   }
-  const next = { ...state, progress }
+  const nextState = { ...state, progress }
   const hasFinished = events.some(({ type }) => type === 'finished')
-  return hasFinished ? updateReport(next, { finished: true }) : next
+  return hasFinished ? updateReport(nextState, { finished: true }) : nextState
 }
 
 function updateReport(state: StateInRun, changes: Partial<WorkerReport>): StateInRun {
@@ -321,11 +333,17 @@ function checkLinks(
   if (state.name === 'preparing') return state
   if (state.name === 'linking') {
     if (!isLinked) return state
-    const { facts, restartReason, ...inRun } = state
-    const ready = updateReport({ ...inRun, name: 'ready', hasLostLink: false }, { facts })
-    // The host may have started the run meanwhile, trusting the report of the former thread.
-    const isAwaited = state.status.phase !== 'preparing' && isMember(state.status, context)
-    return restartReason && isAwaited ? requestNewRoster(ready, restartReason) : ready
+    const { facts, restartReason, ...commonFields } = state
+    const readyState = updateReport(
+      { ...commonFields, name: 'ready', hasLostLink: false },
+      { facts },
+    )
+    // After a restart, the host may already count on this worker, because the former thread had
+    // reported that it was ready. A new roster brings the new thread into step with the others.
+    const isExpectedToTrain = state.status.phase !== 'preparing' && isMember(state.status, context)
+    return restartReason && isExpectedToTrain
+      ? requestNewRoster(readyState, restartReason)
+      : readyState
   }
   if (!isLinked) return { ...state, hasLostLink: isMember(state.status, context) }
   if (!state.hasLostLink) return state
@@ -344,7 +362,8 @@ function detectMissedPause(state: StateInRun, { nowMs }: Context): StateInRun {
   const { until: pauseAt, config } = state.status
   const { step, evaluatedStep, changedAtMs } = state.progress
   if (pauseAt === null || step < pauseAt || hasPaused(state.report, pauseAt)) return state
-  const isAlreadyReported = state.report.beyond >= step
+  const { beyond: reportedStepPastPause } = state.report
+  const isAlreadyReported = reportedStepPastPause >= step
   if (isAlreadyReported) return state
 
   const isEvaluating = evaluatedStep < step && findNextEvaluation(config, step - 1) === step

@@ -1,3 +1,9 @@
+/*
+ * Maps the tabs of a room to the workers of a run. A worker's *number* is its index in the run's
+ * workers, and never changes. The *roster* lists the tabs that train now, and a tab's *rank* is its
+ * position there.
+ */
+
 import type { PeerId, Room, Roster } from '../../p2p/index.ts'
 import type { Assignment, RunStatus } from './plan.ts'
 
@@ -17,20 +23,20 @@ export const sortByRank = (
 const predictedRosters = new WeakMap<RunStatus, Roster>()
 
 /**
- * Returns the roster as it will be once all newcomers have joined. They need their links before
- * that.
+ * Returns the roster as it will be once all invited tabs have joined. The links between them must
+ * be opened before that.
  */
 export function predictRoster(status: RunStatus): Roster {
-  const { roster, coming } = status
-  if (coming.length === 0) return roster
+  const { roster, coming: invitedTabs } = status
+  if (invitedTabs.length === 0) return roster
   const cached = predictedRosters.get(status)
   if (cached) return cached
-  const next = {
+  const result = {
     number: roster.number,
-    members: sortByRank(status, [...roster.members, ...coming.map(({ id }) => id)]),
+    members: sortByRank(status, [...roster.members, ...invitedTabs.map(({ id }) => id)]),
   }
-  predictedRosters.set(status, next)
-  return next
+  predictedRosters.set(status, result)
+  return result
 }
 
 /** A tab that could join a run under way. */
@@ -49,22 +55,22 @@ export interface Candidate {
 export function addWorker(
   { workers, roster }: RunStatus,
   tab: Candidate,
-  present: ReadonlySet<PeerId>,
+  presentTabIds: ReadonlySet<PeerId>,
   maxWorkers: number,
 ): RunStatus['workers'] | null {
   const isFree = (worker: number) => {
-    const holder = workers[worker]?.id
+    const holderId = workers[worker]?.id
     return (
-      holder === tab.id ||
-      (holder !== undefined && !present.has(holder) && !roster.members.includes(holder))
+      holderId === tab.id ||
+      (holderId !== undefined && !presentTabIds.has(holderId) && !roster.members.includes(holderId))
     )
   }
   const currentNumber = findWorkerNumber({ workers }, tab.id)
   const worker = [currentNumber, tab.worker ?? -1, ...workers.keys()].find(isFree) ?? workers.length
   if (worker >= maxWorkers) return null
-  const next = [...workers]
-  next[worker] = { ...workers[worker], id: tab.id, name: tab.name }
-  return next
+  const result = [...workers]
+  result[worker] = { ...workers[worker], id: tab.id, name: tab.name }
+  return result
 }
 
 /**
@@ -91,7 +97,10 @@ export function listTrainingTabs<T extends { id: PeerId }>(
 export const findTabName = (room: Room, id: PeerId | null): string =>
   room.getState().tabs.find((tab) => tab.id === id)?.name ?? 'Another tab'
 
-/** False while a worker is missing, and for good once a further one has joined. */
+/**
+ * Whether the run has exactly the workers with which it began. That is false while one is missing,
+ * and forever once a further one has joined.
+ */
 export const hasOriginalWorkers = ({
   config,
   roster,

@@ -11,8 +11,8 @@ import { LabError, sleep } from '../../engine/index.ts'
  */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000]
 /**
- * A download that has begun outlasts a change of Wi-Fi, or the first minutes after a laptop wakes
- * up.
+ * The pauses once some bytes have arrived. They are long enough to outlast a change of Wi-Fi, or
+ * the first minutes after a laptop wakes up.
  */
 const PAUSES_AFTER_PROGRESS_MS = [
   ...PAUSES_MS,

@@ -100,16 +100,17 @@ async function loadShardData(
  * @param split the worker's own test split, if the user's partition has one
  */
 export function withFeatureSkew(
-  { shift, workers, ownModelTests }: RunConfig,
+  { shift: featureShift, workers, ownModelTests }: RunConfig,
   worker: number,
   data: WorkerData,
   split?: Examples,
 ): WorkerData {
   const { shard, test, classes, imageShape } = data
   const counts = countExamplesByClass(shard.labels, classes)
-  if (shift === 'none') return { ...data, local: { counts, split } }
+  if (featureShift === 'none') return { ...data, local: { counts, split } }
   const applySkew = (images: Uint8Array) =>
-    applyFeatureShift(images, imageShape, shift, { rank: worker % workers, workers })
+    applyFeatureShift(images, imageShape, featureShift, { rank: worker % workers, workers })
+  // `ownModelTests` limits the test examples of a local model; 0 means all.
   const labels = test.labels.subarray(0, ownModelTests || undefined)
   const images = applySkew(test.images.subarray(0, labels.length * countImageBytes(imageShape)))
   return {
@@ -124,7 +125,8 @@ export function withFeatureSkew(
 }
 
 /**
- * Loads the data for cross-device FL, in which every worker can read the examples of all clients.
+ * Loads the data for cross-device federated learning, in which every worker can read the examples
+ * of all simulated clients.
  */
 async function loadClientData(
   config: RunConfig,
@@ -142,6 +144,7 @@ async function loadClientData(
     classes,
     table: buildNormalizationTable(dataset.manifest),
     canFlip,
+    /** If the clients' images stay on disk, the shard is only a sample to show. */
     shard: images
       ? { images, labels }
       : await clients.readExamples(
@@ -202,11 +205,12 @@ export function mergeShardClassCounts(
   reports: readonly { worker: number; counts: readonly number[][] }[],
   earlierCounts: readonly number[][] = [],
 ): number[][] {
-  const rows = [...earlierCounts]
+  const countsByWorker = [...earlierCounts]
   for (const { counts } of reports)
-    for (const [worker, row] of counts.entries()) rows[worker] ??= row
-  for (const { worker, counts } of reports) if (counts[worker]) rows[worker] = counts[worker]
-  return rows
+    for (const [worker, row] of counts.entries()) countsByWorker[worker] ??= row
+  for (const { worker, counts } of reports)
+    if (counts[worker]) countsByWorker[worker] = counts[worker]
+  return countsByWorker
 }
 
 /** @throws LabError `dataset` if no worker has images of a class */

@@ -19,11 +19,11 @@ import type { DataAccess } from '../worker/data-loader.ts'
 import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { createBrowserDatasetOpener } from './fetch-dataset.ts'
 
-const { packed, published } = backbone
+const { packed: packedSource, published: publishedSource } = backbone
 
 /**
- * The HTTP status of a lab's server that does not have the backbone yet. Its pages then do not ask
- * Hugging Face, because the server downloads it for all of them.
+ * The HTTP status with which the lab's server says that it does not have the backbone yet. A tab
+ * then does not ask Hugging Face, because the server downloads the file once for all tabs.
  */
 export const BACKBONE_PENDING_STATUS = 202
 /**
@@ -31,7 +31,7 @@ export const BACKBONE_PENDING_STATUS = 202
  */
 export const BACKBONE_PROGRESS_HEADER = 'Tabswarm-Progress'
 
-/** Another page can block a database for good. */
+/** How long to wait for IndexedDB, which another page can block forever. */
 const STORAGE_WAIT_MS = 10_000
 const STALL_TIMEOUT_MS = 30_000
 
@@ -47,13 +47,16 @@ export async function fetchBackbone(
   onBytes?: OnDownloadProgress,
 ): Promise<Uint8Array> {
   const loadCachedOrDownload = async () => {
-    const cachedFile = await withCacheDatabase((database) => database.get('files', packed.sha256))
-    if (cachedFile instanceof Uint8Array && cachedFile.length === packed.bytes) return cachedFile
+    const cachedFile = await withCacheDatabase((database) =>
+      database.get('files', packedSource.sha256),
+    )
+    if (cachedFile instanceof Uint8Array && cachedFile.length === packedSource.bytes)
+      return cachedFile
     const file = await download(
-      new URL(packed.path, datasetsUrl.replace(/\/*$/, '/')).href,
+      new URL(packedSource.path, datasetsUrl.replace(/\/*$/, '/')).href,
       onBytes,
     )
-    await withCacheDatabase((database) => database.put('files', file, packed.sha256))
+    await withCacheDatabase((database) => database.put('files', file, packedSource.sha256))
     return file
   }
   let hasLock = false
@@ -91,21 +94,21 @@ async function download(url: string, onBytes?: OnDownloadProgress): Promise<Uint
   // Face, such an answer means that something blocks the download.
   const packedFile = await downloadVerified(
     url,
-    packed,
+    packedSource,
     onBytes,
     (response) => [403, 404].includes(response.status) || (response.ok && isHtmlResponse(response)),
   )
   if (packedFile) return packedFile
   const publishedFile = await downloadVerified(
-    published.url,
-    published,
+    publishedSource.url,
+    publishedSource,
     onBytes,
     ({ status }) => status === 404,
   )
   if (!publishedFile)
     throw new LabError(
       'model',
-      `the pretrained backbone is neither at ${url} nor at ${published.url}`,
+      `the pretrained backbone is neither at ${url} nor at ${publishedSource.url}`,
     )
   return packBackbone(publishedFile)
 }
@@ -212,7 +215,7 @@ async function createPendingError(
   const message = `the server has no pretrained backbone yet. ${await response.text()}`
   const fraction = response.headers.get(BACKBONE_PROGRESS_HEADER)
   if (fraction === null) return new LabError('model', message)
-  onBytes?.(Math.round(Number(fraction) * published.bytes), published.bytes)
+  onBytes?.(Math.round(Number(fraction) * publishedSource.bytes), publishedSource.bytes)
   return new TransientError('model', message, { madeProgress: true })
 }
 

@@ -29,8 +29,8 @@ export async function openFetchDataset(datasetsUrl: string, name: string): Promi
   const baseUrl = `${datasetsUrl.replace(/\/+$/, '')}/${name}`
   const manifest = await withBackoff(() => fetchManifest(`${baseUrl}/manifest.json`, name))
   const files = new RemoteFiles(baseUrl)
-  // With forty tabs loading at once, one connection usually breaks, and no worker can start before
-  // all are ready.
+  // Reads are retried: with forty tabs loading at once, one connection usually breaks, and the run
+  // cannot start without that tab.
   return openPreparedDataset(manifest, (file, start, count) =>
     withBackoff(() => files.read(file, start, count)),
   )
@@ -52,8 +52,8 @@ async function fetchManifest(url: string, name: string) {
 }
 
 /**
- * The files of one data set. Once the host has ignored a range, each file is fetched whole, and all
- * reads share it.
+ * The files of one data set. Once the server has ignored a range request, each file is fetched
+ * whole, and all reads share that copy.
  */
 class RemoteFiles {
   private supportsRanges = true
@@ -95,6 +95,7 @@ class RemoteFiles {
       headers: { Range: `bytes=${start}-${start + count - 1}` },
     })
     if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
+    // 200 ignores the range. 206 and 416 (out of range) here refer to the gzipped file.
     if (![200, 206, 416].includes(response.status))
       return throwHttpError(url, response, start, count)
     this.supportsRanges = false

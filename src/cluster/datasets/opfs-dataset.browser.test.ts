@@ -95,7 +95,7 @@ it('prepares the chosen data set from the ZIP file of EMNIST', async () => {
   await expect(prepareInOpfs([zip])).rejects.toThrow(
     'gzip.zip: no emnist-balanced-train-images-idx3-ubyte.gz inside',
   )
-  expect((await prepareInOpfs([zip], { chosen: format.name })).title).toBe('EMNIST MNIST')
+  expect((await prepareInOpfs([zip], { preferredName: format.name })).title).toBe('EMNIST MNIST')
   const { manifest, ...dataset } = await openOpfsDataset('emnist-mnist')
   expect(manifest.trainClassCounts).toEqual(Array(10).fill(6_000))
   expect(await dataset.trainImages(59_999, 1)).toHaveLength(784)

@@ -21,16 +21,27 @@ import {
 const ROOT_FOLDER = 'tabswarm-datasets'
 
 export interface OpfsProgress {
-  format: Pick<PublishedDataset, 'name' | 'title'>
+  dataset: Pick<PublishedDataset, 'name' | 'title'>
   stage: 'check' | 'unpack' | 'convert' | 'store'
   /** The progress of all stages together, from 0 to 1. */
   fraction: number
 }
 
+/** Where each stage begins within the whole progress, and its share of that. */
+const STAGE_SPANS = {
+  unpack: { start: 0.1, share: 0.5 },
+  convert: { start: 0.6, share: 0.2 },
+  store: { start: 0.8, share: 0.2 },
+}
+
+/** Converts the progress within a stage to the progress of all stages together. */
+const scaleToStage = (stage: keyof typeof STAGE_SPANS, fraction: number) =>
+  STAGE_SPANS[stage].start + STAGE_SPANS[stage].share * fraction
+
 interface OpfsOptions {
   skipChecksum?: boolean
   /** The data set that the user has chosen, for files that contain several. */
-  chosen?: string
+  preferredName?: string
   onProgress?: (progress: OpfsProgress) => void
 }
 
@@ -45,25 +56,27 @@ export async function prepareInOpfs(
   files: readonly File[],
   options: OpfsOptions = {},
 ): Promise<DatasetManifest> {
-  const format = await recognizeCompleteDataset(files, options.chosen)
-  const { name, title } = format
+  const dataset = await recognizeCompleteDataset(files, options.preferredName)
+  const { name, title } = dataset
   const reportProgress = (stage: OpfsProgress['stage'], fraction: number) =>
-    options.onProgress?.({ format: { name, title }, stage, fraction })
+    options.onProgress?.({ dataset: { name, title }, stage, fraction })
   reportProgress('check', 0)
   // This comes first, because browsers that store nothing, as on plain http, have no WebCrypto for
   // the checksum either.
   const root = await openDatasetsFolder({ create: true })
-  const officialFiles = await getFileFormat(format).read(format, files, {
+  const officialFiles = await getFileFormat(dataset).read(dataset, files, {
     skipChecksum: options.skipChecksum,
     onProgress: (stage, fraction) =>
-      reportProgress(stage, stage === 'unpack' ? 0.1 + 0.5 * fraction : 0),
+      reportProgress(stage, stage === 'unpack' ? scaleToStage('unpack', fraction) : 0),
   })
-  const prepared = await prepareImages(format, officialFiles, {
+  const prepared = await prepareImages(dataset, officialFiles, {
     partial: false,
     source: `${files.map(({ name }) => name).join(', ')}, dropped on the page`,
-    onProgress: (fraction) => reportProgress('convert', 0.6 + 0.2 * fraction),
+    onProgress: (fraction) => reportProgress('convert', scaleToStage('convert', fraction)),
   })
-  await storeDataset(root, prepared, (fraction) => reportProgress('store', 0.8 + 0.2 * fraction))
+  await storeDataset(root, prepared, (fraction) =>
+    reportProgress('store', scaleToStage('store', fraction)),
+  )
   return prepared.manifest
 }
 
@@ -71,24 +84,24 @@ async function recognizeCompleteDataset(
   files: readonly File[],
   preferredName?: string,
 ): Promise<PublishedDataset> {
-  const format = await recognizeDatasetFiles(files, preferredName)
-  if (!format)
+  const dataset = await recognizeDatasetFiles(files, preferredName)
+  if (!dataset)
     throw new LabError(
       'dataset',
       `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
     )
-  const officialNames = files.map(({ name }) => getFileFormat(format).findOfficialName(name))
+  const officialNames = files.map(({ name }) => getFileFormat(dataset).findOfficialName(name))
   // An archive has no official file name, and is checked when it is unpacked.
   const missingFiles = officialNames[0]
-    ? [...format.trainFiles, ...format.testFiles].filter((name) => !officialNames.includes(name))
+    ? [...dataset.trainFiles, ...dataset.testFiles].filter((name) => !officialNames.includes(name))
     : []
   if (missingFiles.length > 0) {
-    const advice = format.python
+    const advice = dataset.python
       ? 'drop the whole folder on the page (the Python version has them without .bin)'
       : 'drop all four files on the page'
     throw new LabError('dataset', `${missingFiles.join(', ')}: missing; ${advice}.`)
   }
-  return format
+  return dataset
 }
 
 /**

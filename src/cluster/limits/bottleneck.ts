@@ -64,16 +64,16 @@ export interface Bottleneck {
   /** Null if no single setting saves a fifth of the time, and for runs with very many workers. */
   advice: Advice | null
   /**
-   * Set if tabs of one browser send so much that WebRTC slows their computing down, and they could
-   * compress it.
+   * Set if the workers are tabs of one browser that use all cores, and send so much uncompressed
+   * data that WebRTC slows their computing down.
    */
   isBusyWithWebRtc?: true
 }
 
 interface Advice {
   /**
-   * Beginning of a sentence, such as "With 16 local steps". Null for the advice to train without
-   * the worker that causes the bottleneck.
+   * Describes the change as the beginning of a sentence, such as "With 16 local steps". Null if the
+   * advice is to train without the slowest worker.
    */
   change: string | null
   /** The run's configuration with this change. */
@@ -94,6 +94,13 @@ const MAX_WORKERS_FOR_ADVICE = 40
 /** Relative error allowed when the speed of the links is estimated. */
 const SPEED_TOLERANCE = 0.03
 const MAX_SEARCH_STEPS = 8
+/** The factor by which the search slows the links down until it has an upper bound. */
+const SEARCH_GROWTH = 4
+/** A worker is always late if each of its partners spends more than this share of its waits on it. */
+const MIN_LATE_SHARE = 0.8
+/** The advice multiplies the local steps by this factor, up to the limit. */
+const LOCAL_STEPS_FACTOR = 4
+const MAX_LOCAL_STEPS = 10_000
 /**
  * The assumed one-way latency, as between two homes. A browser's own delays on one machine are
  * about as long (scripts/bench/wire.mts).
@@ -103,36 +110,42 @@ const LATENCY_MS = 10
 const DIRECT_SPEEDUP = 10
 
 /** Finds the bottleneck of a run. Null if no worker has done a step yet. */
-export async function findBottleneck(run: RunPace): Promise<Bottleneck | null> {
-  const { config } = run
+export async function findBottleneck(pace: RunPace): Promise<Bottleneck | null> {
+  const { config } = pace
   // Messages within a browser take almost no time. A worker that waits there is waiting for the
   // CPU.
-  const waitsOnlyForCpu = run.oneBrowser && config.links === 'direct'
+  const waitsOnlyForCpu = pace.oneBrowser && config.links === 'direct'
   const workers = waitsOnlyForCpu
-    ? run.workers.map((worker) => ({
+    ? pace.workers.map((worker) => ({
         ...worker,
         busyMs: worker.busyMs + worker.exchangeMs,
         exchangeMs: 0,
       }))
-    : run.workers
+    : pace.workers
   if (workers.length === 0) return null
   const stepMs = sum(workers.map(({ busyMs, exchangeMs }) => busyMs + exchangeMs)) / workers.length
   const [slowest, secondSlowest = slowest] = workers.toSorted((a, b) => b.busyMs - a.busyMs)
+  // A step consists of the computing that all do, the extra time of the slowest, and the rest.
   const causes = [
     { by: 'computing', ms: secondSlowest.busyMs, rank: null },
     { by: 'slowest', ms: slowest.busyMs - secondSlowest.busyMs, rank: slowest.rank },
     { by: 'links', ms: stepMs - slowest.busyMs, rank: findAlwaysLateWorker(workers) },
   ] as const
-  const { by, ms, rank } = causes.reduce((a, b) => (b.ms > a.ms ? b : a))
-  const bottleneck = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
-  const canGain =
+  const { by: cause, ms, rank } = causes.reduce((a, b) => (b.ms > a.ms ? b : a))
+  const bottleneck = {
+    by: cause,
+    share: Math.min(1, ms / stepMs),
+    rank,
+    stepSeconds: stepMs / 1000,
+  }
+  const canSettingsHelp =
     workers.length > 1 &&
     workers.length <= MAX_WORKERS_FOR_ADVICE &&
     secondSlowest.busyMs <= (1 - MIN_SAVING) * stepMs
   return {
     ...bottleneck,
-    advice: canGain ? await findAdvice(run, bottleneck) : null,
-    ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }),
+    advice: canSettingsHelp ? await findAdvice(pace, bottleneck) : null,
+    ...(isBusyWithWebRtc(pace) && { isBusyWithWebRtc: true }),
   }
 }
 
@@ -141,7 +154,7 @@ const isBusyWithWebRtc = ({ config, oneBrowser }: RunPace): boolean =>
 
 /** Describes the bottleneck in one or two sentences for users. */
 export function describeBottleneck(
-  { by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Bottleneck,
+  { by: cause, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Bottleneck,
   getWorkerName: (rank: number) => string,
 ): string {
   const percent = `${Math.round(100 * share)} %`
@@ -150,7 +163,7 @@ export function describeBottleneck(
     computing: `Computing takes ${percent} of the time.`,
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
-  }[by]
+  }[cause]
   const remedy =
     'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
   if (!advice) return isBusyWithWebRtc ? `${diagnosis} ${remedy}` : diagnosis
@@ -175,36 +188,37 @@ function findAlwaysLateWorker(workers: readonly WorkerPace[]): number | null {
       waitSharesByRank.set(rank, [...(waitSharesByRank.get(rank) ?? []), ms / waitedMs])
   }
   const lateRanks = [...waitSharesByRank]
-    .filter(([, waitShares]) => waitShares.length > 1 && Math.min(...waitShares) > 0.8)
+    .filter(([, waitShares]) => waitShares.length > 1 && Math.min(...waitShares) > MIN_LATE_SHARE)
     .map(([rank]) => rank)
   return lateRanks.length === 1 ? lateRanks[0] : null
 }
 
 /** A candidate for the advice: its description, and the settings that it overrides. */
 interface SettingChange extends Pick<Advice, 'change'> {
-  input: Partial<RunConfigInput>
+  settings: Partial<RunConfigInput>
   linkSpeedup?: number
 }
 
 async function findAdvice(
-  run: RunPace,
-  { by, rank, stepSeconds }: Omit<Bottleneck, 'advice'>,
+  pace: RunPace,
+  { by: cause, rank, stepSeconds }: Omit<Bottleneck, 'advice'>,
 ): Promise<Advice | null> {
-  const { config, workers } = run
+  const { config, workers } = pace
   const baseline: DryRun = {
     config,
     gradientSeconds: workers.map(({ busyMs }) => busyMs / 1000),
-    linksFrom: () => run.links ?? { latencyMs: LATENCY_MS },
+    linksFrom: () => pace.links ?? { latencyMs: LATENCY_MS },
   }
-  const slowUplink = by === 'links' ? workers.findIndex((worker) => worker.rank === rank) : -1
-  const bitsPerSecond = run.links
+  const slowUplinkIndex =
+    cause === 'links' ? workers.findIndex((worker) => worker.rank === rank) : -1
+  const bitsPerSecond = pace.links
     ? null
-    : await estimateUplinkSpeed(baseline, stepSeconds, slowUplink)
+    : await estimateUplinkSpeed(baseline, stepSeconds, slowUplinkIndex)
   const createLinkLookup =
     (speedup = 1) =>
-    (from: number): LinkModel => {
-      if (bitsPerSecond === null || (slowUplink >= 0 && from !== slowUplink))
-        return baseline.linksFrom(from)
+    (senderIndex: number): LinkModel => {
+      if (bitsPerSecond === null || (slowUplinkIndex >= 0 && senderIndex !== slowUplinkIndex))
+        return baseline.linksFrom(senderIndex)
       return { latencyMs: LATENCY_MS, bitsPerSecond: speedup * bitsPerSecond }
     }
   // The dry run leaves out evaluations and the like. Their time is assumed to stay the same.
@@ -213,9 +227,10 @@ async function findAdvice(
 
   const findBestChange = async (changes: readonly SettingChange[]): Promise<Advice | null> => {
     let bestSoFar: Advice | null = null
-    for (const { change, input, linkSpeedup } of changes) {
-      const changedConfig = tryChangeConfig(config, input)
+    for (const { change, settings, linkSpeedup } of changes) {
+      const changedConfig = tryChangeConfig(config, settings)
       if (!changedConfig) continue
+      // A null `change` stands for leaving out the slowest worker.
       const gradientSeconds = baseline.gradientSeconds.filter(
         (_, i) => change !== null || workers[i].rank !== rank,
       )
@@ -226,9 +241,10 @@ async function findAdvice(
           gradientSeconds,
           linksFrom: createLinkLookup(linkSpeedup),
         }))
+      // Tabs of one browser share its cores, which the dry run does not know.
       const seconds = Math.max(
         predictedSeconds,
-        run.oneBrowser ? sum(gradientSeconds) / run.oneBrowser.cores : 0,
+        pace.oneBrowser ? sum(gradientSeconds) / pace.oneBrowser.cores : 0,
       )
       if (
         seconds <= (1 - MIN_SAVING) * stepSeconds &&
@@ -239,10 +255,10 @@ async function findAdvice(
     return bestSoFar
   }
   const withoutSlowest =
-    by === 'slowest' && workers.length > 2
-      ? [{ change: null, input: { workers: workers.length - 1 } }]
+    cause === 'slowest' && workers.length > 2
+      ? [{ change: null, settings: { workers: workers.length - 1 } }]
       : []
-  let advice = await findBestChange([...listTrafficChanges(run), ...withoutSlowest])
+  let advice = await findBestChange([...listTrafficChanges(pace), ...withoutSlowest])
   for (const model of listSmallerModels(config)) advice ??= await findBestChange([model])
   return advice
 }
@@ -251,37 +267,41 @@ async function findAdvice(
  * Estimates the bits per second of all uplinks, or of the one slow uplink, by searching for the
  * speed at which a dry run takes the measured time per step. Returns null if steps do not wait for
  * the uplinks.
- * @param slowUplink the index of the worker with the slow uplink; -1 if all are alike
+ * @param slowUplinkIndex the index of the worker with the slow uplink; -1 if all are alike
  */
 async function estimateUplinkSpeed(
   baseline: DryRun,
   stepSeconds: number,
-  slowUplink: number,
+  slowUplinkIndex: number,
 ): Promise<number | null> {
   const predictSeconds = (secondsPerBit: number) =>
     predictStepSeconds({
       ...baseline,
       linksFrom: (from) => ({
         ...baseline.linksFrom(from),
-        ...((slowUplink < 0 || from === slowUplink) && { bitsPerSecond: 1 / secondsPerBit }),
+        ...((slowUplinkIndex < 0 || from === slowUplinkIndex) && {
+          bitsPerSecond: 1 / secondsPerBit,
+        }),
       }),
     })
-  let low = { secondsPerBit: 0, seconds: await predictStepSeconds(baseline) }
-  let high: typeof low | null = null
-  if (low.seconds > (1 - SPEED_TOLERANCE) * stepSeconds) return null
+  let lowerBound = { secondsPerBit: 0, seconds: await predictStepSeconds(baseline) }
+  let upperBound: typeof lowerBound | null = null
+  if (lowerBound.seconds > (1 - SPEED_TOLERANCE) * stepSeconds) return null
   // Once messages take longer than the computing meanwhile, the time of a step grows linearly with
   // theirs. The first guess assumes one float32 model per step.
-  let secondsPerBit = (stepSeconds - low.seconds) / (32 * countSharedParameters(baseline.config))
+  let secondsPerBit =
+    (stepSeconds - lowerBound.seconds) / (32 * countSharedParameters(baseline.config))
   for (let tries = 0; tries < MAX_SEARCH_STEPS; tries++) {
     const probe = { secondsPerBit, seconds: await predictSeconds(secondsPerBit) }
     if (Math.abs(probe.seconds - stepSeconds) < SPEED_TOLERANCE * stepSeconds) break
-    if (probe.seconds < stepSeconds) low = probe
-    else high = probe
-    if (high) {
+    if (probe.seconds < stepSeconds) lowerBound = probe
+    else upperBound = probe
+    if (upperBound) {
       // Regula falsi: interpolates between the bounds.
-      const share = (stepSeconds - low.seconds) / (high.seconds - low.seconds)
-      secondsPerBit = low.secondsPerBit + share * (high.secondsPerBit - low.secondsPerBit)
-    } else secondsPerBit *= 4
+      const share = (stepSeconds - lowerBound.seconds) / (upperBound.seconds - lowerBound.seconds)
+      secondsPerBit =
+        lowerBound.secondsPerBit + share * (upperBound.secondsPerBit - lowerBound.secondsPerBit)
+    } else secondsPerBit *= SEARCH_GROWTH
   }
   return 1 / secondsPerBit
 }
@@ -291,26 +311,26 @@ async function estimateUplinkSpeed(
  */
 function listTrafficChanges({ config, oneBrowser }: RunPace): SettingChange[] {
   const { algorithm, links } = config
-  const { partners, compressors = 0 } = findAlgorithm(algorithm) ?? {}
+  const { partners, compressors: compressorCount = 0 } = findAlgorithm(algorithm) ?? {}
   const changes: SettingChange[] = []
   if (oneBrowser && links === 'webrtc')
     changes.push({
       change: 'With direct links between the tabs',
-      input: { links: 'direct' },
+      settings: { links: 'direct' },
       linkSpeedup: DIRECT_SPEEDUP,
     })
   if (partners === 'everybody')
     changes.push({
       change: 'With averages that travel around a ring',
-      input: { aggregation: 'ring' },
+      settings: { aggregation: 'ring' },
     })
-  changes.push({ change: 'With 16-bit values', input: { float16: true } })
+  changes.push({ change: 'With 16-bit values', settings: { float16: true } })
   if (partners === 'neighbors')
     changes.push(
-      { change: 'With a ring as the topology', input: { topology: 'ring', graph: '' } },
+      { change: 'With a ring as the topology', settings: { topology: 'ring', graph: '' } },
       {
         change: 'With one partner at a time, by random matching',
-        input: { topology: 'random-matching', graph: '' },
+        settings: { topology: 'random-matching', graph: '' },
       },
     )
   const { beta = 0, localSteps = 1 } = algorithm
@@ -318,19 +338,19 @@ function listTrafficChanges({ config, oneBrowser }: RunPace): SettingChange[] {
   if (['d-sum', 'd-psgd', 'd-psgd-m'].includes(algorithm.id) && localSteps === 1) {
     changes.push({
       change: 'With OLDSGD, which sends while it computes',
-      input: { algorithm: { id: 'oldsgd', beta, localSteps } },
+      settings: { algorithm: { id: 'oldsgd', beta, localSteps } },
     })
   }
-  if (compressors > 0)
+  if (compressorCount > 0)
     changes.push({
       change: 'With top-k at 1 %',
-      input: { compressor: { id: 'top-k', ratio: 0.01 } },
+      settings: { compressor: { id: 'top-k', ratio: 0.01 } },
     })
   if (typeof algorithm.localSteps === 'number') {
-    const localSteps = Math.min(10_000, 4 * algorithm.localSteps)
+    const localSteps = Math.min(MAX_LOCAL_STEPS, LOCAL_STEPS_FACTOR * algorithm.localSteps)
     changes.push({
       change: `With ${localSteps} local steps`,
-      input: { algorithm: { ...algorithm, localSteps } },
+      settings: { algorithm: { ...algorithm, localSteps } },
     })
   }
   return changes
@@ -353,7 +373,7 @@ function listSmallerModels(config: RunConfig): SettingChange[] {
     )
     .map((model) => ({
       change: `With the smaller model ${model}`,
-      input: { model },
+      settings: { model },
       size: countSharedParameters({ ...config, model }),
     }))
     .filter(({ size }) => size < countSharedParameters(config))
@@ -363,9 +383,9 @@ function listSmallerModels(config: RunConfig): SettingChange[] {
 /**
  * Returns the configuration with other settings; null if they are not possible or change nothing.
  */
-function tryChangeConfig(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
+function tryChangeConfig(config: RunConfig, settings: Partial<RunConfigInput>): RunConfig | null {
   try {
-    const changedConfig = parseRunConfig({ ...config, ...input })
+    const changedConfig = parseRunConfig({ ...config, ...settings })
     // Building the matrix throws if the topology is impossible for this number of workers.
     if (!isTimeVarying(changedConfig.topology))
       mixingMatrix(resolveTopology(changedConfig), changedConfig.workers)

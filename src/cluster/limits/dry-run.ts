@@ -35,10 +35,10 @@ export const countSharedParameters = (config: RunConfig): number =>
   getSharedPart(withGroups(buildBaseModel(config), config)).size
 
 /**
- * The rounds of a dry run. The first does not count, because no messages are in flight when it
- * begins.
+ * The length of a dry run, in periods after which the algorithm's communication repeats. The first
+ * period is not timed, because no messages are in flight when it begins.
  */
-const ROUNDS = 4
+const PERIODS = 4
 const MIN_DIMENSION = 500
 const MAX_DIMENSION = 8_000
 /**
@@ -56,42 +56,45 @@ export async function predictStepSeconds({
   gradientSeconds,
   linksFrom,
 }: DryRun): Promise<number> {
-  const workers = gradientSeconds.length
-  const parameters = countSharedParameters(config)
+  const workerCount = gradientSeconds.length
+  const parameterCount = countSharedParameters(config)
   const stepsPerPeriod = Math.max(
     stepsPerRound(config),
     Number(config.algorithm.resetInterval ?? 1),
   )
-  const steps = ROUNDS * stepsPerPeriod
+  const steps = PERIODS * stepsPerPeriod
   const dimension = Math.min(
-    parameters,
+    parameterCount,
     MAX_DIMENSION,
-    Math.max(MIN_DIMENSION, Math.floor(ELEMENT_BUDGET / (workers * Math.max(workers, steps)))),
+    Math.max(
+      MIN_DIMENSION,
+      Math.floor(ELEMENT_BUDGET / (workerCount * Math.max(workerCount, steps))),
+    ),
   )
   const scaleSpeed = (bitsPerSecond?: number) =>
-    bitsPerSecond && (bitsPerSecond * dimension) / parameters
+    bitsPerSecond && (bitsPerSecond * dimension) / parameterCount
   const compressorContext = { size: dimension, seed: config.seed, worker: 0 }
   const random = randomStream(config.seed, 'rehearsal')
-  const matrixAt = createMixingSchedule(config)
+  const getMixingMatrix = createMixingSchedule(config)
   const isGraphChanging = isTimeVarying(config.topology) || config.participation < 1
   const { id: _, ...hyperparameters } = config.algorithm
   const secondsAfterStep: number[] = []
   await runQuadratic(
     {
-      workers,
+      workers: workerCount,
       dimension,
       steps,
       problem: {
-        curvature: Array.from({ length: workers }, () => new Array<number>(dimension).fill(1)),
-        minimizer: Array.from({ length: workers }, () =>
+        curvature: Array.from({ length: workerCount }, () => new Array<number>(dimension).fill(1)),
+        minimizer: Array.from({ length: workerCount }, () =>
           Array.from({ length: dimension }, () => random.uniform() - 0.5),
         ),
       },
       definition: getAlgorithmWithCompression(config),
       hyperparameters,
       ...createWorkerCompressors(config, compressorContext),
-      matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) =>
-        matrixAt(workers, round),
+      matrices: Array.from({ length: isGraphChanging ? PERIODS : 1 }, (_, round) =>
+        getMixingMatrix(workerCount, round),
       ),
       exchange: {
         aggregation: config.aggregation,
@@ -110,7 +113,7 @@ export async function predictStepSeconds({
         },
       },
       ownSteps: gradientSeconds.map((_, rank) => countLocalSteps(config, rank)),
-      participation: (rank, step) => findParticipation(config, { rank, size: workers }, step),
+      participation: (rank, step) => findParticipation(config, { rank, size: workerCount }, step),
       learningRate: new Array<number>(steps).fill(0.01),
       weightDecay: 0,
       initial: new Array<number>(dimension).fill(0),

@@ -23,14 +23,22 @@ import { countSharedParameters, predictStepSeconds } from './dry-run.ts'
 
 /** Evaluating an example takes about a third of the time of training on it. */
 const EVALUATION_COST_RATIO = 1 / 3
+/** The evaluation at this fraction of a run stands for all quick evaluations. */
+const TYPICAL_EVALUATION_AT = 1 / 4
+/** With a table, a worker sets one in this many of its rows aside for testing. */
+const ROWS_PER_TEST_ROW = 5
+/** The share of the training traffic that evaluations may send in gossip. */
+const EVALUATION_TRAFFIC_SHARE = 0.1
+/** An estimate never shows an unfinished evaluation as complete. */
+const MAX_ESTIMATED_FRACTION = 0.99
 /**
  * What all tabs of one Chromium together send over WebRTC in a second while they train
  * (docs/benchmarks.md).
  */
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
 /**
- * With rounds this rare, or workers this many, a dry run would take long. With rare rounds,
- * communication time is negligible.
+ * Limits that keep a dry run short. With more steps per round, communication is negligible and is
+ * ignored. More workers are simulated by this many.
  */
 const DRY_RUN_LIMITS = { stepsPerRound: 200, workers: 32 }
 
@@ -48,19 +56,21 @@ export function countTrainedExamples(config: RunConfig): number {
 
 /**
  * Returns the number of forward passes in all evaluations of a run. Every worker tests its local
- * model, and all workers together test the averaged model. With quick evaluations, all but the last
- * use a sample of the test set.
+ * model, and all workers together test the averaged model. With *quick evaluations*, all but the
+ * last evaluation use only a sample of the test set. A setting that is 0 means no limit.
  */
 function countEvaluatedExamples(config: RunConfig): number {
   const { workers, heldOutImages, ownModelTests, testViews } = config
-  const layout = parseTableLayout(config.table)
-  // With a table, a worker tests on the fifth of its own rows that it has set aside.
-  const testSetSize = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  const splitSize = config.splitLocalTests
+  const tableLayout = parseTableLayout(config.table)
+  const testSetSize =
+    heldOutImages ||
+    (tableLayout ? tableLayout.rows / ROWS_PER_TEST_ROW / workers : config.testImages)
+  const partOfTestSet = config.splitLocalTests
     ? Math.min(testSetSize, getMaxSplitExamples(config)) / workers
     : 0
-  const localTestSize = Math.min(testSetSize, Math.max(splitSize, ownModelTests || testSetSize))
-  const quickSizes = getQuickEvaluationSizes(config, config.steps / 4)
+  const localTestSize = Math.min(testSetSize, Math.max(partOfTestSet, ownModelTests || testSetSize))
+  const typicalStep = TYPICAL_EVALUATION_AT * config.steps
+  const quickSizes = getQuickEvaluationSizes(config, typicalStep)
   const examplesPerQuickEvaluation =
     quickSizes &&
     Math.min(testSetSize, quickSizes.averagedModelTests) +
@@ -78,22 +88,25 @@ function countEvaluatedExamples(config: RunConfig): number {
 }
 
 /**
- * Returns how many evaluations test the averaged model. In gossip, they may take a tenth of the
- * traffic. Each costs a worker one model for every other worker, while a round of training costs
- * about two, less with compression.
+ * Returns how many evaluations test the averaged model. In gossip, that is limited to a share of
+ * the training traffic. For one evaluation, a worker sends a model to every other worker. For a
+ * round of training it sends about two models, or less with compression.
  */
 function countAveragedEvaluations(config: RunConfig): number {
   if (config.evaluateAveraged === 'always' || findPartnerKind(config) !== 'neighbors')
     return countEvaluations(config)
   const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
-  return Math.min(countEvaluations(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
+  return Math.min(
+    countEvaluations(config),
+    1 + Math.floor((EVALUATION_TRAFFIC_SHARE * modelsSent) / config.workers),
+  )
 }
 
 /** The first steps include compilation, so they do not show the pace. */
 const WARM_UP_STEPS = 5
 /**
- * A quick evaluation takes as long as about this many steps. Half of them come at the very
- * beginning.
+ * A quick evaluation takes about as long as this many steps. They must be counted, because half of
+ * a run's quick evaluations come at its very beginning, and would distort the pace.
  */
 const STEPS_PER_QUICK_EVALUATION = 3
 
@@ -107,6 +120,7 @@ export function estimateSecondsLeft(
   seconds: number,
 ): number | null {
   if (step < WARM_UP_STEPS) return null
+  // The time of the last evaluation, in steps. With `evaluateEvery: 0`, it is the only one.
   const lastEvaluationSteps =
     (config.steps *
       EVALUATION_COST_RATIO *
@@ -129,8 +143,8 @@ export interface EvaluationProgress {
 }
 
 /**
- * Estimates the progress of the evaluation after the last step. It reports nothing until it ends,
- * so the estimate follows from the pace of training.
+ * Estimates the progress of the evaluation after the last step. That evaluation reports nothing
+ * until it ends, so the estimate follows from the pace of training.
  */
 export function estimateLastEvaluation(
   config: RunConfig,
@@ -138,9 +152,10 @@ export function estimateLastEvaluation(
   waitedSeconds: number,
 ): EvaluationProgress {
   const expectedSeconds = estimateSecondsLeft(config, config.steps, trainedSeconds) ?? 0
-  if (waitedSeconds >= expectedSeconds) return { fraction: 0.99, secondsLeft: null }
+  if (waitedSeconds >= expectedSeconds)
+    return { fraction: MAX_ESTIMATED_FRACTION, secondsLeft: null }
   return {
-    fraction: Math.min(0.99, waitedSeconds / expectedSeconds),
+    fraction: Math.min(MAX_ESTIMATED_FRACTION, waitedSeconds / expectedSeconds),
     secondsLeft: expectedSeconds - waitedSeconds,
   }
 }
@@ -177,7 +192,10 @@ export async function estimateWebRtcSecondsPerStep(config: RunConfig): Promise<n
   })
 }
 
-/** About what ResNet20 sends with a round after every fourth step. */
+/**
+ * Above this many values per step, WebRTC sets the pace. It is about what ResNet20 sends with a
+ * round after every fourth step.
+ */
 const HEAVY_VALUES_PER_STEP = 60_000
 
 /**

@@ -43,7 +43,8 @@ const WORKER_BYTES = 0.5 * MIB
  */
 const VECTORS_PER_MEAN = 5
 /**
- * The same for each worker that simulates clients: a sum in float64, and what a client adds to it.
+ * The copies that a worker needs to add up the updates of simulated clients: a sum in float64, and
+ * a client's update.
  */
 const VECTORS_PER_SUM = 5
 
@@ -52,9 +53,10 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
   const { countPlanBytes, MAX_KERNEL_BYTES } = await loadPlanBytes()
   const inputFormat = resolveInputFormat(config)
   const model = buildTrainedModel({ ...config, ...inputFormat })
-  const vectorBytes = 4 * model.size
+  const vectorBytes = Float32Array.BYTES_PER_ELEMENT * model.size
   const imageBytes = inputFormat.imageShape.reduce((product, size) => product * size, 1)
-  const { kept: keptVectors, evaluated: evaluatedVectors } = countAlgorithmVectors(config)
+  const { keptVectors, evaluatedVectors } = countAlgorithmVectors(config)
+  // Each worker also has a gradient, and each thread two more vectors and the memory of a pass.
   const wasmBytes =
     Math.ceil(workers / threads) * (keptVectors + 1) * vectorBytes +
     2 * vectorBytes +
@@ -62,6 +64,8 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
   const inFlightBytes = usesGlobalAverage(config) ? estimateInFlightBytes(config, vectorBytes) : 0
   const bytesPerWorker = WORKER_BYTES + VECTORS_PER_MEAN * evaluatedVectors * vectorBytes
   const clientBytes = hasClients(config) ? estimateClientBytes(config, vectorBytes) : null
+  // With simulated clients, every thread has all training images. Otherwise the threads divide
+  // them.
   const dataBytes = ((clientBytes ? threads : 1) * trainImages + threads * testImages) * imageBytes
   const totalBytes =
     PROGRAM_BYTES +
@@ -70,8 +74,8 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
     workers * bytesPerWorker +
     inFlightBytes +
     dataBytes +
-    (clientBytes?.kept ?? 0) +
-    workers * (clientBytes?.sums ?? 0)
+    (clientBytes?.allStates ?? 0) +
+    workers * (clientBytes?.sumsPerWorker ?? 0)
   return { totalBytes, wasmBytes, maxWasmBytes: MAX_KERNEL_BYTES, inFlightBytes }
 }
 
@@ -82,11 +86,11 @@ async function estimateMemory(config: RunConfig, threads: number): Promise<Memor
 function estimateClientBytes(
   { algorithm, clients, clientsPerRound, steps }: RunConfig,
   vectorBytes: number,
-): { kept: number; sums: number } {
+): { allStates: number; sumsPerWorker: number } {
   const { keptByClients = [] } = findAlgorithm(algorithm) ?? {}
   return {
-    kept: keptByClients.length * Math.min(clients, clientsPerRound * steps) * vectorBytes,
-    sums: VECTORS_PER_SUM * vectorBytes,
+    allStates: keptByClients.length * Math.min(clients, clientsPerRound * steps) * vectorBytes,
+    sumsPerWorker: VECTORS_PER_SUM * vectorBytes,
   }
 }
 
@@ -125,10 +129,10 @@ export async function checkMemory(
       ? 'an algorithm whose clients keep nothing, such as fedavg, '
       : ''
   const sizeAdvice = `${algorithmAdvice}fewer workers than ${config.workers}, or a smaller model than ${config.model}`
-  const refuse = (need: string, advice: string) => {
+  const refuse = (requirement: string, advice: string) => {
     throw new NotEnoughMemoryError(
       'backend',
-      `memory: this run needs about ${need}. What helps: ${advice}`,
+      `memory: this run needs about ${requirement}. What helps: ${advice}`,
     )
   }
   if (wasmBytes > maxWasmBytes)
@@ -154,7 +158,10 @@ const formatGigabytes = (bytes: number): string => `${(bytes / 1e9).toPrecision(
  * Counts the vectors that the algorithm keeps for each worker, with its model, and those that
  * evaluations average. For that, it creates the algorithm for a model with one parameter.
  */
-function countAlgorithmVectors(config: RunConfig): { kept: number; evaluated: number } {
+function countAlgorithmVectors(config: RunConfig): {
+  keptVectors: number
+  evaluatedVectors: number
+} {
   const { id, ...hyperparameters } = config.algorithm
   let count = 0
   const space = {
@@ -178,9 +185,10 @@ function countAlgorithmVectors(config: RunConfig): { kept: number; evaluated: nu
       isGraphChanging: isTimeVarying(config.topology) || config.participation < 1,
     })
   return {
-    kept: count,
-    evaluated: [algorithm?.model, algorithm?.evaluationPoint, algorithm?.correction].filter(Boolean)
-      .length,
+    keptVectors: count,
+    evaluatedVectors: [algorithm?.model, algorithm?.evaluationPoint, algorithm?.correction].filter(
+      Boolean,
+    ).length,
   }
 }
 
@@ -198,7 +206,7 @@ function estimateInFlightBytes(config: RunConfig, vectorBytes: number): number {
     vectorBytes * (usesCompressor(config) ? computeCompressionRatio(config) : denseRatio)
   const copies =
     aggregation === 'all-gather'
-      ? listGatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0)
+      ? listGatherSteps(workers).reduce((sum, { partCount }) => sum + partCount, 0)
       : 2
   return workers * copies * messageBytes
 }

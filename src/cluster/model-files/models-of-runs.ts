@@ -84,8 +84,9 @@ export const hashWeights = ({ buffer, byteOffset, byteLength }: Float32Array): s
 const listImportedTensors = (layers: string) => listGraphTensors(readLayerGraph(layers))
 
 /**
- * Returns the number of values in the file of an imported model. It is capped, because the graph
- * may come from another tab; running statistics are at most as many as parameters.
+ * Returns the number of values in the file of an imported model. The graph may come from another
+ * tab, so the number is capped at twice the limit for parameters, which leaves room for BatchNorm's
+ * statistics.
  */
 export const countImportedWeights = (layers: string): number =>
   Math.min(
@@ -122,6 +123,7 @@ export function buildImportedModel(config: RunConfig, values: Float32Array): Tra
  * weights.
  */
 export function formatParentSetting({ provenance, weights }: TrainedModel, file = ''): string {
+  // The end of the file's name is kept, so that the setting stays short.
   const from = { file: file.slice(-200), sha256: hashWeights(weights) }
   return JSON.stringify({ ...provenance, from } satisfies Provenance)
 }
@@ -172,6 +174,8 @@ function buildStartingStates(
   const baseModel = buildBaseModel(config)
   const snapshot = readStartingSnapshot(trainedModel, config)
   const { parameters, state } = extractSharedPart(config, baseModel, snapshot)
+  // With personal tensors, a worker also keeps the model's whole state, in the layout of the
+  // groups.
   const personal = {
     state:
       snapshot.state &&

@@ -39,8 +39,8 @@ const BYTES_BY_DTYPE = new Map([
 const MAX_HEADER_BYTES = 100_000_000
 
 /**
- * The version of files in which some class names are quoted. In files without a version, quotes are
- * part of the names.
+ * The metadata's `version` in files whose class names may be in quotes, as in CSV. In files without
+ * a version, quotes are part of the names.
  */
 const QUOTED_VERSION = '2'
 
@@ -247,11 +247,11 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const weights = new Float32Array(model.size + model.stateSize)
   for (const { name: tensorName, shape, values } of listTensors(model, weights)) {
     const entry = Object.hasOwn(header.data, tensorName) ? header.data[tensorName] : undefined
-    const [from, to] = entry?.data_offsets ?? [0, 0]
-    const bytes = file.slice(dataStart + from, dataStart + to)
+    const [startOffset, endOffset] = entry?.data_offsets ?? [0, 0]
+    const bytes = file.slice(dataStart + startOffset, dataStart + endOffset)
     const bytesPerValue = BYTES_BY_DTYPE.get(entry?.dtype ?? '') ?? 0
     if (
-      bytes.length !== to - from ||
+      bytes.length !== endOffset - startOffset ||
       bytes.length !== values.length * bytesPerValue ||
       String(entry?.shape) !== String(shape)
     )

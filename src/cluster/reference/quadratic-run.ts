@@ -47,7 +47,10 @@ export interface QuadraticRun {
   resetCompressor: Compressor
   /** Mixing matrices, used in turn for the communication rounds. */
   matrices: number[][][]
-  /** The share of gossip's movement that a quasi-global momentum takes up; see `AlgorithmParts`. */
+  /**
+   * For quasi-global momentum: the share of the gossip step that the momentum takes up. See
+   * `AlgorithmParts`.
+   */
   pull?: number
   /** How vectors are sent, as in the options of the exchange. */
   exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'secureAggregation'>
@@ -150,16 +153,19 @@ class ScalarCounter {
   }
 
   /** Counts this worker's upload and its part of the one broadcast, for a server. */
-  countServerRound(up: number, down: number): void {
+  countServerRound(uploadedScalars: number, downloadedScalars: number): void {
     const { definition, dimension, workers } = this.run
-    const broadcastScalars = definition.denseDown ? dimension : down
-    this.scalars += up + broadcastScalars / workers
+    const broadcastScalars = definition.denseDown ? dimension : downloadedScalars
+    this.scalars += uploadedScalars + broadcastScalars / workers
   }
 
   get total(): number {
     return Math.round(this.scalars)
   }
 }
+
+/** Whether this worker is left out of a round. Without a `participation`, all take part. */
+const sitsOut = (participation?: Participation) => participation?.own === false
 
 function createWorkers(
   run: QuadraticRun,
@@ -186,7 +192,7 @@ function createWorkers(
       roster,
       transport: network.transport(selfId),
       mixing: (_, round) => matrices[round % matrices.length],
-      rosterChanged: (number) => new RosterChanged(number),
+      createRosterChangedError: (rosterNumber) => new RosterChanged(rosterNumber),
       ...run.exchange,
     })
     const nextMatrix = () => matrices[round++ % matrices.length]
@@ -198,7 +204,7 @@ function createWorkers(
     const createStepContext = (
       step: number,
       participation = run.participation?.(rank, step),
-      isIdle = participation?.own === false || isRestingAt(step),
+      isIdle = sitsOut(participation) || isRestingAt(step),
     ): StepContext => ({
       rank,
       size: run.workers,
@@ -224,11 +230,11 @@ function createWorkers(
         counter.countGossip(Object.keys(vectors).length * run.dimension, nextMatrix(), rank)
         return beginExchange(vectors, (arrays) => exchange.beginMix(arrays))
       },
-      average(vectors, numbers) {
+      average(vectors, algorithmScalars) {
         const scalars = Object.keys(vectors).length * run.dimension
         counter.countServerRound(scalars, scalars)
         return exchangeVectors(vectors, (arrays) =>
-          averageWithNumbers(arrays, numbers, (allArrays) =>
+          averageWithNumbers(arrays, algorithmScalars, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           ),
         )
@@ -241,9 +247,9 @@ function createWorkers(
         counter.countServerRound(countScalars(message), countScalars(mean))
         return mean
       },
-      async averageSideData(numbers) {
-        if (numbers)
-          await averageWithNumbers([], numbers, (allArrays) =>
+      async averageSideData(algorithmScalars) {
+        if (algorithmScalars)
+          await averageWithNumbers([], algorithmScalars, (allArrays) =>
             exchange.average(allArrays, participation?.ranks),
           )
         return 1

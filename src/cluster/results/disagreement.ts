@@ -52,7 +52,7 @@ export function computeMeanPairAngle(vectors: Float32Array[]): number | null {
   const mean = computeMeanVector(units)
   const cosine = Math.min(1, (units.length * dot(mean, mean) - 1) / (units.length - 1))
   // biome-ignore lint/plugin: nothing is decided by it, and it is rounded
-  return Math.round((Math.acos(cosine) * 18_000) / Math.PI) / 100
+  return Math.round((Math.acos(cosine) * (180 * 100)) / Math.PI) / 100
 }
 
 /** Returns each worker's model minus the mean of all. */

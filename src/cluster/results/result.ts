@@ -180,27 +180,31 @@ function summarizeTestSizes(
  * test images" and "250 test images each". Each is null if that is unknown.
  */
 export function describeTestSets(
-  tested: RunResult['tested'] | undefined,
+  testSizes: RunResult['tested'] | undefined,
   config: RunConfig,
 ): { averaged: string | null; own: string | null } {
-  const [averaged, fewest, most] = [tested?.averaged, tested?.fewest, tested?.most].map((count) =>
-    count?.toLocaleString('en-US'),
-  )
-  const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
-  const tester =
+  const [averagedCount, minLocalCount, maxLocalCount] = [
+    testSizes?.averaged,
+    testSizes?.fewest,
+    testSizes?.most,
+  ].map((count) => count?.toLocaleString('en-US'))
+  const examplesNoun = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${getDataNouns(config.dataset).examples}`
+  const personalTensorsOwner =
     getRunBehavior(config).firstTestsAveraged && getDataTraits(config).hasCommonTestSet
       ? 'worker 0'
       : 'whoever tests, which no single file has'
-  const isSplit = config.splitLocalTests && most !== averaged
-  const sampleAccuracy = tested?.averagedAccuracyOnSample
+  const isSplit = config.splitLocalTests && maxLocalCount !== averagedCount
+  const sampleAccuracy = testSizes?.averagedAccuracyOnSample
   let eachPhrase = isSplit ? 'each, which together are the same ones' : 'each'
   if (sampleAccuracy !== undefined)
     eachPhrase = `each, on which the averaged model reaches ${(100 * sampleAccuracy).toFixed(1)} %`
-  const personalNote = config.personal === 'none' ? '' : `, with the personal tensors of ${tester}`
-  const localCounts = fewest === most ? most : `${fewest} to ${most}`
+  const personalNote =
+    config.personal === 'none' ? '' : `, with the personal tensors of ${personalTensorsOwner}`
+  const localCounts =
+    minLocalCount === maxLocalCount ? maxLocalCount : `${minLocalCount} to ${maxLocalCount}`
   return {
-    averaged: averaged ? `${averaged} ${examples}${personalNote}` : null,
-    own: most ? `${localCounts} ${examples} ${eachPhrase}` : null,
+    averaged: averagedCount ? `${averagedCount} ${examplesNoun}${personalNote}` : null,
+    own: maxLocalCount ? `${localCounts} ${examplesNoun} ${eachPhrase}` : null,
   }
 }
 
@@ -237,7 +241,8 @@ export function listClassNotes(
 export const countServerBytes = (finishedEvents: readonly FinishedEvent[]): number | null =>
   finishedEvents.length === 0
     ? null
-    : 4 * sum(finishedEvents.map(({ serverScalars }) => serverScalars.up))
+    : Float32Array.BYTES_PER_ELEMENT *
+      sum(finishedEvents.map(({ serverScalars }) => serverScalars.up))
 
 /** One evaluation of the averaged model. */
 export const evaluationSchema = z.object({
@@ -283,7 +288,7 @@ export function groupEvaluationsByStep(reports: Iterable<WorkerEvaluation>): Wor
  * Builds the learning curve of the averaged model. Evaluations that did not test it are left out.
  * @param combineSeconds returns the time of an evaluation from those of its workers, whose clocks
  * differ: their mean in charts, and the latest in sweeps
- * @param maxPoints of a longer curve, only every second, third, ... point is kept, and the last
+ * @param maxPoints a longer curve is thinned out evenly; its last point is always kept
  */
 export function buildAveragedCurve(
   reports: Iterable<WorkerEvaluation>,
@@ -316,8 +321,9 @@ export function buildAveragedCurve(
 }
 
 /**
- * Replaces the bytes of a curve by those that the clients would have sent, which are the same in
- * every round. What the workers send depends on how many of them simulate the clients.
+ * For runs with simulated clients: replaces the bytes of a curve by those that the clients would
+ * have sent, which are the same in every round. The workers' own bytes only depend on how many of
+ * them simulate the clients.
  * @param bytes what all clients would have sent to a server after `steps` rounds
  */
 export const withClientBytes = (

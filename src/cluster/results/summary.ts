@@ -98,7 +98,7 @@ export interface RunSummary {
    * The same for the mean cross-entropy, of which the worst is the highest; absent in older files.
    */
   loss?: Scores | null
-  /** Each is there for its task only, and absent in older files. */
+  /** Each of these is present only for its kind of task, and absent in older files. */
   regression?: RunResult['regression']
   classification?: RunResult['classification']
   personalizedAccuracy?: RunResult['personalizedAccuracy']
@@ -112,8 +112,8 @@ export interface RunSummary {
    */
   clientAccuracy?: RunResult['clientAccuracy']
   /**
-   * Bytes that all clients together would have sent to a server, as float32, and as much came back;
-   * null without clients, absent in older files.
+   * The bytes that all simulated clients would have sent to a server, as float32. The server's
+   * answers are as large. Null without clients, and absent in older files.
    */
   clientBytes?: number | null
   /**
@@ -131,8 +131,9 @@ export interface RunSummary {
    */
   relativeCommunicationCost: number | null
   /**
-   * The same with a broadcast counted once for each worker, against 2 N D T, which the paper's text
-   * also allows. Absent where the above is null, and in older files.
+   * The relative cost if a broadcast counts once for each worker, divided by 2 N D T. The paper's
+   * text also allows this reading. Absent if `relativeCommunicationCost` is null, and in older
+   * files.
    */
   relativeUnicastCost?: number
   /**
@@ -141,8 +142,8 @@ export interface RunSummary {
    */
   epsilon: number | null
   /**
-   * With differential privacy: the budget that a model's file carries on, and whether the noise
-   * follows from the public seed.
+   * With differential privacy: the budget spent so far, which is also written to the model's file,
+   * and whether the noise follows from the public seed.
    */
   privacy?: Provenance['privacy']
   wallSeconds: number
@@ -155,7 +156,7 @@ export interface RunSummary {
 /** What a summary contains besides facts from the events. */
 export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'notes'> {
   config: RunConfig
-  /** True if this is a run in real tabs of which a simulation has done some steps. */
+  /** True for a run in real tabs that continues a simulation. */
   wasSimulated?: boolean
   /** Backend of each worker, by rank; null where it is unknown. */
   backends: readonly (BackendChoice | null)[]
@@ -243,14 +244,14 @@ export function summarizeRun(
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const result = computeRunResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
   const finished = eventsByRank.flatMap(
-    (workerValues) => workerValues.findLast((event) => event.type === 'finished') ?? [],
+    (workerEvents) => workerEvents.findLast((event) => event.type === 'finished') ?? [],
   )
   const budget = computePrivacyBudget(config, simulated || wasSimulated, events)
-  const isGossipOnly =
+  const isGossipWithRosterChanges =
     findPartnerKind(config) === 'neighbors' && events.some(({ type }) => type === 'view')
   const disagreement = listDisagreements(
     eventsByRank.flatMap(
-      (workerValues) => workerValues.findLast(({ type }) => type === 'sketch') ?? [],
+      (workerEvents) => workerEvents.findLast(({ type }) => type === 'sketch') ?? [],
     ),
   ).at(-1)
   const furthestStep = Math.max(0, ...workers.map((worker) => worker.steps))
@@ -283,8 +284,12 @@ export function summarizeRun(
     }),
     refused: summarizeRefusals(events),
     sentBytes,
-    // Gossip takes a global average when workers come or go, which does not give it a server.
-    ...computeRelativeCosts(hasClients(config) || isGossipOnly ? [] : finished, workerCount),
+    // Gossip has no server, so it gets no relative cost. It counts server traffic only for the
+    // global average after workers have come or gone.
+    ...computeRelativeCosts(
+      hasClients(config) || isGossipWithRosterChanges ? [] : finished,
+      workerCount,
+    ),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce(
@@ -330,11 +335,11 @@ function computeRelativeCosts(
   finished: FinishedEvent[],
   workers: number,
 ): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
-  const [first] = finished
-  if (!first || first.serverScalars.down === 0) return { relativeCommunicationCost: null }
+  const [firstEvent] = finished
+  if (!firstEvent || firstEvent.serverScalars.down === 0) return { relativeCommunicationCost: null }
   const uploadedScalars = sum(finished.map((event) => event.serverScalars.up))
   const computeCost = (broadcastCopies: number) =>
-    (uploadedScalars + broadcastCopies * first.serverScalars.down) /
-    ((workers + broadcastCopies) * first.parameters * first.steps)
+    (uploadedScalars + broadcastCopies * firstEvent.serverScalars.down) /
+    ((workers + broadcastCopies) * firstEvent.parameters * firstEvent.steps)
   return { relativeCommunicationCost: computeCost(1), relativeUnicastCost: computeCost(workers) }
 }

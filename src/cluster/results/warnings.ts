@@ -15,7 +15,10 @@ import {
   type RunConfig,
 } from '../../engine/index.ts'
 
-/** Each limit is far above what rounding causes. */
+/**
+ * For each invariant: the field of an evaluation with its error, the limit, and the warning. Each
+ * limit is far above what rounding causes.
+ */
 const invariants = [
   [
     'trackerError',
@@ -56,7 +59,9 @@ export function listEvaluationWarnings(
   const invariantWarnings = invariants.flatMap(([field, limit, text]) =>
     lastEvaluations.some((evaluation) => Number(evaluation[field]) > limit) ? [text] : [],
   )
-  if (2 * step < config.steps || findPartnerKind(config) === 'nobody') return invariantWarnings
+  // Only in the second half of a run, and with others to learn from, can a worker count as stuck.
+  const isFirstHalf = 2 * step < config.steps
+  if (isFirstHalf || findPartnerKind(config) === 'nobody') return invariantWarnings
 
   const stuckWorkers = lastEvaluations.filter((evaluation) => {
     if ((evaluation.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false

@@ -35,8 +35,8 @@ export interface Machine {
    */
   prepareDataset?(name: string): Promise<unknown>
   /**
-   * The access to data for workers in the calling thread. Absent if that thread has to stay free,
-   * so that even a single worker gets another one.
+   * How workers in the calling thread get their data. Absent if that thread must stay free; then
+   * even a single worker runs in another thread.
    */
   localDataAccess?: DataAccess
   /** Null if the size of the memory is not known. */
@@ -67,6 +67,7 @@ export interface Placement {
 }
 
 /**
+ * Chooses the backend and the threads of a simulation, and reserves the cores.
  * @param backend a backend that is open already
  * @throws LabError if the backend, the memory or the data set is not available here
  */
@@ -120,4 +121,5 @@ export async function placeSimulation(
 }
 
 const needsDatasetFiles = (config: RunConfig) =>
+  /** The built-in data set is generated, and has no files. */
   config.dataset !== 'shapes10' && getDataTraits(config).isLoadable

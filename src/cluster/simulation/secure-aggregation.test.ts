@@ -56,7 +56,7 @@ async function run(input: RunConfigInput, vanishes = false) {
         transport: network.transport(self),
         load: createDatasetLoader(),
         backend,
-        repeatable: true,
+        isSimulated: true,
         renewRoster: () => {},
         onEvent,
       }),

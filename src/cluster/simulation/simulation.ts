@@ -1,7 +1,10 @@
 /*
  * Simulates the workers of a run in one thread, without tabs or a network. They run the same code
- * as tabs, only their messages go through memory, so the results are the same. A simulation in
+ * as tabs, and only their messages go through memory, so the results are the same. A simulation in
  * several threads (threads/threaded-simulation.ts) has one of these in each thread.
+ *
+ * The *roster* is the numbered list of the workers. Renewing it makes all of them repair their
+ * common state, for example after a GPU was lost.
  */
 
 import {
@@ -36,7 +39,7 @@ import type {
 import { runToSummary, type SimulationResult } from './whole-run.ts'
 
 /**
- * If all workers' language models together have more parameters, only the first is sent to the UI.
+ * If the workers' models together have more parameters, only the first worker's is sent to the UI.
  */
 const MAX_SHOWN_PARAMETERS = 4_000_000
 
@@ -74,7 +77,7 @@ export function simulate({ signal, ...options }: SimulationOptions): Promise<Sim
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
   const simulation = new SingleThreadSimulation(options)
   try {
-    await withData({ ...options, together: options }, options.dataAccess ?? {}, (data) =>
+    await withData({ ...options, simulation: options }, options.dataAccess ?? {}, (data) =>
       simulation.prepare(data),
     )
     return simulation
@@ -130,7 +133,8 @@ class SingleThreadSimulation implements LocalSimulation {
     this.classCounts = mergeShardClassCounts(
       this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })),
     )
-    // A single worker may lack classes: that shows what it would gain from others.
+    // A single worker may lack classes, since such a run shows what it would gain from others. With
+    // several threads, the caller checks.
     if (this.ranks.length === config.workers && config.workers > 1)
       checkAllClassesPresent(config, this.classCounts)
   }
@@ -148,7 +152,7 @@ class SingleThreadSimulation implements LocalSimulation {
       roster: this.roster,
       from: savedState,
       transport: this.network.transport(selfId),
-      repeatable: true,
+      isSimulated: true,
       evaluatesAtStart: this.options.evaluatesAtStart,
       load: data.load,
       backend: links
@@ -268,7 +272,7 @@ export async function saveAllWorkers(
   return workers
 }
 
-/** Returns the backend, which may compute the gradients of this many workers at once. */
+/** Wraps a backend so that it may compute the gradients of this many workers at once. */
 function withBatchedWorkers(backend: Backend, workerCount: number): Backend {
   const { reopen } = backend
   return {
@@ -278,7 +282,7 @@ function withBatchedWorkers(backend: Backend, workerCount: number): Backend {
   }
 }
 
-/** Returns the backend, which adds the time of every gradient to a worker's simulated clock. */
+/** Wraps a backend so that it adds the time of every gradient to a worker's simulated clock. */
 function withSimulatedClock(backend: Backend, clock: SimulatedClock): Backend {
   const { reopen } = backend
   return {

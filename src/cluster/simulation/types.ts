@@ -43,6 +43,7 @@ export interface SimulationOptions extends Pick<DataRun, 'brought'> {
   onProgress?(stage: string, fraction: number): void
   /** Properties of the simulated links between the workers. By default no time is simulated. */
   links?: LinkModel
+  /** The states from which the workers continue. */
   saved?: SavedWorkers
   /** Also evaluate the untrained model, which changes nothing that is trained. */
   evaluatesAtStart?: boolean
@@ -79,6 +80,9 @@ export interface Simulation extends Training {
 export interface LocalSimulation extends Simulation {
   /** Also returns the step before which the workers will wait; Infinity for null. */
   runUntil(step: number | null): number
-  /** Gives all workers a new roster with the same members. `message` says why. */
+  /**
+   * Gives all workers a new *roster* (list of workers) with the same members, which makes them
+   * repair their common state. `message` says why.
+   */
   renewRoster(message: string): void
 }

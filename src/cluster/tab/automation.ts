@@ -1,3 +1,8 @@
+/*
+ * `window.lab`, through which scripts control a page of the lab (docs/guides/playwright.md). The
+ * command `lab run` uses it to train in browsers that it starts itself. All names here are public.
+ */
+
 import type {
   BackendChoice,
   ClientProgress,
@@ -18,7 +23,9 @@ export interface AutomationState {
       id: string
       name: string
       rank: number
+      /** Whether this member is this tab. */
       self: boolean
+      /** Whether this member coordinates the room. */
       host: boolean
       link: 'connecting' | 'open'
       backend: BackendChoice | null
@@ -36,7 +43,10 @@ export interface AutomationState {
     workers: number
     /** Gradient steps that the slowest of these workers has done. */
     step: number
-    /** How far the clients that this tab simulates have come in a round that takes long. */
+    /**
+     * In cross-device federated learning: how many of its simulated clients each worker has trained
+     * in a long round.
+     */
     clients: ClientProgress[]
   } | null
 }
@@ -59,24 +69,23 @@ export interface AutomationLink {
    */
   measured: ChannelMeasurement | null
   /**
-   * Bytes sent directly between the two workers within this browser, past the channel. Null if they
-   * never had such a link.
+   * Bytes that the two workers have exchanged within this browser, without the WebRTC channel. Null
+   * if they never had such a link.
    */
   direct: LinkCounts | null
 }
 
-/**
- * `window.lab`: the page for scripts, described in docs/guides/playwright.md. All answers are plain
- * JSON.
- */
+/** The object `window.lab`. All answers are plain JSON. */
 export interface LabAutomation {
   state(): AutomationState
   /**
-   * Asks the host to start a run, or starts `config.workers` simulated workers in this tab. Without
-   * `config`, the run has the settings of the page's form. With it, the form is ignored, and fields
-   * that are left out have the defaults of `config.version` (engine/settings/versions/versions.ts).
-   * Without a version, it also gets its model's recipe. Rejects with a message when the
-   * configuration is wrong or the run is refused.
+   * Asks the room's host to start a run. With `simulated`, starts `config.workers` simulated
+   * workers in this tab instead.
+   *
+   * Without `config`, the run has the settings of the page's form. With it, the form is ignored,
+   * and missing fields get the defaults of `config.version` (engine/settings/versions/versions.ts).
+   * A config without a version also gets its model's default hyperparameters. Rejects with a
+   * message when the config is wrong or the run is refused.
    */
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
   /**
@@ -84,24 +93,27 @@ export interface LabAutomation {
    * when all tabs of the room have theirs.
    */
   takeShard(shard: Record<string, string[]>): Promise<void>
-  /**
-   * For the checkpoints of `lab run`, as in RunCoordinator. A worker is packed; `restoreOwn` reads
-   * it from an address (cli/tabs/worker-state-transfer.ts).
-   */
+  /** Saves and restores workers for the checkpoints of `lab run`. "Own" means this tab's worker. */
   checkpoints: {
+    /** On the host: starts a run whose workers each wait for `restoreOwn` in their tab. */
     restore(config: RunConfig): void
     /**
-     * On the host: continues an interrupted run from its common checkpoint, under a new id. Null if
-     * this browser has none. Labs up to release 0.3.0 lack this function.
+     * On the host: continues an interrupted run from the checkpoint that its tabs have stored,
+     * under a new id. Null if this browser has none. Releases up to 0.3.0 lack this function.
      */
     continueRun?(runId: string): Promise<{ runId: string; step: number } | null>
+    /** Whether this tab trains the worker with this number. */
     hasWorker(worker: number): boolean
+    /** Returns one part of the worker's state, serialized. */
     saveOwn(part: number): Promise<Uint8Array<ArrayBuffer>[]>
+    /**
+     * Reads the worker's serialized state from this address (cli/tabs/worker-state-transfer.ts).
+     */
     restoreOwn(url: string, size: number): Promise<void>
   }
   /**
-   * For `lab run`, whose browser keeps nothing: adds results of autotuning by their keys, and
-   * resolves with all that are known.
+   * Adds results of GPU autotuning, and resolves with all results that the page has. `lab run`
+   * needs this, because its browser keeps nothing between runs.
    */
   tunings(known?: Record<string, unknown>): Promise<Record<string, unknown>>
   pause(): void

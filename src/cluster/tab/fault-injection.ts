@@ -16,19 +16,19 @@ export const noFaults: Faults = { slowMs: 0, lossRate: 0 }
 /**
  * Slows a backend down: each gradient first waits for `slowMs`, which may change during the run.
  */
-export function injectDelay(backend: Backend, faults: () => Faults): Backend {
+export function injectDelay(backend: Backend, getFaults: () => Faults): Backend {
   const { reopen } = backend
   return {
     ...backend,
-    reopen: reopen && (async () => injectDelay(await reopen(), faults)),
+    reopen: reopen && (async () => injectDelay(await reopen(), getFaults)),
     runner(model) {
       const runner = backend.runner(model)
       return {
         ...runner,
-        async gradient(at, batch, into) {
-          const { slowMs } = faults()
+        async gradient(parameters, batch, output) {
+          const { slowMs } = getFaults()
           if (slowMs > 0) await sleep(slowMs)
-          await runner.gradient(at, batch, into)
+          await runner.gradient(parameters, batch, output)
         },
       }
     },
@@ -47,7 +47,7 @@ const RETRANSMISSION_TIMEOUT_MS = 1_000
  */
 export function injectMessageLoss(
   transport: Transport,
-  faults: () => Faults,
+  getFaults: () => Faults,
   random: () => number = Math.random,
 ): Transport {
   /** Settles when the last message on a link has been sent. Links without a delay have no entry. */
@@ -56,18 +56,19 @@ export function injectMessageLoss(
     onMessage: (handler) => transport.onMessage(handler),
     waited: (messages) => transport.waited?.(messages),
     send(to, message) {
-      const { lossRate } = faults()
-      let losses = 0
-      while (lossRate > 0 && random() < lossRate) losses++
-      const before = lastDeliveries.get(to)
-      if (!before && losses === 0) return transport.send(to, message)
-      const delivered = Promise.all([before, sleep(losses * RETRANSMISSION_TIMEOUT_MS)]).then(
-        () => {
-          transport.send(to, message)
-          if (lastDeliveries.get(to) === delivered) lastDeliveries.delete(to)
-        },
-      )
-      lastDeliveries.set(to, delivered)
+      const { lossRate } = getFaults()
+      let lossCount = 0
+      while (lossRate > 0 && random() < lossRate) lossCount++
+      const previousDelivery = lastDeliveries.get(to)
+      if (!previousDelivery && lossCount === 0) return transport.send(to, message)
+      const delivery = Promise.all([
+        previousDelivery,
+        sleep(lossCount * RETRANSMISSION_TIMEOUT_MS),
+      ]).then(() => {
+        transport.send(to, message)
+        if (lastDeliveries.get(to) === delivery) lastDeliveries.delete(to)
+      })
+      lastDeliveries.set(to, delivery)
     },
   }
 }

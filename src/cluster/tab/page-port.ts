@@ -18,10 +18,10 @@ export class PagePort {
     this.postToPage(event, transfer)
   }
 
-  addMetric(run: string, event: MetricEvent): void {
-    if (this.batch?.run !== run) {
+  addMetric(runId: string, event: MetricEvent): void {
+    if (this.batch?.run !== runId) {
       this.flushMetrics()
-      this.batch = { run, events: [] }
+      this.batch = { run: runId, events: [] }
       setTimeout(() => this.flushMetrics(), METRICS_BATCH_MS)
     }
     this.batch.events.push(event)

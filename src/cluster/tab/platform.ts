@@ -8,20 +8,23 @@ import type { StateStore } from './worker-states.ts'
 
 /** What differs between a worker in a browser and one in Node. */
 export interface Platform {
-  /** Name and version, for sentences about the worker. */
+  /** The name and version of the browser or of Node, for messages to the user. */
   name: string
   chooseBackend: typeof chooseBackend
   /** Whether this device uses the backend `simd` even if a run prefers `int16`. */
   keepsSimd?: boolean
-  /** Where the results of autotuning outlive the worker. */
+  /** Keeps the results of GPU autotuning beyond the life of the worker. */
   tunings?: TuningStore
   hasThreads: boolean
   /** Null if the browser does not tell. */
   memory: MachineMemory | null
   createThreadStarter(datasetsUrl: string): StartThread
-  /** Where data sets and the backbone come from, if not from the address that a command names. */
-  ownFiles?: Pick<DataAccess, 'openDataset' | 'loadBackbone'>
-  /** The kinds of data that extras add. */
+  /**
+   * Reads data sets and the pretrained backbone without a server. If absent, they are fetched from
+   * the `datasetsUrl`.
+   */
+  localFiles?: Pick<DataAccess, 'openDataset' | 'loadBackbone'>
+  /** The kinds of data that optional features add. */
   sources: readonly DataSource[]
   /** number of cores of the machine */
   cores: number
@@ -34,11 +37,14 @@ export interface Platform {
   countFairShareOfCores(): Promise<number>
   /** Opens a place where the states of workers survive a crash. Rejects if there is none. */
   openStateStore(): Promise<StateStore>
-  /** Absent where runs have no common checkpoints. */
+  /**
+   * Stores one worker's part of a checkpoint of a run in several tabs. Absent if that is not
+   * possible.
+   */
   storeCheckpointPart?: StoreCheckpointPart
   /**
-   * Opens the place where simulated runs survive the page; absent where none are simulated. Rejects
-   * if nothing can be stored.
+   * Opens the store in which simulated runs survive a reload. Absent if this platform simulates
+   * none. Rejects if nothing can be stored.
    */
   openCheckpointStore?(): Promise<CheckpointFileStore>
 }

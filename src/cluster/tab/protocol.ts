@@ -1,3 +1,10 @@
+/*
+ * The messages between a page and its training thread. The thread trains either this tab's worker
+ * in a run with other tabs (`prepare`), or all workers of a simulation (`simulate`). Everywhere,
+ * `run` is the run's id. A *roster* is the numbered list of the workers that train now, and a
+ * *frame* is a message between two workers.
+ */
+
 import type {
   BackendChoice,
   Examples,
@@ -26,16 +33,17 @@ export type WorkerCommand =
       self: PeerId
       worker: number
       /**
-       * The run is under way: the roster contains only this worker, which starts to train with the
-       * next one.
+       * The worker joins a run under way. `roster` then contains only this worker, which starts to
+       * train when it gets the next roster.
        */
       joins: boolean
       /**
-       * The run continues from saved workers. The state of this one arrives later, unless it joins.
+       * The run continues from saved states. Unless this worker `joins`, its state follows in
+       * `restore`.
        */
       restored: boolean
-      /** The answer says how long a gradient step takes. */
-      measures?: boolean
+      /** Whether `ready` must say how long a gradient step takes. */
+      measuresSpeed?: boolean
       evaluatesAtStart?: boolean
       sentBefore?: TrainerOptions['sentBefore']
       /** The number of the run's workers on this computer, including this one. */
@@ -47,8 +55,8 @@ export type WorkerCommand =
       brought?: Examples
     }
   /**
-   * The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are
-   * transferred.
+   * The saved state for a worker that was prepared with `restored`. With `isMoved`, its vectors are
+   * transferred instead of copied.
    */
   | { type: 'restore'; worker: WorkerState; isMoved?: boolean }
   /** Prepare all config.workers workers of a simulated run, which send no frames to other tabs. */
@@ -59,6 +67,7 @@ export type WorkerCommand =
       datasetsUrl: string
       /** States to continue from, or the step after which the computer has stored them. */
       saved?: SimulatedWorkerState[] | number
+      /** The user's own examples, for each worker. */
       brought?: Examples[]
       /** Store the run now and then while it trains. */
       storing?: boolean
@@ -75,21 +84,21 @@ export type WorkerCommand =
    */
   | { type: 'runUntil'; step: number | null }
   /**
-   * Answer `saved` with the workers that are here. A simulated run first goes on to the step where
-   * all of them wait because of `runUntil`.
+   * Answer `saved` with the states of this thread's workers. A simulation first trains on to the
+   * step of `runUntil`.
    */
   | {
       type: 'save'
-      /** of a tab's own worker, as in `Trainer.save` */
+      /** Saves only this part of a large state, as in `Trainer.save`. Not for simulations. */
       part?: number
     }
-  /** Store this worker's state after so many steps, for a common checkpoint. */
+  /** Store this worker's state after this many steps, as all other workers of the run do. */
   | { type: 'checkpoint'; step: number }
   | { type: 'stop' }
   /** Slow this worker down or lose its messages, from now on and in every run of the room. */
   | { type: 'faults'; faults: Faults }
   /** Use at most this many CPU cores, from the next run on. */
-  | { type: 'cores'; most: number }
+  | { type: 'cores'; maxCount: number }
 
 /** Events from the training worker to its page. */
 export type WorkerEvent =
@@ -114,7 +123,7 @@ export type WorkerEvent =
   | { type: 'saved'; run: string; workers: SimulatedWorkerState[] | null }
   /** The computer has stored all workers of the run as they were after this step. */
   | { type: 'stored'; run: string; step: number }
-  /** The run could not be stored, which is said once. Training goes on. */
+  /** The run could not be stored. This is sent only once, and training goes on. */
   | { type: 'unstored'; run: string; message: string }
   /**
    * This worker's device was lost and has been replaced. The members need a new roster to repair
@@ -125,8 +134,8 @@ export type WorkerEvent =
   | { type: 'stalled'; run: string; stall: Stall | null }
   | { type: 'failed'; run: string; message: string }
   /**
-   * Links to the other workers of the run in this browser, and all bytes that ever went past
-   * WebRTC. Sent every second, and before a run is over.
+   * The links to workers in other tabs of this browser, which bypass WebRTC, with their byte
+   * counts. Sent every second, and before a run is over.
    */
   | { type: 'directLinks'; links: DirectLink[] }
   /** Sent every 1,000 ms, also while the page is hidden, to drive the page's regular work. */

@@ -1,6 +1,8 @@
 /*
- * This tab's worker in a run of the room. Its frames go through the page, which has the WebRTC
- * channels, or over a direct link to the training thread of another tab in the same browser.
+ * This tab's worker in a run with other tabs. Its *frames*, the messages between workers, go
+ * through the page, which has the WebRTC channels. Or they go over a *direct link* to the training
+ * thread of another tab in the same browser, which a shared worker (the *switchboard*) sets up. A
+ * *roster* lists the workers that train now.
  */
 
 import {
@@ -28,7 +30,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   private worker: RunWorker | null = null
   private directLinks: DirectLinks | null = null
   private frameHandler: ((from: PeerId, frame: ArrayBuffer) => void) | null = null
-  private checkpoint: WorkerState | null = null
+  private restoredState: WorkerState | null = null
   private endWaitForCheckpoint: (() => void) | null = null
 
   private stepToStore: number | null = null
@@ -42,12 +44,19 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     this.frameHandler?.(from, frame)
   }
 
-  /** The state may arrive before or after the preparation needs it. Only the first one counts. */
+  /**
+   * Takes the saved state from which this worker continues. It may arrive before or after the
+   * preparation needs it. Only the first one counts.
+   */
   receiveCheckpoint(state: WorkerState): void {
-    this.checkpoint ??= state
+    this.restoredState ??= state
     this.endWaitForCheckpoint?.()
   }
 
+  /**
+   * Asks for this worker's state to be stored after this step, as its part of a checkpoint of all
+   * workers.
+   */
   storeStateAt(step: number): void {
     this.stepToStore = step
   }
@@ -70,7 +79,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     if (!wasOnlyStopped) super.reportFailure(error)
   }
 
-  protected async selectBackend(forced?: Backend): Promise<SelectedBackend> {
+  protected async selectBackend(forcedBackend?: Backend): Promise<SelectedBackend> {
     const { config, localTabs, datasetsUrl } = this.command
     const { platform, maxThreads, backends } = this.resources
     const computer = {
@@ -80,19 +89,19 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     }
     const workers = { kind: 'tabs', count: localTabs } as const
     const backend =
-      forced ?? (await openBackendFor(config, workers, computer, this.createCommonOptions()))
+      forcedBackend ?? (await openBackendFor(config, workers, computer, this.createCommonOptions()))
     return { choice: backend.choice, prepareTraining: () => this.prepareTraining(backend) }
   }
 
   private async prepareTraining(backend: Backend): Promise<JobTraining> {
     const { resources } = this
-    const { config, measures, datasetsUrl } = this.command
+    const { config, measuresSpeed, datasetsUrl } = this.command
     const transport = this.openTransport()
-    const stepMs = measures ? await this.measureStepMs(backend) : undefined
+    const stepMs = measuresSpeed ? await this.measureStepMs(backend) : undefined
     const worker = await this.createWorker(backend, transport, await this.findStartingPoint())
     this.worker = worker
     // The checkpoint's vectors are on the device now, and would stay in memory for the whole run.
-    if (this.checkpoint) this.checkpoint.algorithm = { vectors: {}, values: {} }
+    if (this.restoredState) this.restoredState.algorithm = { vectors: {}, values: {} }
     if (config.links === 'direct') await this.directLinks?.ready
 
     const ownCore = await resources.platform.takeCores(1)
@@ -113,23 +122,23 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private async findStartingPoint(): Promise<StartingPoint> {
-    const { run, worker, joins, restored: beginsFromCheckpoint } = this.command
-    if (!joins) return beginsFromCheckpoint ? { from: await this.waitForCheckpoint() } : {}
+    const { run: runId, worker, joins: joinsLate, restored: beginsFromCheckpoint } = this.command
+    if (!joinsLate) return beginsFromCheckpoint ? { from: await this.waitForCheckpoint() } : {}
     // After a reload or a crash, the browser has the state that this worker stored last.
-    const storedState = await this.resources.storedStates.find(run, worker)
+    const storedState = await this.resources.storedStates.find(runId, worker)
     if (storedState) return { from: storedState, joinsAs: 'returned' }
     return { joinsAs: 'new', startIsUnknown: beginsFromCheckpoint }
   }
 
   private async waitForCheckpoint(): Promise<WorkerState> {
     this.stopSignal.throwIfAborted()
-    while (!this.checkpoint) {
+    while (!this.restoredState) {
       await new Promise<void>((resolve) => {
         this.endWaitForCheckpoint = resolve
       })
       this.stopSignal.throwIfAborted()
     }
-    return this.checkpoint
+    return this.restoredState
   }
 
   private createWorker(
@@ -138,7 +147,7 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     startingPoint: StartingPoint,
   ): Promise<RunWorker> {
     const { page, resources } = this
-    const { run, self, roster, worker, datasetsUrl, brought: localExamples } = this.command
+    const { run: runId, self, roster, worker, datasetsUrl, brought: localExamples } = this.command
     const commonOptions = this.createCommonOptions()
     const getFaults = () => resources.injectedFaults
     const options: Omit<RunWorkerOptions, 'load'> = {
@@ -155,13 +164,14 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
       evaluatesAtStart: this.command.evaluatesAtStart,
       onRoundEnd: async (save) => {
         await this.storeCheckpointIfDue()
-        await resources.storedStates.saveIfDue(run, worker, save)
+        await resources.storedStates.saveIfDue(runId, worker, save)
       },
-      renewRoster: (message) => page.post({ type: 'renewRoster', run, message }),
-      onStalled: (stall) => page.post({ type: 'stalled', run, stall }),
+      renewRoster: (message) => page.post({ type: 'renewRoster', run: runId, message }),
+      onStalled: (stall) => page.post({ type: 'stalled', run: runId, stall }),
       onFailure: (error) => this.reportFailure(error),
     }
-    // User data is listed by worker, and this tab has only its own.
+    // The loader expects the user's examples of every worker, by number. This tab has only its own,
+    // so the others are null.
     const examplesByWorker = localExamples && [
       ...Array.from({ length: worker }, () => null),
       localExamples,
@@ -173,12 +183,12 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
   }
 
   private openTransport(): Transport {
-    const { run, config, self, switchboard } = this.command
+    const { run: runId, config, self, switchboard } = this.command
     if (switchboard && !this.directLinks) {
       const ledger = this.resources.directBytes
       this.directLinks = new DirectLinks({
         switchboard,
-        run,
+        run: runId,
         self,
         ledger,
         onMessage: (from, frame) => this.receiveFrame(from, frame),
@@ -216,38 +226,43 @@ export class RoomJob extends TrainingJob<Extract<WorkerCommand, { type: 'prepare
     // If the GPU is lost, the next step notices that, and recovers.
     const state = await this.worker.save().catch(logIgnored('storage', 'saving a worker', null))
     if (!state) return
-    const { run, config, worker } = this.command
-    storeCheckpointPart({ run, worker, workerCount: config.workers, state }).then(
+    const { run: runId, config, worker } = this.command
+    storeCheckpointPart({ run: runId, worker, workerCount: config.workers, state }).then(
+      /** `isWhole`: the parts of all workers are stored now. */
       ({ isWhole }) => {
-        if (isWhole) this.page.post({ type: 'stored', run, step: state.steps })
+        if (isWhole) this.page.post({ type: 'stored', run: runId, step: state.steps })
       },
       (error) => {
         if (!this.hasReportedStorageFailure)
-          this.page.post({ type: 'unstored', run, message: getErrorMessage(error) })
+          this.page.post({ type: 'unstored', run: runId, message: getErrorMessage(error) })
         this.hasReportedStorageFailure = true
       },
     )
   }
 
   private onMetric(event: MetricEvent): void {
-    const { run, worker } = this.command
+    const { run: runId, worker } = this.command
     if (event.type === 'finished') {
-      void this.resources.storedStates.forget(run, worker)
+      void this.resources.storedStates.forget(runId, worker)
       this.resources.reportDirectLinks(this.directPeers)
     }
-    this.page.addMetric(run, event)
+    this.page.addMetric(runId, event)
   }
 
   /** Sends images, predictions or weights for this tab's own dashboard. */
   private sendInsight(insight: Insight): void {
-    const { run } = this.command
-    if (insight.type !== 'models') return this.page.post({ type: 'insight', run, insight })
+    const { run: runId } = this.command
+    if (insight.type !== 'models') return this.page.post({ type: 'insight', run: runId, insight })
     // Structured cloning would copy the weights twice, so they are copied once and transferred.
-    const own = insight.own.slice()
-    const averaged = insight.averaged.slice()
-    this.page.post({ type: 'insight', run, insight: { ...insight, own, averaged } }, [
-      own.buffer,
-      averaged.buffer,
-    ])
+    const localWeights = insight.own.slice()
+    const averagedWeights = insight.averaged.slice()
+    this.page.post(
+      {
+        type: 'insight',
+        run: runId,
+        insight: { ...insight, own: localWeights, averaged: averagedWeights },
+      },
+      [localWeights.buffer, averagedWeights.buffer],
+    )
   }
 }

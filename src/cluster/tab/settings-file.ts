@@ -2,8 +2,8 @@ import { decodeText, parseJsonText, TextError } from '../../engine/index.ts'
 import { LAB_SETTINGS_FILE, LOCAL_STUN_HEADER, parseLabSettings } from '../../p2p/index.ts'
 
 /**
- * Reads a web server's answer to the request for tabswarm.json, which people write with any editor.
- * Settings are empty if the server has no such file.
+ * Reads the response to the request for tabswarm.json, the settings of a deployment. The settings
+ * are empty if the server has no such file.
  */
 export async function readSettingsResponse(
   response: Response,
@@ -14,6 +14,7 @@ export async function readSettingsResponse(
   const bytes = new Uint8Array(await response.arrayBuffer())
   try {
     const { settings, problem } = parseLabSettings(parseJsonText(decodeText(bytes)))
+    // The lab's own server names its STUN server in a header.
     const localStun = response.headers.get(LOCAL_STUN_HEADER)
     if (localStun) settings.ice = [...(settings.ice ?? []), localStun]
     return { settings, problem }

@@ -13,12 +13,12 @@ import {
 import { type JobTraining, type SelectedBackend, TrainingJob } from './training-job.ts'
 
 export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 'simulate' }>> {
-  protected async selectBackend(forced?: Backend): Promise<SelectedBackend> {
+  protected async selectBackend(forcedBackend?: Backend): Promise<SelectedBackend> {
     // A placement is a backend together with the cores that are reserved for it.
     const placement = await placeSimulation(
       this.createCommonOptions(),
       this.describeMachine(),
-      forced,
+      forcedBackend,
     )
     const prepareTraining = () =>
       this.prepareSimulation(placement).catch((error) => {
@@ -36,7 +36,7 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
       maxThreads,
       memory: platform.memory,
       takeCores: platform.takeCores,
-      prepareDataset: platform.ownFiles?.openDataset,
+      prepareDataset: platform.localFiles?.openDataset,
       startThread: (onBroken) => platform.createThreadStarter(datasetsUrl)(onBroken),
       localDataAccess: this.resources.createDataAccess(datasetsUrl),
     }
@@ -44,30 +44,38 @@ export class SimulationJob extends TrainingJob<Extract<WorkerCommand, { type: 's
 
   private async prepareSimulation(placement: Placement): Promise<JobTraining> {
     const { page } = this
-    const { run, config, saved: statesOrStep, brought, evaluatesAtStart } = this.command
+    const {
+      run: runId,
+      config,
+      saved: statesOrStep,
+      brought: localExamples,
+      evaluatesAtStart,
+    } = this.command
     const options = this.createCommonOptions()
     const store = await this.openCheckpointStore()
-    const saved =
+    const savedStates =
       typeof statesOrStep === 'number'
-        ? await readStoredWorkers(store, run, statesOrStep)
+        ? await readStoredWorkers(store, runId, statesOrStep)
         : statesOrStep
 
     let checkpointing: StoredSimulation | null = null
     const onPaused = (step: number) => {
+      // Storing a checkpoint pauses the workers briefly. The page hears only of pauses that it has
+      // asked for.
       const isOnlyForCheckpoint = checkpointing !== null && !checkpointing.isPaused
       if (!isOnlyForCheckpoint) options.onPaused(step)
     }
     const simulation = await placement.create({
       ...options,
       onPaused,
-      saved,
-      brought,
+      saved: savedStates,
+      brought: localExamples,
       evaluatesAtStart,
     })
     if (store)
-      checkpointing = new StoredSimulation(simulation, { run, config }, store, {
-        onStored: (step) => page.post({ type: 'stored', run, step }),
-        onRefused: (message) => page.post({ type: 'unstored', run, message }),
+      checkpointing = new StoredSimulation(simulation, { run: runId, config }, store, {
+        onStored: (step) => page.post({ type: 'stored', run: runId, step }),
+        onRefused: (message) => page.post({ type: 'unstored', run: runId, message }),
       })
 
     const controls = checkpointing ?? simulation

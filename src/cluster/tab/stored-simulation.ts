@@ -1,7 +1,6 @@
 /*
- * A simulated run in a page ends with the page, so it is stored now and then while it trains, as
- * `lab simulate` does. The format is that of a checkpoint, without metrics: the page keeps those
- * itself.
+ * A simulated run would be lost when its page closes, so it is stored now and then while it trains.
+ * The format is that of a checkpoint, but without metrics, which the page stores itself.
  */
 
 import { getErrorMessage, logIgnored, type RunConfig } from '../../engine/index.ts'
@@ -10,8 +9,11 @@ import type { CheckpointStore } from '../checkpoint/checkpoint-store.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/types.ts'
 
-/** Most bytes that are stored of one run. While it is written, the save before is there as well. */
-const MAX_BYTES = 600_000_000
+/**
+ * While a checkpoint is written, the previous one still exists, so the store briefly needs twice
+ * this.
+ */
+const MAX_BYTES_PER_RUN = 600_000_000
 
 /** A simulation writes each checkpoint as one file. */
 export interface CheckpointFileStore extends CheckpointStore {
@@ -35,22 +37,22 @@ interface Listener {
 /** Returns the workers of a stored run, which are read one by one. @throws CheckpointError */
 export async function readStoredWorkers(
   store: CheckpointStore | null,
-  run: string,
+  runId: string,
   step: number,
 ): Promise<SavedWorkers> {
-  const workers = await store?.load(run, step)
+  const workers = await store?.load(runId, step)
   if (!workers) throw new Error('What was stored of this run is gone, so it cannot continue.')
   return workers
 }
 
 /** A simulation whose checkpoints go to a page's store. */
 export class StoredSimulation extends Checkpointing {
-  private hasEnded = false
-  private hasRefused = false
+  private isSavingDisabled = false
+  private hasReportedRefusal = false
 
   constructor(
     simulation: Simulation,
-    private readonly about: { run: string; config: RunConfig },
+    private readonly runInfo: { run: string; config: RunConfig },
     private readonly checkpoints: CheckpointFileStore,
     private readonly listener: Listener,
   ) {
@@ -58,48 +60,50 @@ export class StoredSimulation extends Checkpointing {
   }
 
   /**
-   * Stopping gives the run up. After a failure, its checkpoints stay. After its end, they stay
-   * until the page has stored the results.
+   * Trains, and deletes the checkpoints if the user stops the run. They are kept after a failure,
+   * so that the run can continue. They are also kept after the end, until the page has stored the
+   * results.
    */
   override async run(): Promise<boolean> {
     const hasFinished = await super.run()
     if (!hasFinished)
       await this.checkpoints
-        .delete(this.about.run)
+        .delete(this.runInfo.run)
         .catch(logIgnored('storage', 'deleting checkpoints'))
     return hasFinished
   }
 
   override disableSaving(): void {
-    this.hasEnded = true
+    this.isSavingDisabled = true
     super.disableSaving()
   }
 
-  private async store(all: AsyncIterator<SimulatedWorkerState>): Promise<void> {
-    const first = await all.next()
-    if (first.done) return
-    const { run, config } = this.about
-    const { steps: step } = first.value
-    const bytes = config.workers * estimateBytes(first.value)
-    if (bytes > MAX_BYTES) {
-      this.refuse(
-        `its ${config.workers} workers take ${formatMegabytes(bytes)}, and the page stores at most ${formatMegabytes(MAX_BYTES)} of a run`,
+  private async store(stateIterator: AsyncIterator<SimulatedWorkerState>): Promise<void> {
+    const firstWorker = await stateIterator.next()
+    if (firstWorker.done) return
+    const { run, config } = this.runInfo
+    const { steps: step } = firstWorker.value
+    const bytes = config.workers * estimateBytes(firstWorker.value)
+    if (bytes > MAX_BYTES_PER_RUN) {
+      this.reportRefusal(
+        `its ${config.workers} workers take ${formatMegabytes(bytes)}, and the page stores at most ${formatMegabytes(MAX_BYTES_PER_RUN)} of a run`,
       )
       return this.disableSaving()
     }
-    const next = () =>
-      all.next().catch((error) => {
-        // Workers can be read to their end until the run is over. That is no problem of the
-        // storage.
+    const readNextState = () =>
+      stateIterator.next().catch((error) => {
+        // Reading a state fails once the run is over. That is no fault of the storage, so it is not
+        // reported.
         this.disableSaving()
         throw error
       })
-    // Reading one worker ahead lets training go on while the last one is written.
+    // Training waits until all states are read. Reading one ahead lets it go on while the last
+    // state is written.
     const workers = (async function* () {
-      for (let worker: IteratorResult<SimulatedWorkerState> = first; !worker.done; ) {
-        const following = await next()
+      for (let worker: IteratorResult<SimulatedWorkerState> = firstWorker; !worker.done; ) {
+        const nextWorker = await readNextState()
         yield worker.value
-        worker = following
+        worker = nextWorker
       }
     })()
     try {
@@ -107,15 +111,15 @@ export class StoredSimulation extends Checkpointing {
         { run, step, bytes },
         streamCheckpoint({ run, simulated: true, config, workers, events: [], metrics: 0 }),
       )
-      if (!this.hasEnded) this.listener.onStored(step)
+      if (!this.isSavingDisabled) this.listener.onStored(step)
     } catch (error) {
-      this.refuse(getErrorMessage(error))
+      this.reportRefusal(getErrorMessage(error))
     }
   }
 
-  private refuse(why: string): void {
-    if (!this.hasEnded && !this.hasRefused) this.listener.onRefused(why)
-    this.hasRefused = true
+  private reportRefusal(reason: string): void {
+    if (!this.isSavingDisabled && !this.hasReportedRefusal) this.listener.onRefused(reason)
+    this.hasReportedRefusal = true
   }
 }
 

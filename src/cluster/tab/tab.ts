@@ -1,6 +1,10 @@
 /*
- * A tab without its screen: it connects the room, the room's runs and this tab's training worker
- * with each other. Programs without a browser use it too.
+ * A tab without its screen. It connects the *room* (the group of tabs that train together), the
+ * coordinator of the room's runs, and this tab's training thread. Programs without a browser use it
+ * too.
+ *
+ * A *frame* is a message between two workers. *Control bytes* are all traffic other than training
+ * vectors and their headers.
  */
 
 import {
@@ -25,7 +29,7 @@ import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import type { RoomExtra } from './room-extra.ts'
 import { listTransferables } from './worker-states.ts'
 
-const FLUSH_MS = 250
+const COORDINATOR_TICK_MS = 250
 
 export interface TrainingPort {
   post(command: WorkerCommand, transfer?: Transferable[]): void
@@ -40,7 +44,7 @@ export interface TrainingPort {
 /** Bytes exchanged with another tab by all routes. */
 export interface TabLink extends RoomLink {
   /** The other tab is in the same browser and trains in the same run. */
-  near: boolean
+  isInSameBrowser: boolean
 }
 
 export class Tab {
@@ -50,7 +54,7 @@ export class Tab {
   private controlBytesAtStart = 0
   /** As last reported by the training worker. */
   directLinks: DirectLink[] = []
-  private flushedAtMs = 0
+  private lastTickMs = 0
   private shard: Examples | undefined
   private getLocalExamples?: (config: RunConfig) => Examples | undefined
 
@@ -63,13 +67,13 @@ export class Tab {
     this.room = new Room(options)
     this.coordinator = new RunCoordinator(
       this.room,
-      (order) => this.postOrder(order),
+      (command) => this.postOrder(command),
       options.storage,
       extras,
     )
-    const isOnServerMachine =
+    const isOnServerComputer =
       datasetsUrl === '' || LOOPBACK_HOST_PATTERN.test(new URL(datasetsUrl).hostname)
-    if (isOnServerMachine) this.coordinator.updateAbout({ isLocal: true })
+    if (isOnServerComputer) this.coordinator.updateAbout({ isLocal: true })
     this.room.setReceiver('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),
@@ -84,18 +88,18 @@ export class Tab {
   }
 
   /**
-   * Passes an order of the coordinator to the training thread, and adds what only the tab knows.
+   * Passes a command of the coordinator to the training thread, and adds what only the tab knows.
    */
-  private postOrder(order: WorkerOrder): void {
+  private postOrder(command: WorkerOrder): void {
     const { post, datasetsUrl, openSwitchboard } = this.thread
-    switch (order.type) {
+    switch (command.type) {
       case 'prepare': {
         const switchboard = openSwitchboard?.() ?? null
         const localExamples =
-          findUserData(order.config) && (this.shard ?? this.getLocalExamples?.(order.config))
+          findUserData(command.config) && (this.shard ?? this.getLocalExamples?.(command.config))
         return post(
           {
-            ...order,
+            ...command,
             datasetsUrl,
             switchboard,
             localTabs: this.coordinator.countLocalWorkers(),
@@ -105,12 +109,12 @@ export class Tab {
         )
       }
       case 'restore':
-        return post(order, order.isMoved ? listTransferables(order.worker) : [])
+        return post(command, command.isMoved ? listTransferables(command.worker) : [])
       case 'go':
         this.controlBytesAtStart = this.countControlBytes()
-        return post(order)
+        return post(command)
       default:
-        return post(order)
+        return post(command)
     }
   }
 
@@ -120,7 +124,8 @@ export class Tab {
   }
 
   /**
-   * Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab.
+   * Takes a shard that a script has prepared, in place of the examples that a user would add to
+   * this tab.
    */
   takeShard(shard: Examples): void {
     this.shard = shard
@@ -128,7 +133,7 @@ export class Tab {
   }
 
   /** Whether a script has given every tab its shard. */
-  get haveShards(): boolean {
+  get doAllTabsHaveShards(): boolean {
     return (
       this.shard !== undefined &&
       [...this.coordinator.getState().tabs.values()].every(({ hasShard }) => hasShard)
@@ -138,12 +143,12 @@ export class Tab {
   links(): TabLink[] {
     return this.room.listLinks().map(({ peer, counts }) => {
       const direct = this.directLinks.find((link) => link.peer === peer)
-      if (!direct) return { peer, counts, near: false }
+      if (!direct) return { peer, counts, isInSameBrowser: false }
       addBytes(counts.sent, direct.counts.sent)
       addBytes(counts.received, direct.counts.received)
       addPayload(counts.sentByKind, direct.counts.sentByKind)
       addPayload(counts.receivedByKind, direct.counts.receivedByKind)
-      return { peer, counts, near: direct.near }
+      return { peer, counts, isInSameBrowser: direct.isInCurrentRun }
     })
   }
 
@@ -162,7 +167,7 @@ export class Tab {
       case 'metrics':
         this.coordinator.onWorkerEvent({
           ...event,
-          events: event.events.map((one) => this.addControlBytes(one)),
+          events: event.events.map((metricEvent) => this.addControlBytes(metricEvent)),
         })
         break
       case 'stored':
@@ -172,8 +177,10 @@ export class Tab {
       default:
         this.coordinator.onWorkerEvent(event)
     }
-    if (performance.now() - this.flushedAtMs < FLUSH_MS) return
-    this.flushedAtMs = performance.now()
+    // The thread's events drive the coordinator's regular work, because timers are slow in a hidden
+    // tab.
+    if (performance.now() - this.lastTickMs < COORDINATOR_TICK_MS) return
+    this.lastTickMs = performance.now()
     this.coordinator.tick()
   }
 
@@ -183,7 +190,8 @@ export class Tab {
    */
   private addControlBytes(event: MetricEvent): MetricEvent {
     if (event.type !== 'finished') return event
-    // The count of a link is lost with it. The exchange's own count may then be larger.
+    // A link's count is lost when the link closes. The worker's own count may then be the larger
+    // one.
     const control = Math.max(
       event.sentBytes.control,
       this.countControlBytes() - this.controlBytesAtStart,

@@ -18,7 +18,10 @@ const MAX_DATA_THREADS_WITH_LITTLE_MEMORY = 2
 export class ThreadResources {
   readonly backends: BackendSelector
   readonly storedStates: WorkerStates
-  /** The bytes that all runs have exchanged with tabs of the same browser, past WebRTC. */
+  /**
+   * The bytes that all runs have exchanged over *direct links*, which connect tabs of the same
+   * browser without WebRTC.
+   */
   readonly directBytes = new Ledger()
   injectedFaults = noFaults
   maxCores = 1
@@ -65,13 +68,16 @@ export class ThreadResources {
 
   createDataAccess(datasetsUrl: string): DataAccess {
     const { platform } = this
-    // Only devices with little memory say how much they have.
-    const limit = platform.memory ? MAX_DATA_THREADS_WITH_LITTLE_MEMORY : Number.POSITIVE_INFINITY
+    // Browsers report the memory only on devices that have little of it.
+    const maxDataThreads = platform.memory
+      ? MAX_DATA_THREADS_WITH_LITTLE_MEMORY
+      : Number.POSITIVE_INFINITY
     const threads = {
-      take: (wanted: number) => platform.takeCores(Math.min(wanted, this.maxThreads, limit)),
+      take: (wantedCount: number) =>
+        platform.takeCores(Math.min(wantedCount, this.maxThreads, maxDataThreads)),
       start: platform.createThreadStarter(datasetsUrl),
     }
-    const files = platform.ownFiles ?? createServerDataAccess(datasetsUrl)
+    const files = platform.localFiles ?? createServerDataAccess(datasetsUrl)
     return { ...files, sources: platform.sources, threads }
   }
 
@@ -82,7 +88,7 @@ export class ThreadResources {
     const links = [...peers].map((peer) => ({
       peer,
       counts: this.directBytes.link(peer),
-      near: linkedPeers.includes(peer),
+      isInCurrentRun: linkedPeers.includes(peer),
     }))
     this.page.post({ type: 'directLinks', links })
   }

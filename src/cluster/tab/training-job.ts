@@ -1,6 +1,7 @@
 /*
  * One run in the training thread, from the command to prepare it until the next run replaces it.
- * room-job.ts and simulation-job.ts add what differs between the two kinds of run.
+ * room-job.ts adds what a run with other tabs needs, and simulation-job.ts what a simulation needs.
+ * Everywhere, `run` in a command or event is the run's id.
  */
 
 import {
@@ -49,8 +50,8 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
     protected readonly resources: ThreadResources,
   ) {}
 
-  /** @param forced the backend to use instead of the one that the settings choose */
-  protected abstract selectBackend(forced?: Backend): Promise<SelectedBackend>
+  /** @param forcedBackend the backend to use instead of the one that the settings choose */
+  protected abstract selectBackend(forcedBackend?: Backend): Promise<SelectedBackend>
 
   /** Tells the page `ready` or `failed`. */
   async prepare(): Promise<void> {
@@ -83,11 +84,11 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       // meanwhile.
       const isAutomaticGpu = config.backend === 'auto' && preferred.choice.name === 'wgsl'
       if (!isAutomaticGpu || !(error instanceof LabError) || error.kind !== 'backend') throw error
-      const cpu = await this.resources.backends.fallBackToCpu(
+      const cpuBackend = await this.resources.backends.fallBackToCpu(
         config,
         `the GPU is of no use: ${error.message}`,
       )
-      const fallback = await this.selectBackend(cpu)
+      const fallback = await this.selectBackend(cpuBackend)
       return { choice: fallback.choice, training: await fallback.prepareTraining() }
     }
   }
@@ -111,7 +112,8 @@ export abstract class TrainingJob<Command extends JobCommand = JobCommand> {
       (await this.training
         .saveWorkers(part)
         .catch(logIgnored('storage', 'saving the workers', null)))
-    // Whoever saves in parts is short of memory, so these buffers are moved and not copied.
+    // A state is saved in parts only when memory is short, so its buffers are then transferred
+    // instead of copied.
     const transfer = part === undefined ? [] : workers?.flatMap(listTransferables)
     this.page.post({ type: 'saved', run: this.command.run, workers }, transfer)
   }

@@ -71,7 +71,7 @@ export class TrainingWorker {
         this.resources.injectedFaults = command.faults
         break
       case 'cores':
-        this.resources.maxCores = command.most
+        this.resources.maxCores = command.maxCount
         break
       default:
         command satisfies never
@@ -94,7 +94,8 @@ export class TrainingWorker {
   }
 
   private tick(): void {
-    // Tabs of one browser can exchange without WebRTC. The page sees none of these bytes itself.
+    // Tabs of one browser can exchange directly between their threads. The page does not see those
+    // bytes, so they are reported to it.
     this.resources.reportDirectLinks(this.roomJob?.directPeers ?? [])
     this.page.post({ type: 'tick' })
   }

@@ -3,9 +3,9 @@ import { logIgnored, sum } from '../../engine/index.ts'
 
 /** Largest part of the training time that may be spent on saving. */
 const MAX_SHARE_OF_TIME = 0.01
-const MIN_PAUSE_MS = 5_000
+const MIN_SAVE_INTERVAL_MS = 5_000
 /** The browser also takes time to write a state. So a large one is stored only twice a minute. */
-const LARGE_STATE = { bytes: 2 ** 22, pauseMs: 30_000 }
+const LARGE_STATE = { bytes: 4 * 2 ** 20, intervalMs: 30_000 }
 /** States are deleted after this time if nobody continues their run. */
 const RETENTION_MS = 3 * 24 * 3_600_000
 
@@ -17,7 +17,7 @@ export interface StoredState {
 /** Stores the last states of a computer's workers by run and number. */
 export interface StateStore {
   get(key: string): Promise<StoredState | undefined>
-  put(key: string, stored: StoredState): Promise<unknown>
+  put(key: string, entry: StoredState): Promise<unknown>
   delete(key: string): Promise<void>
   forgetBefore(time: number): Promise<unknown>
 }
@@ -27,12 +27,15 @@ export const listTransferables = ({ algorithm }: WorkerState): ArrayBuffer[] => 
   ...new Set(Object.values(algorithm.vectors).map(({ buffer }) => buffer as ArrayBuffer)),
 ]
 
-/** Used where nothing survives a crash. It is enough for a tab that slept. */
+/**
+ * The fallback where nothing can be stored on disk. It does not survive a crash, but serves a tab
+ * that was only asleep.
+ */
 function createMemoryStore(): StateStore {
   const states = new Map<string, StoredState>()
   return {
     get: async (key) => states.get(key),
-    put: async (key, stored) => states.set(key, stored),
+    put: async (key, entry) => states.set(key, entry),
     delete: async (key) => void states.delete(key),
     forgetBefore: async () => {},
   }
@@ -46,38 +49,41 @@ export class WorkerStates {
   private readonly store: Promise<StateStore>
   private dueAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(open: () => Promise<StateStore>) {
-    this.store = open().catch(createMemoryStore)
+  constructor(openStore: () => Promise<StateStore>) {
+    this.store = openStore().catch(createMemoryStore)
   }
 
   /** Returns the stored state of this worker; null if there is none. */
-  async find(run: string, worker: number): Promise<WorkerState | null> {
+  async find(runId: string, worker: number): Promise<WorkerState | null> {
     const store = await this.store
     return (
-      (await store.get(`${run}/${worker}`).catch(logIgnored('storage', 'reading a worker’s state')))
-        ?.state ?? null
+      (
+        await store
+          .get(`${runId}/${worker}`)
+          .catch(logIgnored('storage', 'reading a worker’s state'))
+      )?.state ?? null
     )
   }
 
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */
-  async saveIfDue(run: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
-    const start = performance.now()
-    if (start < this.dueAtMs) return
+  async saveIfDue(runId: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
+    const startMs = performance.now()
+    if (startMs < this.dueAtMs) return
     const store = await this.store
-    const stored = { savedAt: Date.now(), state: await save() }
+    const entry = { savedAt: Date.now(), state: await save() }
     // The state has been copied, so training need not wait for the disk.
-    store.put(`${run}/${worker}`, stored).catch(logIgnored('storage', 'storing a worker’s state'))
-    const end = performance.now()
-    const bytes = sum(listTransferables(stored.state).map(({ byteLength }) => byteLength))
-    const minPauseMs = bytes < LARGE_STATE.bytes ? MIN_PAUSE_MS : LARGE_STATE.pauseMs
-    this.dueAtMs = end + Math.max(minPauseMs, (end - start) / MAX_SHARE_OF_TIME)
+    store.put(`${runId}/${worker}`, entry).catch(logIgnored('storage', 'storing a worker’s state'))
+    const endMs = performance.now()
+    const bytes = sum(listTransferables(entry.state).map(({ byteLength }) => byteLength))
+    const minIntervalMs = bytes < LARGE_STATE.bytes ? MIN_SAVE_INTERVAL_MS : LARGE_STATE.intervalMs
+    this.dueAtMs = endMs + Math.max(minIntervalMs, (endMs - startMs) / MAX_SHARE_OF_TIME)
   }
 
   /** Called when the run is over. Deletes its state, and old ones to which nobody came back. */
-  async forget(run: string, worker: number): Promise<void> {
+  async forget(runId: string, worker: number): Promise<void> {
     const store = await this.store
     await Promise.all([
-      store.delete(`${run}/${worker}`),
+      store.delete(`${runId}/${worker}`),
       store.forgetBefore(Date.now() - RETENTION_MS),
     ]).catch(logIgnored('storage', 'deleting workers’ states'))
   }

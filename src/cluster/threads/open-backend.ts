@@ -18,9 +18,7 @@ import type { SimulationOptions } from '../simulation/types.ts'
 import { ThreadLink } from './thread-link.ts'
 import type { StartThread } from './types.ts'
 
-/**
- * A batch is split into only a few parts, so one worker gains little from more threads than these.
- */
+/** A batch is split into only a few parts, so one worker gains little from more threads. */
 const THREADS_PER_WORKER = 2
 /** The threads of a measurement are limited, because each has a model of its own in memory. */
 const MAX_MEASURING_THREADS = 16
@@ -80,7 +78,7 @@ export async function measureContendedStepMs(
     while (threads.length < Math.min(threadCount, MAX_MEASURING_THREADS))
       threads.push(new ThreadLink(startThread))
     const stepTimesMs = await Promise.all(
-      threads.map((thread) => thread.call((remote) => remote.timeStep(config, cpuBackend))),
+      threads.map((thread) => thread.call((remote) => remote.measureStepMs(config, cpuBackend))),
     )
     // Fast and slow cores add up their steps per second, not their times.
     return 1 / computeMean(stepTimesMs.map((stepMs) => 1 / stepMs))

@@ -37,8 +37,11 @@ const EVENT_BATCH_MS = 100
 export interface ThreadAssignment
   extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought' | 'evaluatesAtStart'> {
   choice: BackendChoice
-  /** Whether the thread asks for the state of each of its workers. */
+  /**
+   * Whether the workers continue from saved states, which the thread gets from `readSavedWorker`.
+   */
   isRestored: boolean
+  /** By rank: the port to the thread that has this worker, or null for this thread's own. */
   ports: (MessagePort | null)[]
 }
 
@@ -63,7 +66,7 @@ export function serveThread(
 ): void {
   const functions = Object.assign(
     createThreadFunctions(dataAccess, selectorOptions),
-    ...(dataAccess.sources ?? []).map(({ inThreads }) => inThreads),
+    ...(dataAccess.sources ?? []).map(({ threadFunctions }) => threadFunctions),
   )
   const entries = Object.keys(functions).map((name) => [name, preserveErrorKind(functions[name])])
   expose(Object.fromEntries(entries), port)
@@ -89,14 +92,14 @@ function createThreadFunctions(dataAccess: DataAccess, selectorOptions?: Selecto
   let savedStates: ReturnType<LocalSimulation['save']>
   return {
     /** Makes this a helper thread, which computes parts of another thread's batches. */
-    async help(backend: BackendName) {
+    async becomeHelper(backend: BackendName) {
       helper = await openHelper(backend)
     },
     computeParts: ((job) => helper.computeParts(job)) as typeof helper.computeParts,
     computeLayer: ((job) => helper.computeLayer(job)) as typeof helper.computeLayer,
 
     /** Measures the sustained time of a training step, in milliseconds. */
-    async timeStep(config: RunConfig, cpuBackend: BackendName) {
+    async measureStepMs(config: RunConfig, cpuBackend: BackendName) {
       const workload = getWorkload(config)
       return measureSustainedStepMs(
         await new BackendSelector(selectorOptions).open(cpuBackend, workload),
@@ -110,7 +113,8 @@ function createThreadFunctions(dataAccess: DataAccess, selectorOptions?: Selecto
     ) {
       const { config, links, ports } = assignment
       reporter = createReporter(listener as unknown as Remote<ThreadListener>)
-      // The choice has been made, and asking a browser for its adapter again takes time.
+      // Reuses the backend that the caller has chosen, because asking a browser for its adapter
+      // again takes time.
       const backends = new BackendSelector({
         ...selectorOptions,
         chooseBackend: async (requestedName) =>

@@ -46,8 +46,8 @@ const restoreError = (thrown: Error | ThreadFailure): Error =>
     : Object.assign(new LabError(thrown.kind, thrown.message), { stack: thrown.stack })
 
 /**
- * Starts threads that compute parts of the backend's batches, each from the moment when it is ready
- * until `end`. The results stay the same.
+ * Starts *helper* threads that compute parts of the backend's batches. Each helps from when it is
+ * ready until `end` is called. Results are the same with and without them.
  */
 export function startBatchHelpers(
   { choice, shareBatches }: Backend,
@@ -58,7 +58,7 @@ export function startBatchHelpers(
   let readyPorts: ThreadPort[] | null = []
   const end = () => {
     readyPorts = null
-    // The backend itself now computes the parts that they had been asked for.
+    // The backend now computes the helpers' unfinished parts itself.
     shareBatches?.([])
     for (const thread of threads) void thread.end()
   }
@@ -68,7 +68,7 @@ export function startBatchHelpers(
   )
   for (const thread of threads)
     thread
-      .call((remote) => remote.help(choice.name))
+      .call((remote) => remote.becomeHelper(choice.name))
       .then(() => {
         if (!readyPorts) return
         readyPorts = [...readyPorts, thread.port]

@@ -68,8 +68,9 @@ class ThreadedSimulation implements Simulation {
 
   constructor(private readonly options: ThreadedSimulationOptions) {
     const { config, threads: threadCount, startThread } = options
-    // Neighbors share a thread, because on a ring they send to each other. With clients, the first
-    // workers may have one more client to simulate, so they are spread.
+    // Neighboring ranks share a thread, because on a ring they send to each other. With simulated
+    // clients, the first workers may have one client more than the rest, so they go to different
+    // threads.
     this.threadByRank = Array.from({ length: config.workers }, (_, rank) =>
       config.clients > 0 ? rank % threadCount : Math.floor((rank * threadCount) / config.workers),
     )
@@ -201,7 +202,8 @@ class ThreadedSimulation implements Simulation {
       thread.call((remote) => remote.runUntil(step))
     const pauseSteps = await Promise.all(this.threads.map((thread) => runUntil(thread, step)))
     if (step === null) return
-    // All threads have a limit now, so no worker can get beyond the furthest of them.
+    // Every thread has a step to pause at now, so no worker can get beyond the furthest of these
+    // steps.
     const furthestStep = Math.max(...pauseSteps)
     await Promise.all(
       this.threads.map((thread, i) =>

@@ -1,9 +1,7 @@
 /*
- * The seam between a worker and its data. A worker gets one loader, and does not know what kind of
- * data it has. The core loads published data sets. An extra adds a `DataSource` to the list in
- * extras/data.ts, and is asked first.
- *
- *     await withData({ config, backend }, { openDataset, sources }, ({ load }) => createRunWorker({ ...options, load }))
+ * How a worker gets its data. It is given one loader, and does not know what kind of data that
+ * loads. Published data sets have a built-in loader. An optional feature can add a `DataSource` to
+ * the list in extras/data.ts; these sources are asked first. with-data.ts chooses the loader.
  */
 
 import type {
@@ -20,7 +18,7 @@ export interface DataRequest {
   config: RunConfig
   worker: number
   /** The `identity` that the data must have, because the worker continues a checkpoint. */
-  expected?: WorkerState['examples']
+  expectedIdentity?: WorkerState['examples']
   onProgress?(stage: string, fraction: number): void
 }
 
@@ -31,8 +29,8 @@ export type DataLoader = (request: DataRequest) => Promise<WorkerData>
 export interface RunData {
   load: DataLoader
   /**
-   * Whether it reports the progress of all these workers together. Beside it, their other stages
-   * take no time.
+   * Whether the loader reports the progress of all these workers together. Loading then takes
+   * nearly all of the time, so other stages are not reported.
    */
   reportsProgress?: boolean
   close?(): Promise<void>
@@ -43,12 +41,12 @@ export interface DataRun {
   config: RunConfig
   backend: Backend
   /**
-   * What each worker brings, by its number; null for workers elsewhere. Only data sources read it,
-   * and it is sent to no other tab.
+   * The user's own examples for each worker, by its number; null for workers elsewhere. Only data
+   * sources read them, and they are sent to no other tab.
    */
   brought?: readonly (Examples | null)[]
-  /** Set if the workers are simulated, and hears how far they are together. */
-  together?: { onProgress?(stage: string, fraction: number): void }
+  /** Set if the workers are simulated. It gets their combined progress. */
+  simulation?: { onProgress?(stage: string, fraction: number): void }
   signal?: AbortSignal
 }
 
@@ -62,14 +60,14 @@ export interface DataAccess {
   loadBackbone?(): Promise<Uint8Array>
   sources?: readonly DataSource[]
   /** Further threads for preparing data. Absent: there is only this one. */
-  threads?: { take(most: number): Promise<Cores>; start: StartThread }
+  threads?: { take(maxCount: number): Promise<Cores>; start: StartThread }
   /** Shows a sentence to the user. */
-  tell?(line: string): void
+  showMessage?(line: string): void
 }
 
 export interface DataSource {
   isFor(config: RunConfig): boolean
   open(run: DataRun, dataAccess: DataAccess): Promise<RunData>
   /** Functions that every further thread exposes, so that the source can call them there. */
-  inThreads?: object
+  threadFunctions?: object
 }

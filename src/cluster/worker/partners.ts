@@ -1,6 +1,7 @@
 /*
  * Who exchanges with whom in a run, and with which weights. This follows from the settings and the
- * number of workers, so every tab works it out for itself.
+ * number of workers, so every tab works it out for itself. A *roster* lists the workers that train
+ * now, and a worker's *rank* is its position there.
  */
 
 import {
@@ -38,36 +39,39 @@ function computePartners(config: RunConfig, { members }: Roster, self: PeerId): 
   const size = members.length
   const rank = members.indexOf(self)
   if (rank < 0) return []
-  // Every run averages at least for evaluations and after a loss.
+  // Every run needs an all-gather, at least for evaluations and after a worker has left.
   const ranks = new Set(listGatherPartners(rank, size))
-  const add = (links: number[][]) =>
-    links.forEach((targets, from) => {
-      for (const to of targets) if (from === rank || to === rank) ranks.add(from + to - rank)
+  const addNeighbors = (targetsByRank: number[][]) =>
+    targetsByRank.forEach((targets, from) => {
+      for (const to of targets) {
+        if (from === rank) ranks.add(to)
+        else if (to === rank) ranks.add(from)
+      }
     })
   if (findPartnerKind(config) === 'neighbors')
-    add(buildUnionGraph(chooseTopology(config, size), size))
-  if (config.aggregation === 'server') add(buildUnionGraph('star', size))
+    addNeighbors(buildUnionGraph(chooseTopology(config, size), size))
+  if (config.aggregation === 'server') addNeighbors(buildUnionGraph('star', size))
   return [...ranks].sort((a, b) => a - b).map((other) => members[other])
 }
 
 /** @throws LabError if the topology does not exist for this number of workers */
-export function refuseMissingTopology(config: RunConfig): void {
+export function assertTopologyExists(config: RunConfig): void {
   mixingMatrix(resolveTopology(config), config.workers, { seed: config.seed, round: 0 })
 }
 
 /**
- * When workers have left or joined, the topology may not exist for their number: a torus of a prime
- * number, or the user's own graph. Then they form a ring, or a chain if the algorithm needs a tree.
- * Null while it exists.
+ * Returns the topology to use if the run's own does not exist for this number of workers, and
+ * otherwise null. That can happen after workers have left or joined: to a torus with a prime
+ * number, or to the user's own graph. The workers then form a ring, or a chain if the algorithm
+ * needs a tree.
  */
 export function findFallbackTopology(config: RunConfig, size: number): 'ring' | 'chain' | null {
   try {
     mixingMatrix(resolveTopology(config), size)
     return null
   } catch {
-    return findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') === false
-      ? 'chain'
-      : 'ring'
+    const allowsRing = findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') ?? true
+    return allowsRing ? 'ring' : 'chain'
   }
 }
 
@@ -77,7 +81,7 @@ const chooseTopology = (config: RunConfig, size: number): Topology =>
 /**
  * Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation.
  */
-const gaps = new Map<string, number | null>()
+const spectralGapCache = new Map<string, number | null>()
 
 /**
  * How much disagreement a gossip round removes: 1 - max(|lambda_2|, |lambda_N|) of the run's mixing
@@ -87,16 +91,16 @@ const gaps = new Map<string, number | null>()
 export function computeSpectralGap(config: RunConfig): number | null {
   const { algorithm, topology, graph, workers, participation } = config
   if (participation < 1) return null
-  const lazily = findAlgorithm(algorithm)?.mixesLazily ?? false
-  const key = `${topology} ${workers} ${lazily} ${graph}`
-  if (!gaps.has(key)) {
-    const gap = () =>
-      lazily
+  const mixesLazily = findAlgorithm(algorithm)?.mixesLazily ?? false
+  const key = `${topology} ${workers} ${mixesLazily} ${graph}`
+  if (!spectralGapCache.has(key)) {
+    const computeGap = () =>
+      mixesLazily
         ? spectralGap(createMixingSchedule(config)(workers, 0))
         : gapPerRound(resolveTopology(config), workers)
-    gaps.set(key, findFallbackTopology(config, workers) ? null : gap())
+    spectralGapCache.set(key, findFallbackTopology(config, workers) ? null : computeGap())
   }
-  return gaps.get(key) ?? null
+  return spectralGapCache.get(key) ?? null
 }
 
 /**
@@ -128,14 +132,14 @@ export function createMixingSchedule(
  * weights between them and others go to the diagonal.
  */
 function restrictToParticipants(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
-  const gossip = matrix.map((_, rank) => ranks.includes(rank))
+  const takesPart = matrix.map((_, rank) => ranks.includes(rank))
   return matrix.map((row, i) => {
-    const weights = row.map((weight, j) => (i !== j && gossip[i] && gossip[j] ? weight : 0))
+    const weights = row.map((weight, j) => (i !== j && takesPart[i] && takesPart[j] ? weight : 0))
     weights[i] = 1 - weights.reduce((sum, weight) => sum + weight, 0)
     return weights
   })
 }
 
-/** (I + W) / 2 */
+/** Returns the lazy version of a mixing matrix: (I + W) / 2. */
 const makeLazy = (matrix: MixingMatrix): MixingMatrix =>
   matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))

@@ -117,7 +117,7 @@ it('with differential privacy, all that a worker sends follows from its clipped 
     const { events } = await runCluster(config, [], {
       backendOf,
       onFrame,
-      options: { repeatable: true },
+      options: { isSimulated: true },
     })
     expect(events.filter((event) => event.type === 'step' && !Number.isNaN(event.loss))).toEqual([])
     return frames.sort()
@@ -145,7 +145,7 @@ it('gradients with a share of the noise are not clipped again, and a note says s
     steps: 2,
   }
   const hashWith = async (clipNorm: number) =>
-    (await runCluster(configOf({ ...shared, clipNorm }), [], { options: { repeatable: true } }))
+    (await runCluster(configOf({ ...shared, clipNorm }), [], { options: { isSimulated: true } }))
       .summary.parametersSha256
   expect(await hashWith(0.1)).toBe(await hashWith(0))
   expect(resolveConfig({ ...shared, clipNorm: 0.1 }).notes).toContainEqual(

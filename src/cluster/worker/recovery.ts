@@ -9,8 +9,8 @@ import type { RunWorkerOptions } from './types.ts'
 import type { WorkerExchange } from './worker-exchange.ts'
 
 /**
- * How the trainer sets its worker up again from a known model: after its GPU is lost, and with
- * secure aggregation after the roster has changed.
+ * Returns the functions with which the trainer sets its worker up again from a known model. It does
+ * so after its GPU is lost, and with secure aggregation after workers have come or gone.
  */
 export function createRecoveryOptions(
   { config, backend, renewRoster }: RunWorkerOptions,
@@ -19,14 +19,18 @@ export function createRecoveryOptions(
   initialModel: Snapshot,
 ): Pick<TrainerOptions, 'recovery' | 'restartFrom'> {
   async function replaceDevice(lastModel: Snapshot, cause: string) {
-    const previousBackend = deviceLoader.choice.reason
+    // A choice's `reason` describes the backend in words.
+    const previousDescription = deviceLoader.choice.reason
     const device = await deviceLoader.reopen(lastModel)
-    const newBackend = deviceLoader.choice.reason
-    const how =
-      newBackend === previousBackend
+    const newDescription = deviceLoader.choice.reason
+    const continuation =
+      newDescription === previousDescription
         ? 'on a new one, from the last known model'
-        : `from the last known model with ${newBackend}`
-    await exchange.requestNewRoster(() => renewRoster(`${cause}. Training continues ${how}.`))
+        : `from the last known model with ${newDescription}`
+    // A new roster (list of workers) makes all workers repair their common state.
+    await exchange.requestNewRoster(() =>
+      renewRoster(`${cause}. Training continues ${continuation}.`),
+    )
     return device
   }
 

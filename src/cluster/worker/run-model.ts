@@ -1,10 +1,11 @@
 /*
- * The model of a run, whose tensors may be divided into *groups*: shared ones, personal ones that
- * stay with each worker, and frozen ones. The *base* holds the frozen and pretrained values.
+ * Builds the model of a run. Its tensors may be divided into *groups*: shared ones, personal ones
+ * that stay with each worker, and frozen ones. The model's *base* holds the frozen and pretrained
+ * values.
  *
- * A run's initial weights follow from its seed, or are the lab's own CIFAR-10 model (`startFrom`).
- * Or they come from a file, which `config.parent` describes. The saved state `from` then has them
- * in `start`, and a worker that joins later never gets them (`startIsUnknown`).
+ * The initial weights follow from the run's seed, or are the lab's own CIFAR-10 model, or come from
+ * a file that `config.parent` describes. A file's weights arrive in the worker's saved state. A
+ * worker that joins later never gets them (`startIsUnknown`).
  */
 
 import {
@@ -47,7 +48,11 @@ export interface StartingModel extends RunModel {
 
 /** @throws LabError `model` */
 export async function loadStartingModel(
-  { config, from, startIsUnknown }: Pick<RunWorkerOptions, 'config' | 'from' | 'startIsUnknown'>,
+  {
+    config,
+    from: savedState,
+    startIsUnknown,
+  }: Pick<RunWorkerOptions, 'config' | 'from' | 'startIsUnknown'>,
   data: WorkerData,
 ): Promise<StartingModel> {
   if (startIsUnknown && hasFrozen(config))
@@ -55,91 +60,106 @@ export async function loadStartingModel(
       'model',
       `frozen: got ${config.frozen === 'none' ? 'tensors that the imported model freezes' : config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
     )
-  const ungrouped = buildBaseModel(config, data)
+  const ungroupedModel = buildBaseModel(config, data)
+  const weightsFromFile = config.parent ? savedState?.start : undefined
   const allTensors: Snapshot =
     config.startFrom === 'cifar10'
       ? readStartingSnapshot(await loadCifar10Model(), config)
       : {
-          parameters:
-            (config.parent && from?.start) || getSharedInitialParameters(ungrouped, config.seed),
+          parameters: weightsFromFile ?? getSharedInitialParameters(ungroupedModel, config.seed),
           state: null,
         }
-  const initialParameters = from?.start ?? allTensors.parameters
+  const initialParameters = savedState?.start ?? allTensors.parameters
   return {
-    ...(await buildRunModel(config, ungrouped, initialParameters, data.loadWeights)),
-    shared: extractSharedPart(config, ungrouped, allTensors),
+    ...(await buildRunModel(config, ungroupedModel, initialParameters, data.loadWeights)),
+    shared: extractSharedPart(config, ungroupedModel, allTensors),
     distanceOrigin: startIsUnknown
       ? undefined
-      : extractSharedPart(config, ungrouped, { parameters: initialParameters, state: null })
+      : extractSharedPart(config, ungroupedModel, { parameters: initialParameters, state: null })
           .parameters,
-    // The settings of a run that began from a file have the hash of its weights, which a latecomer
-    // does not get.
+    // A run that began from a file needs no checksum: its settings have the hash of the weights. A
+    // worker that joins later could not compute one either.
     checksum: config.parent ? 0 : crc32(new Uint8Array(allTensors.parameters.buffer)),
   }
 }
 
 /**
- * @param ungrouped the model without groups, and `start` its first parameters
+ * Divides a model's tensors into the run's groups.
+ * @param initialParameters in the layout of `ungroupedModel`
  * @throws LabError `model`
  */
 export async function buildRunModel(
   config: RunConfig,
-  ungrouped: Model,
-  start: Float32Array,
+  ungroupedModel: Model,
+  initialParameters: Float32Array,
   loadWeights?: WorkerData['loadWeights'],
 ): Promise<RunModel> {
-  const grouped = withGroups(ungrouped, config)
-  if (grouped === ungrouped && !ungrouped.base)
+  const groupedModel = withGroups(ungroupedModel, config)
+  if (groupedModel === ungroupedModel && !ungroupedModel.base)
     return {
-      model: ungrouped,
-      start,
+      model: ungroupedModel,
+      start: initialParameters,
       toFileWeights: ({ parameters, state }) => joinWeights(parameters, state),
     }
-  const checksum = crc32(new Uint8Array(start.buffer, start.byteOffset, start.byteLength))
+  const checksum = crc32(
+    new Uint8Array(
+      initialParameters.buffer,
+      initialParameters.byteOffset,
+      initialParameters.byteLength,
+    ),
+  )
   const cached = modelsByConfig.get(config)
   if (cached?.checksum === checksum) return cached
   if (isPretrained(config.model) && !loadWeights)
     throw new LabError('model', `model: got ${config.model}, whose weights are not available here`)
-  // The base has the pretrained weights as downloaded (`packed`), then this run's frozen tensors
-  // (`own`).
-  const { base } = grouped
-  const pretrainedSize = ungrouped.base?.size ?? 0
-  const frozen = (base?.parameters ?? [])
+  // The base has the pretrained weights as downloaded, followed by this run's frozen tensors.
+  const { base } = groupedModel
+  const pretrainedSize = ungroupedModel.base?.size ?? 0
+  const frozenTensors = (base?.parameters ?? [])
     .map((tensor) => ({ ...tensor, offset: tensor.offset - pretrainedSize }))
     .filter(({ offset }) => offset >= 0)
-  const packed = pretrainedSize > 0 ? await loadWeights?.() : undefined
+  const pretrainedWeights = pretrainedSize > 0 ? await loadWeights?.() : undefined
   const runModel: RunModel = {
     model: base
       ? {
-          ...grouped,
-          base: { ...base, packed, own: copyToLayout(start, ungrouped.parameters, frozen) },
+          ...groupedModel,
+          base: {
+            ...base,
+            packed: pretrainedWeights,
+            own: copyToLayout(initialParameters, ungroupedModel.parameters, frozenTensors),
+          },
         }
-      : grouped,
-    start: copyToLayout(start, ungrouped.parameters, grouped.parameters),
+      : groupedModel,
+    start: copyToLayout(initialParameters, ungroupedModel.parameters, groupedModel.parameters),
     toFileWeights: ({ parameters, state }) =>
       joinWeights(
-        copyToLayout(parameters, grouped.parameters, ungrouped.parameters, start.slice()),
-        state && copyToLayout(state, grouped.state, ungrouped.state),
+        copyToLayout(
+          parameters,
+          groupedModel.parameters,
+          ungroupedModel.parameters,
+          initialParameters.slice(),
+        ),
+        state && copyToLayout(state, groupedModel.state, ungroupedModel.state),
       ),
   }
   modelsByConfig.set(config, { ...runModel, checksum })
   return runModel
 }
 
-/** Returns what workers share of a model without groups. */
+/** Returns the shared tensors of a snapshot that has the layout of the ungrouped model. */
 export function extractSharedPart(
   config: RunConfig,
-  ungrouped: Model,
+  ungroupedModel: Model,
   allTensors: Snapshot,
 ): Snapshot {
-  const grouped = withGroups(ungrouped, config)
-  if (grouped === ungrouped) return allTensors
-  const { parameters, state } = getSharedPart(grouped)
+  const groupedModel = withGroups(ungroupedModel, config)
+  if (groupedModel === ungroupedModel) return allTensors
+  const { parameters, state } = getSharedPart(groupedModel)
   return {
-    parameters: copyToLayout(allTensors.parameters, ungrouped.parameters, parameters),
+    parameters: copyToLayout(allTensors.parameters, ungroupedModel.parameters, parameters),
     state:
       allTensors.state && state.length > 0
-        ? copyToLayout(allTensors.state, ungrouped.state, state)
+        ? copyToLayout(allTensors.state, ungroupedModel.state, state)
         : null,
   }
 }

@@ -1,6 +1,7 @@
 /*
  * Puts one worker of a run together: its shard, its model, its algorithm and its exchange with the
- * others. A tab has one worker, and a simulation has many in one process.
+ * others. A tab has one worker, and a simulation has many in one process. A *roster* lists the
+ * workers that train now; renewing it makes all of them repair their common state.
  */
 
 import {
@@ -23,7 +24,7 @@ import {
   type TrainerOptions,
   WorkerBatches,
 } from '../../engine/index.ts'
-import { refuseMissingTopology } from './partners.ts'
+import { assertTopologyExists } from './partners.ts'
 import { createRecoveryOptions } from './recovery.ts'
 import { loadStartingModel } from './run-model.ts'
 import type { NumberedWorkerOptions, RunWorker, RunWorkerOptions, TrainingFacts } from './types.ts'
@@ -31,9 +32,12 @@ import { createWorkerControls, type PreparedWorker } from './worker-controls.ts'
 import { sendersLearnOfDrops, WorkerExchange } from './worker-exchange.ts'
 
 /** @throws LabError if the configuration asks for something that is not available here */
-export async function createRunWorker(given: RunWorkerOptions): Promise<RunWorker> {
-  const options = { ...given, worker: given.worker ?? given.roster.members.indexOf(given.self) }
-  refuseMissingTopology(options.config)
+export async function createRunWorker(givenOptions: RunWorkerOptions): Promise<RunWorker> {
+  const options = {
+    ...givenOptions,
+    worker: givenOptions.worker ?? givenOptions.roster.members.indexOf(givenOptions.self),
+  }
+  assertTopologyExists(options.config)
   let prepared: PreparedWorker | undefined
   // The exchange listens from now on, because other workers may send before this one is ready.
   const exchange = new WorkerExchange({
@@ -58,9 +62,14 @@ async function prepareWorker(
 
   // 1. The shard. A checkpoint can only continue on the examples with which it was saved.
   onProgress?.('data', 0)
-  const saved = joinsAs ? undefined : savedState
-  const data = await options.load({ config, worker, expected: saved?.examples, onProgress })
-  refuseOtherCopy(config, saved?.datasetCopy, data.datasetCopy)
+  const checkpointState = joinsAs ? undefined : savedState
+  const data = await options.load({
+    config,
+    worker,
+    expectedIdentity: checkpointState?.examples,
+    onProgress,
+  })
+  assertSameDatasetCopy(config, checkpointState?.datasetCopy, data.datasetCopy)
   const batches = new WorkerBatches(config, worker, data)
 
   // 2. The model and the algorithm's vectors, on the GPU or the CPU.
@@ -98,7 +107,7 @@ async function prepareWorker(
     randomness: (step) => createPrivacyNoiseSource(options, step),
   })
 
-  // 4. What the host compares between the workers before it lets them train.
+  // 4. What the room's host compares between the workers before it lets them train.
   const checksums: TrainingFacts['checksums'] = {
     shards: data.checksum,
     weights: startingModel.checksum,
@@ -120,14 +129,18 @@ async function prepareWorker(
 }
 
 /** @throws LabError `dataset` if the worker would continue a checkpoint on other shards */
-function refuseOtherCopy({ dataset }: RunConfig, saved?: DatasetCopy, present?: DatasetCopy): void {
-  if (!saved || !present || saved.orderChecksum === present.orderChecksum) return
-  // A source ends with the data set's credit.
+function assertSameDatasetCopy(
+  { dataset }: RunConfig,
+  savedCopy?: DatasetCopy,
+  currentCopy?: DatasetCopy,
+): void {
+  if (!savedCopy || !currentCopy || savedCopy.orderChecksum === currentCopy.orderChecksum) return
+  // `source` has the origin, then a semicolon and the data set's credit, which is left out here.
   const describe = ({ source, orderChecksum }: DatasetCopy) =>
     `${source.split('; ')[0]}, order checksum ${orderChecksum}`
   throw new LabError(
     'dataset',
-    `the checkpoint was saved with another copy of ${dataset} (${describe(saved)}) than the one here (${describe(present)}). Their training examples are in another order, so the workers would get other shards. Copy the prepared folder ${dataset} from where the run began, or begin a new run`,
+    `the checkpoint was saved with another copy of ${dataset} (${describe(savedCopy)}) than the one here (${describe(currentCopy)}). Their training examples are in another order, so the workers would get other shards. Copy the prepared folder ${dataset} from where the run began, or begin a new run`,
   )
 }
 
@@ -144,10 +157,10 @@ function chooseAlgorithm(config: RunConfig): AlgorithmDefinition {
  * Noise for differential privacy is unpredictable, except in simulations that are to be repeatable.
  */
 function createPrivacyNoiseSource(
-  { config, worker, repeatable = false }: NumberedWorkerOptions,
+  { config, worker, isSimulated = false }: NumberedWorkerOptions,
   step: number,
 ) {
-  return hasPublicNoise(config, repeatable)
+  return hasPublicNoise(config, isSimulated)
     ? randomStream(config.seed, 'noise', worker, step)
     : secretStream()
 }
@@ -163,8 +176,8 @@ function createExchangeOptions(
         ? { device: sharedDevice, rounds: exchange }
         : undefined,
     onRoundEnd(save) {
-      // Gradient tracking and compressed gossip rely on every frame. A new roster repairs their
-      // state.
+      // Gradient tracking and compressed gossip rely on every message, so their state must be
+      // repaired after one was refused.
       if (exchange.needsRepair())
         renewRoster(
           'it has refused a message, so all workers restore their trackers and public copies.',

@@ -1,4 +1,7 @@
-/* What a worker is made from, and how a tab or a simulation controls it. */
+/*
+ * What a worker is made from, and how a tab or a simulation controls it. A *roster* is the numbered
+ * list of the workers that train now, and a worker's *rank* is its position there.
+ */
 
 import type {
   Backend,
@@ -16,13 +19,14 @@ import type { PeerId, Roster, Stall, Transport } from '../../p2p/index.ts'
 import type { DataLoader } from './data-loader.ts'
 
 export interface RunWorkerOptions {
+  /** The run's id. */
   run: string
   config: RunConfig
   self: PeerId
   roster: Roster
   /**
-   * The worker's number, which decides the shard. It is the rank at the start and stays the same
-   * when ranks move up after a loss. Default: the rank in the roster.
+   * The worker's number, which decides the shard. It is the rank at the start, and stays the same
+   * when others leave. Default: the rank in the roster.
    */
   worker?: number
   /** State of the worker that this one continues. */
@@ -32,6 +36,7 @@ export interface RunWorkerOptions {
    * train with the next roster.
    */
   joinsAs?: JoinKind
+  /** The bytes that a returning worker had sent before it left. */
   sentBefore?: TrainerOptions['sentBefore']
   /** Set if the run began from a checkpoint or imported weights, which this worker has missed. */
   startIsUnknown?: boolean
@@ -40,7 +45,7 @@ export interface RunWorkerOptions {
    * Set in a simulation, whose noise for differential privacy may follow from the seed. Otherwise
    * nobody can predict it.
    */
-  repeatable?: boolean
+  isSimulated?: boolean
   evaluatesAtStart?: boolean
   load: DataLoader
   backend: Backend

@@ -1,6 +1,6 @@
 /*
- * Starts, stops and saves a prepared worker, and tells its trainer and its exchange of a new
- * roster.
+ * Starts, stops and saves a prepared worker. It also tells the worker's trainer and exchange of a
+ * new *roster*, the list of the workers that train now.
  */
 
 import {
@@ -17,7 +17,7 @@ import type { WorkerExchange } from './worker-exchange.ts'
 export interface PreparedWorker {
   trainer: Trainer
   facts: TrainingFacts
-  /** What a checkpoint records of the data, so that it continues only on the same. */
+  /** What a checkpoint records of the data, so that it cannot be continued on other data. */
   dataIdentity: Pick<WorkerState, 'examples' | 'datasetCopy'>
   previewExamples: ReturnType<WorkerBatches['listPreviewExamples']>
 }
@@ -29,10 +29,10 @@ export function createWorkerControls(
 ): RunWorker {
   let isStopping = false
   let hasFinished = false
-  let lastRepetition = Promise.resolve()
+  let lastRepeatedEvaluation = Promise.resolve()
 
   async function repeatFinalEvaluation(): Promise<void> {
-    // The repetition before this one may already have settled in the newest roster.
+    // An earlier call may already have evaluated with the newest roster.
     if (isStopping || exchange.settled) return
     try {
       await trainer.repeatFinalEvaluation()
@@ -60,28 +60,30 @@ export function createWorkerControls(
     async save(part) {
       const state = await trainer.save(part)
       const isFirstPart = part === undefined || part === 0
+      // `start` is the run's initial model, which every later checkpoint must have too.
       if (savedState?.start && isFirstPart) state.start = savedState.start
       if (dataIdentity.examples) state.examples = dataIdentity.examples
       if (dataIdentity.datasetCopy) state.datasetCopy = dataIdentity.datasetCopy
+      /** The usual norms of received vectors, by which implausible ones are detected. */
       state.heard = exchange.saveGuardState()
       return state
     },
     changeRoster(roster, reason) {
       exchange.changeRoster(roster)
       trainer.onRosterChange()
-      const members = roster.members.length
-      const notice = describeRosterChange(config, members, reason)
+      const memberCount = roster.members.length
+      const notice = describeRosterChange(config, memberCount, reason)
       // In metrics files, a roster is called a view.
       onEvent({
         type: 'view',
         rank: worker,
         step: trainer.steps,
         view: roster.number,
-        members,
+        members: memberCount,
         message: notice,
       })
       // The others may still be in their final evaluation, which needs every worker.
-      if (hasFinished) lastRepetition = lastRepetition.then(repeatFinalEvaluation)
+      if (hasFinished) lastRepeatedEvaluation = lastRepeatedEvaluation.then(repeatFinalEvaluation)
     },
     stop() {
       isStopping = true
@@ -97,15 +99,15 @@ export function createWorkerControls(
 }
 
 /** Adds what the new number of workers means for the topology and for robust aggregation. */
-function describeRosterChange(config: RunConfig, workers: number, reason: string): string {
-  const fallback = findFallbackTopology(config, workers)
+function describeRosterChange(config: RunConfig, workerCount: number, reason: string): string {
+  const fallback = findFallbackTopology(config, workerCount)
   const topologyNote =
-    fallback && workers > 1
-      ? `The topology does not exist for ${workers} workers, so they gossip on a ${fallback}.`
+    fallback && workerCount > 1
+      ? `The topology does not exist for ${workerCount} workers, so they gossip on a ${fallback}.`
       : ''
   const robustnessNote = warnOfWeakenedDefense({
     ...config,
-    workers,
+    workers: workerCount,
     topology: fallback ?? config.topology,
   })
   return [reason, topologyNote, robustnessNote].filter(Boolean).join(' ')

@@ -1,4 +1,9 @@
-/* A worker's exchange, as the run's settings want it. */
+/*
+ * Sets up a worker's exchange with the others from the run's settings. A *frame* is a message
+ * between two workers, and the *guard* refuses frames with implausible values. A *roster* is the
+ * numbered list of the workers that train now. In a new one, all workers *settle*: they agree on
+ * the step, and repair their common state.
+ */
 
 import {
   buildBaseModel,
@@ -25,14 +30,20 @@ import {
 } from '../../p2p/index.ts'
 import { createMixingSchedule } from './partners.ts'
 
+/** A frame has up to four vectors of float32 values. */
+const MAX_FRAME_BYTES_PER_PARAMETER = 4 * Float32Array.BYTES_PER_ELEMENT
+
 /**
- * Only an imported model can be so large that its vectors, up to four in a frame, need more than
+ * Returns the size limit of a frame. Only an imported model can be so large that it needs more than
  * the usual limit.
  */
 export const computeMaxFrameBytes = (config: RunConfig): number =>
   Math.min(
     MAX_MESSAGE_BYTES,
-    Math.max(DEFAULT_FRAME_BYTES, isImported(config) ? 16 * buildBaseModel(config).size : 0),
+    Math.max(
+      DEFAULT_FRAME_BYTES,
+      isImported(config) ? MAX_FRAME_BYTES_PER_PARAMETER * buildBaseModel(config).size : 0,
+    ),
   )
 
 interface WorkerExchangeOptions
@@ -67,12 +78,12 @@ export class WorkerExchange extends Exchange {
   }: WorkerExchangeOptions) {
     const getMixingMatrix = createMixingSchedule(config)
     /**
-     * Counted in gradient steps, on which all workers agree regardless of evaluations and
-     * interruptions.
+     * Returns the number of the gossip round. It follows from the gradient steps, on which all
+     * workers agree regardless of evaluations and interruptions.
      */
-    const gossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
+    const getGossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
     const refusals = new Map(Object.entries(savedGuardState?.refusals ?? {}))
-    const refused = { round: Number.POSITIVE_INFINITY }
+    const lastRefusal = { round: Number.POSITIVE_INFINITY }
     super({
       ...connection,
       aggregation: config.aggregation,
@@ -85,18 +96,22 @@ export class WorkerExchange extends Exchange {
           ? undefined
           : {
               rule: config.defence,
-              expectedByzantine: (combined) => countAssumedByzantine(config, combined),
+              expectedByzantine: (vectorCount) => countAssumedByzantine(config, vectorCount),
             },
       attackScale: getAttackFactor(config, worker),
+      /**
+       * If senders learn of their losses, a link that fails in one direction fails in the other
+       * too.
+       */
       isLost: (from, to) =>
-        isLost(config, gossipRound(), from, to) ||
+        isMessageLost(config, getGossipRound(), from, to) ||
         (sendersLearnOfDrops(config) &&
-          getMixingMatrix(this.size, gossipRound())[from][to] !== 0 &&
-          isLost(config, gossipRound(), to, from)),
+          getMixingMatrix(this.size, getGossipRound())[from][to] !== 0 &&
+          isMessageLost(config, getGossipRound(), to, from)),
       acknowledgesTrackers: sendersLearnOfDrops(config),
       usualNorms: savedGuardState,
       onRefused(peer: PeerId, reason) {
-        refused.round = gossipRound()
+        lastRefusal.round = getGossipRound()
         const sender = connection.roster.members.indexOf(peer)
         const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
         refusals.set(`${sender} ${reason}`, count)
@@ -104,18 +119,18 @@ export class WorkerExchange extends Exchange {
         if (sender >= 0 && isPowerOfTen)
           onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
       },
-      rosterChanged: (number) => new RosterChanged(number),
-      mixing: (size) => getMixingMatrix(size, gossipRound()),
+      createRosterChangedError: (rosterNumber) => new RosterChanged(rosterNumber),
+      mixing: (size) => getMixingMatrix(size, getGossipRound()),
     })
     this.refusals = refusals
     const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
     // The damage of a simulated attack is what its experiment measures, so it is not repaired.
-    const isFragile =
+    const reliesOnEveryFrame =
       config.attack === 'none' && partners === 'neighbors' && (tracksSums || usesCompressor(config))
     this.needsRepair = () => {
-      const isOver = gossipRound() > refused.round + 1
-      if (isOver) refused.round = Number.POSITIVE_INFINITY
-      return isOver && isFragile
+      const haveRefusalsEnded = getGossipRound() > lastRefusal.round + 1
+      if (haveRefusalsEnded) lastRefusal.round = Number.POSITIVE_INFINITY
+      return haveRefusalsEnded && reliesOnEveryFrame
     }
   }
 
@@ -123,13 +138,13 @@ export class WorkerExchange extends Exchange {
    * Asks for a new roster of the same members, so that they settle again, and resolves when it has
    * arrived. Does nothing if a new roster is coming anyway or none will come.
    */
-  requestNewRoster(ask: () => void): Promise<void> | undefined {
+  requestNewRoster(sendRequest: () => void): Promise<void> | undefined {
     if (!this.settled || this.isClosed) return undefined
-    const renewed = new Promise<void>((resolve) => {
+    const nextRoster = new Promise<void>((resolve) => {
       this.onNextRoster = resolve
     })
-    ask()
-    return renewed
+    sendRequest()
+    return nextRoster
   }
 
   override changeRoster(roster: Roster): void {
@@ -152,8 +167,8 @@ export class WorkerExchange extends Exchange {
 }
 
 /**
- * Whether a receiver tells of a loss, so that a link fails in both directions. The mixing matrix of
- * an undirected graph then stays doubly stochastic.
+ * Whether a sender learns that its message was lost, so that the link fails in both directions. The
+ * mixing matrix of an undirected graph then stays doubly stochastic.
  */
 export const sendersLearnOfDrops = (config: RunConfig): boolean =>
   config.dropRate > 0 &&
@@ -164,6 +179,11 @@ export const sendersLearnOfDrops = (config: RunConfig): boolean =>
  * Decides whether a message is lost. The result is the same in tabs, in the simulation with any
  * number of threads, and after an interruption.
  */
-function isLost({ dropRate, seed }: RunConfig, round: number, from: number, to: number): boolean {
+function isMessageLost(
+  { dropRate, seed }: RunConfig,
+  round: number,
+  from: number,
+  to: number,
+): boolean {
   return dropRate > 0 && randomStream(seed, 'losses', round, from, to).uniform() < dropRate
 }

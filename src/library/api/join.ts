@@ -157,7 +157,7 @@ class ProgramInRoom implements tabswarm.Room {
       (message) => void this.end(new Error(message)),
       roomAddress.datasetsUrl,
     )
-    this.worker.post({ type: 'cores', most: environment.cores })
+    this.worker.post({ type: 'cores', maxCount: environment.cores })
     this.headless = new HeadlessWorker({
       invitation: roomAddress,
       name,

@@ -101,7 +101,7 @@ export function runSimulation(
         (message) => reject(new Error(message)),
         datasetsUrl,
       )
-      worker.post({ type: 'cores', most: environment.cores })
+      worker.post({ type: 'cores', maxCount: environment.cores })
       worker.post({
         type: 'simulate',
         run: bytesToHex(randomBytes(16)),

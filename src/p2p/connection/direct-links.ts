@@ -34,7 +34,7 @@ export interface DirectLink {
   peer: PeerId
   counts: LinkCounts
   /** True if it has a port to this worker in the current run. */
-  near: boolean
+  isInCurrentRun: boolean
 }
 
 export interface DirectLinksOptions extends SwitchboardHello {

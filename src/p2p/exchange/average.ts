@@ -1,6 +1,7 @@
 /*
  * The mean of all workers' vectors, which must be bitwise equal on every worker. There are several
- * ways to send them around, for few or many workers.
+ * ways to send them around, for few or many workers. A worker's *part* is the list of arrays that
+ * it contributes, and the *guard* leaves out parts with implausible values.
  */
 
 import type { AveragingOptions, Message } from '../../engine/index.ts'
@@ -68,8 +69,9 @@ export async function averageArrays(
     case 'server':
       return averageByServer(round, arrays, guard, options)
     case 'ring': {
-      if (options.of || arrays.some(({ message }) => message.kind !== 'dense' || message.bits))
-        return averageByAllGather(round, arrays, guard, options)
+      const hasAllWorkers = options.of === undefined
+      const isCompressed = arrays.some(({ message }) => message.kind !== 'dense' || message.bits)
+      if (!hasAllWorkers || isCompressed) return averageByAllGather(round, arrays, guard, options)
       return asMessages(await averageByRing(round, arrays, guard))
     }
     default:
@@ -102,59 +104,63 @@ async function averageByServer(
   guard: Guard,
   options: MeanOptions,
 ): Promise<Message[]> {
-  const { form, of } = options
+  const { form, of: participants } = options
   const others = listOtherRanks(round)
   if (round.rank === 0) {
-    const from = of ? others.filter((rank) => of.includes(rank)) : others
-    const arrived = await round.exchange({
+    const senders = participants ? others.filter((rank) => participants.includes(rank)) : others
+    const partsByRank = await round.exchange({
       send: new Map(),
-      from,
+      from: senders,
       expect: expectLike(arrays, form),
     })
-    const exact = computeMeans(round, arrays, arrived, guard, options)
-    const means = options.answer ? await Promise.all(exact.map(options.answer)) : exact
-    const answer = arrays.map(({ kind }, a) => ({ kind, message: means[a] }))
+    const exactMeans = computeMeans(round, arrays, partsByRank, guard, options)
+    // `answer` compresses the server's reply.
+    const means = options.answer ? await Promise.all(exactMeans.map(options.answer)) : exactMeans
+    const answer = arrays.map(({ kind }, arrayIndex) => ({ kind, message: means[arrayIndex] }))
     await round.exchange({ send: addressToEach(others, answer), from: [], expect: [] })
     return means
   }
   await round.exchange({
-    send: !of || of.includes(round.rank) ? addressToEach([0], arrays) : new Map(),
+    send:
+      !participants || participants.includes(round.rank) ? addressToEach([0], arrays) : new Map(),
     from: [],
     expect: [],
   })
-  const arrived = await round.exchange({
+  const partsByRank = await round.exchange({
     send: new Map(),
     from: [0],
     expect: expectLike(arrays, form ?? 'float32'),
   })
   // Without a usable answer, the worker continues with its own arrays.
-  const answer = guard.admit(arrived, arrays, form === 'message').get(0) ?? arrays
-  // Other workers of this process may read a received message too.
+  const areCompressed = form === 'message'
+  const answer = guard.admit(partsByRank, arrays, areCompressed).get(0) ?? arrays
+  // The result is copied, because other simulated workers may read the same received message.
   return answer.map(({ message }) => structuredClone(message))
 }
 
 /**
- * Returns the means over all workers in rank order. This worker's own arrays are rounded as the
- * others read them.
+ * Returns the mean of each array, summed in rank order. This worker's own arrays are first rounded
+ * as the others receive them. With `overSenders`, each entry of sparse messages is averaged only
+ * over the workers that have sent it.
  */
 function computeMeans(
   { rank, size }: Round,
-  own: FrameArray[],
-  arrived: ReadonlyMap<number, FrameArray[]>,
+  ownArrays: FrameArray[],
+  partsByRank: ReadonlyMap<number, FrameArray[]>,
   guard: Guard,
-  { of, overSenders, form }: MeanOptions,
+  { of: participants, overSenders, form }: MeanOptions,
 ): Message[] {
-  const ownPart = own.map(({ kind, message, float16 }) => ({
+  const ownPart = ownArrays.map(({ kind, message, float16 }) => ({
     kind,
     message: roundAsReceived(message, float16),
   }))
-  const ranks = of ?? Array.from({ length: size }, (_, j) => j)
-  const admitted = guard.admitAll(
-    new Map(ranks.map((j) => [j, j === rank ? ownPart : getPart(arrived, j)])),
+  const ranks = participants ?? Array.from({ length: size }, (_, j) => j)
+  const admittedParts = guard.admitAll(
+    new Map(ranks.map((j) => [j, j === rank ? ownPart : getPart(partsByRank, j)])),
     form === 'message',
   )
-  return own.map(({ message }, a) => {
-    const messages = admitted.map((part) => part[a].message)
+  return ownArrays.map(({ message }, arrayIndex) => {
+    const messages = admittedParts.map((part) => part[arrayIndex].message)
     if (guard.defence) return averageRobustly(messages, message.size, guard.defence)
     return (overSenders ? meanOverSenders : mean)(messages, message.size)
   })
@@ -164,8 +170,8 @@ function computeMeans(
  * An exchange resolves only with the arrays of all ranks that it waited for, so none can be
  * missing.
  */
-function getPart(arrived: ReadonlyMap<number, FrameArray[]>, rank: number): FrameArray[] {
-  const part = arrived.get(rank)
+function getPart(partsByRank: ReadonlyMap<number, FrameArray[]>, rank: number): FrameArray[] {
+  const part = partsByRank.get(rank)
   if (!part) throw new RangeError(`no arrays from rank ${rank}`)
   return part
 }

@@ -34,16 +34,16 @@ export function combine(
   divisor = 1,
 ): Message {
   const [first] = messages
-  const sparse = messages.filter((message) => message.kind === 'sparse')
-  if (first && sparse.length === messages.length)
-    return combineSparse(sparse, size, weights, divisor)
-  const blocks = messages.filter((message) => message.kind === 'blocks')
+  const sparseMessages = messages.filter((message) => message.kind === 'sparse')
+  if (first && sparseMessages.length === messages.length)
+    return combineSparse(sparseMessages, size, weights, divisor)
+  const blockMessages = messages.filter((message) => message.kind === 'blocks')
   const areSameBlocks =
     first?.kind === 'blocks' &&
-    blocks.length === messages.length &&
-    blocks.every(({ edges }) => isEqual(edges, first.edges))
+    blockMessages.length === messages.length &&
+    blockMessages.every(({ edges }) => isEqual(edges, first.edges))
   const acc = new Float32Array(areSameBlocks ? first.values.length : size)
-  if (areSameBlocks) blocks.forEach(({ values }, j) => addValues(acc, values, weights[j]))
+  if (areSameBlocks) blockMessages.forEach(({ values }, j) => addValues(acc, values, weights[j]))
   else addAll(acc, messages, weights)
   divide(acc, divisor)
   return areSameBlocks
@@ -52,8 +52,9 @@ export function combine(
 }
 
 /**
- * Returns the result of `combine` for a row of W. Quantized messages are left to the backend's
- * kernels, and stay in use.
+ * Returns the result of `combine` for a row of the mixing matrix W. If all messages are quantized,
+ * the sum is computed only when its values are read. The result then lists its `terms`, so that a
+ * backend's kernels can add them up instead; the caller must not change the messages.
  */
 export function mixMessages(
   messages: readonly Message[],
@@ -61,9 +62,12 @@ export function mixMessages(
   weights: readonly number[],
 ): Message {
   if (!messages.every(isCoded)) return combine(messages, size, weights)
-  const mixed = createLazyMessage(size, () => addAll(new Float32Array(size), messages, weights))
-  // Not enumerable, so that a copy with other values does not inherit them.
-  return Object.defineProperty(mixed, 'terms', {
+  const mixedMessage = createLazyMessage(size, () =>
+    addAll(new Float32Array(size), messages, weights),
+  )
+  // The property is not enumerable, so that a copy of the message with other values does not
+  // inherit it.
+  return Object.defineProperty(mixedMessage, 'terms', {
     value: messages.map((message, j) => ({ message, weight: weights[j] })),
   })
 }
@@ -79,17 +83,17 @@ export function mean(messages: readonly Message[], size: number): Message {
 }
 
 /**
- * Returns the mean of each entry over the sparse messages that have it. Other messages all have the
- * same entries.
+ * Returns the mean of each entry over the sparse messages that have it. If the messages are not
+ * sparse, all have the same entries, and this is the plain mean.
  */
 export function meanOverSenders(messages: readonly Message[], size: number): Message {
-  const sparse = messages.filter((message) => message.kind === 'sparse')
-  if (sparse.length < messages.length) return mean(messages, size)
-  const sum = combineSparse(sparse, size, new Array(sparse.length).fill(1), 1)
-  const senders = new Uint16Array(size)
-  for (const { indices, values } of sparse)
-    for (let k = 0; k < indices.length; k++) senders[indices[k]] += Number(values[k] !== 0)
-  for (let k = 0; k < sum.indices.length; k++) sum.values[k] /= senders[sum.indices[k]] || 1
+  const sparseMessages = messages.filter((message) => message.kind === 'sparse')
+  if (sparseMessages.length < messages.length) return mean(messages, size)
+  const sum = combineSparse(sparseMessages, size, new Array(sparseMessages.length).fill(1), 1)
+  const senderCounts = new Uint16Array(size)
+  for (const { indices, values } of sparseMessages)
+    for (let k = 0; k < indices.length; k++) senderCounts[indices[k]] += Number(values[k] !== 0)
+  for (let k = 0; k < sum.indices.length; k++) sum.values[k] /= senderCounts[sum.indices[k]] || 1
   return sum
 }
 
@@ -105,9 +109,11 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
       break
     }
     case 'blocks': {
+      // `edges` has the start and the end of each block.
       const { edges, values } = message
       for (let e = 0, k = 0; e < edges.length; e += 2)
-        for (let at = edges[e]; at < edges[e + 1]; at++) acc[at] += weight * values[k++]
+        for (let position = edges[e]; position < edges[e + 1]; position++)
+          acc[position] += weight * values[k++]
       break
     }
     case 'byte': {
@@ -132,19 +138,22 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
 const isEqual = (a: Uint32Array, b: Uint32Array) =>
   a.length === b.length && a.every((value, i) => value === b[i])
 
-/** Adds messages in order. Three dense ones, as on a ring, take one pass. */
+/**
+ * Adds messages in order. Three dense ones, which is what a worker on a ring mixes, are added in a
+ * single pass.
+ */
 function addAll(
   acc: Float32Array,
   messages: readonly Message[],
   weights: readonly number[],
 ): Float32Array {
   for (let j = 0; j < messages.length; ) {
-    const dense = messages
+    const denseValues = messages
       .slice(j, j + 3)
       .flatMap((message) => (message.kind === 'dense' ? [message.values] : []))
-    if (dense.length === 3) addThree(acc, dense, weights.slice(j, j + 3))
+    if (denseValues.length === 3) addThree(acc, denseValues, weights.slice(j, j + 3))
     else addMessage(acc, messages[j], weights[j])
-    j += dense.length === 3 ? 3 : 1
+    j += denseValues.length === 3 ? 3 : 1
   }
   return acc
 }
@@ -171,21 +180,23 @@ function combineSparse(
   divisor: number,
 ): Sparse {
   const acc = new Float32Array(size)
-  const named = new Uint32Array(Math.ceil(size / 32))
-  let most = 0
+  const indexBitset = new Uint32Array(Math.ceil(size / 32))
+  let totalIndexCount = 0
   messages.forEach((message, j) => {
     addMessage(acc, message, weights[j])
-    for (const index of message.indices) named[index >>> 5] |= 1 << (index & 31)
-    most += message.indices.length
+    for (const index of message.indices) indexBitset[index >>> 5] |= 1 << (index & 31)
+    totalIndexCount += message.indices.length
   })
-  const union = new Uint32Array(Math.min(most, size))
-  let found = 0
-  for (let word = 0; word < named.length; word++)
-    for (let bits = named[word]; bits !== 0; bits &= bits - 1)
-      union[found++] = 32 * word + 31 - Math.clz32(bits & -bits)
-  const indices = union.slice(0, found)
-  const values = new Float32Array(found)
-  for (let k = 0; k < found; k++) values[k] = acc[indices[k]]
+  const union = new Uint32Array(Math.min(totalIndexCount, size))
+  let unionSize = 0
+  // Lists the set bits in ascending order. `bits & -bits` is the lowest one, and `bits &= bits - 1`
+  // clears it.
+  for (let word = 0; word < indexBitset.length; word++)
+    for (let bits = indexBitset[word]; bits !== 0; bits &= bits - 1)
+      union[unionSize++] = 32 * word + 31 - Math.clz32(bits & -bits)
+  const indices = union.slice(0, unionSize)
+  const values = new Float32Array(unionSize)
+  for (let k = 0; k < unionSize; k++) values[k] = acc[indices[k]]
   divide(values, divisor)
   return { kind: 'sparse', size, indices, values }
 }

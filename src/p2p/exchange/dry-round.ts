@@ -1,7 +1,7 @@
 /*
- * A round without values, for simulated workers whose vectors are on one GPU and are combined
- * there. Workers wait for each other as in any round, and count the bytes that the vectors would
- * take, but each frame carries only a token.
+ * A *dry round* is an exchange without values, for simulated workers whose vectors are on one GPU
+ * and are combined there. Workers wait for each other as in any round, and count the bytes that the
+ * vectors would take. But each message carries only a token.
  */
 
 import type { VectorKind } from '../../engine/index.ts'
@@ -23,7 +23,7 @@ export const createPlaceholder = ({
   message: { kind: 'dense', size, values: NO_VALUES },
 })
 
-/** Returns the round for placeholders. */
+/** Wraps a round so that it sends tokens in place of arrays, and returns placeholders. */
 export const createDryRound = (round: Round): Round => ({
   ...round,
   async exchange({ send, from, expect }) {
@@ -42,18 +42,27 @@ export const createDryRound = (round: Round): Round => ({
   },
 })
 
-/** The frames of an average through a server, as in average.ts. */
+/**
+ * Sends the messages of an average through a server (rank 0): first to the server, then back. See
+ * average.ts.
+ */
 export async function exchangeWithServer(
   round: Round,
   arrays: FrameArray[],
   ranks?: readonly number[],
 ): Promise<void> {
   const takesPart = (rank: number) => ranks?.includes(rank) ?? true
-  const [clients, server] = round.rank === 0 ? [listOtherRanks(round), []] : [[], [0]]
+  const isServer = round.rank === 0
+  const clientRanks = isServer ? listOtherRanks(round) : []
+  const serverRanks = isServer ? [] : [0]
   await round.exchange({
-    send: addressToEach(takesPart(round.rank) ? server : [], arrays),
-    from: clients.filter(takesPart),
+    send: addressToEach(takesPart(round.rank) ? serverRanks : [], arrays),
+    from: clientRanks.filter(takesPart),
     expect: null,
   })
-  await round.exchange({ send: addressToEach(clients, arrays), from: server, expect: null })
+  await round.exchange({
+    send: addressToEach(clientRanks, arrays),
+    from: serverRanks,
+    expect: null,
+  })
 }

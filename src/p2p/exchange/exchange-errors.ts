@@ -1,6 +1,9 @@
 import type { PeerId, Roster } from '../wire/types.ts'
 
-/** Why a received frame was not used. */
+/**
+ * Why a received *frame*, a message from another worker, was not used. A *roster* is the numbered
+ * list of the workers that train now.
+ */
 export type DropReason =
   /** The message is no frame, or its checksum is wrong. */
   | 'corrupt'
@@ -13,7 +16,10 @@ export type DropReason =
   | 'overflow'
   /** The frame has another operation or other arrays than this worker's round. */
   | 'mismatch'
-  /** Nobody asked for the frame: this worker gives the peer no weight, or has nothing to settle. */
+  /**
+   * The frame was never awaited: the peer is no neighbor, or it answers a change of roster that is
+   * already over.
+   */
   | 'unexpected'
 
 /** The exchange cannot be used in this way, or is closed. */

@@ -6,8 +6,8 @@ import type { RoundsOptions } from './rounds.ts'
 
 export interface ExchangeOptions extends RoundsOptions {
   /**
-   * Returns the mixing matrix for a roster of this size in this round: W[i][j] is the weight of j's
-   * vector at i. The number counts all rounds since the roster began, including averages and
+   * Returns the mixing matrix for this number of workers: W[i][j] is the weight of j's vector at i.
+   * `round` counts all exchanges since the list of workers last changed, including averages and
    * evaluations.
    */
   mixing(size: number, round: number): number[][]
@@ -15,9 +15,11 @@ export interface ExchangeOptions extends RoundsOptions {
   aggregation?: Aggregation
   /**
    * Makes `mix` and `average` send values rounded to float16. Every worker uses the rounded values,
-   * even of its own vector; in `mix` it adds back what its own lost by rounding. Vectors for
-   * evaluations, the state of a model, which is short and may exceed the range of float16, and the
-   * answer of a server stay float32. Must be the same on all workers; default false.
+   * even of its own vector; `mix` then adds the rounding error of its own vector back.
+   *
+   * Three things stay float32: vectors for evaluations, a server's answer, and BatchNorm's
+   * statistics, which may exceed the range of float16. Must be the same on all workers; default
+   * false.
    */
   float16?: boolean
   /**
@@ -37,19 +39,18 @@ export interface ExchangeOptions extends RoundsOptions {
    */
   attackScale?: number
   /**
-   * Decides whether the message from rank `from` to rank `to` is lost in this round of `mix` or
-   * `trade`. The receiver then continues as if it had refused the message. Averages and settling
-   * lose nothing.
+   * Simulates message loss: decides whether the message from rank `from` to rank `to` is lost in
+   * this round of gossip. The receiver then continues without it. Averages never lose messages.
    */
   isLost?(from: number, to: number): boolean
   /**
-   * Senders learn of their losses, and keep the share of a tracker that did not arrive. That
-   * preserves the trackers' sum on any graph.
+   * For gradient tracking: a sender learns that its message was lost, and keeps the share of its
+   * tracker that did not arrive. That preserves the trackers' sum on any graph.
    */
   acknowledgesTrackers?: boolean
   /**
-   * Set for an exchange that continues where another one stopped: the usual norms known to that
-   * one.
+   * The typical norms of received vectors, by which implausible ones are detected. Set for a worker
+   * that continues from a checkpoint.
    */
   usualNorms?: UsualNorms
   /**

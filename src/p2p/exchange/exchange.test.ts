@@ -197,7 +197,7 @@ test('only a member can exchange', () => {
     roster,
     transport: net.transport('stranger'),
     mixing: ringMatrix,
-    rosterChanged: (number: number) => new InterruptedRound(number),
+    createRosterChangedError: (number: number) => new InterruptedRound(number),
   }
   expect(() => new Exchange(options)).toThrow(expect.objectContaining({ kind: 'not-a-member' }))
 })

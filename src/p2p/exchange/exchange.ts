@@ -44,7 +44,7 @@ import { SecureAggregation } from './secure-aggregation.ts'
 import { averageInSlices } from './slices.ts'
 
 export class Exchange extends Rounds implements Communicator, DryRounds {
-  /** Refuses received vectors that are not finite, or far longer than usual. */
+  /** Refuses received vectors that are not finite, or whose norm is far larger than usual. */
   private readonly guard: Guard
   private readonly secureAggregation: SecureAggregation | null
 
@@ -80,7 +80,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       framesAreSent.fire()
       return callerIsBack.promise
     }
-    const mixing = this.runRound('mix', (round) => {
+    const mixResults = this.runRound('mix', (round) => {
       const suspendingRound: Round = {
         ...round,
         exchange: (phase) => round.exchange({ ...phase, whenSent }),
@@ -88,14 +88,17 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       return this.gossip(suspendingRound, this.toFrameArrays(arrays))
     })
     // The round may be rejected before it has sent anything.
-    await Promise.race([framesAreSent.promise, mixing])
+    await Promise.race([framesAreSent.promise, mixResults])
     return async () => {
       callerIsBack.fire()
-      writeResults(arrays, await mixing)
+      writeResults(arrays, await mixResults)
     }
   }
 
-  /** @param kinds what each message holds, or all of them, for the byte counts */
+  /**
+   * @param kinds the kind of vector in each message, or one kind for all. Bytes are counted by
+   * kind.
+   */
   async mixMessages(
     kinds: VectorKind | readonly VectorKind[],
     messages: readonly Message[],
@@ -123,10 +126,10 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     arrays: FrameArray[],
     { form }: { form?: ExpectedArray['form'] } = {},
   ): Promise<Message[]> {
-    const outgoing = this.applyAttackScaling(arrays)
+    const outgoingArrays = this.applyAttackScaling(arrays)
     return gossip(round, findNeighborhood(this.options, this), this.guard, {
       arrays,
-      outgoing,
+      outgoing: outgoingArrays,
       form,
     })
   }
@@ -180,17 +183,18 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     options: MeanOptions & { isPublic?: boolean },
   ): Promise<Message[]> {
     const { aggregation = 'all-gather' } = this.options
-    // An attacker too averages its scaled arrays, because all workers must get the same result.
-    const outgoing = this.applyAttackScaling(arrays)
+    // A simulated attacker also uses its scaled arrays itself, because all workers must get the
+    // same result.
+    const outgoingArrays = this.applyAttackScaling(arrays)
     if (this.secureAggregation)
       return this.secureAggregation.average(
         round,
-        outgoing,
+        outgoingArrays,
         aggregation,
         options.of,
         options.isPublic,
       )
-    return averageArrays(round, outgoing, aggregation, this.guard, options)
+    return averageArrays(round, outgoingArrays, aggregation, this.guard, options)
   }
 
   // --- trading: each neighbor gets its own frame, and what arrives is returned uncombined ---
@@ -204,12 +208,12 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   ): Promise<Map<number, RoundArray[]>> {
     const frames = mapFrames(arraysByRank, ({ kind, values }) => createDenseArray(kind, values))
     const [firstFrame] = frames.values()
-    const arrived = await this.trade(frames, {
+    const receivedFrames = await this.trade(frames, {
       expect: firstFrame ? expectLike(firstFrame) : null,
       areCompressed: false,
     })
     // A received array is a view of its whole frame, so it is copied.
-    return mapFrames(arrived, (array) => ({
+    return mapFrames(receivedFrames, (array) => ({
       kind: array.kind,
       values: getDenseValues(array).slice(),
     }))
@@ -223,13 +227,14 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     messagesByRank: ReadonlyMap<number, readonly Message[]>,
   ): Promise<Map<number, Message[]>> {
     const frames = mapFrames(messagesByRank, (message) => ({ kind, message }))
-    // W is doubly stochastic, so a worker that sends nothing has nothing to expect either.
+    // The mixing matrix is doubly stochastic, so a worker that sends nothing receives nothing
+    // either.
     const firstMessage = [...messagesByRank.values()].flat().at(0)
     const expect: Phase['expect'] = firstMessage
       ? { each: { kind, size: firstMessage.size, form: 'message' } }
       : null
-    const arrived = await this.trade(frames, { expect, areCompressed: true })
-    return mapFrames(arrived, ({ message }) => message)
+    const receivedFrames = await this.trade(frames, { expect, areCompressed: true })
+    return mapFrames(receivedFrames, ({ message }) => message)
   }
 
   private trade(
@@ -247,9 +252,9 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
       const send = new Map(
         [...frames].map(([rank, arrays]) => [rank, this.applyAttackScaling(arrays)]),
       )
-      const arrived = await round.exchange({ send, from: sources, expect })
+      const receivedFrames = await round.exchange({ send, from: sources, expect })
       const [ownFrameForComparison] = frames.values()
-      return this.guard.admitNeighbors(arrived, ownFrameForComparison, areCompressed)
+      return this.guard.admitNeighbors(receivedFrames, ownFrameForComparison, areCompressed)
     })
   }
 
@@ -325,7 +330,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
 
   private toFrameArrays(arrays: readonly RoundArray[]): FrameArray[] {
     return arrays.map(({ kind, values, isApproximate }) => {
-      if (isApproximate) return createDenseArray(kind, values, true)
+      if (isApproximate) return createDenseArray(kind, values, isApproximate)
       // Evaluations must be exact, and BatchNorm's statistics may exceed the range of float16.
       const needsFloat32 = kind === 'evaluation' || kind === 'state'
       return createDenseArray(kind, values, this.options.float16 && !needsFloat32)

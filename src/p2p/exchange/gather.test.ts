@@ -62,11 +62,11 @@ test.each([7, 20, 65])(
 
 test('up to eight workers need one step', () => {
   expect(listGatherSteps(1)).toEqual([])
-  expect(listGatherSteps(8)).toEqual([{ distances: [1, 2, 3, 4, 5, 6, 7], parts: 1 }])
+  expect(listGatherSteps(8)).toEqual([{ distances: [1, 2, 3, 4, 5, 6, 7], partCount: 1 }])
   expect(listGatherSteps(20)).toEqual([
-    { distances: [1, 2, 3, 4, 5, 6, 7], parts: 1 },
-    { distances: [8], parts: 8 },
-    { distances: [16], parts: 4 },
+    { distances: [1, 2, 3, 4, 5, 6, 7], partCount: 1 },
+    { distances: [8], partCount: 8 },
+    { distances: [16], partCount: 4 },
   ])
 })
 

@@ -1,4 +1,7 @@
-/* All-gather: every worker gets the arrays of all others. */
+/*
+ * All-gather: every worker gets the arrays of all others. A worker's *part* is the list of arrays
+ * that it contributes, and a *frame* is one message, which can carry several parts.
+ */
 
 import type { FrameArray } from '../wire/frame.ts'
 import { DEFAULT_FRAME_BYTES } from '../wire/frame-layout.ts'
@@ -16,12 +19,12 @@ export const RADIX = 8
 const MAX_FRAME_BYTES = DEFAULT_FRAME_BYTES / 2
 
 /**
- * In one step, each worker sends the parts of `parts` ranks, beginning with its own, to each rank
- * that is one of `distances` before it.
+ * In one step, each worker sends `partCount` parts: its own and those of the following ranks. It
+ * sends them to rank - d, for every d in `distances`.
  */
 interface GatherStep {
   distances: number[]
-  parts: number
+  partCount: number
 }
 
 /**
@@ -33,14 +36,17 @@ interface GatherStep {
  */
 export function listGatherSteps(size: number): GatherStep[] {
   const steps: GatherStep[] = []
-  for (let held = 1; held < size; held *= RADIX) {
-    const distances = Array.from({ length: RADIX - 1 }, (_, j) => (j + 1) * held).filter(
+  for (let heldCount = 1; heldCount < size; heldCount *= RADIX) {
+    const distances = Array.from({ length: RADIX - 1 }, (_, j) => (j + 1) * heldCount).filter(
       (distance) => distance < size,
     )
-    const whole = distances.filter((distance) => distance + held <= size)
-    const rest = distances.filter((distance) => distance + held > size)
-    if (whole.length > 0) steps.push({ distances: whole, parts: held })
-    if (rest.length > 0) steps.push({ distances: rest, parts: size - rest[0] })
+    const fullDistances = distances.filter((distance) => distance + heldCount <= size)
+    // At the last distance, fewer parts may be missing than a worker holds. That gets a step of its
+    // own.
+    const partialDistances = distances.filter((distance) => distance + heldCount > size)
+    if (fullDistances.length > 0) steps.push({ distances: fullDistances, partCount: heldCount })
+    if (partialDistances.length > 0)
+      steps.push({ distances: partialDistances, partCount: size - partialDistances[0] })
   }
   return steps
 }
@@ -61,38 +67,39 @@ export function listGatherPartners(rank: number, size: number): number[] {
  */
 export async function gather(
   round: Round,
-  own: FrameArray[],
+  ownArrays: FrameArray[],
   form?: ExpectedArray['form'],
   ranks?: readonly number[],
 ): Promise<Map<number, FrameArray[]>> {
   const { rank, size } = round
-  const expected = expectLike(own, form)
+  const expected = expectLike(ownArrays, form)
+  // Four bytes for each value. Starting at 1 avoids a division by zero.
   const partBytes = expected.reduce((sum, array) => sum + 4 * array.size, 1)
   const partsAtOnce = Math.max(1, Math.floor(MAX_FRAME_BYTES / partBytes))
   const isWanted = ranks ? (j: number) => ranks.includes(j) : () => true
-  const held = new Map(isWanted(rank) ? [[rank, own]] : [])
+  const partsByRank = new Map(isWanted(rank) ? [[rank, ownArrays]] : [])
   for (const step of listGatherSteps(size)) {
-    for (let first = 0; first < step.parts; first += partsAtOnce) {
-      const end = Math.min(first + partsAtOnce, step.parts)
-      /** The ranks whose arrays this rank sends now. */
-      const partsFrom = (j: number) =>
+    for (let first = 0; first < step.partCount; first += partsAtOnce) {
+      const end = Math.min(first + partsAtOnce, step.partCount)
+      /** Lists the ranks whose parts worker j sends in this frame. */
+      const listRanksSentBy = (j: number) =>
         Array.from({ length: end - first }, (_, i) => (j + first + i) % size).filter(isWanted)
-      const frame = partsFrom(rank).flatMap((j) => held.get(j) ?? [])
-      const to =
+      const frame = listRanksSentBy(rank).flatMap((j) => partsByRank.get(j) ?? [])
+      const targets =
         frame.length > 0 ? step.distances.map((distance) => (rank + size - distance) % size) : []
-      const from = step.distances
+      const sources = step.distances
         .map((distance) => (rank + distance) % size)
-        .filter((j) => partsFrom(j).length > 0)
+        .filter((j) => listRanksSentBy(j).length > 0)
       const received = await round.exchange({
-        send: addressToEach(to, frame),
-        from: from.sort((a, b) => a - b),
-        expect: (j) => partsFrom(j).flatMap(() => expected),
+        send: addressToEach(targets, frame),
+        from: sources.sort((a, b) => a - b),
+        expect: (j) => listRanksSentBy(j).flatMap(() => expected),
       })
       for (const [source, arrays] of received) {
-        for (const [i, j] of partsFrom(source).entries())
-          held.set(j, arrays.slice(i * own.length, (i + 1) * own.length))
+        for (const [i, j] of listRanksSentBy(source).entries())
+          partsByRank.set(j, arrays.slice(i * ownArrays.length, (i + 1) * ownArrays.length))
       }
     }
   }
-  return held
+  return partsByRank
 }

@@ -1,5 +1,6 @@
 /*
- * One gossip round: worker i replaces its vector by sum_j W_ij v_j, where W is the mixing matrix.
+ * One gossip round: worker i replaces its vector by sum_j W_ij v_j, where W is the mixing matrix. A
+ * *frame* is the message to one neighbor, and the *guard* refuses frames with implausible values.
  */
 
 import type { Message } from '../../engine/index.ts'
@@ -28,7 +29,8 @@ export interface Neighborhood {
   /** The other ranks to which it sends, where W_ji != 0, ascending. */
   targets: number[]
   /**
-   * Added to the weight of its own gradient tracker, so that lost messages keep the trackers' sum.
+   * For gradient tracking: this is added to the weight of the worker's own tracker, so that the
+   * trackers' sum is preserved when messages are lost.
    */
   trackerCorrection: number
 }
@@ -44,14 +46,15 @@ export function findNeighborhood(
       'mixing-matrix',
       `expected a mixing matrix of ${size} x ${size}, got rows of ${matrix.map((row) => row.length)}`,
     )
-  const others = [...matrix.keys()].filter((j) => j !== rank)
-  const sources = others.filter((j) => matrix[rank][j] !== 0)
-  const targets = others.filter((j) => matrix[j][rank] !== 0)
+  const otherRanks = [...matrix.keys()].filter((j) => j !== rank)
+  const sources = otherRanks.filter((j) => matrix[rank][j] !== 0)
+  const targets = otherRanks.filter((j) => matrix[j][rank] !== 0)
   let trackerCorrection = 0
   if (acknowledgesTrackers && isLost) {
     // The worker keeps the share that did not reach a neighbor.
     for (const j of targets) if (isLost(rank, j)) trackerCorrection += matrix[j][rank]
-    // `gossip` substitutes its own vector for a missing one. For the tracker, this takes that back.
+    // `gossip` uses the worker's own vector in place of a missing one. That would change the
+    // trackers' sum, so its weight is subtracted again.
     for (const j of sources) if (isLost(j, rank)) trackerCorrection -= matrix[rank][j]
   }
   return { weights: matrix[rank], sources, targets, trackerCorrection }
@@ -75,7 +78,7 @@ export async function gossip(
   { arrays, outgoing, form }: GossipInput,
 ): Promise<Message[]> {
   const { weights, sources, targets, trackerCorrection } = neighborhood
-  const arrived = await round.exchange({
+  const receivedFrames = await round.exchange({
     send: addressToEach(targets, outgoing),
     from: sources,
     expect: expectLike(arrays, form),
@@ -84,15 +87,18 @@ export async function gossip(
     kind,
     message: roundAsReceived(message, float16),
   }))
-  const admitted = guard.admitNeighbors(arrived, ownRounded, form === 'message')
+  const admittedFrames = guard.admitNeighbors(receivedFrames, ownRounded, form === 'message')
   const ranks = [...weights.keys()].filter(
     (j) => weights[j] !== 0 || (j === round.rank && trackerCorrection !== 0),
   )
 
   const mixArray = ({ kind, message }: FrameArray, index: number): Message => {
+    // A defense against Byzantine workers replaces the weighted sum by a robust rule.
     if (guard.defence) {
-      const neighborValues = [...admitted.values()].map((frame) => getDenseValues(frame[index]))
-      const neighborWeights = [...admitted.keys()].map((j) => weights[j])
+      const neighborValues = [...admittedFrames.values()].map((frame) =>
+        getDenseValues(frame[index]),
+      )
+      const neighborWeights = [...admittedFrames.keys()].map((j) => weights[j])
       const values = mixRobustly(
         getDenseValues(ownRounded[index]),
         neighborValues,
@@ -102,7 +108,7 @@ export async function gossip(
       return createDenseArray(kind, values).message
     }
     const ownWeight = weights[round.rank] + (kind === 'tracker' ? trackerCorrection : 0)
-    const terms = ranks.map((j) => (admitted.get(j) ?? ownRounded)[index].message)
+    const terms = ranks.map((j) => (admittedFrames.get(j) ?? ownRounded)[index].message)
     const termWeights = ranks.map((j) => (j === round.rank ? ownWeight : weights[j]))
     return mixMessages(terms, message.size, termWeights)
   }

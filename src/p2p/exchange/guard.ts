@@ -1,4 +1,7 @@
-/* Refuses vectors that cannot be right before they are mixed into a model. */
+/*
+ * Refuses implausible vectors before they are mixed into a model. A worker's *part* is the list of
+ * arrays that it sends in a round.
+ */
 
 import { computeSquaredNormOfCodes, isCoded } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
@@ -17,12 +20,14 @@ export type RefusalReason = 'not-finite' | 'too-large'
  */
 const MAX_NORM_RATIO = 100
 const MAX_RATIO_TO_MODEL = 10
+/** Takes the place of a rank for this worker's own part. */
+const OWN_PART_KEY = -1
 
 type Part = readonly FrameArray[]
 
 /**
- * The largest usual squared norms so far, by kind, as plain data. Those for averages must be the
- * same on all workers.
+ * The usual squared norms by kind of vector, as plain data: in gossip, and in averages over all
+ * workers. The latter must be the same on all workers.
  */
 export interface UsualNorms {
   ofNeighbors: Record<string, number>
@@ -30,58 +35,66 @@ export interface UsualNorms {
 }
 
 /**
- * Checks what workers send before it is mixed. If one array is refused, all arrays that the worker
- * sent in the round are left out.
+ * Checks what workers send before it is mixed. If one array is refused, the worker's whole part is
+ * left out.
  *
- * The usual norm is the largest median norm of any round so far. Late in training most gradients
- * are near zero, but an image that is still hard can cause one that is hundreds of times as long.
- * Models are similar, so a neighbor's model is compared with this worker's own.
+ * The *usual norm* is the largest median norm of any round so far. The current median would be too
+ * strict: late in training most gradients are near zero, but a hard image can cause one with
+ * hundreds of times that norm. For models in gossip, this worker's own norm takes the place of the
+ * median.
  */
 export class Guard {
-  private readonly ofNeighbors: Map<string, number>
-  private readonly ofAll: Map<string, number>
+  private readonly usualGossipNorms: Map<string, number>
+  private readonly usualAverageNorms: Map<string, number>
 
   constructor(
     private readonly onRefused: (rank: number, reason: RefusalReason) => void,
     /** How accepted vectors are combined; null for plain sums. */
     readonly defence: RobustAggregator | null = null,
-    usual: UsualNorms = { ofNeighbors: {}, ofAll: {} },
+    usualNorms: UsualNorms = { ofNeighbors: {}, ofAll: {} },
     /** Decides whether a neighbor's message of this round counts as lost. */
     private readonly isLost: (rank: number) => boolean = () => false,
   ) {
-    this.ofNeighbors = new Map(Object.entries(usual.ofNeighbors))
-    this.ofAll = new Map(Object.entries(usual.ofAll))
+    this.usualGossipNorms = new Map(Object.entries(usualNorms.ofNeighbors))
+    this.usualAverageNorms = new Map(Object.entries(usualNorms.ofAll))
   }
 
   usualNorms(): UsualNorms {
     return {
-      ofNeighbors: Object.fromEntries(this.ofNeighbors),
-      ofAll: Object.fromEntries(this.ofAll),
+      ofNeighbors: Object.fromEntries(this.usualGossipNorms),
+      ofAll: Object.fromEntries(this.usualAverageNorms),
     }
   }
 
   /** Returns the neighbors' parts that may be mixed with this worker's own. */
   admitNeighbors<P extends Part>(
-    all: ReadonlyMap<number, P>,
-    own: Part = [],
+    partsByRank: ReadonlyMap<number, P>,
+    ownPart: Part = [],
     areCompressed = false,
   ): Map<number, P> {
-    return this.admit(new Map([...all].filter(([rank]) => !this.isLost(rank))), own, areCompressed)
+    return this.admit(
+      new Map([...partsByRank].filter(([rank]) => !this.isLost(rank))),
+      ownPart,
+      areCompressed,
+    )
   }
 
-  /** The same for parts that cannot get lost, such as a server's answer. */
+  /**
+   * Returns the parts that may be used. Unlike `admitNeighbors`, this does not simulate lost
+   * messages.
+   */
   admit<P extends Part>(
     arrived: ReadonlyMap<number, P>,
-    own: Part,
+    ownPart: Part,
     areCompressed: boolean,
   ): Map<number, P> {
-    const refused = this.findRefusals(
-      new Map<number, Part>([[-1, own], ...arrived]),
-      this.ofNeighbors,
+    const refusals = this.findRefusals(
+      new Map<number, Part>([[OWN_PART_KEY, ownPart], ...arrived]),
+      this.usualGossipNorms,
       areCompressed,
-      computeSquaredNorms(own).get('model'),
+      computeSquaredNorms(ownPart).get('model'),
     )
-    return new Map([...arrived].filter(([rank]) => !refused.has(rank)))
+    return new Map([...arrived].filter(([rank]) => !refusals.has(rank)))
   }
 
   /**
@@ -89,38 +102,39 @@ export class Guard {
    * they accept the same ones.
    */
   admitAll<P extends Part>(parts: ReadonlyMap<number, P>, areCompressed = false): P[] {
-    const refused = this.findRefusals(parts, this.ofAll, areCompressed)
-    return [...parts].flatMap(([rank, part]) => (refused.has(rank) ? [] : [part]))
+    const refusals = this.findRefusals(parts, this.usualAverageNorms, areCompressed)
+    return [...parts].flatMap(([rank, part]) => (refusals.has(rank) ? [] : [part]))
   }
 
   /**
    * Checks a sum over several workers, of which only infinite and NaN values can be detected. If
    * this worker's own part has such values too, the sender is not to blame.
    */
-  admitsSum(from: number, sum: Part, own: Part): boolean {
-    const admitted =
-      isFinitePart(computeSquaredNorms(sum)) || !isFinitePart(computeSquaredNorms(own))
-    if (!admitted) this.onRefused(from, 'not-finite')
-    return admitted
+  admitsSum(from: number, sum: Part, ownPart: Part): boolean {
+    const isAdmitted =
+      isFinitePart(computeSquaredNorms(sum)) || !isFinitePart(computeSquaredNorms(ownPart))
+    if (!isAdmitted) this.onRefused(from, 'not-finite')
+    return isAdmitted
   }
 
   /**
-   * Forgets the norms of averages, because new workers do not know earlier rounds. Algorithms that
-   * average begin a roster with the model, whose norm then limits the others.
+   * Called when workers have come or gone. Forgets the usual norms of averages, because all workers
+   * must have the same ones, and new workers know none. The first average after that is of the
+   * models, whose norm then limits the other vectors.
    */
   changeRoster(): void {
-    this.ofAll.clear()
+    this.usualAverageNorms.clear()
   }
 
   /**
-   * @param areCompressed Compressed messages hold changes, which unlike models are not equally long
-   * on all workers. They all count as one kind.
+   * @param areCompressed Compressed messages hold updates, whose norms differ between workers far
+   * more than those of models. So all of them are checked as the kind `residual`.
    */
   private findRefusals(
     parts: ReadonlyMap<number, Part>,
-    usual: Map<string, number>,
+    usualNorms: Map<string, number>,
     areCompressed: boolean,
-    ownModel?: number,
+    ownModelSquaredNorm?: number,
   ): Map<number, RefusalReason> {
     const norms = new Map(
       [...parts].map(([rank, part]) => [
@@ -130,50 +144,59 @@ export class Guard {
         ),
       ]),
     )
-    const finite = [...norms.values()].filter(isFinitePart)
-    const refused = new Map<number, RefusalReason>()
+    const finiteNorms = [...norms.values()].filter(isFinitePart)
+    const refusals = new Map<number, RefusalReason>()
     // If all workers send such values, training has diverged and no single worker is to blame.
-    if (finite.length === 0) return refused
-    for (const kind of new Set(finite.flatMap((part) => [...part.keys()]))) {
-      const now =
-        kind === 'model' && ownModel !== undefined && Number.isFinite(ownModel)
-          ? ownModel
-          : median(finite, kind)
-      usual.set(kind, Math.max(now, usual.get(kind) ?? 0))
+    if (finiteNorms.length === 0) return refusals
+    for (const kind of new Set(finiteNorms.flatMap((part) => [...part.keys()]))) {
+      const typicalNorm =
+        kind === 'model' &&
+        ownModelSquaredNorm !== undefined &&
+        Number.isFinite(ownModelSquaredNorm)
+          ? ownModelSquaredNorm
+          : findMedianNorm(finiteNorms, kind)
+      usualNorms.set(kind, Math.max(typicalNorm, usualNorms.get(kind) ?? 0))
     }
     const isPlausible = (norm: number, kind: VectorKind) =>
       // If most workers have sent only zeros, the usual norm is unknown.
-      norm <= MAX_NORM_RATIO * MAX_NORM_RATIO * (usual.get(kind) || Number.POSITIVE_INFINITY) ||
+      norm <=
+        MAX_NORM_RATIO * MAX_NORM_RATIO * (usualNorms.get(kind) || Number.POSITIVE_INFINITY) ||
       (kind !== 'model' &&
-        norm <= MAX_RATIO_TO_MODEL * MAX_RATIO_TO_MODEL * (usual.get('model') ?? 0))
+        norm <= MAX_RATIO_TO_MODEL * MAX_RATIO_TO_MODEL * (usualNorms.get('model') ?? 0))
     for (const [rank, part] of norms) {
-      if (!isFinitePart(part)) refused.set(rank, 'not-finite')
+      if (!isFinitePart(part)) refusals.set(rank, 'not-finite')
       else if ([...part].some(([kind, norm]) => !isPlausible(norm, kind)))
-        refused.set(rank, 'too-large')
+        refusals.set(rank, 'too-large')
     }
-    for (const [rank, reason] of refused) if (rank >= 0) this.onRefused(rank, reason)
-    return refused
+    for (const [rank, reason] of refusals) if (rank !== OWN_PART_KEY) this.onRefused(rank, reason)
+    return refusals
   }
 }
 
 const isFinitePart = (norms: ReadonlyMap<VectorKind, number>) =>
   [...norms.values()].every(Number.isFinite)
 
-/** Returns the larger of two, because nobody can say which of two workers is wrong. */
-function median(parts: readonly ReadonlyMap<VectorKind, number>[], kind: VectorKind): number {
+/**
+ * Returns the median. Of two norms it returns the larger, because nobody can say which of two
+ * workers is wrong.
+ */
+function findMedianNorm(
+  parts: readonly ReadonlyMap<VectorKind, number>[],
+  kind: VectorKind,
+): number {
   const norms = parts.flatMap((part) => part.get(kind) ?? []).sort((a, b) => a - b)
   return norms[norms.length >> 1]
 }
 
-/** Norms are stored, because simulated workers read the same messages. */
-const knownNorms = new WeakMap<Message, number>()
+/** Norms are cached, because simulated workers read the same messages. */
+const squaredNormCache = new WeakMap<Message, number>()
 
 /** Returns squared norms by kind. */
 function computeSquaredNorms(part: Part): Map<VectorKind, number> {
   const norms = new Map<VectorKind, number>()
   for (const { kind, message } of part) {
-    const norm = knownNorms.get(message) ?? squaredNorm(message)
-    knownNorms.set(message, norm)
+    const norm = squaredNormCache.get(message) ?? squaredNorm(message)
+    squaredNormCache.set(message, norm)
     norms.set(kind, (norms.get(kind) ?? 0) + norm)
   }
   return norms
@@ -200,19 +223,19 @@ function squaredNorm(message: Message): number {
   }
 }
 
-/** Adds up four sums side by side, because a single sum would wait for each addition. */
+/** Uses four independent sums, so that the CPU can work on them in parallel. */
 function sumOfSquares(values: Float32Array | Int8Array): number {
   let a = 0
   let b = 0
   let c = 0
   let d = 0
-  const whole = values.length - (values.length % 4)
-  for (let k = 0; k < whole; k += 4) {
+  const unrolledLength = values.length - (values.length % 4)
+  for (let k = 0; k < unrolledLength; k += 4) {
     a += values[k] * values[k]
     b += values[k + 1] * values[k + 1]
     c += values[k + 2] * values[k + 2]
     d += values[k + 3] * values[k + 3]
   }
-  for (let k = whole; k < values.length; k++) a += values[k] * values[k]
+  for (let k = unrolledLength; k < values.length; k++) a += values[k] * values[k]
   return a + b + (c + d)
 }

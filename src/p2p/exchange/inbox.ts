@@ -1,3 +1,9 @@
+/*
+ * Keeps the *frames* (messages from other workers) that arrive before they are needed. A frame
+ * belongs to a *roster*, a numbered version of the list of workers. *Settling* is the handshake
+ * with which a new roster begins.
+ */
+
 import type { Frame } from '../wire/frame.ts'
 import type { PeerId } from '../wire/types.ts'
 
@@ -12,28 +18,28 @@ export function getSlot(frame: Frame): FrameSlot {
 }
 
 /** A frame that has arrived, and the message from which it was read. */
-export interface Arrived<F extends Frame = Frame> {
+export interface Arrival<F extends Frame = Frame> {
   from: PeerId
   frame: F
   message: ArrayBuffer
 }
 
 /**
- * Frames that arrived before they were needed: at most one for each peer, roster and slot, with
- * limits for each peer.
+ * Holds at most one frame for each peer, roster and slot, and limits the frames and bytes of each
+ * peer.
  */
 export class Inbox {
-  private readonly peers = new Map<PeerId, Map<string, Arrived>>()
+  private readonly framesByPeer = new Map<PeerId, Map<string, Arrival>>()
 
   constructor(private readonly maxFrameBytes: number) {}
 
   /** Stores a frame. Returns the reason if it was not stored. */
-  put(slot: FrameSlot, arrived: Arrived, maxFrames: number): 'duplicate' | 'overflow' | null {
-    const { from, frame, message } = arrived
-    let frames = this.peers.get(from)
+  put(slot: FrameSlot, arrival: Arrival, maxFrames: number): 'duplicate' | 'overflow' | null {
+    const { from, frame, message } = arrival
+    let frames = this.framesByPeer.get(from)
     if (!frames) {
       frames = new Map()
-      this.peers.set(from, frames)
+      this.framesByPeer.set(from, frames)
     }
     const key = createKey(frame.roster, slot)
     if (frames.has(key)) return 'duplicate'
@@ -41,32 +47,32 @@ export class Inbox {
       (sum, other) => sum + other.message.byteLength,
       message.byteLength,
     )
-    // There is room for the frame that is being gathered, and for one more of the largest size.
+    // There is room for two frames of the largest size: the current one and the next.
     if (frames.size >= maxFrames || storedBytes > 2 * this.maxFrameBytes) return 'overflow'
-    frames.set(key, arrived)
+    frames.set(key, arrival)
     return null
   }
 
-  get(from: PeerId, roster: number, slot: FrameSlot): Arrived | undefined {
-    return this.peers.get(from)?.get(createKey(roster, slot))
+  get(from: PeerId, roster: number, slot: FrameSlot): Arrival | undefined {
+    return this.framesByPeer.get(from)?.get(createKey(roster, slot))
   }
 
   /** Like `get`, but also removes the frame. */
-  take(from: PeerId, roster: number, slot: FrameSlot): Arrived | undefined {
-    const arrived = this.get(from, roster, slot)
-    this.peers.get(from)?.delete(createKey(roster, slot))
-    return arrived
+  take(from: PeerId, roster: number, slot: FrameSlot): Arrival | undefined {
+    const arrival = this.get(from, roster, slot)
+    this.framesByPeer.get(from)?.delete(createKey(roster, slot))
+    return arrival
   }
 
   /** Removes all frames for which the test is true, and returns their number. */
-  forget(test: (from: PeerId, frame: Frame) => boolean): number {
-    let forgotten = 0
-    for (const [peer, frames] of this.peers) {
+  forget(shouldForget: (from: PeerId, frame: Frame) => boolean): number {
+    let forgottenCount = 0
+    for (const [peer, frames] of this.framesByPeer) {
       for (const [key, { from, frame }] of frames)
-        if (test(from, frame) && frames.delete(key)) forgotten++
-      if (frames.size === 0) this.peers.delete(peer)
+        if (shouldForget(from, frame) && frames.delete(key)) forgottenCount++
+      if (frames.size === 0) this.framesByPeer.delete(peer)
     }
-    return forgotten
+    return forgottenCount
   }
 }
 

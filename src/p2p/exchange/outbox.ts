@@ -5,7 +5,10 @@ import { ENTRY_BYTES, HEADER_BYTES } from '../wire/frame-layout.ts'
 import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
 import type { PeerId, Transport } from '../wire/types.ts'
 
-/** Encodes a worker's frames, passes them to the transport and counts them as the links do. */
+/**
+ * Encodes a worker's *frames* (its messages to other workers), and passes them to the transport. It
+ * counts their bytes in the same way as the links do.
+ */
 export class Outbox {
   readonly sent = zeroBytes()
   readonly sentByKind = zeroPayload()
@@ -20,65 +23,73 @@ export class Outbox {
   ) {}
 
   /** Sends the same frame to several peers. It is encoded only once. */
-  send(to: readonly PeerId[], frame: Frame, isCounted = true): void {
-    if (to.length === 0) return
-    const began = performance.now()
+  send(recipients: readonly PeerId[], frame: Frame, isCounted = true): void {
+    if (recipients.length === 0) return
+    const writeStartMs = performance.now()
     const message = encodeFrame(frame, this.maxFrameBytes)
-    const count = countFrame(message, countChunkHeaderBytes(message.byteLength, this.chunkBytes))
+    const byteCount = countFrame(
+      message,
+      countChunkHeaderBytes(message.byteLength, this.chunkBytes),
+    )
     const byKind = countPayloadByKind(message)
-    for (let i = 0; isCounted && i < to.length; i++) {
-      addBytes(this.sent, count)
+    for (let i = 0; isCounted && i < recipients.length; i++) {
+      addBytes(this.sent, byteCount)
       addPayload(this.sentByKind, byKind)
     }
-    const start = performance.now()
-    this.writeMs += start - began
-    this.handOver(to, message)
-    this.sendMs += performance.now() - start
+    const sendStartMs = performance.now()
+    this.writeMs += sendStartMs - writeStartMs
+    this.handOver(recipients, message)
+    this.sendMs += performance.now() - sendStartMs
   }
 
   /** Counts a frame of dense float32 training vectors without writing it. */
   countDense(arrays: readonly FrameArray[]): void {
-    const headers = HEADER_BYTES + ENTRY_BYTES * arrays.length
-    const payload = arrays.reduce((sum, { message }) => sum + 4 * message.size, 0)
+    const headerBytes = HEADER_BYTES + ENTRY_BYTES * arrays.length
+    const payloadBytes = arrays.reduce(
+      (sum, { message }) => sum + Float32Array.BYTES_PER_ELEMENT * message.size,
+      0,
+    )
     addBytes(this.sent, {
-      payload,
-      framing: headers + countChunkHeaderBytes(headers + payload, this.chunkBytes),
+      payload: payloadBytes,
+      framing: headerBytes + countChunkHeaderBytes(headerBytes + payloadBytes, this.chunkBytes),
       control: 0,
     })
     for (const { kind, message } of arrays)
-      if (kind !== 'evaluation') this.sentByKind[kind] += 4 * message.size
+      if (kind !== 'evaluation')
+        this.sentByKind[kind] += Float32Array.BYTES_PER_ELEMENT * message.size
   }
 
-  private handOver(to: readonly PeerId[], message: ArrayBuffer): void {
+  private handOver(recipients: readonly PeerId[], message: ArrayBuffer): void {
     if (this.transport.sendToAll) {
-      this.transport.sendToAll(to, message)
+      this.transport.sendToAll(recipients, message)
       return
     }
     // The transport takes ownership of a buffer, so all peers but the last get a copy.
-    to.forEach((peer, i) => {
-      this.transport.send(peer, i < to.length - 1 ? message.slice(0) : message)
+    recipients.forEach((peer, i) => {
+      this.transport.send(peer, i < recipients.length - 1 ? message.slice(0) : message)
     })
   }
 
   /**
-   * Sends a frame to each rank; ranks with the same array object share one. Starts with the next
-   * rank and wraps around, so that when all send to all, no worker is the first receiver of all
-   * others.
+   * Sends a frame to each rank; ranks with the same array object share one. It starts with the next
+   * rank and wraps around, so that the workers do not all send to the same receiver first.
    */
   sendEach(
     members: readonly PeerId[],
     rank: number,
-    arrays: ReadonlyMap<number, FrameArray[]>,
-    createFrame: (arrays: FrameArray[]) => Frame,
+    arraysByRank: ReadonlyMap<number, FrameArray[]>,
+    createFrame: (arraysByRank: FrameArray[]) => Frame,
     isCounted: boolean,
   ): void {
     const size = members.length
-    const ranks = [...arrays.keys()].sort(
+    const ranks = [...arraysByRank.keys()].sort(
       (a, b) => ((a - rank + size) % size) - ((b - rank + size) % size),
     )
-    for (const own of new Set(arrays.values())) {
-      const to = ranks.filter((j) => arrays.get(j) === own).map((j) => members[j])
-      this.send(to, createFrame(own), isCounted)
+    for (const frameArrays of new Set(arraysByRank.values())) {
+      const recipients = ranks
+        .filter((j) => arraysByRank.get(j) === frameArrays)
+        .map((j) => members[j])
+      this.send(recipients, createFrame(frameArrays), isCounted)
     }
   }
 }

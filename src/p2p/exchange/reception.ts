@@ -1,32 +1,33 @@
 /*
- * Messages of other workers arrive in any order. Those that come early, for a later round or a
- * newer roster, are kept. Those that do not belong are dropped and counted. The worker waits for
- * the frames of one *slot* at a time, which is one phase of one round. Asynchronous gossip has the
- * slot `newest` instead, in which a peer's frame replaces its earlier one.
+ * Receives the *frames* (messages) of other workers, which arrive in any order. A frame belongs to
+ * a round within a *roster*, a numbered version of the list of workers. A new roster begins with a
+ * handshake, called *settling*. Frames that come early are kept, and those that do not belong are
+ * dropped and counted.
+ *
+ * The worker waits for the frames of one *slot* at a time, which is one phase of one round.
+ * Asynchronous gossip has the slot `newest` instead, in which a peer's frame replaces its earlier
+ * one.
  */
 
 import { type DecodedFrame, decodeFrame, type Frame } from '../wire/frame.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import type { DropReason } from './exchange-errors.ts'
-import { type Arrived, type FrameSlot, getSlot, Inbox } from './inbox.ts'
+import { type Arrival, type FrameSlot, getSlot, Inbox } from './inbox.ts'
 
-/**
- * Frames by the message that they were read from. In memory, many workers of this process read the
- * same buffer, which is decoded only once.
- */
-const decodedOnce = new WeakMap<ArrayBuffer, DecodedFrame>()
+/** Simulated workers of one process receive the same buffer, which is decoded only once. */
+const decodedFrameCache = new WeakMap<ArrayBuffer, DecodedFrame>()
 
 interface PendingWait {
   slot: FrameSlot
   missingPeers: Set<PeerId>
   /** Matching frames of the other workers. */
-  found: Map<PeerId, Arrived>
-  /** Peers among them whose vectors are from an earlier round. */
-  stale: Set<PeerId>
+  arrivalsByPeer: Map<PeerId, Arrival>
+  /** The peers whose frames in `arrivalsByPeer` are from an earlier round. */
+  stalePeers: Set<PeerId>
   /**
    * False while newer vectors of these peers may still arrive; true once the old ones are accepted.
    */
-  takesStale: boolean
+  acceptsStale: boolean
   fits(frame: Frame, from: PeerId): boolean
   finish(): void
   reject(error: Error): void
@@ -58,13 +59,13 @@ export class Reception {
   decodeMs = 0
   private pendingWait: PendingWait | null = null
   /**
-   * Numbers of the latest rounds of `mix` in this roster. Vectors may be as old as the first of
-   * them.
+   * The numbers of the latest gossip rounds in this roster. A frame from before the first of them
+   * is too stale.
    */
   private recentMixRounds: number[] = []
-  private mixedAtMs = Number.NaN
-  /** Shortest time that this worker has needed to compute between two of these rounds. */
-  private workMs = Number.POSITIVE_INFINITY
+  private lastMixMs = Number.NaN
+  /** The shortest time that this worker has computed between two gossip rounds. */
+  private minComputeMs = Number.POSITIVE_INFINITY
   private readonly inbox: Inbox
 
   constructor(private readonly options: ReceptionOptions) {
@@ -73,11 +74,11 @@ export class Reception {
   }
 
   receive(from: PeerId, message: ArrayBuffer): void {
-    const start = performance.now()
+    const startMs = performance.now()
     const decoded =
-      decodedOnce.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
-    this.decodeMs += performance.now() - start
-    decodedOnce.set(message, decoded)
+      decodedFrameCache.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
+    this.decodeMs += performance.now() - startMs
+    decodedFrameCache.set(message, decoded)
     const reason = decoded.ok ? this.storeFrame({ from, frame: decoded.frame, message }) : 'corrupt'
     if (reason) {
       this.countDropped(reason)
@@ -97,45 +98,46 @@ export class Reception {
     fits: (frame: Frame, from: PeerId) => frame is F,
   ): Promise<F[]> {
     const { number: roster } = this.roster
-    const found = new Map<PeerId, Arrived>()
-    let arrivedBeforeWait = new Map<PeerId, Arrived>()
+    const arrivalsByPeer = new Map<PeerId, Arrival>()
+    let arrivedBeforeWait = new Map<PeerId, Arrival>()
     let timer: ReturnType<typeof setTimeout> | undefined
-    if (slot === 'newest')
-      this.recentMixRounds = [...this.recentMixRounds, this.round].slice(
-        -1 - this.options.maxStaleRounds,
-      )
+    if (slot === 'newest') {
+      const usableRoundCount = 1 + this.options.maxStaleRounds
+      this.recentMixRounds = [...this.recentMixRounds, this.round].slice(-usableRoundCount)
+    }
     return new Promise((resolve, reject) => {
       const pendingWait: PendingWait = {
         slot,
         missingPeers: new Set(sources),
-        found,
-        stale: new Set(),
-        takesStale: false,
+        arrivalsByPeer,
+        stalePeers: new Set(),
+        acceptsStale: false,
         fits,
         reject,
         finish: () => {
           this.pendingWait = null
           clearTimeout(timer)
-          if (slot === 'newest') this.mixedAtMs = performance.now()
-          const arrived = sources
-            .map((peer) => found.get(peer))
+          if (slot === 'newest') this.lastMixMs = performance.now()
+          const arrivals = sources
+            .map((peer) => arrivalsByPeer.get(peer))
             .filter((arrival) => arrival !== undefined)
           if (slot !== 'newest') for (const peer of sources) this.inbox.take(peer, roster, slot)
-          // Where old vectors are allowed, nobody had to wait for those that had arrived before.
-          const waited =
+          // In asynchronous gossip, frames that had arrived before the wait do not count as waited
+          // for.
+          const awaitedArrivals =
             slot === 'newest'
-              ? arrived.filter((arrival) => arrivedBeforeWait.get(arrival.from) !== arrival)
-              : arrived
-          this.options.onWaited(waited.map(({ message }) => message))
-          resolve(arrived.flatMap(({ frame, from }) => (fits(frame, from) ? [frame] : [])))
+              ? arrivals.filter((arrival) => arrivedBeforeWait.get(arrival.from) !== arrival)
+              : arrivals
+          this.options.onWaited(awaitedArrivals.map(({ message }) => message))
+          resolve(arrivals.flatMap(({ frame, from }) => (fits(frame, from) ? [frame] : [])))
         },
       }
       this.pendingWait = pendingWait
       for (const peer of sources) this.offerToWait(peer)
       this.lastSender = null
-      arrivedBeforeWait = new Map(found)
+      arrivedBeforeWait = new Map(arrivalsByPeer)
       const takeStale = () => {
-        pendingWait.takesStale = true
+        pendingWait.acceptsStale = true
         this.finishIfComplete()
       }
       if (slot === 'newest') timer = setTimeout(takeStale, this.measureGraceMs())
@@ -144,13 +146,14 @@ export class Reception {
   }
 
   /**
-   * Returns how long to wait for newer vectors, because old ones pull a model back. This is enough
-   * for neighbors at the same pace, and short if one is held up.
+   * Returns how long to wait for fresh vectors before stale ones are accepted, which pull a model
+   * back. Half the computing time of a round is enough for neighbors at the same pace, and costs
+   * little if one is held up.
    */
   private measureGraceMs(): number {
-    const workMs = performance.now() - this.mixedAtMs
-    if (workMs < this.workMs) this.workMs = workMs
-    return Number.isFinite(this.workMs) ? this.workMs / 2 : 0
+    const computeMs = performance.now() - this.lastMixMs
+    if (computeMs < this.minComputeMs) this.minComputeMs = computeMs
+    return Number.isFinite(this.minComputeMs) ? this.minComputeMs / 2 : 0
   }
 
   /** Members whose frames are missing in the current wait, in rank order. */
@@ -207,18 +210,19 @@ export class Reception {
     this.inbox.forget(() => true)
   }
 
-  private storeFrame(arrived: Arrived): DropReason | null {
-    const reason = this.findDropReason(arrived)
+  private storeFrame(arrival: Arrival): DropReason | null {
+    const reason = this.findDropReason(arrival)
     if (reason) return reason
-    const { from, frame } = arrived
+    const { from, frame } = arrival
     const slot = this.isAsynchronousGossip(frame) ? 'newest' : getSlot(frame)
-    const before = slot === 'newest' ? this.inbox.get(from, frame.roster, slot)?.frame : undefined
-    if (before?.type === 'round' && frame.type === 'round' && before.round < frame.round)
+    const storedFrame =
+      slot === 'newest' ? this.inbox.get(from, frame.roster, slot)?.frame : undefined
+    if (storedFrame?.type === 'round' && frame.type === 'round' && storedFrame.round < frame.round)
       this.inbox.take(from, frame.roster, slot)
     // On a directed ring, a peer may be one round ahead for each member in between. This leaves a
     // margin.
     const maxFramesPerPeer = 2 * this.roster.members.length + 4
-    return this.inbox.put(slot, arrived, maxFramesPerPeer)
+    return this.inbox.put(slot, arrival, maxFramesPerPeer)
   }
 
   /** True for frames of which only each peer's newest one counts. */
@@ -226,13 +230,12 @@ export class Reception {
     return this.options.maxStaleRounds > 0 && frame.type === 'round' && frame.operation === 'mix'
   }
 
-  private findDropReason({ from, frame }: Arrived): DropReason | null {
+  private findDropReason({ from, frame }: Arrival): DropReason | null {
     if (frame.run !== this.options.run) return 'other-run'
     if (frame.roster < this.roster.number) return 'old-roster'
-    // Other workers may learn of a newer roster first. They cannot get further than settling
-    // without this worker. So a frame with vectors is nonsense, and must not take memory until that
-    // roster comes, if it ever does. Whether the sender is a member is checked once the roster
-    // arrives here.
+    // Other workers may learn of a newer roster first, but they cannot get further than settling
+    // without this worker. So only frames for settling are kept; others must not take memory.
+    // Whether the sender is a member is checked once the roster arrives here.
     if (frame.roster > this.roster.number) return frame.type === 'settle' ? null : 'unexpected'
     if (from === this.options.self || !this.roster.members.includes(from)) return 'not-a-member'
     if (frame.type === 'settle') return this.settled ? 'unexpected' : null
@@ -244,18 +247,18 @@ export class Reception {
    */
   private offerToWait(peer: PeerId): void {
     const { pendingWait, roster } = this
-    const arrived =
-      (pendingWait?.missingPeers.has(peer) || pendingWait?.stale.has(peer)) &&
-      this.inbox.get(peer, roster.number, pendingWait.slot)
-    if (!pendingWait || !arrived) return
-    const round = arrived.frame.type === 'round' ? arrived.frame.round : this.round
+    if (!pendingWait) return
+    const isAwaited = pendingWait.missingPeers.has(peer) || pendingWait.stalePeers.has(peer)
+    const arrival = isAwaited && this.inbox.get(peer, roster.number, pendingWait.slot)
+    if (!arrival) return
+    const round = arrival.frame.type === 'round' ? arrival.frame.round : this.round
     // The vectors are too old, so newer ones must arrive.
     if (pendingWait.slot === 'newest' && round < this.recentMixRounds[0]) return
-    if (pendingWait.fits(arrived.frame, peer)) {
-      if (round < this.round) pendingWait.stale.add(peer)
-      else pendingWait.stale.delete(peer)
+    if (pendingWait.fits(arrival.frame, peer)) {
+      if (round < this.round) pendingWait.stalePeers.add(peer)
+      else pendingWait.stalePeers.delete(peer)
       pendingWait.missingPeers.delete(peer)
-      pendingWait.found.set(peer, arrived)
+      pendingWait.arrivalsByPeer.set(peer, arrival)
       this.lastSender = peer
       return
     }
@@ -267,17 +270,17 @@ export class Reception {
     const { pendingWait } = this
     if (
       pendingWait?.missingPeers.size === 0 &&
-      (pendingWait.takesStale || pendingWait.stale.size === 0)
+      (pendingWait.acceptsStale || pendingWait.stalePeers.size === 0)
     )
       pendingWait.finish()
   }
 
   private dropStoredFrames(
     reason: DropReason,
-    test: (from: PeerId, frame: Frame) => boolean,
+    shouldDrop: (from: PeerId, frame: Frame) => boolean,
   ): void {
-    const forgotten = this.inbox.forget(test)
-    if (forgotten > 0) this.countDropped(reason, forgotten)
+    const droppedCount = this.inbox.forget(shouldDrop)
+    if (droppedCount > 0) this.countDropped(reason, droppedCount)
   }
 
   private countDropped(reason: DropReason, frames = 1): void {

@@ -23,52 +23,70 @@ export async function averageByRing(
 ): Promise<Float32Array[]> {
   const { rank, size } = round
   const sums = arrays.map((array) => getDenseValues(array).slice())
-  const chunk = (c: number): FrameArray[] => {
-    const at = ((c % size) + size) % size
-    return arrays.map(({ kind, float16 }, a) => {
-      const { length } = sums[a]
+  const getChunk = (c: number): FrameArray[] => {
+    const chunkIndex = ((c % size) + size) % size
+    return arrays.map(({ kind, float16 }, arrayIndex) => {
+      const { length } = sums[arrayIndex]
       return createDenseArray(
         kind,
-        sums[a].subarray(Math.floor((at * length) / size), Math.floor(((at + 1) * length) / size)),
+        sums[arrayIndex].subarray(
+          Math.floor((chunkIndex * length) / size),
+          Math.floor(((chunkIndex + 1) * length) / size),
+        ),
         float16,
       )
     })
   }
-  const next = (rank + 1) % size
-  const previous = (rank + size - 1) % size
-  const pass = async (
-    sent: number,
-    received: number,
-    take: (own: Float32Array, values: Float32Array) => void,
-    instead: number,
+  const nextRank = (rank + 1) % size
+  const previousRank = (rank + size - 1) % size
+  // Sends one chunk on, and combines the chunk that arrives with this worker's. If that is not
+  // finite, this worker's chunk is multiplied by `fallbackFactor` instead, to give it the scale
+  // that the result should have.
+  const passChunk = async (
+    sentChunk: number,
+    receivedChunk: number,
+    combineInto: (ownValues: Float32Array, values: Float32Array) => void,
+    fallbackFactor: number,
   ) => {
-    const own = chunk(received)
+    const ownValues = getChunk(receivedChunk)
     const arrivals = await round.exchange({
-      send: addressToEach([next], chunk(sent)),
-      from: [previous],
-      expect: expectLike(own),
+      send: addressToEach([nextRank], getChunk(sentChunk)),
+      from: [previousRank],
+      expect: expectLike(ownValues),
     })
-    const sum = arrivals.get(previous) ?? []
-    if (guard.admitsSum(previous, sum, own))
-      sum.forEach((array, a) => take(getDenseValues(own[a]), getDenseValues(array)))
-    else for (const array of own) multiply(getDenseValues(array), instead)
+    const sum = arrivals.get(previousRank) ?? []
+    if (guard.admitsSum(previousRank, sum, ownValues))
+      sum.forEach((array, arrayIndex) =>
+        combineInto(getDenseValues(ownValues[arrayIndex]), getDenseValues(array)),
+      )
+    else for (const array of ownValues) multiply(getDenseValues(array), fallbackFactor)
   }
 
-  for (let p = 0; p < size - 1; p++) await pass(rank - p, rank - p - 1, addInto, p + 2)
-  for (const { kind, message, float16 } of chunk(rank + 1)) {
+  // Reduce-scatter. After a phase, the received chunk is a sum over phase + 2 workers.
+  for (let phase = 0; phase < size - 1; phase++)
+    await passChunk(rank - phase, rank - phase - 1, addInto, phase + 2)
+  // This worker now has one complete sum. It becomes the mean, rounded as the others will receive
+  // it.
+  for (const { kind, message, float16 } of getChunk(rank + 1)) {
     const sum = getDenseValues({ kind, message })
     for (let k = 0; k < sum.length; k++) sum[k] /= size
     sum.set(getDenseValues({ kind, message: roundAsReceived(message, float16) }))
   }
-  for (let p = 0; p < size - 1; p++)
-    await pass(rank + 1 - p, rank - p, (own, mean) => own.set(mean), 1 / (p + 1))
+  // All-gather. The chunk that a mean replaces still holds a sum over phase + 1 workers.
+  for (let phase = 0; phase < size - 1; phase++)
+    await passChunk(
+      rank + 1 - phase,
+      rank - phase,
+      (ownValues, mean) => ownValues.set(mean),
+      1 / (phase + 1),
+    )
   return sums
 }
 
-function multiply(own: Float32Array, factor: number): void {
-  for (let k = 0; k < own.length; k++) own[k] *= factor
+function multiply(ownValues: Float32Array, factor: number): void {
+  for (let k = 0; k < ownValues.length; k++) ownValues[k] *= factor
 }
 
-function addInto(own: Float32Array, received: Float32Array): void {
-  for (let k = 0; k < own.length; k++) own[k] = received[k] + own[k]
+function addInto(ownValues: Float32Array, received: Float32Array): void {
+  for (let k = 0; k < ownValues.length; k++) ownValues[k] = received[k] + ownValues[k]
 }

@@ -17,7 +17,7 @@ import { addMessage, mean } from './combine.ts'
  *    of each as can be Byzantine (Yin et al. 2018).
  *  - `median`: the median of each coordinate (Yin et al. 2018).
  *  - `krum`: the vector that is nearest to the others, and `multi-krum`: the mean of those that are
- *    nearest, without as many as can be false (Blanchard et al. 2017).
+ *    nearest, leaving out as many as can be Byzantine (Blanchard et al. 2017).
  *  - `geometric-median`: the point with the smallest sum of distances to all vectors (Pillutla,
  *    Kakade, Harchaoui 2022).
  */
@@ -26,10 +26,10 @@ type Rule = 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'ge
 export interface RobustAggregator {
   rule: Rule
   /**
-   * How many of the combined vectors can be false. Trimmed mean, Krum and multi-Krum need to know
-   * it.
+   * Returns how many of this many vectors can be Byzantine. Trimmed mean, Krum and multi-Krum need
+   * that.
    */
-  expectedByzantine(combined: number): number
+  expectedByzantine(vectorCount: number): number
 }
 
 /**
@@ -37,14 +37,18 @@ export interface RobustAggregator {
  * weights in W.
  */
 export function mixRobustly(
-  own: Float32Array,
-  others: readonly Float32Array[],
+  ownVector: Float32Array,
+  neighborVectors: readonly Float32Array[],
   weights: readonly number[],
   defence: RobustAggregator,
 ): Float32Array {
   return defence.rule === 'clipping'
-    ? clip(own, others, weights)
-    : computeCenter([own, ...others], defence.rule, defence.expectedByzantine(others.length + 1))
+    ? clip(ownVector, neighborVectors, weights)
+    : computeCenter(
+        [ownVector, ...neighborVectors],
+        defence.rule,
+        defence.expectedByzantine(neighborVectors.length + 1),
+      )
 }
 
 /**
@@ -56,8 +60,8 @@ export function averageRobustly(
   size: number,
   defence: RobustAggregator,
 ): Message {
-  const plain = mean(messages, size)
-  const vectors = messages.map((message) => alignValues(plain, message))
+  const plainMean = mean(messages, size)
+  const vectors = messages.map((message) => alignValues(plainMean, message))
   const center = computeCenter(
     vectors,
     defence.rule === 'clipping' ? 'median' : defence.rule,
@@ -72,7 +76,7 @@ export function averageRobustly(
           messages.map(() => share),
         )
       : center
-  return { ...plain, values } as Message
+  return { ...plainMean, values } as Message
 }
 
 function computeCenter(
@@ -97,15 +101,16 @@ function computeCenter(
 }
 
 /**
- * Returns the mean of the `maxChosen` vectors with the smallest sums of squared distances to their
- * nearest neighbors, as many as are left without the attackers, the vector itself and one more.
+ * Returns the mean of the `maxChosen` vectors with the lowest scores. A vector's score is the sum
+ * of its squared distances to its n - f - 2 nearest neighbors, for n vectors of which f can be
+ * Byzantine.
  */
 function averageByKrum(
   vectors: readonly Float32Array[],
   maxChosen: number,
   expectedByzantine: number,
 ): Float32Array {
-  const others = Math.max(1, vectors.length - expectedByzantine - 2)
+  const neighborCount = Math.max(1, vectors.length - expectedByzantine - 2)
   const distances = vectors.map(() => new Array<number>(vectors.length).fill(0))
   for (let i = 1; i < vectors.length; i++)
     for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
@@ -113,33 +118,34 @@ function averageByKrum(
     row
       .filter((_, j) => j !== i)
       .sort((a, b) => a - b)
-      .slice(0, others)
-      .reduce((sum, far) => sum + far * far, 0),
+      .slice(0, neighborCount)
+      .reduce((sum, length) => sum + length * length, 0),
   )
-  const chosen = [...vectors.keys()]
+  const chosenIndices = [...vectors.keys()]
     .sort((i, j) => scores[i] - scores[j] || i - j)
     .slice(0, Math.max(1, maxChosen))
   // Adding in rank order gives bitwise equal results wherever the vectors have the same ranks.
   return weightedMean(
     vectors,
-    vectors.map((_, i) => (chosen.includes(i) ? 1 : 0)),
+    vectors.map((_, i) => (chosenIndices.includes(i) ? 1 : 0)),
   )
 }
 
 /** Weiszfeld's algorithm needs only a few steps to come close. */
 const WEISZFELD_STEPS = 8
 /** Share of the mean distance below which a vector's weight no longer grows. */
-const MIN_DISTANCE = 1e-3
+const MIN_RELATIVE_DISTANCE = 1e-3
 
 function geometricMedian(vectors: readonly Float32Array[]): Float32Array {
   let center = median(vectors)
   for (let step = 0; step < WEISZFELD_STEPS; step++) {
     const distances = vectors.map((vector) => distance(vector, center))
-    const least = (MIN_DISTANCE * distances.reduce((a, b) => a + b, 0)) / vectors.length
-    if (least === 0) return center
+    const minDistance =
+      (MIN_RELATIVE_DISTANCE * distances.reduce((a, b) => a + b, 0)) / vectors.length
+    if (minDistance === 0) return center
     center = weightedMean(
       vectors,
-      distances.map((far) => 1 / Math.max(far, least)),
+      distances.map((length) => 1 / Math.max(length, minDistance)),
     )
   }
   return center
@@ -182,30 +188,34 @@ function distance(a: Float32Array, b: Float32Array): number {
 const median = (vectors: readonly Float32Array[]) =>
   computeTrimmedMean(vectors, (vectors.length - 1) >> 1)
 
-/** Returns the mean of each coordinate without its `trimmed` largest and smallest values. */
-function computeTrimmedMean(vectors: readonly Float32Array[], trimmed: number): Float32Array {
+/** Returns the mean of each coordinate without its `trimCount` largest and smallest values. */
+function computeTrimmedMean(vectors: readonly Float32Array[], trimCount: number): Float32Array {
   const count = vectors.length
-  const left = count - 2 * trimmed
+  const keptCount = count - 2 * trimCount
   const result = new Float32Array(vectors[0].length)
   const sorted = new Float32Array(count)
   for (let k = 0; k < result.length; k++) {
+    // Insertion sort of this coordinate's values.
     for (let j = 0; j < count; j++) {
       const value = vectors[j][k]
-      let at = j
-      for (; at > 0 && sorted[at - 1] > value; at--) sorted[at] = sorted[at - 1]
-      sorted[at] = value
+      let insertAt = j
+      for (; insertAt > 0 && sorted[insertAt - 1] > value; insertAt--)
+        sorted[insertAt] = sorted[insertAt - 1]
+      sorted[insertAt] = value
     }
     let sum = 0
-    for (let j = trimmed; j < count - trimmed; j++) sum += sorted[j]
-    result[k] = sum / left
+    for (let j = trimCount; j < count - trimCount; j++) sum += sorted[j]
+    result[k] = sum / keptCount
   }
   return result
 }
 
-/** Returns the message's values at the positions that `plain`, the mean of all messages, has. */
-function alignValues(plain: Message, message: Message): Float32Array {
-  if (plain.kind === 'blocks' && message.kind === 'blocks') return message.values
-  const whole = new Float32Array(message.size)
-  addMessage(whole, message, 1)
-  return plain.kind === 'sparse' ? Float32Array.from(plain.indices, (index) => whole[index]) : whole
+/** Returns the message's values at the positions that `plainMean`, the mean of all messages, has. */
+function alignValues(plainMean: Message, message: Message): Float32Array {
+  if (plainMean.kind === 'blocks' && message.kind === 'blocks') return message.values
+  const denseValues = new Float32Array(message.size)
+  addMessage(denseValues, message, 1)
+  return plainMean.kind === 'sparse'
+    ? Float32Array.from(plainMean.indices, (index) => denseValues[index])
+    : denseValues
 }

@@ -1,3 +1,9 @@
+/*
+ * A *round* is one exchange between the workers, as the algorithms of this folder see it. It has
+ * one or more *phases*, in each of which a worker sends *frames* (messages with arrays) and waits
+ * for those of others. A *roster* is a numbered version of the list of workers.
+ */
+
 import { multiplyCodesBySign } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
@@ -22,8 +28,11 @@ export interface Phase {
   /** Ranks to wait for, ascending and without this worker. */
   from: readonly number[]
   /**
-   * Expected arrays: these ones in this order, from all ranks or from each its own; one or more
-   * like `each`; or, with null, any float32 arrays.
+   * What a received frame must contain:
+   * - a list: these arrays in this order
+   * - a function: such a list for each sender
+   * - `each`: one or more arrays like this one
+   * - null: any float32 arrays
    */
   expect:
     | readonly ExpectedArray[]
@@ -33,8 +42,7 @@ export interface Phase {
   /** Called when everything has been sent. The wait for others begins when it resolves. */
   whenSent?(): Promise<void>
   /**
-   * The frames of dense float32 arrays whose bytes are counted in place of those that are sent
-   * (dry-round.ts).
+   * For a round that sends only tokens (dry-round.ts): the frames whose bytes are counted instead.
    */
   countedAs?: readonly FrameArray[][]
 }
@@ -97,7 +105,8 @@ export function scaleArray({ message, ...array }: FrameArray, factor: number): F
     case 'sparse':
     case 'blocks': {
       const { values, bits } = message
-      // Other multiples of a level are no level, and are sent as floats.
+      // Quantized codes can represent only a change of sign, or zero. With any other factor, the
+      // values are sent as floats.
       const codes =
         bits && message.codes && (factor === -1 || factor === 0)
           ? multiplyCodesBySign(message.codes, values.length, bits, factor)
@@ -133,21 +142,24 @@ export function fitsPhase(
   expected: Phase['expect'],
 ): frame is RoundFrame {
   if (frame.type !== 'round' || frame.operation !== operation) return false
-  const expect = typeof expected === 'function' ? expected(rank) : expected
-  if (!expect) return frame.arrays.every((array) => isForm(array, 'float32'))
-  if ('each' in expect)
-    return frame.arrays.length > 0 && frame.arrays.every((array) => isLike(array, expect.each))
+  const expectation = typeof expected === 'function' ? expected(rank) : expected
+  if (!expectation) return frame.arrays.every((array) => hasForm(array, 'float32'))
+  if ('each' in expectation)
+    return (
+      frame.arrays.length > 0 &&
+      frame.arrays.every((array) => matchesExpected(array, expectation.each))
+    )
   return (
-    frame.arrays.length === expect.length &&
-    frame.arrays.every((array, i) => isLike(array, expect[i]))
+    frame.arrays.length === expectation.length &&
+    frame.arrays.every((array, i) => matchesExpected(array, expectation[i]))
   )
 }
 
-function isLike(array: FrameArray, { kind, size, form }: ExpectedArray): boolean {
-  return array.kind === kind && array.message.size === size && isForm(array, form)
+function matchesExpected(array: FrameArray, { kind, size, form }: ExpectedArray): boolean {
+  return array.kind === kind && array.message.size === size && hasForm(array, form)
 }
 
-function isForm({ message, float16 = false }: FrameArray, form: ExpectedArray['form']): boolean {
+function hasForm({ message, float16 = false }: FrameArray, form: ExpectedArray['form']): boolean {
   return form === 'message'
     ? !float16
     : message.kind === 'dense' && float16 === (form === 'float16')

@@ -1,8 +1,8 @@
 /*
- * A round is one exchange between workers: each sends something, then waits for what the others
- * send. Rounds are numbered from 0 within a *roster*, which is the numbered list of the workers
- * that train. In a new roster, all first *settle*: they wait for each other, and exchange their
- * step counts.
+ * A *round* is one exchange between workers: each sends *frames* (messages), then waits for those
+ * of the others. Rounds are numbered from 0 within a *roster*, which is the numbered list of the
+ * workers that train. In a new roster, all first *settle*: they wait for each other, and exchange
+ * their step counts.
  */
 
 import type { RoundTimes } from '../../engine/index.ts'
@@ -24,12 +24,12 @@ export interface RoundsOptions {
   roster: Roster
   transport: Transport
   /** Returns the error with which a round is rejected when the roster changes. */
-  rosterChanged(roster: number): Error
+  createRosterChangedError(roster: number): Error
   /**
-   * Lets `mix` use vectors that are up to this many rounds of `mix` old, so that it need not wait
-   * for slow neighbors. It takes the newest of each. The result then depends on timing. Only for a
-   * W that never changes. Must be the same on all workers; default 0, which allows only vectors of
-   * the same round.
+   * For asynchronous gossip: how many gossip rounds old a neighbor's vector may be. A worker takes
+   * the newest vector of each neighbor, and need not wait for slow ones, so the result depends on
+   * timing. Only for a mixing matrix that never changes. Must be the same on all workers; default
+   * 0, which is synchronous.
    */
   maxStaleRounds?: number
   /**
@@ -59,7 +59,7 @@ export class Rounds {
   private currentCall: { failure: Error | null } | null = null
   private endError: ExchangeError | null = null
   private waitMs = 0
-  private waitedFor: number | null = null
+  private lastAwaitedRank: number | null = null
   private readonly waitedForMs = new Map<number, number>()
   /** Null if nobody listens for stalls. */
   private readonly stallDetector: StallDetector | null
@@ -84,8 +84,11 @@ export class Rounds {
       maxFrameBytes,
       onWaited: (messages) => transport.waited?.(messages),
     })
-    const missing = () => ({ roster: this.reception.roster.number, peers: this.waitingFor() })
-    this.stallDetector = onStalled ? new StallDetector(missing, onStalled) : null
+    const describeMissingPeers = () => ({
+      roster: this.reception.roster.number,
+      peers: this.waitingFor(),
+    })
+    this.stallDetector = onStalled ? new StallDetector(describeMissingPeers, onStalled) : null
     if (this.rank < 0) throw createNotAMemberError(self, roster)
     transport.onMessage((from, message) => {
       if (!this.endError) this.reception.receive(from, message)
@@ -124,7 +127,7 @@ export class Rounds {
    * count as waiting.
    */
   roundTimes(): RoundTimes {
-    const { waitMs, waitedFor, waitedForMs } = this
+    const { waitMs, lastAwaitedRank: waitedFor, waitedForMs } = this
     const { writeMs, sendMs } = this.outbox
     return { writeMs, sendMs, decodeMs: this.reception.decodeMs, waitMs, waitedFor, waitedForMs }
   }
@@ -146,24 +149,24 @@ export class Rounds {
 
   /**
    * Exchanges step counts with all members of a new roster, and resolves with the largest. Rejects
-   * with `rosterChanged` if the roster changes again in the meantime; then settle once more.
+   * with `createRosterChangedError` if the roster changes again in the meantime; then settle once more.
    */
   settle(step: number): Promise<number> {
     return this.runExclusively({ isSettling: true }, async (throwIfInterrupted) => {
       const { number: roster, members } = this.reception.roster
       const { rank, size, runHash: run } = this
       const findMember = (distance: number) => members[(rank + distance + size) % size]
-      const isSettle = (frame: Frame): frame is SettleFrame => frame.type === 'settle'
-      let furthest = step
+      const isSettleFrame = (frame: Frame): frame is SettleFrame => frame.type === 'settle'
+      let maxStep = step
       for (const [phase, { distances }] of listGatherSteps(size).entries()) {
         const targets = distances.map((distance) => findMember(-distance))
-        this.outbox.send(targets, { type: 'settle', run, roster, phase, step: furthest })
-        const frames = await this.wait(`settle.${phase}`, distances.map(findMember), isSettle)
+        this.outbox.send(targets, { type: 'settle', run, roster, phase, step: maxStep })
+        const frames = await this.wait(`settle.${phase}`, distances.map(findMember), isSettleFrame)
         throwIfInterrupted()
-        furthest = Math.max(furthest, ...frames.map((frame) => frame.step))
+        maxStep = Math.max(maxStep, ...frames.map((frame) => frame.step))
       }
       this.reception.endSettling()
-      return furthest
+      return maxStep
     })
   }
 
@@ -176,7 +179,7 @@ export class Rounds {
     if (this.endError || roster.number <= this.reception.roster.number) return
     this.reception.changeRoster(roster)
     if (this.rank < 0) this.end(createNotAMemberError(this.options.self, roster))
-    else this.interrupt(this.options.rosterChanged(roster.number))
+    else this.interrupt(this.options.createRosterChangedError(roster.number))
   }
 
   /** Called when the worker pauses. Nobody may expect anything from it until its next call. */
@@ -193,15 +196,15 @@ export class Rounds {
   }
 
   /**
-   * Counts a wait for the worker whose frame arrived last. Latecomers are left out, because their
-   * numbers are not known here.
+   * Adds a wait to the total, and to the count of the worker whose frame arrived last. That count
+   * is by the rank in the first roster, so workers that joined later have none.
    */
   private countWait(ms: number): void {
     const { lastSender } = this.reception
     this.waitMs += ms
     const rank = lastSender === null ? -1 : this.options.roster.members.indexOf(lastSender)
     if (rank < 0) return
-    this.waitedFor = rank
+    this.lastAwaitedRank = rank
     this.waitedForMs.set(rank, (this.waitedForMs.get(rank) ?? 0) + ms)
   }
 
@@ -227,7 +230,7 @@ export class Rounds {
   private startRound(operation: RoundOperation, throwIfInterrupted: () => void): Round {
     const { rank, size, runHash: run } = this
     const { roster, round } = this.reception
-    let phases = 0
+    let phaseCount = 0
     return {
       rank,
       size,
@@ -235,14 +238,23 @@ export class Rounds {
       number: round,
       exchange: async ({ send, from, expect, whenSent, countedAs }) => {
         throwIfInterrupted()
-        const phase = phases++
-        const { members, number } = roster
+        const phase = phaseCount++
+        const { members, number: rosterNumber } = roster
+        const isCounted = countedAs === undefined
         this.outbox.sendEach(
           members,
           rank,
           send,
-          (arrays) => ({ type: 'round', run, roster: number, round, phase, operation, arrays }),
-          !countedAs,
+          (arrays) => ({
+            type: 'round',
+            run,
+            roster: rosterNumber,
+            round,
+            phase,
+            operation,
+            arrays,
+          }),
+          isCounted,
         )
         for (const arrays of countedAs ?? []) this.outbox.countDense(arrays)
         if (whenSent) {
@@ -252,14 +264,16 @@ export class Rounds {
         const fits = (frame: Frame, peer: PeerId): frame is RoundFrame =>
           fitsPhase(frame, members.indexOf(peer), operation, expect)
         const sources = from.map((j) => members[j])
-        const start = performance.now() - this.reception.decodeMs
+        // Decoding frames during the wait does not count as waiting.
+        const readWaitClockMs = () => performance.now() - this.reception.decodeMs
+        const waitStartMs = readWaitClockMs()
         const isAsynchronous = operation === 'mix' && this.options.maxStaleRounds
         const frames = await this.wait(
           isAsynchronous ? 'newest' : `${round}.${phase}`,
           sources,
           fits,
         )
-        this.countWait(performance.now() - this.reception.decodeMs - start)
+        this.countWait(readWaitClockMs() - waitStartMs)
         throwIfInterrupted()
         return new Map(frames.map(({ arrays }, k) => [from[k], arrays]))
       },
@@ -278,7 +292,7 @@ export class Rounds {
     if (this.currentCall)
       throw new ExchangeError('busy', 'a round is under way; await it before the next call')
     const { settled, roster } = this.reception
-    if (!isSettling && !settled) throw this.options.rosterChanged(roster.number)
+    if (!isSettling && !settled) throw this.options.createRosterChangedError(roster.number)
     if (isSettling && settled)
       throw new ExchangeError(
         'nothing-to-settle',

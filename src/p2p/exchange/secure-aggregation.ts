@@ -1,11 +1,11 @@
 /*
  * Secure aggregation: averages in which nobody sees what a single worker sent (Bonawitz et al.
  * 2017, Practical secure aggregation). Each two partners agree on a key, from which both compute
- * the same random numbers, the mask. The lower rank adds the mask to what it sends; the higher one
- * subtracts it. So one worker's part looks like noise, and in the sum of all parts the masks cancel
- * out.
+ * the same random numbers, the *mask*. The lower rank adds the mask to what it sends, and the
+ * higher one subtracts it. So one worker's contribution looks like noise, and in the sum the masks
+ * cancel out. To make them cancel exactly, values are sent in fixed point (fixed-point.ts).
  *
- * To make them cancel exactly, values are sent in fixed point (fixed-point.ts).
+ * A *roster* is a numbered version of the list of workers.
  */
 
 import type { Message } from '../../engine/index.ts'
@@ -13,11 +13,11 @@ import type { FrameArray } from '../wire/frame.ts'
 import type { Aggregation } from './average.ts'
 import { ExchangeError } from './exchange-errors.ts'
 import {
-  addTo,
+  addFixedPoint,
   asFloats,
   createFixedPointMean,
+  FIXED_POINT_SCALE,
   splitIntoWords,
-  UNIT,
   WORDS_PER_VALUE,
 } from './fixed-point.ts'
 import { listGatherPartners } from './gather.ts'
@@ -35,13 +35,16 @@ import { averageInSlices } from './slices.ts'
 const MAX_MAGNITUDE = 2 ** 24
 /** Length of an uncompressed point of the curve P-256. */
 const PUBLIC_KEY_BYTES = 65
+const SECRET_BITS = 256
+/** No secret key can be exported from the browser's cryptography. */
+const IS_EXTRACTABLE = false
 
 /** The secret shared with each partner in a roster, by the partner's rank. */
 type Secrets = ReadonlyMap<number, CryptoKey>
 
 /** One worker's part in these averages. Keys are new in every roster, and masks in every round. */
 export class SecureAggregation {
-  private agreed: { roster: number; secrets: Secrets } | null = null
+  private keyAgreement: { roster: number; secrets: Secrets } | null = null
 
   /**
    * Returns the mean of each array over all workers, or over the ranks given. The arrays must be
@@ -72,26 +75,33 @@ export class SecureAggregation {
       round,
       parts.map(({ words }) => words),
     )
-    const count = ranks?.length ?? round.size
-    const sent = parts.map(({ kind, words }) => createDenseArray(kind, asFloats(words)))
+    const divisor = ranks?.length ?? round.size
+    const maskedArrays = parts.map(({ kind, words }) => createDenseArray(kind, asFloats(words)))
     const means = await (aggregation === 'server'
-      ? averageAtServer(round, sent, count)
-      : averageInSlices(round, sent, WORDS_PER_VALUE, createFixedPointMean(count)))
-    return arrays.map(({ message }, a) => ({ ...message, values: means[a] }) as Message)
+      ? averageAtServer(round, maskedArrays, divisor)
+      : averageInSlices(round, maskedArrays, WORDS_PER_VALUE, createFixedPointMean(divisor)))
+    return arrays.map(
+      ({ message }, arrayIndex) => ({ ...message, values: means[arrayIndex] }) as Message,
+    )
   }
 
   /** Adds this worker's masks for the round. */
   private async addMasks(round: Round, parts: readonly Uint32Array[]): Promise<void> {
-    const { roster, number, rank } = round
-    if (this.agreed?.roster !== roster)
-      this.agreed = { roster, secrets: await agreeOnSecrets(round) }
+    const { roster, number: roundNumber, rank } = round
+    if (this.keyAgreement?.roster !== roster)
+      this.keyAgreement = { roster, secrets: await agreeOnSecrets(round) }
     const zeros = new Uint8Array(parts.reduce((sum, part) => sum + part.byteLength, 0))
-    for (const [partner, secret] of this.agreed.secrets) {
-      // `view` is the roster, in the words of earlier releases, which must compute the same mask.
-      const mask = await randomBytes(secret, `mask of round ${number} in view ${roster}`, zeros)
+    for (const [partner, secret] of this.keyAgreement.secrets) {
+      // The text must not change, because all releases must derive the same mask. "view" means
+      // roster.
+      const mask = await deriveKeystream(
+        secret,
+        `mask of round ${roundNumber} in view ${roster}`,
+        zeros,
+      )
       let offset = 0
       for (const part of parts) {
-        addTo(part, new Uint32Array(mask, offset, part.length), rank < partner ? 1 : -1)
+        addFixedPoint(part, new Uint32Array(mask, offset, part.length), rank < partner ? 1 : -1)
         offset += part.byteLength
       }
     }
@@ -99,10 +109,10 @@ export class SecureAggregation {
 }
 
 /**
- * Agrees on a secret with each partner. Public keys are sent over the partners' own channels, whose
- * ends have proved who they are (room/session.ts), and never through the host, which could read
- * along if it replaced them. The graph of partners is connected, so with more than eight workers
- * not every two need a common secret.
+ * Agrees on a secret with each partner, by Diffie-Hellman. Public keys go over the partners' own
+ * authenticated channels (room/session.ts). They never go through the room's host, which could
+ * replace them and read along. With more than eight workers, not every two are partners; it is
+ * enough that the graph of partners is connected.
  */
 async function agreeOnSecrets(round: Round): Promise<Secrets> {
   const { subtle } = globalThis.crypto
@@ -112,39 +122,48 @@ async function agreeOnSecrets(round: Round): Promise<Secrets> {
       'secure sums need a page opened with https, or on localhost: browsers encrypt only there',
     )
   const curve = { name: 'ECDH', namedCurve: 'P-256' }
-  const own = await subtle.generateKey(curve, false, ['deriveBits'])
+  const ownKeyPair = await subtle.generateKey(curve, IS_EXTRACTABLE, ['deriveBits'])
   const publicKey = createDenseArray(
     'evaluation',
-    Float32Array.from(new Uint8Array(await subtle.exportKey('raw', own.publicKey))),
+    Float32Array.from(new Uint8Array(await subtle.exportKey('raw', ownKeyPair.publicKey))),
   )
-  const partners = listGatherPartners(round.rank, round.size).sort((a, b) => a - b)
+  const partners = listGatherPartners(round.rank, round.size).sort(
+    (arrayIndex, b) => arrayIndex - b,
+  )
   const expect = [{ kind: 'evaluation', size: PUBLIC_KEY_BYTES, form: 'float32' }] as const
-  const arrived = await round.exchange({
+  const receivedFrames = await round.exchange({
     send: addressToEach(partners, [publicKey]),
     from: partners,
     expect,
   })
   const secrets = await Promise.all(
-    [...arrived].map(async ([partner, [array]]) => {
-      const theirs = await subtle.importKey(
+    [...receivedFrames].map(async ([partner, [array]]) => {
+      const partnerPublicKey = await subtle.importKey(
         'raw',
         Uint8Array.from(getDenseValues(array)),
         curve,
-        false,
+        IS_EXTRACTABLE,
         [],
       )
-      const shared = await subtle.deriveBits({ name: 'ECDH', public: theirs }, own.privateKey, 256)
-      return [partner, await subtle.importKey('raw', shared, 'HKDF', false, ['deriveKey'])] as const
+      const sharedSecret = await subtle.deriveBits(
+        { name: 'ECDH', public: partnerPublicKey },
+        ownKeyPair.privateKey,
+        SECRET_BITS,
+      )
+      return [
+        partner,
+        await subtle.importKey('raw', sharedSecret, 'HKDF', IS_EXTRACTABLE, ['deriveKey']),
+      ] as const
     }),
   )
   return new Map(secrets)
 }
 
 /**
- * Returns as many bytes as there are zeros. They are the same for both owners of the secret, and
- * differ for each purpose.
+ * Derives pseudorandom bytes by encrypting `zeros` with AES-CTR. They are the same for both owners
+ * of the secret, and differ for each purpose.
  */
-async function randomBytes(
+async function deriveKeystream(
   secret: CryptoKey,
   purpose: string,
   zeros: Uint8Array<ArrayBuffer>,
@@ -156,31 +175,47 @@ async function randomBytes(
     salt: new Uint8Array(),
     info: new TextEncoder().encode(purpose),
   }
-  const key = await subtle.deriveKey(derivation, secret, { name: 'AES-CTR', length: 128 }, false, [
-    'encrypt',
-  ])
+  const key = await subtle.deriveKey(
+    derivation,
+    secret,
+    { name: 'AES-CTR', length: 128 },
+    IS_EXTRACTABLE,
+    ['encrypt'],
+  )
   return subtle.encrypt({ name: 'AES-CTR', counter: new Uint8Array(16), length: 64 }, key, zeros)
 }
 
 async function averageAtServer(
   round: Round,
-  own: FrameArray[],
-  count: number,
+  ownArrays: FrameArray[],
+  divisor: number,
 ): Promise<Float32Array[]> {
   const others = listOtherRanks(round)
   if (round.rank === 0) {
-    const arrived = await round.exchange({ send: new Map(), from: others, expect: expectLike(own) })
-    const means = own.map((array, a) =>
-      createFixedPointMean(count)([array, ...[...arrived.values()].map((part) => part[a])]),
+    const receivedFrames = await round.exchange({
+      send: new Map(),
+      from: others,
+      expect: expectLike(ownArrays),
+    })
+    const means = ownArrays.map((array, arrayIndex) =>
+      createFixedPointMean(divisor)([
+        array,
+        ...[...receivedFrames.values()].map((part) => part[arrayIndex]),
+      ]),
     )
-    const answer = own.map(({ kind }, a) => createDenseArray(kind, means[a]))
+    const answer = ownArrays.map(({ kind }, arrayIndex) =>
+      createDenseArray(kind, means[arrayIndex]),
+    )
     await round.exchange({ send: addressToEach(others, answer), from: [], expect: [] })
     return means
   }
-  await round.exchange({ send: addressToEach([0], own), from: [], expect: [] })
-  const expect = expectLike(own).map((array) => ({ ...array, size: array.size / WORDS_PER_VALUE }))
-  const arrived = await round.exchange({ send: new Map(), from: [0], expect })
-  return (arrived.get(0) ?? []).map((array) => getDenseValues(array).slice())
+  await round.exchange({ send: addressToEach([0], ownArrays), from: [], expect: [] })
+  const expect = expectLike(ownArrays).map((array) => ({
+    ...array,
+    size: array.size / WORDS_PER_VALUE,
+  }))
+  const receivedFrames = await round.exchange({ send: new Map(), from: [0], expect })
+  return (receivedFrames.get(0) ?? []).map((array) => getDenseValues(array).slice())
 }
 
 function getMaskableValues(message: Message): Float32Array {
@@ -194,6 +229,8 @@ function getMaskableValues(message: Message): Float32Array {
 const encodeContribution = (values: Float32Array, takesPart: boolean): Uint32Array =>
   splitIntoWords(
     Float64Array.from(values, (value) =>
-      takesPart ? Math.round(Math.max(-MAX_MAGNITUDE, Math.min(MAX_MAGNITUDE, value)) * UNIT) : 0,
+      takesPart
+        ? Math.round(Math.max(-MAX_MAGNITUDE, Math.min(MAX_MAGNITUDE, value)) * FIXED_POINT_SCALE)
+        : 0,
     ),
   )

@@ -33,30 +33,33 @@ export async function averageInSlices(
       ),
     ),
   )
-  const arrived = await scatterSlices(round, slices)
-  const means = arrays.map(({ kind, float16 }, a) => {
-    const values = averageParts(arrived.map((arraysOfRank) => arraysOfRank[a]))
+  const ownSliceByRank = await scatterSlices(round, slices)
+  const means = arrays.map(({ kind, float16 }, arrayIndex) => {
+    const values = averageParts(ownSliceByRank.map((arraysOfRank) => arraysOfRank[arrayIndex]))
     // This worker must have its own slice of the mean as the others will read it.
     return createDenseArray(kind, float16 ? fromFloat16(toFloat16(values)) : values, float16)
   })
-  const gathered = await gather(round, means)
-  return arrays.map((array, a) => {
+  const meansByRank = await gather(round, means)
+  return arrays.map((array, arrayIndex) => {
     const values = new Float32Array(array.message.size / wordsPerValue)
-    for (const [j, arraysOfRank] of gathered) {
-      const at = Math.min(j * getSliceLength(array), values.length)
-      values.set(getDenseValues(arraysOfRank[a]).subarray(0, values.length - at), at)
+    for (const [j, arraysOfRank] of meansByRank) {
+      const offset = Math.min(j * getSliceLength(array), values.length)
+      values.set(
+        getDenseValues(arraysOfRank[arrayIndex]).subarray(0, values.length - offset),
+        offset,
+      )
     }
     return values
   })
 }
 
 /** Returns a view of one slice, or a copy padded with zeros if it reaches beyond the end. */
-function takeSlice(values: Float32Array, number: number, length: number): Float32Array {
-  const slice = values.subarray(number * length, (number + 1) * length)
+function takeSlice(values: Float32Array, sliceIndex: number, length: number): Float32Array {
+  const slice = values.subarray(sliceIndex * length, (sliceIndex + 1) * length)
   if (slice.length === length) return slice
-  const filled = new Float32Array(length)
-  filled.set(slice)
-  return filled
+  const paddedSlice = new Float32Array(length)
+  paddedSlice.set(slice)
+  return paddedSlice
 }
 
 const averageFloats = (parts: readonly FrameArray[]) =>
@@ -79,7 +82,9 @@ async function scatterSlices(
   slices: readonly FrameArray[][],
 ): Promise<FrameArray[][]> {
   const { rank, size } = round
-  /** Slices under way, by the whole distance that they travel. */
+  /**
+   * The slices that this worker holds now, by the distance from their origin to their destination.
+   */
   const inTransit = slices.map((_, distance) => slices[(rank + distance) % size])
   for (let digitValue = 1; digitValue < size; digitValue *= RADIX) {
     const hops = Array.from({ length: RADIX - 1 }, (_, i) => ({
@@ -88,23 +93,24 @@ async function scatterSlices(
         Math.floor(distance / digitValue) % RADIX === i + 1 ? [distance] : [],
       ),
     })).filter(({ distances }) => distances.length > 0)
-    // All workers must send the same amount in a phase.
+    // All frames of one exchange must have the same size, so hops with the same number of slices go
+    // together.
     for (const slicesPerFrame of new Set(hops.map(({ distances }) => distances.length))) {
       const hopsOfPhase = hops.filter(({ distances }) => distances.length === slicesPerFrame)
-      const sent = new Map(
+      const framesByTarget = new Map(
         hopsOfPhase.map(({ hopLength, distances }) => [
           (rank + hopLength) % size,
           distances.flatMap((distance) => inTransit[distance]),
         ]),
       )
-      const from = hopsOfPhase.map(({ hopLength }) => (rank + size - hopLength) % size)
+      const sources = hopsOfPhase.map(({ hopLength }) => (rank + size - hopLength) % size)
       const received = await round.exchange({
-        send: sent,
-        from: [...from].sort((a, b) => a - b),
+        send: framesByTarget,
+        from: [...sources].sort((arrayIndex, b) => arrayIndex - b),
         expect: expectLike(hopsOfPhase[0].distances.flatMap((distance) => inTransit[distance])),
       })
       hopsOfPhase.forEach(({ distances }, i) => {
-        const frame = received.get(from[i]) ?? []
+        const frame = received.get(sources[i]) ?? []
         const arraysPerSlice = frame.length / slicesPerFrame
         distances.forEach((distance, k) => {
           inTransit[distance] = frame.slice(k * arraysPerSlice, (k + 1) * arraysPerSlice)

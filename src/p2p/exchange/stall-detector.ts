@@ -1,6 +1,8 @@
 /*
- * Notices when a worker waits too long for its peers. For each communication round, the exchange
- * calls `begin`, then `watch` for every wait within it, and `end` if the round has succeeded.
+ * Notices when a worker waits too long for the *frames* (messages) of its peers. For each
+ * communication round, the exchange calls `begin`, then `watch` for every wait within it, and `end`
+ * if the round has succeeded. A *roster* is a numbered version of the list of workers; a new one
+ * makes all repeat the current round.
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -11,12 +13,12 @@ import type { PeerId } from '../wire/types.ts'
  */
 const LONG_WAIT_MS = 5_000
 /** No worker counts as overdue before this, however fast the run is. */
-const MIN_LIMIT_MS = 10_000
+const MIN_OVERDUE_MS = 10_000
 /**
  * No worker counts as overdue before this many usual rounds, because one may be much slower than
  * the others.
  */
-const ROUNDS_TO_WAIT = 10
+const OVERDUE_AFTER_ROUNDS = 10
 /** Assumed length of a round before the first one. */
 const FIRST_ROUND_MS = 6_000
 /** Longer rounds count as this long, for example when a page was asleep. */
@@ -57,7 +59,7 @@ export class StallDetector {
   private wasOverdue = false
 
   constructor(
-    private readonly missing: () => Pick<Stall, 'roster' | 'peers'>,
+    private readonly describeMissingPeers: () => Pick<Stall, 'roster' | 'peers'>,
     /** Null means that the wait is over. */
     private readonly onStalled: (stall: Stall | null) => void,
   ) {}
@@ -79,7 +81,9 @@ export class StallDetector {
     )
   }
 
-  /** The time until the next round does not count as computing. */
+  /**
+   * Called when training pauses, so that the time until the next round does not count as computing.
+   */
   pause(): void {
     this.endedAtMs = null
     this.computeMs = 0
@@ -88,34 +92,37 @@ export class StallDetector {
   /** Called when a wait begins. Returns a function to call when it is over. */
   watch(): () => void {
     let waitedMs = 0
-    let quietMs = 0
-    let reported: Stall | null = null
+    let msSinceLastArrival = 0
+    let lastReport: Stall | null = null
     let missingCount = Number.POSITIVE_INFINITY
-    const again = this.wasOverdue
+    const wasOverdueBefore = this.wasOverdue
     const timer = setInterval(() => {
-      const stall = this.missing()
+      const stall = this.describeMissingPeers()
       waitedMs += TICK_MS
-      quietMs = stall.peers.length < missingCount ? TICK_MS : quietMs + TICK_MS
+      msSinceLastArrival =
+        stall.peers.length < missingCount ? TICK_MS : msSinceLastArrival + TICK_MS
       missingCount = stall.peers.length
-      const overdue = reported?.overdue || quietMs >= this.limitMs
-      if (
-        waitedMs < LONG_WAIT_MS ||
-        (reported?.overdue === overdue && reported.peers.length === missingCount)
-      )
-        return
-      // On a slow network, the repeated round will take as long as this one.
-      if (overdue && !reported?.overdue) this.recentMaxRoundMs *= 2
-      this.wasOverdue ||= overdue
-      reported = { ...stall, overdue, again }
-      this.onStalled(reported)
+      const isOverdue = lastReport?.overdue || msSinceLastArrival >= this.overdueAfterMs
+      const isUnchanged =
+        lastReport?.overdue === isOverdue && lastReport.peers.length === missingCount
+      if (waitedMs < LONG_WAIT_MS || isUnchanged) return
+      // The round will be repeated. If the network is merely slow, it would be overdue again, so
+      // the limit is doubled.
+      if (isOverdue && !lastReport?.overdue) this.recentMaxRoundMs *= 2
+      this.wasOverdue ||= isOverdue
+      lastReport = { ...stall, overdue: isOverdue, again: wasOverdueBefore }
+      this.onStalled(lastReport)
     }, TICK_MS)
     return () => {
       clearInterval(timer)
-      if (reported) this.onStalled(null)
+      if (lastReport) this.onStalled(null)
     }
   }
 
-  private get limitMs(): number {
-    return Math.max(MIN_LIMIT_MS, ROUNDS_TO_WAIT * Math.max(this.recentMaxRoundMs, this.computeMs))
+  private get overdueAfterMs(): number {
+    return Math.max(
+      MIN_OVERDUE_MS,
+      OVERDUE_AFTER_ROUNDS * Math.max(this.recentMaxRoundMs, this.computeMs),
+    )
   }
 }

@@ -76,7 +76,7 @@ export function createSwarm(
         roster,
         transport: net.transport(self),
         mixing,
-        rosterChanged,
+        createRosterChangedError: rosterChanged,
         ...options,
         ...ofRank?.(rank),
       }),

@@ -4,7 +4,7 @@
  * once whether the sender may send it. What nobody expects is skipped, and takes no memory.
  *
  *     room.setReceiver('worker', {
- *       allowedBytes: (from) => (isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
+ *       allowedBytes: (from) => (expectsStateFrom(from) ? MAX_MESSAGE_BYTES : 0),
  *       onArrival: (from, bytes) => read(bytes),
  *     })
  *     room.sendData(host, 'worker', bytes)

@@ -1,6 +1,8 @@
 /*
- * Combines the state of the room (its tabs and their connections) with that of the run coordinator
- * into what the page shows. Each tab publishes an `About` record that describes it to the others.
+ * Combines the state of the *room* (a group of tabs and their connections) with that of the run
+ * coordinator into what the page shows. Each tab publishes an `About` record that describes it to
+ * the others. The *host* is the tab that controls the room, and its `assignment` says which tabs
+ * train, and in which order.
  */
 
 import {
@@ -24,14 +26,15 @@ export function buildRoomView(
     run,
     roster,
     participates,
-    until,
+    pauseAtStep: until,
     assignment,
     tabs: aboutByTab,
     ...hostDecisions
   } = coordinator
   const joiningIds = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
   const orderedIds = sortByAssignment(room.tabs, assignment).map(({ id }) => id)
-  // The coordinator hears of a change of the room first, so it knows each of these tabs.
+  // The coordinator is notified of changes to the room before this function runs, so it has an
+  // `About` record for each of these tabs.
   const tabs = room.tabs.map(({ about: _, ...tab }): ShownTab => {
     const { before, hasShard, preparing, browser, keepsTo, ...about } = aboutByTab.get(
       tab.id,
@@ -41,7 +44,8 @@ export function buildRoomView(
     return {
       ...about,
       ...tab,
-      // An interim host, which stands in for the teacher, has no more rights than the other tabs.
+      // An interim host only stands in while the real host is away, and gets none of the host's
+      // rights.
       host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
       /** `keepsTo` names an activity of the tab's user that other runs must not interrupt. */
@@ -84,7 +88,7 @@ export const reuseIfEqual = <T>(previous: T, current: T): T =>
 
 /** Returns the bytes that have crossed each of this tab's links. */
 export function buildLinkView(links: TabLink[]): LinkBytes[] {
-  return links.map(({ peer, counts: { sent, received }, near: isInSameBrowserRun }) => ({
+  return links.map(({ peer, counts: { sent, received }, isInSameBrowser: isInSameBrowserRun }) => ({
     peer,
     sent,
     received,

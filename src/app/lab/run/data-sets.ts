@@ -44,8 +44,8 @@ export function watchDatasets(base: URL): () => void {
     for (const [name, status] of Object.entries(statuses)) {
       if (status.state === 'ready' && serverStatuses[name]?.state === 'preparing')
         addToLog('info', `${status.title} is ready.`)
-      // The server fetches CIFAR-10 unasked, so its failure is no warning. The start page and the
-      // form explain it where it is needed.
+      // The server fetches CIFAR-10 without being asked, so a failure to get it does not deserve a
+      // warning. The start page and the form explain it where it is needed.
       if (status.state === 'unavailable' && serverStatuses[name]?.state === 'preparing')
         addToLog(name === 'cifar10' ? 'info' : 'warning', status.message)
     }
@@ -62,8 +62,8 @@ export async function requestDataset(name: string): Promise<void> {
 }
 
 /**
- * Resolves when the server has the backbone, or cannot get it. A run that began earlier would give
- * up on its workers during a slow download.
+ * Resolves when the server has the pretrained backbone, or has failed to get it. A run must wait
+ * for this, because its workers would otherwise time out during a slow download.
  */
 export async function waitForBackbone(): Promise<void> {
   const getBackboneState = () => serverStatuses[backbone.folder]?.state
@@ -91,9 +91,10 @@ const pendingIdxFiles = new Map<string, File[]>()
 let missingFilesNotice = ''
 
 /**
- * Prepares official files in this browser, with their progress on screen: an archive, a folder of
- * CIFAR, or the four IDX files of a data set, which may come one after the other, or together with
- * those of others. Rejects with a message for the user.
+ * Prepares a data set in this browser from its official files, and shows the progress. The files
+ * are an archive, a folder of CIFAR batches, or IDX files. The four IDX files of a data set may
+ * arrive in several calls, and mixed with those of other data sets. Rejects with a message for the
+ * user.
  */
 export async function prepareDatasetFiles(files: readonly File[]): Promise<void> {
   const idxFilesByDataset = new Map<string, File[]>()
@@ -103,8 +104,8 @@ export async function prepareDatasetFiles(files: readonly File[]): Promise<void>
       idxFilesByDataset.set(datasetName, [...(idxFilesByDataset.get(datasetName) ?? []), file])
   }
   if (idxFilesByDataset.size === 0) {
-    const batches = selectCifarFiles(files)
-    return prepareInThread(batches.length > 0 ? batches : files.slice(0, 1))
+    const cifarFiles = selectCifarFiles(files)
+    return prepareInThread(cifarFiles.length > 0 ? cifarFiles : files.slice(0, 1))
   }
   useLab.setState(({ notice }) => ({ notice: notice?.text === missingFilesNotice ? null : notice }))
   const failures: unknown[] = []
@@ -115,7 +116,7 @@ export async function prepareDatasetFiles(files: readonly File[]): Promise<void>
 
 /** Prepares a data set as soon as all its files are there. */
 async function prepareIdxFiles(datasetName: string, files: readonly File[]): Promise<void> {
-  // A file that comes again replaces the earlier one, because that may have been refused.
+  // A file that is dropped again replaces its earlier copy, which may have been invalid.
   const names = files.map(({ name }) => toOfficialIdxName(name))
   const collectedFiles = [
     ...(pendingIdxFiles.get(datasetName) ?? []).filter(
@@ -134,9 +135,9 @@ async function prepareIdxFiles(datasetName: string, files: readonly File[]): Pro
 }
 
 async function prepareInThread(files: readonly File[]): Promise<void> {
-  let detectedFormat: OpfsProgress['format'] | null = null
+  let detectedFormat: OpfsProgress['dataset'] | null = null
   const chosenDataset = resolveDraftConfig(useLab.getState().draft).dataset
-  const showProgress = ({ format, stage, fraction }: OpfsProgress) => {
+  const showProgress = ({ dataset: format, stage, fraction }: OpfsProgress) => {
     detectedFormat = format
     setLocalStatus(format.name, {
       title: format.title,
@@ -145,7 +146,8 @@ async function prepareInThread(files: readonly File[]): Promise<void> {
       message: stageLabels[stage],
     })
   }
-  // A page in the back/forward cache would block later pages from the half-written data set.
+  // Abort when the page is hidden. Frozen in the back/forward cache, it would keep the half-written
+  // data set locked for later pages.
   const abortOnPageHide = new AbortController()
   window.addEventListener('pagehide', () => abortOnPageHide.abort(), { once: true })
   try {
@@ -163,13 +165,14 @@ async function prepareInThread(files: readonly File[]): Promise<void> {
       'info',
       `${manifest.title} is ready in this browser; other tabs of this browser have it too.`,
     )
-    // Only EMNIST comes in a ZIP file.
+    // Only EMNIST comes in a ZIP file, which holds several data sets. Tell the user how to get the
+    // others.
     if (/\.zip$/i.test(files[0].name) && manifest.name !== chosenDataset)
       addToLog('info', runTexts.moreInArchive)
   } catch (error) {
     const message = getErrorMessage(error)
     // TypeScript does not see that the callback assigns it.
-    const format = detectedFormat as OpfsProgress['format'] | null
+    const format = detectedFormat as OpfsProgress['dataset'] | null
     if (format)
       setLocalStatus(format.name, {
         title: format.title,

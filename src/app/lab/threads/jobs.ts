@@ -29,7 +29,7 @@ export interface DevicePace {
   exchangeSecondsPerStep: number
 }
 
-/** Runs of faster models are too short to be worth a second measurement. */
+/** Runs of models that are faster than this are too short to be worth a second measurement. */
 const MIN_SECONDS_PER_IMAGE_TO_REMEASURE = 0.001
 
 export const jobs = {
@@ -50,9 +50,10 @@ export const jobs = {
       lastReport = reportProgress(progress)
     }
     try {
-      return await prepareInOpfs(files, { chosen: chosenDataset, onProgress })
+      return await prepareInOpfs(files, { preferredName: chosenDataset, onProgress })
     } finally {
-      // Progress travels on another port than the result, and must not arrive after it.
+      // Progress reports use a different message port than the result. Wait for the last one, so
+      // that it cannot arrive after the result.
       await lastReport
     }
   },
@@ -66,7 +67,8 @@ export const jobs = {
       name: describeBrowser(navigator.userAgent),
       tunings: browserTunings,
     })
-    const startThread = createThreadStarter('')
+    const datasetsUrl = '' // The benchmark loads no data set.
+    const startThread = createThreadStarter(datasetsUrl)
     try {
       const backend = await openBackendFor(config, workers, { backends, cores, startThread })
       const speed = await measureSpeedOn(backend, config)

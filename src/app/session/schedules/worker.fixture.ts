@@ -67,7 +67,7 @@ export function addWorker(page: Page, storeState: (steps: number) => void): () =
           receive = handler
         },
       },
-      rosterChanged: (number) => new InterruptedRound(number),
+      createRosterChangedError: (number) => new InterruptedRound(number),
       onStalled: (stall) =>
         exchange === own && coordinator.onWorkerEvent({ type: 'stalled', run: order.run, stall }),
     })

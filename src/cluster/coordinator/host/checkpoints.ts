@@ -1,4 +1,8 @@
-/* The host's rule for common checkpoints (checkpoint/common-checkpoints.ts). */
+/*
+ * The host's rule for *common checkpoints*, for which all workers store their state after the same
+ * step (checkpoint/common-checkpoints.ts). The host announces that step in advance, in the run's
+ * `checkpointAt`.
+ */
 
 import { findRoundEnd } from '../../../engine/index.ts'
 import { explainNoCheckpoints } from '../../checkpoint/common-checkpoints.ts'
@@ -8,26 +12,28 @@ import type { Rule } from './observation.ts'
 const FIRST_CHECKPOINT_AFTER_MS = 10_000
 const CHECKPOINT_INTERVAL_MS = 30_000
 /**
- * The time that the order has to reach all workers. One that gets it late misses this checkpoint.
+ * The announced step lies about this far in the future, so that all workers hear of it in time. A
+ * worker that hears of it too late misses the checkpoint.
  */
 const LEAD_MS = 3_000
 
 export const planCheckpoint: Rule = (
   { config, roster, workers, facts, checkpointAt },
-  { members, sinceCheckpointOrder },
+  { members, sinceCheckpointRequest },
 ) => {
-  const { elapsedMs, steps: stepsSince } = sinceCheckpointOrder
+  const { elapsedMs, steps: stepsSinceLastRequest } = sinceCheckpointRequest
   const intervalMs = checkpointAt === undefined ? FIRST_CHECKPOINT_AFTER_MS : CHECKPOINT_INTERVAL_MS
-  if (elapsedMs < intervalMs || stepsSince <= 0) return null
+  if (elapsedMs < intervalMs || stepsSinceLastRequest <= 0) return null
 
   const steps = members.map(({ step }) => step)
   const isPreviousPending = Math.min(...steps) <= (checkpointAt ?? 0)
-  // When tabs are closed one by one, the last checkpoint with all of them must stay.
+  // No checkpoint is made once a worker is missing. When tabs are closed one by one, it would
+  // replace the last checkpoint that has all workers.
   if (isPreviousPending || !hasOriginalWorkers({ config, roster, workers })) return null
   const browsers = members.map(({ browser }) => browser)
   if (explainNoCheckpoints({ config, parameters: facts?.parameters ?? 0, browsers })) return null
 
-  const leadSteps = Math.ceil((stepsSince * LEAD_MS) / elapsedMs)
+  const leadSteps = Math.ceil((stepsSinceLastRequest * LEAD_MS) / elapsedMs)
   const step = findRoundEnd(config, Math.max(...steps) + 1 + leadSteps)
   return step < config.steps ? { checkpointAt: step } : null
 }

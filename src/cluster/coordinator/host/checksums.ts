@@ -13,15 +13,18 @@ const SAME_COPY_ADVICE =
 
 const getChecksums = (member?: Member) => member?.report?.facts?.checksums
 
-/** Workers of releases before 0.4 do not report the order of their copy of the data set. */
-const areOtherCopies = (a?: Checksums, b?: Checksums) =>
+/**
+ * Whether two workers have the data set's examples in a different order. Releases before 0.4 do not
+ * report that order.
+ */
+const haveDifferentDatasetCopies = (a?: Checksums, b?: Checksums) =>
   a?.datasetOrder !== undefined &&
   b?.datasetOrder !== undefined &&
   a.datasetOrder !== b.datasetOrder
 
 /** Why a newcomer with these checksums cannot join a run; null if it can. */
 export function explainMismatchWithRun(newcomer?: Checksums, run?: Checksums): string | null {
-  if (areOtherCopies(newcomer, run))
+  if (haveDifferentDatasetCopies(newcomer, run))
     return `it has another copy of the data set. ${SAME_COPY_ADVICE}`
   const agrees = newcomer?.shards === run?.shards && newcomer?.weights === run?.weights
   return agrees ? null : 'it works out other shards or starting weights. Update its browser.'
@@ -30,11 +33,11 @@ export function explainMismatchWithRun(newcomer?: Checksums, run?: Checksums): s
 /** Names the workers that differ from the others; null if all agree. */
 export function explainMismatchAmong(members: Member[]): string | null {
   const reference = members.find((member) => getChecksums(member)?.datasetOrder !== undefined)
-  const deviant = members.find((member) =>
-    areOtherCopies(getChecksums(member), getChecksums(reference)),
+  const memberWithOtherCopy = members.find((member) =>
+    haveDifferentDatasetCopies(getChecksums(member), getChecksums(reference)),
   )
-  if (reference && deviant)
-    return `${deviant.name} has another copy of the data set than ${reference.name}. ${SAME_COPY_ADVICE}`
+  if (reference && memberWithOtherCopy)
+    return `${memberWithOtherCopy.name} has another copy of the data set than ${reference.name}. ${SAME_COPY_ADVICE}`
   return (
     describeMinority(members, 'shards', 'shards') ??
     describeMinority(members, 'weights', 'starting weights')

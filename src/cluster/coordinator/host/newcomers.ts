@@ -1,7 +1,8 @@
 /*
  * The host's rules for tabs that join a run under way, or return to it after a reload. The host
- * first invites a tab, by listing it in `coming`. The tab prepares while the others train, and
- * enters the roster when it is ready.
+ * first *invites* a tab, by listing it in `status.coming`. The tab prepares while the others train,
+ * and reports the `facts` of its data and model when it is ready. It then enters the *roster*, the
+ * numbered list of the workers that train now.
  */
 
 import { MAX_TABS } from '../../../p2p/index.ts'
@@ -21,17 +22,20 @@ export const admitNewcomers: Rule = (status, observation) => {
   )
 }
 
-/** The invited tabs. A report counts only if it answers the current invitation. */
+/**
+ * Lists the invited tabs. An invitation and a report both name a roster's number in their key
+ * "since". The report counts only if the numbers match, since it may answer an earlier invitation.
+ */
 function listInvited(status: RunStatus, { reports }: Observation) {
-  return status.coming.map(({ id, since }) => {
+  return status.coming.map(({ id, since: invitedInRoster }) => {
     const report = reports.get(id)
     const { name } = status.workers[findWorkerNumber(status, id)]
-    return { id, name, report: report?.since === since ? report : null }
+    return { id, name, report: report?.since === invitedInRoster ? report : null }
   })
 }
 
-const removeInvitations = ({ coming }: RunStatus, tabs: { id: string }[]) =>
-  coming.filter(({ id }) => !tabs.some((tab) => tab.id === id))
+const removeInvitations = ({ coming: invitations }: RunStatus, tabs: { id: string }[]) =>
+  invitations.filter(({ id }) => !tabs.some((tab) => tab.id === id))
 
 const withdrawInvitations: Rule = (status, observation) => {
   const dropouts = listInvited(status, observation).filter(
@@ -64,14 +68,14 @@ const addReadyTabs: Rule = (status, observation) => {
 }
 
 const inviteCandidate: Rule = (status, { candidates, reports, presentTabs }) => {
-  const { roster, coming, refused } = status
+  const { roster, coming: invitations, refused: refusedIds } = status
   for (const tab of candidates) {
-    const isInRun = roster.members.includes(tab.id) || coming.some(({ id }) => id === tab.id)
-    const isUnfit = refused.includes(tab.id) || reports.get(tab.id)?.failure
+    const isInRun = roster.members.includes(tab.id) || invitations.some(({ id }) => id === tab.id)
+    const isUnfit = refusedIds.includes(tab.id) || reports.get(tab.id)?.failure
     if (isInRun || isUnfit) continue
     const workers = addWorker(status, tab, presentTabs, MAX_TABS)
     if (!workers) continue
-    return { workers, coming: [...coming, { id: tab.id, since: roster.number }] }
+    return { workers, coming: [...invitations, { id: tab.id, since: roster.number }] }
   }
   return null
 }

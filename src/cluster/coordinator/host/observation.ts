@@ -1,4 +1,8 @@
-/* What the host's rules get, as plain data, and what they return. */
+/*
+ * The host is the tab that coordinates a run. Its *rules* are pure functions that decide how the
+ * run's status changes. This file declares what they get and what they return. The *roster* lists
+ * the workers that train now.
+ */
 
 import type { PeerId } from '../../../p2p/index.ts'
 import type { RunStatus, WorkerReport } from '../plan.ts'
@@ -14,7 +18,7 @@ export interface Member {
   /** The number of gradient steps that it has reported. */
   step: number
   /** The bytes that it has reported; absent before its first step. */
-  sent?: SentSoFar
+  sentBytes?: SentSoFar
   /** The time since it last showed progress. */
   silenceMs: number
   /** The same for all tabs of one browser; null for a worker without one. */
@@ -33,8 +37,8 @@ export interface Observation {
   lossReasons: ReadonlyMap<PeerId, string>
   /** The reports on this run, also of tabs that are not in the roster. */
   reports: ReadonlyMap<PeerId, WorkerReport>
-  /** What has happened since the host last ordered a checkpoint, or else since the first step. */
-  sinceCheckpointOrder: { elapsedMs: number; steps: number }
+  /** What has happened since the host last asked for a checkpoint, or else since the first step. */
+  sinceCheckpointRequest: { elapsedMs: number; steps: number }
   /** The tabs that could join the run. */
   candidates: readonly Candidate[]
   /** The name of the tab that is still sending the run's initial weights to the host. */
@@ -48,9 +52,14 @@ export type StatusChange = Partial<RunStatus>
 /** A pure function that says what has to change in a run; null if nothing does. */
 export type Rule = (status: RunStatus, observation: Observation) => StatusChange | null
 
+const BASE_SILENCE_LIMIT_MS = 60_000
+const SMALL_RUN_WORKERS = 8
+const SILENCE_PER_FURTHER_WORKER_MS = 5_000
+
 /** How long workers may show no progress while they prepare or pause. Many may share one CPU. */
 export const computeSilenceLimitMs = (workerCount: number) =>
-  60_000 + 5_000 * Math.max(0, workerCount - 8)
+  BASE_SILENCE_LIMIT_MS +
+  SILENCE_PER_FURTHER_WORKER_MS * Math.max(0, workerCount - SMALL_RUN_WORKERS)
 
 export const formatWorkerCount = (count: number) =>
   count === 1 ? 'one worker' : `${count} workers`

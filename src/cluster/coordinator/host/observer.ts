@@ -1,4 +1,8 @@
-/* Collects the host's `Observation` from the room, the workers' metrics and the clock. */
+/*
+ * Collects the `Observation` on which the room's host decides about a run, from the room, the
+ * workers' metrics and the clock. Its sources are the run's *status*, which the host publishes,
+ * each tab's `about`, which describes the tab, and each worker's *report*.
+ */
 
 import type { PeerId, Room } from '../../../p2p/index.ts'
 import type { MetricsRelay } from '../metrics-relay.ts'
@@ -21,7 +25,7 @@ export class RoomObserver {
   weightsSender: PeerId | null = null
   /** For each worker, a value that changes with its progress, and when it last did. */
   private readonly lastProgress = new Map<PeerId, { marker: unknown; atMs: number }>()
-  private checkpointOrder = { key: '', atMs: 0, step: 0 }
+  private lastCheckpointRequest = { key: '', atMs: 0, step: 0 }
 
   constructor(
     private readonly room: Room,
@@ -38,18 +42,20 @@ export class RoomObserver {
 
   observe(): Observation {
     const state = this.room.getState()
-    const { run } = readRoomPlan(state)
-    const reports = run ? this.collectReports(run) : new Map<PeerId, WorkerReport>()
+    const { run: status } = readRoomPlan(state)
+    const reports = status ? this.collectReports(status) : new Map<PeerId, WorkerReport>()
     return {
       hostId: state.selfId,
-      hostStep: run ? this.metrics.getReportedStep(findWorkerNumber(run, state.selfId)) : 0,
+      hostStep: status ? this.metrics.getReportedStep(findWorkerNumber(status, state.selfId)) : 0,
       members:
-        run?.roster.members.map((id) => this.observeMember(run, id, reports.get(id) ?? null)) ?? [],
+        status?.roster.members.map((id) =>
+          this.observeMember(status, id, reports.get(id) ?? null),
+        ) ?? [],
       presentTabs: new Set(state.tabs.map(({ id }) => id)),
       lossReasons: this.lossReasons,
       reports,
-      sinceCheckpointOrder: this.measureSinceCheckpointOrder(run),
-      candidates: run ? this.listCandidates(run) : [],
+      sinceCheckpointRequest: this.measureSinceCheckpointRequest(status),
+      candidates: status ? this.listCandidates(status) : [],
       weightsSenderName:
         this.weightsSender && (this.findTab(this.weightsSender)?.name ?? 'A tab that has left'),
       weightsSenderLoss: this.explainLostWeightsSender(),
@@ -61,12 +67,13 @@ export class RoomObserver {
     return this.lossReasons.get(this.weightsSender) ?? 'A tab is gone.'
   }
 
-  private collectReports({ run, config }: RunStatus): Map<PeerId, WorkerReport> {
+  private collectReports({ run: runId, config }: RunStatus): Map<PeerId, WorkerReport> {
     const reports = new Map<PeerId, WorkerReport>()
-    for (const [id, unchecked] of this.room.reports) {
-      const report = readReport(unchecked)
-      if (report?.run !== run) continue
-      const isPossible = Math.max(report.beyond, report.pausedAt ?? 0) <= config.steps
+    for (const [id, uncheckedValue] of this.room.reports) {
+      const report = readReport(uncheckedValue)
+      if (report?.run !== runId) continue
+      const { beyond: stepPastPause, pausedAt } = report
+      const isPossible = Math.max(stepPastPause, pausedAt ?? 0) <= config.steps
       reports.set(id, isPossible ? report : { ...report, failure: 'it reports what cannot be.' })
     }
     return reports
@@ -75,9 +82,11 @@ export class RoomObserver {
   private observeMember(status: RunStatus, id: PeerId, report: WorkerReport | null): Member {
     const worker = findWorkerNumber(status, id)
     const step = this.metrics.getReportedStep(worker)
-    const isPaused = status.until !== null && hasPaused(report, status.until)
-    // A tab announces its progress while it prepares. Later, steps, pausing and resuming count.
-    const marker =
+    const { until: pauseAtStep } = status
+    const isPaused = pauseAtStep !== null && hasPaused(report, pauseAtStep)
+    // The marker changes whenever the worker makes progress. While it prepares, that shows in its
+    // `about`. Later, a step, a pause or its end count as progress.
+    const progressMarker =
       status.phase === 'preparing'
         ? readAbout(this.findTab(id)?.about)
         : `${status.phase} ${isPaused} ${step}`
@@ -86,48 +95,53 @@ export class RoomObserver {
       name: status.workers[worker].name,
       report,
       step,
-      sent: this.metrics.sentBytes.find(status.run, worker),
+      sentBytes: this.metrics.sentBytes.find(status.run, worker),
       browser: readAbout(this.findTab(id)?.about).browser,
-      silenceMs: this.measureSilence(id, marker),
+      silenceMs: this.measureSilence(id, progressMarker),
     }
   }
 
-  private measureSilence(id: PeerId, marker: unknown): number {
+  private measureSilence(id: PeerId, progressMarker: unknown): number {
     const nowMs = performance.now()
-    const last = this.lastProgress.get(id)
-    if (last && last.marker === marker) return nowMs - last.atMs
-    this.lastProgress.set(id, { marker, atMs: nowMs })
+    const lastProgress = this.lastProgress.get(id)
+    if (lastProgress && lastProgress.marker === progressMarker) return nowMs - lastProgress.atMs
+    this.lastProgress.set(id, { marker: progressMarker, atMs: nowMs })
     return 0
   }
 
-  private measureSinceCheckpointOrder(
+  private measureSinceCheckpointRequest(
     status: RunStatus | null,
-  ): Observation['sinceCheckpointOrder'] {
+  ): Observation['sinceCheckpointRequest'] {
     const nowMs = performance.now()
     const step = this.metrics.getReportedStep(0)
     const key = `${status?.run} ${status?.checkpointAt}`
-    // A continued run reports no step before the one after its checkpoint.
-    if (key !== this.checkpointOrder.key || this.checkpointOrder.step === 0)
-      this.checkpointOrder = { key, atMs: nowMs, step }
-    return { elapsedMs: nowMs - this.checkpointOrder.atMs, steps: step - this.checkpointOrder.step }
+    // The measurement also restarts until a first step is reported. Otherwise a run that continues
+    // from a checkpoint would seem to have done all earlier steps at once.
+    if (key !== this.lastCheckpointRequest.key || this.lastCheckpointRequest.step === 0)
+      this.lastCheckpointRequest = { key, atMs: nowMs, step }
+    return {
+      elapsedMs: nowMs - this.lastCheckpointRequest.atMs,
+      steps: step - this.lastCheckpointRequest.step,
+    }
   }
 
-  private listCandidates({ run, config, workers }: RunStatus): Candidate[] {
+  private listCandidates({ run: runId, config, workers }: RunStatus): Candidate[] {
     const state = this.room.getState()
-    const { latecomers, assignment } = readRoomPlan(state)
-    if (!latecomers) return []
-    return state.tabs.flatMap(({ id, name, link, about: unchecked }): Candidate[] => {
-      const about = this.fields.readAbout(unchecked)
+    const { latecomers: admitsLatecomers, assignment } = readRoomPlan(state)
+    if (!admitsLatecomers) return []
+    return state.tabs.flatMap(({ id, name, link, about: uncheckedValue }): Candidate[] => {
+      const about = this.fields.readAbout(uncheckedValue)
       const isAvailable = link === 'open' && about.backend !== null && !about.busy
       if (!isAvailable || assignment.sitOut.includes(id) || !this.fields.hasDataFor(config, about))
         return []
-      if (about.before?.run !== run)
-        return about.onlyReads || declinesRun(about, config.dataset)
-          ? []
-          : [{ id, name, worker: null }]
+      const { before: workerBeforeReload } = about
+      if (workerBeforeReload?.run !== runId) {
+        const staysOut = about.onlyReads || declinesRun(about, config.dataset)
+        return staysOut ? [] : [{ id, name, worker: null }]
+      }
 
       // A reloaded tab has a new id. It waits until its former page has been removed from the room.
-      const { worker } = about.before
+      const { worker } = workerBeforeReload
       const formerPage = this.findTab(workers[worker]?.id)
       const isFormerPageLeaving = formerPage !== undefined && formerPage.link !== 'open'
       return isFormerPageLeaving ? [] : [{ id, name, worker }]

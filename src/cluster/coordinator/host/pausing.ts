@@ -1,7 +1,8 @@
 /*
  * The host's rules for a pause. All workers must stop at the end of the same round, or some would
- * wait for frames that never come. The host names that step in `until`, and moves it if a worker
- * has already passed it. No single worker can put off a pause by reporting a false step.
+ * wait for messages that never come. The host announces that step in `status.until`. A worker that
+ * has already passed it reports its own step in `report.beyond`, and the host then moves the pause.
+ * No single worker can put off a pause by reporting a false step.
  */
 
 import {
@@ -21,57 +22,67 @@ import {
 } from './observation.ts'
 
 /**
- * If a worker has truly passed a pause, that is moved within seconds. Otherwise its step is false.
+ * If a worker has really passed the pause, the pause is moved within seconds. One that still claims
+ * to be ahead after this time reports a false step.
  */
 const FALSE_STEP_LIMIT_MS = 20_000
 
-/** The end of the round after the current pause, the host's own step and the median step. */
+/**
+ * Returns the first end of a round that lies after the current pause, the host's own step and the
+ * median step.
+ */
 export function choosePauseStep(
-  { config, until }: RunStatus,
+  { config, until: pauseAtStep }: RunStatus,
   { members, hostStep }: Observation,
 ): number {
   const steps = members.map(({ step }) => step).sort((a, b) => a - b)
   const medianStep = steps[Math.floor((steps.length - 1) / 2)]
-  return findRoundEnd(config, Math.max(hostStep, medianStep, until ?? 0) + 1)
+  return findRoundEnd(config, Math.max(hostStep, medianStep, pauseAtStep ?? 0) + 1)
 }
 
-export const movePause: Rule = ({ config, until }, { members }) => {
+/** Returns the step that a worker had reached when it missed the pause, or 0. */
+const getStepPastPause = ({ report }: Member): number => report?.beyond ?? 0
+
+export const movePause: Rule = ({ config, until: pauseAtStep }, { members }) => {
   const maxPlausibleStep = findMaxPlausibleStep(config, members)
-  const claimedSteps = members.map(({ report }) => report?.beyond ?? 0)
-  const furthestStep = Math.max(0, ...claimedSteps.filter((step) => step <= maxPlausibleStep))
-  if (until === null || furthestStep < until) return null
+  const reportedSteps = members.map(getStepPastPause)
+  const furthestStep = Math.max(0, ...reportedSteps.filter((step) => step <= maxPlausibleStep))
+  if (pauseAtStep === null || furthestStep < pauseAtStep) return null
   return { until: findRoundEnd(config, furthestStep + 1) }
 }
 
-export const confirmPause: Rule = ({ until }, { members }) => {
-  const haveAllPaused = until !== null && members.every(({ report }) => hasPaused(report, until))
+export const confirmPause: Rule = ({ until: pauseAtStep }, { members }) => {
+  const haveAllPaused =
+    pauseAtStep !== null && members.every(({ report }) => hasPaused(report, pauseAtStep))
   return haveAllPaused ? { phase: 'paused' } : null
 }
 
 /**
- * Removes workers that never confirm a pause. Nobody waits for their frames, so nobody reports
- * them.
+ * Removes workers that never confirm a pause. The others have paused and do not wait for them, so
+ * nobody would report them as silent.
  */
 export const removeUnpaused: Rule = (status, { members, hostId }) => {
-  const { until } = status
-  if (until === null) return null
-  const unpaused = members.filter(({ report }) => !hasPaused(report, until))
+  const { until: pauseAtStep } = status
+  if (pauseAtStep === null) return null
+  const unpausedMembers = members.filter(({ report }) => !hasPaused(report, pauseAtStep))
 
-  // A step or an evaluation may be slow for all. It is over once the host, or else half, have
-  // paused.
+  // A step or an evaluation may be slow for all workers. So nobody is late until the host has
+  // paused, or half of the workers if the host does not train.
   const host = members.find(({ id }) => id === hostId)
-  const isPauseDue = host ? !unpaused.includes(host) : 2 * unpaused.length <= members.length
+  const isPauseDue = host
+    ? !unpausedMembers.includes(host)
+    : 2 * unpausedMembers.length <= members.length
   if (!isPauseDue) return null
 
-  const claimToBeAhead = unpaused.every(
-    ({ step, report }) => Math.max(step, report?.beyond ?? 0) > until,
+  const doAllClaimToBeAhead = unpausedMembers.every(
+    (member) => Math.max(member.step, getStepPastPause(member)) > pauseAtStep,
   )
-  const limitMs = claimToBeAhead ? FALSE_STEP_LIMIT_MS : computeSilenceLimitMs(members.length)
+  const limitMs = doAllClaimToBeAhead ? FALSE_STEP_LIMIT_MS : computeSilenceLimitMs(members.length)
   if (members.some(({ silenceMs }) => silenceMs < limitMs)) return null
   return removeMembers(
     status,
-    unpaused,
-    `${formatNames(unpaused)} did not pause within ${limitMs / 1000} s.`,
+    unpausedMembers,
+    `${formatNames(unpausedMembers)} did not pause within ${limitMs / 1000} s.`,
   )
 }
 
@@ -83,8 +94,8 @@ function findMaxPlausibleStep(config: RunConfig, members: Member[]): number {
     config.dropRate === 0 &&
     config.participation === 1
   if (!isSynchronous || members.length < 2) return Number.POSITIVE_INFINITY
-  const steps = members.map(({ step, report }) =>
-    Math.max(step, report?.beyond ?? 0, report?.pausedAt ?? 0),
+  const steps = members.map((member) =>
+    Math.max(member.step, getStepPastPause(member), member.report?.pausedAt ?? 0),
   )
   const [, secondFurthest] = steps.sort((a, b) => b - a)
   return secondFurthest + (config.workers + 2) * stepsPerRound(config)

@@ -1,4 +1,8 @@
-/* The host's rules while the workers prepare. */
+/*
+ * The host's rules while the workers of a new run prepare. The *roster* is the numbered list of the
+ * workers. A worker that is ready reports `facts`: its examples per class, and checksums of its
+ * data and weights.
+ */
 
 import { describeMissingClasses } from '../../../engine/index.ts'
 import { mergeShardClassCounts } from '../../datasets/dataset-loader.ts'
@@ -8,10 +12,14 @@ import { explainMismatchAmong } from './checksums.ts'
 import { computeSilenceLimitMs, formatNames, type Member, type Rule } from './observation.ts'
 import { shrinkSlowBatches } from './stragglers.ts'
 
+/** `report.since` is the number of the roster for which the worker has prepared. */
 const isReady = ({ report }: Member, { roster }: RunStatus) =>
   report?.since === roster.number && report.facts !== null
 
-/** The tab that has opened a model's file need not be a worker. */
+/**
+ * Fails the run if the tab that was sending its initial weights is gone. That tab need not be a
+ * worker, so no other rule notices.
+ */
 export const failWithoutWeights: Rule = (_status, { weightsSenderLoss }) => {
   if (!weightsSenderLoss) return null
   const advice = 'Open their file in another tab, then start again.'
@@ -21,15 +29,18 @@ export const failWithoutWeights: Rule = (_status, { weightsSenderLoss }) => {
 
 /** Fails the run if a worker cannot prepare, or has made no progress for too long. */
 export const failIfUnprepared: Rule = (status, { members, weightsSenderName }) => {
-  const failed = members.find(({ report }) => report?.failure)
-  if (failed) return { phase: 'failed', message: `${failed.name}: ${failed.report?.failure}` }
+  const failedMember = members.find(({ report }) => report?.failure)
+  if (failedMember)
+    return { phase: 'failed', message: `${failedMember.name}: ${failedMember.report?.failure}` }
 
   const limitMs = computeSilenceLimitMs(members.length)
-  const stuck = members.filter((member) => !isReady(member, status) && member.silenceMs >= limitMs)
-  if (stuck.length === 0) return null
+  const stuckMembers = members.filter(
+    (member) => !isReady(member, status) && member.silenceMs >= limitMs,
+  )
+  if (stuckMembers.length === 0) return null
   const problem = weightsSenderName
     ? `${weightsSenderName} has the weights that this run begins with, and has sent none for ${limitMs / 1000} s`
-    : `Not ready, and no progress for ${limitMs / 1000} s: ${formatNames(stuck)}`
+    : `Not ready, and no progress for ${limitMs / 1000} s: ${formatNames(stuckMembers)}`
   return { phase: 'failed', message: `${problem}. Reload or close such a tab, then start again.` }
 }
 
@@ -42,26 +53,23 @@ export const startWhenReady: Rule = (status, { members }) => {
   if (problem !== null) return { phase: 'failed', message: problem }
 
   const stepTimesMs = members.map(({ report }) => report?.stepMs)
-  return (
-    shrinkSlowBatches(status, stepTimesMs) ?? {
-      phase: 'running',
-      facts: { ...firstFacts, shards },
-      computers: undefined,
-    }
-  )
+  const batchSizeChange = shrinkSlowBatches(status, stepTimesMs)
+  if (batchSizeChange) return batchSizeChange
+  // Clearing `computers` ends the request to measure speeds (stragglers.ts).
+  return { phase: 'running', facts: { ...firstFacts, shards }, computers: undefined }
 }
 
 /**
- * Adds these workers' examples per class to those of the run. With user data, each knows only its
- * own.
+ * Adds these workers' examples per class to those of the run. With the user's own data, each worker
+ * knows only its own counts.
  */
 export function mergeClassCounts(
   status: RunStatus,
   workers: Pick<Member, 'id' | 'report'>[],
 ): number[][] {
-  const reported = workers.map(({ id, report }) => ({
+  const reportedCounts = workers.map(({ id, report }) => ({
     worker: findWorkerNumber(status, id),
     counts: report?.facts?.shards ?? [],
   }))
-  return mergeShardClassCounts(reported, status.facts?.shards)
+  return mergeShardClassCounts(reportedCounts, status.facts?.shards)
 }

@@ -1,4 +1,7 @@
-/* Who trains in a new run, and whether it can start at all. */
+/*
+ * The host's decision on a request to start a run: which tabs train in it, and whether it can start
+ * at all. A tab's `about` is what it publishes about itself.
+ */
 
 import {
   ConfigError,
@@ -17,7 +20,7 @@ import { requestSpeedMeasurement } from './stragglers.ts'
 export type RunOrigin =
   | { type: 'seed'; evaluatesAtStart?: boolean }
   | { type: 'checkpoint'; workerCount: number }
-  /** The tab that asks for the run has them, and sends them to the others. */
+  /** The tab that asks for the run has the initial weights, and sends them to the others. */
   | { type: 'importedWeights' }
 
 export interface StartRequest {
@@ -26,6 +29,7 @@ export interface StartRequest {
   settings: DataChoice
   origin: RunOrigin
   requesterId: PeerId
+  /** The order of the tabs, and which of them sit out. */
   assignment: Assignment
   tabs: {
     id: PeerId
@@ -62,10 +66,12 @@ export function createRun(request: StartRequest): { status: RunStatus } | Refusa
     config,
     workers,
     roster: { number: 1, members: workers.map(({ id }) => id) },
+    /** No tab is invited to join yet, and none was refused. */
     coming: [],
     refused: [],
     phase: 'preparing',
     restored: origin.type !== 'seed',
+    /** No pause is planned. */
     until: null,
     saving: false,
     message: '',

@@ -21,7 +21,7 @@ it('a slow device gets a smaller batch, with which all prepare again before anyb
   expect(phases(pages)).toEqual(['preparing', 'preparing', 'preparing'])
   for (const { orders } of pages)
     expect(orders).toMatchObject([
-      { measures: true },
+      { measuresSpeed: true },
       { type: 'prepare', config: { batchSizes: '32,10,32' } },
     ])
   await world.allReady(pages)

@@ -134,7 +134,7 @@ async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
         transport: network.transport(memberId),
         secureAggregation: true,
         mixing: () => [],
-        rosterChanged: (roster) => new Error(`view ${roster}`),
+        createRosterChangedError: (roster) => new Error(`view ${roster}`),
       }),
   )
   await Promise.all(
@@ -142,6 +142,7 @@ async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
       exchange.average([{ kind: 'gradient', values: gradients[rank] }]),
     ),
   )
+  // `average` works in place, so every worker's array now holds the mean.
   return gradients[0]
 }
 
@@ -154,7 +155,10 @@ async function loadSingleImageBatch(index: number): Promise<Batch> {
   }
 }
 
-/** The attack cannot recover brightness and contrast, so the image gets typical ones. */
+/**
+ * The attack cannot recover brightness and contrast, so the image is scaled to typical ones: a mean
+ * of 128 and a standard deviation of 50.
+ */
 function toDisplayBytes(guess: Float32Array): Uint8Array {
   const mean = guess.reduce((sum, value) => sum + value, 0) / guess.length
   const deviation = Math.sqrt(

@@ -146,7 +146,7 @@ async function loadTestSet(
   }
   const { provenance = {} } = trained
   const partition = provenance.split?.partition
-  const files = await openFolderDataset({ dataset, owners, partition }, { trained })
+  const files = await openFolderDataset({ dataset, owners, partition }, { parentModel: trained })
   if (files) {
     if (testImages)
       throw createFlagError(
@@ -200,7 +200,7 @@ async function loadTestSet(
   if (!needsBackbone) return { test, names, notes: [] }
   const { embed, close } = openEmbedder(
     {},
-    createLocalDataAccess({ tell: progress.print }),
+    createLocalDataAccess({ showMessage: progress.print }),
     test.labels.length,
   )
   const images = await embed(test.images, openedDataset.manifest.imageShape, (fraction) =>

@@ -123,7 +123,7 @@ const shouldUseGpu = ({ config, backend }: EmbeddingRun) =>
 /** With `auto`, the CPU also embeds if the GPU fails its self-test. */
 async function openEmbedders(
   run: EmbeddingRun,
-  { loadBackbone, threads, tell }: DataAccess,
+  { loadBackbone, threads, showMessage }: DataAccess,
   totalImages: number,
 ): Promise<Embedders> {
   if (!loadBackbone)
@@ -145,7 +145,7 @@ async function openEmbedders(
   const cores = await threads?.take(
     Math.min(MAX_EMBEDDING_THREADS, Math.ceil(totalImages / MIN_IMAGES_PER_THREAD)),
   )
-  tell?.(describeEmbeddingTime(totalImages, Math.max(1, cores?.count ?? 1)))
+  showMessage?.(describeEmbeddingTime(totalImages, Math.max(1, cores?.count ?? 1)))
   if (threads && cores && cores.count > 1)
     return embedInThreads(packedBackbone, cores, threads.start)
   const releaseCores = () => cores?.release()

@@ -10,5 +10,5 @@ import { embedderInThread } from '../embeddings/embed-in-threads.ts'
 export const ownDataSource: DataSource = {
   isFor: (config) => findUserData(config) !== undefined || getModality(config).needsBackbone,
   open: async (run, dataAccess) => (await import('./loader.ts')).openOwnData(run, dataAccess),
-  inThreads: embedderInThread,
+  threadFunctions: embedderInThread,
 }

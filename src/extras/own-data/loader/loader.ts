@@ -35,7 +35,7 @@ import { computeExamplesFingerprint } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
 export function openOwnData(run: DataRun, dataAccess: DataAccess): RunData {
-  const { config, brought, together } = run
+  const { config, brought, simulation: together } = run
   const load: DataLoader = findUserData(config)
     ? async (request) => ({
         ...buildWorkerData(request, brought?.[request.worker] ?? undefined),
@@ -91,7 +91,7 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
  * @throws LabError `dataset` if the worker resumes a checkpoint that was made with other examples
  */
 function checkIdentity(
-  { config, worker, expected }: DataRequest,
+  { config, worker, expectedIdentity: expected }: DataRequest,
   examples: Examples,
 ): WorkerData['identity'] {
   const identity = {

@@ -130,14 +130,14 @@ export async function prepareOwnDataLaunch(
 ): Promise<LaunchRequest> {
   const { simulated: isSimulated, kind, earlierShards } = launch
   let { config } = launch
-  if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.haveShards))
+  if (config.dataset === 'own-table' && kind === 'new' && (isSimulated || !tab.doAllTabsHaveShards))
     config = {
       ...config,
       table: JSON.stringify(
         await agreeOnLayout(tab, isSimulated ? parseRunConfig(config).workers : null),
       ),
     }
-  if (config.dataset === 'own' && kind === 'new' && !tab.haveShards)
+  if (config.dataset === 'own' && kind === 'new' && !tab.doAllTabsHaveShards)
     config = { ...config, ...(await resolveImageStatistics(config, isSimulated)) }
   if (!isSimulated) return { ...launch, config }
   const fullConfig = parseRunConfig(config)

@@ -72,7 +72,7 @@ declare module '../../../cluster/coordinator/plan.ts' {
 
 const chooseColumnsRequest: HostRequest<{ columns: ColumnChoice }> = {
   schema: z.object({ columns: columnChoiceSchema }),
-  doing: 'choose columns',
+  actionName: 'choose columns',
   answer: ({ columns }) => ({ columns }),
 }
 

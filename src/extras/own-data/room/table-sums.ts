@@ -351,7 +351,7 @@ export class TableSums {
       },
       secureAggregation: isMasked,
       mixing: () => [],
-      rosterChanged: (number) => new RosterChanged(number),
+      createRosterChangedError: (number) => new RosterChanged(number),
     })
     const sums = Promise.resolve(contribution).then(async (ownSums) => {
       const values = splitSumsIntoLimbs(ownSums)

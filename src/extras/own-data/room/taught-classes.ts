@@ -84,7 +84,7 @@ const RUN_ACTIVE_MESSAGE =
 
 export const nameClassRequest: HostRequest<TaughtClass> = {
   schema: z.object({ key: classKeySchema, name: z.string().max(200) }),
-  doing: 'change the classes',
+  actionName: 'change the classes',
   answer({ key, name }, plan) {
     const classes =
       plan.run && isActive(plan.run)
@@ -96,7 +96,7 @@ export const nameClassRequest: HostRequest<TaughtClass> = {
 
 export const removeClassRequest: HostRequest<{ key: string }> = {
   schema: z.object({ key: classKeySchema }),
-  doing: 'change the classes',
+  actionName: 'change the classes',
   answer: ({ key }, { run, classes }) =>
     run && isActive(run)
       ? RUN_ACTIVE_MESSAGE

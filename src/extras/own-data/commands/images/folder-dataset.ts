@@ -93,7 +93,7 @@ export async function openFolderDataset(
   }
   const { given: givenSettings, readNumber } = await readGivenSettings(
     flags,
-    runStart.run?.saved.config,
+    runStart.resumedRun?.checkpoint.config,
   )
   const isIndexed = givenSettings.partition === 'own-indices'
   const order = await readClassOrder(givenSettings.classNames, runStart)
@@ -156,7 +156,7 @@ export async function openFolderDataset(
       unreadable.has(i) ? [] : [images.subarray(i * imageBytes, (i + 1) * imageBytes)],
     )
   }
-  const { trained } = runStart
+  const { parentModel: trained } = runStart
   const { takesFormatFromModel } = getFrontEndBehavior(Number(flags.defaults ?? CONFIG_VERSION))
   const modelSettings =
     trained && !trained.kind && takesFormatFromModel && toOwnImageSettings(trained)
@@ -253,7 +253,12 @@ async function loadListedImages(
     )
   for (const note of describeCropping(sizes)) addNote(note)
   const embeddings = getModality(config).needsBackbone
-    ? await embedImageFiles(sources, { threads, tell: progress.print }, reportProgress, isLegacy)
+    ? await embedImageFiles(
+        sources,
+        { threads, showMessage: progress.print },
+        reportProgress,
+        isLegacy,
+      )
     : undefined
   const unreadableFiles = [...unreadable].map(
     ([position, why]): LeftOutFile => ({ file: path.posix.join(base, files[position]), why }),

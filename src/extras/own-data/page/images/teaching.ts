@@ -75,7 +75,7 @@ export async function startTeachingSync(tab: Tab, soloRun: SimulationControls): 
       if (together) getModelRelay(tab).share(together)
       // No solo run follows a run from `lab run`: its shard is not among the page's images, and its
       // worker has yet to be saved.
-      if (run.workers.length > 1 && !tab.haveShards)
+      if (run.workers.length > 1 && !tab.doAllTabsHaveShards)
         soloRun.start(toSoloConfig(run.config), undefined, [buildOwnImageExamples(run.config)])
     }
   })
@@ -248,7 +248,7 @@ function restoreModels(storedModels: StoredModels): void {
  * Shows this tab's model and the average of all models, which its worker reports at each
  * evaluation.
  */
-function showReportedModels({ run: id, models }: ReturnType<typeof useInsight.getState>): void {
+function showReportedModels({ runId: id, models }: ReturnType<typeof useInsight.getState>): void {
   const { run } = useLab.getState()
   const latestModels = [...models.values()].at(-1)
   if (!latestModels || run?.id !== id || run.config.dataset !== 'own') return
