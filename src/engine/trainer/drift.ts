@@ -2,7 +2,7 @@
 export interface EvaluatedModels {
   own: Float32Array
   mean: Float32Array
-  /** number of workers in the mean */
+  /** The number of workers in the mean. */
   size: number
 }
 

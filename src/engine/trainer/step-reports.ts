@@ -22,10 +22,10 @@ export function recordStep(
   const { step } = context
   const needsSnapshot = device.isSnapshotDue() || losses.isModelCheckDue(step + 1)
   const report = reporter.prepareStepReport(step, rounds.times)
-  const afterwards = needsSnapshot ? beginSnapshot(parts, step + 1) : undefined
+  const afterReport = needsSnapshot ? beginSnapshot(parts, step + 1) : undefined
   let loss = clientResult?.loss ?? null
   if (!clientResult && !context.isIdle) loss = losses.readLastLoss()
-  losses.add({ step, startedMs, loss, report, afterReport: afterwards })
+  losses.add({ step, startedMs, loss, report, afterReport })
 }
 
 /** Reports the recorded steps, except the few that a GPU may still be computing. */

@@ -30,6 +30,8 @@ export interface ConnectionSettings {
 
 /** More than a browser would use. */
 const MAX_ICE_SERVERS = 10
+const HTTP_PORT = 80
+const HTTPS_PORT = 443
 
 /**
  * Parameters of an address that decide how tabs reach each other: `peer=host:port/path`,
@@ -82,7 +84,7 @@ export function resolveConnection(address: URL, settings: LabSettings): Connecti
     path: '/peer',
   }
   return {
-    server: { ...server, port: server.port ?? (secure ? 443 : 80), secure },
+    server: { ...server, port: server.port ?? (secure ? HTTPS_PORT : HTTP_PORT), secure },
     own: customServer === null,
     iceServers:
       urlIceServers.length > 0

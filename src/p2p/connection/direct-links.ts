@@ -22,8 +22,8 @@ export interface SwitchboardHello {
 }
 
 /**
- * The switchboard's answers: one for each other worker of the run in this browser, with a port to
- * it. Null follows after the workers that were there before.
+ * The switchboard sends one of these for each other worker of the run in this browser, with a port
+ * to that worker. It sends null once it has named all workers that were there before this one.
  */
 export interface SwitchboardLink {
   peer: PeerId
@@ -95,6 +95,7 @@ export class DirectLinks {
   /** Closes all ports. What was sent before still arrives. */
   close(): void {
     const { switchboard } = this.options
+    /** Null tells the switchboard that this worker leaves. */
     switchboard.postMessage(null)
     switchboard.close()
     for (const port of this.ports.values()) port.close()

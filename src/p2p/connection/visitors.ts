@@ -1,8 +1,9 @@
 /*
- * Lets the visitors of one server find each other. Each browser that opens the plain address has a
- * default room of its own, its home. The tabs there announce to the lab's server what they are
- * doing, and it answers with a room that a newcomer could join. Named rooms and the rooms of school
- * classes are never announced.
+ * Lets the visitors of one server find each other. A *room* is a group of tabs that can train
+ * together. Each browser that opens the plain address has a default room of its own, its *home*.
+ * The tabs there announce to the lab's server what they are doing, and it answers with a room that
+ * a newcomer could join. Named rooms, and the rooms that teachers open for school classes, are
+ * never announced.
  */
 
 import { z } from 'zod'
@@ -37,7 +38,10 @@ export const presenceSchema = z.object({
   /** An id that is the same for all tabs of a browser; null for a headless worker. */
   browser: z.string().min(1).max(80).nullable(),
   room: z.string().max(40).refine(isHomeRoom, 'expected the lobby, or a code of four syllables'),
-  /** If one tab `wants no company`, the server suggests its room to nobody. */
+  /**
+   * What the tab is doing. If a tab says `wants no company`, the server suggests its room to
+   * nobody.
+   */
   doing: z.enum(['training', 'waiting', 'wants no company', 'leaving']),
 })
 

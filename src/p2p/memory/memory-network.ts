@@ -65,7 +65,7 @@ export function createMemoryNetwork(
 interface NetworkNode {
   handler: ((from: PeerId, message: ArrayBuffer) => void) | null
   ledger: Ledger
-  time: SimulatedPeer
+  clock: SimulatedPeer
   /** Arrival of each message that was delivered to this peer. */
   arrivals: WeakMap<ArrayBuffer, SimulatedArrival>
 }
@@ -105,7 +105,7 @@ class LocalMemoryNetwork implements MemoryNetwork {
     const createNode = (peer: PeerId): NetworkNode => ({
       handler: null,
       ledger: new Ledger(),
-      time: new SimulatedPeer(peer, getLinkModel, seed),
+      clock: new SimulatedPeer(peer, getLinkModel, seed),
       arrivals: new WeakMap(),
     })
     this.nodes = new Map(peers.map((peer) => [peer, createNode(peer)]))
@@ -123,8 +123,9 @@ class LocalMemoryNetwork implements MemoryNetwork {
       onMessage(handler) {
         node.handler = handler
       },
+      /** A wait for these messages has ended, which advances the peer's clock to their arrival. */
       waited(messages) {
-        node.time.receive(
+        node.clock.receive(
           messages
             .map((message) => node.arrivals.get(message))
             .filter((arrival) => arrival !== undefined),
@@ -138,7 +139,7 @@ class LocalMemoryNetwork implements MemoryNetwork {
   }
 
   clock(peer: PeerId): SimulatedClock {
-    return this.getNode(peer).time
+    return this.getNode(peer).clock
   }
 
   disconnect(peer: PeerId): void {
@@ -167,7 +168,7 @@ class LocalMemoryNetwork implements MemoryNetwork {
       const port = this.ports.get(peer)
       if (this.disconnectedPeers.has(peer) || !(port || this.nodes.has(peer))) continue
       this.countTraffic(from, peer, 'sent', message)
-      const arrival = this.getNode(from).time.send(peer, bytes)
+      const arrival = this.getNode(from).clock.send(peer, bytes)
       if (port) {
         const receivers = receiversByPort.get(port) ?? []
         receivers.push({ peer, arrival })

@@ -75,6 +75,7 @@ export class SimulatedPeer implements SimulatedClock {
   computingSeconds = 0
   communicatingSeconds = 0
   private uplinkFreeSeconds = 0
+  /** When the downlink has received its last message. */
   private lastInSeconds = 0
   private readonly links = new Map<PeerId, SimulatedLink>()
 

@@ -1,6 +1,8 @@
 /*
- * Decides to which tabs this page opens channels, and records why some could not be reached. A page
- * needs a channel to its host and to its partners, the tabs with which it exchanges data in a run.
+ * Decides to which tabs of its room this page opens channels, and records why some could not be
+ * reached. A page needs a channel to the room's *host*, the tab that coordinates it, and to its
+ * *partners*, the tabs with which it exchanges data in a run. The `document` lists the tabs of the
+ * room. The *rendezvous id* is the well-known id at which newcomers reach the host.
  */
 
 import type { PeerId } from '../wire/types.ts'
@@ -44,8 +46,10 @@ export class Dialer {
   setDialingAllTabs(isEnabled: boolean): void {
     this.isDialingAllTabs = isEnabled
     const { host, hostsToDial } = this.membership
+    // The host needs its channels to all tabs.
+    const isHost = host !== null
     const neededPeers = [...hostsToDial, ...this.partners]
-    if (!isEnabled && !host)
+    if (!isEnabled && !isHost)
       for (const { peer } of this.links.openSessions)
         if (!neededPeers.includes(peer)) this.links.close(peer)
     this.dialNeededPeers()
@@ -93,6 +97,7 @@ export class Dialer {
   private listPartnersToDial(): PeerId[] {
     const { tabs } = this.membership.document
     if (this.isDialingAllTabs) return Object.keys(tabs)
+    // This page is the host, which all tabs dial anyway.
     if (this.membership.host) return []
     return this.partners.filter((id) => tabs[id] && this.selfId < id)
   }

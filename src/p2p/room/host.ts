@@ -110,8 +110,8 @@ export class Host {
   }
 
   /**
-   * True while this page only keeps a locked room going, until the tab that locked it is back.
-   * Otherwise, whoever is next in line could change everything while a teacher's page reloads.
+   * True while this page only keeps a locked room going, until its owner is back. With full rights,
+   * whoever is next in line could change everything while the owner's page reloads.
    */
   get isInterim(): boolean {
     return this.hasInheritedLock && this.uptimeS < MAX_OWNER_ABSENCE_S
@@ -137,13 +137,13 @@ export class Host {
    * Makes another tab host, with this host's last message. Unless `grantsOwnership` is true, the
    * claim stays as it is, so that in a locked room the new host is only an interim host.
    */
-  handOver(newHostId: PeerId, grantsOwnership = !this.isInterim): void {
+  handOver(newHostId: PeerId, { grantsOwnership = !this.isInterim } = {}): void {
     const document = this.currentDocument
     this.currentDocument = {
       ...withHost(document, newHostId),
       ...(grantsOwnership && this.options.claim.revoke(document)),
     }
-    this.sendChanges(true)
+    this.sendChanges({ sendsWholeDocument: true })
     this.options.onHandOver(this.currentDocument)
   }
 
@@ -171,7 +171,7 @@ export class Host {
    * Sends the pending diff to all tabs. Tabs that have not heard from this host yet receive the
    * whole document.
    */
-  sendChanges(sendsWholeDocument = false): void {
+  sendChanges({ sendsWholeDocument = false } = {}): void {
     const nextDocument = { ...this.currentDocument, number: this.currentDocument.number + 1 }
     const changes = diffDocuments(this.sentDocument, nextDocument)
     if (changes) this.currentDocument = nextDocument
@@ -238,7 +238,8 @@ export class Host {
     this.awaySinceS.delete(peer)
     this.syncedSessions.delete(session)
     this.updateTab(peer, tab, report, formerName)
-    // If another page has claimed to replace this id, it was only a duplicate. The name stays here.
+    // If another page has claimed to be the reloaded successor of this id, that page was only a
+    // duplicate of the tab. So this id keeps its name.
     this.reloadedTabs.delete(peer)
     const { tabs } = this.currentDocument
     if (formerId !== null && tabs[formerId] && tab.name === '')
@@ -246,7 +247,8 @@ export class Host {
     // A tab that was host before its reload gets the role back. A duplicate of the host's own tab
     // has the secret too, and must not get it.
     const knowsSecret = claimSecret !== null && hashSecret(claimSecret) === document.claim
-    if (knowsSecret && !ownClaim.isOwn(document.claim)) this.handOver(peer, true)
+    if (knowsSecret && !ownClaim.isOwn(document.claim))
+      this.handOver(peer, { grantsOwnership: true })
   }
 
   /**
@@ -269,7 +271,7 @@ export class Host {
   }
 
   /** Removes a tab. With `isFinal`, it may not join again. */
-  removeTab(id: PeerId, reason: string, isFinal = false): void {
+  removeTab(id: PeerId, reason: string, { isFinal = false } = {}): void {
     const { links, onTabLost } = this.options
     this.awaySinceS.delete(id)
     this.reports.delete(id)

@@ -16,7 +16,8 @@ const ELECTION_TIMEOUT_S = 30
 /** A successor that does not answer for this long is skipped. */
 const SUCCESSOR_TIMEOUT_S = 10
 /**
- * The time by which a new host's messages may overtake the previous host's message that names it.
+ * A new host's messages may arrive before the previous host's message that names it. A tab that
+ * acts as host counts as an impostor only after this time.
  */
 const IMPOSTOR_GRACE_S = 10
 
@@ -28,7 +29,10 @@ export class LeaderElection {
   private hostLoss: { sinceS: number; hasSaidGoodbye: boolean } | null = null
   /** Tabs that regard this page as the next host. */
   private followers = new Set<PeerId>()
-  /** The reports that came with the followers' join requests, for when this page becomes host. */
+  /**
+   * The reports (application data for the host) that came with the followers' join requests. They
+   * are needed if this page becomes host.
+   */
   readonly followerReports = new Map<PeerId, unknown>()
   /** Tabs that send a host's messages while this page follows another host, and since when. */
   private suspectedSinceS = new Map<PeerId, number>()

@@ -105,15 +105,16 @@ export class Links {
       if (this.sessions.has(peer) || dialedPeers.has(peer) || this.blockedPeers.has(peer)) continue
       if ((this.retries.get(peer)?.dueS ?? 0) > this.uptimeS) continue
       dialedPeers.add(peer)
-      this.startSession(this.registration.dial(peer), peer, true)
+      this.startSession(this.registration.dial(peer), peer, { isOutgoing: true })
     }
   }
 
   /**
-   * Dials an id that may be an alias, such as the rendezvous id. The handshake reveals the peer.
+   * Dials an id that may be an alias, such as the well-known id of a room's host. The handshake
+   * reveals which peer it is.
    */
   dialAlias(id: PeerId): PeerSession {
-    return this.startSession(this.registration.dial(id), null, true)
+    return this.startSession(this.registration.dial(id), null, { isOutgoing: true })
   }
 
   /** Accepts a channel that another tab opens. */
@@ -123,7 +124,7 @@ export class Links {
       this.blockedPeers.has(connection.peer)
     )
       return connection.close()
-    this.startSession(connection, connection.peer, false)
+    this.startSession(connection, connection.peer, { isOutgoing: false })
   }
 
   /** Closes the channel to a peer without calling `onChannelLost`. */
@@ -181,7 +182,7 @@ export class Links {
   private startSession(
     connection: Connection,
     expectedPeer: PeerId | null,
-    isOutgoing: boolean,
+    { isOutgoing }: { isOutgoing: boolean },
   ): PeerSession {
     const { selfId, onMessage, admit, onData } = this.options
     const session = new PeerSession(connection, {

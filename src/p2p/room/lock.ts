@@ -50,7 +50,8 @@ export class LockGuard {
       isClaimRevoked(ownerDocument.claim, document) ||
       Date.now() - this.ownerSeenAtMs > WAIT_FOR_OWNER_S * 1_000
     ) {
-      // A host of an older version sends no `givenUp`, so it could never show that it is back.
+      // An older version's host does not count as an owner. It sends no `givenUp`, so it could
+      // never revoke its claim.
       const hasOwner = document.locked && document.claim !== '' && document.givenUp !== undefined
       this.ownerDocument = hasOwner ? document : null
       this.ownerSeenAtMs = Date.now()
@@ -80,8 +81,8 @@ export class LockGuard {
 export class HostClaim {
   private readonly storageKey: string
   /**
-   * The newest is last. A page that founds a room after a reload still needs the one before, if its
-   * old room turns up.
+   * The newest secret is last. Older ones are kept, because a page that founds a new room after a
+   * reload still needs its earlier secret if it finds its old room again.
    */
   private secrets: string[]
   private readonly revealedClaims = new Set<string>()

@@ -176,7 +176,10 @@ export class Membership {
     if (signaling.isNearConnectionLimit) this.resignAtConnectionLimit(this.host)
   }
 
-  /** Hands the role to another tab, because a host needs a connection for every newcomer. */
+  /**
+   * Hands the role of host to another tab when this page is about to run out of connections,
+   * because a host needs one for every newcomer.
+   */
   private resignAtConnectionLimit(host: Host): void {
     const { links, errors, onChange } = this.options
     errors.set(
@@ -264,7 +267,7 @@ export class Membership {
     this.setState(phase, createSoloDocument(selfId, this.ownTab))
     this.election.onHostConfirmed(null, selfId)
     this.rendezvous.release()
-    this.rendezvous.settle()
+    this.rendezvous.endJoinRequest()
   }
 
   /** Merges this room into another one with the same name: redirects all tabs, and follows them. */
@@ -295,7 +298,7 @@ export class Membership {
     const previousHostId = this.phase === 'joined' ? this.document.host : null
     errors.delete('join')
     errors.delete('removed')
-    this.rendezvous.settle()
+    this.rendezvous.endJoinRequest()
     this.election.onHostConfirmed(previousHostId, document.host)
     this.formerSecret = null
     if (document.host === selfId) return this.becomeHost(document)
@@ -422,8 +425,8 @@ export class Membership {
           this.adoptDocument(message.document, session.peer)
         break
       case 'changes': {
-        // These come from a new host whose document arrived too early and was ignored. It sends the
-        // document again when this page joins.
+        // Changes from another tab than the known host are ignored. They come from a new host whose
+        // document arrived too early, and which sends it again when this page joins.
         if (!isFollower || session.peer !== this.documentCopy.host) break
         const document = applyDocumentDiff(this.documentCopy, message.changes)
         if (document) this.adoptDocument(document, session.peer)
@@ -454,7 +457,7 @@ export class Membership {
     message: Extract<RoomMessage, { type: 'join' }>,
   ): void {
     const { host, tabs, term } = this.document
-    if (session === this.rendezvous.askedSession) this.rendezvous.settle()
+    if (session === this.rendezvous.askedSession) this.rendezvous.endJoinRequest()
     if (this.host) {
       this.options.recall.markReturned(session.peer)
       return this.host.admit(session, message)
@@ -474,7 +477,10 @@ export class Membership {
     if (message.term < term) session.send({ type: 'document', document: this.document })
   }
 
-  /** Leaves the interim host for the room's owner, once the owner has called often enough. */
+  /**
+   * Handles the owner's call to come back. After several such calls, this page leaves the interim
+   * host and joins the owner.
+   */
   private onRecall(session: PeerSession, proof: string): void {
     if (!this.recallPass.acceptRecall(proof, session.peer, this.document.host)) return
     this.lockGuard.forgetOwner()
@@ -492,6 +498,7 @@ export class Membership {
     const { formerDocument } = recall
     if (!formerDocument || !recall.tabsToRecall.includes(peer)) return
     this.hasRecalled = true
+    // A term above 0 means that this page has not founded its room, but already has the role back.
     if (this.host && this.document.term > 0) return
     const restoredDocument = withTab(
       withoutTab(formerDocument, formerDocument.host),
@@ -499,7 +506,7 @@ export class Membership {
       this.ownTab,
       formerDocument.tabs[formerDocument.host].name,
     )
-    this.rendezvous.settle()
+    this.rendezvous.endJoinRequest()
     this.becomeHost({
       ...withHost(restoredDocument, selfId),
       plan: this.lockGuard.filterPlan(formerDocument.plan, this.document.plan),
@@ -514,7 +521,7 @@ export class Membership {
       this.leave()
     } else if (this.phase === 'joined') this.rejoin(reason)
     else {
-      this.rendezvous.settle()
+      this.rendezvous.endJoinRequest()
       this.onJoinFailure(`The host of this room lets nobody in: ${reason}`)
     }
   }

@@ -8,7 +8,10 @@
 import type { RoomDocument } from './document.ts'
 import { isClaimRevoked } from './lock.ts'
 
-/** A room that was founded by mistake meets the original room before it is this old. */
+/**
+ * A room that was founded by mistake meets the original room within this time. An older one is no
+ * mistake.
+ */
 const MAX_NEW_ROOM_AGE_S = 30
 
 /** Returns the id of the run that is under way according to a plan, if there is one. */
@@ -46,7 +49,8 @@ export function decideMerge(
 ): 'prevail' | 'give way' | 'stay apart' {
   const hasOtherRun = visitingRoom.run !== undefined && visitingRoom.run !== ownRoom.runId
   if (ownRoom.runId === undefined) {
-    // A locked room stays, or else a pupil could take it over by pretending to have a run.
+    // A locked room does not give way, or else any tab could take it over by pretending to have a
+    // run.
     if (hasOtherRun && !ownRoom.document.locked) return 'give way'
     if (wasFoundedByMistake(ownRoom, visitingRoom)) return 'give way'
   }
@@ -54,15 +58,17 @@ export function decideMerge(
 }
 
 /**
- * Returns true for a new room whose host is alone and meets several tabs, or which meets a locked
- * room. If the new room has several tabs and is locked too, the other must be the room that its
- * host owned before a reload.
+ * Whether the own room is new, and was founded only because the original could not be found. That
+ * is assumed in these cases:
+ * - Its host is alone, and the visiting room has several tabs or is locked.
+ * - The visiting room is locked, and the own room is not.
+ * - Both are locked, and the own room's host owned the visiting room before a reload.
  */
 function wasFoundedByMistake(
   { document, tabCount, ageS }: OwnRoom,
-  { tabs, lockedBy }: VisitingRoom,
+  { tabs: visitingTabCount, lockedBy: visitingOwnerClaim }: VisitingRoom,
 ): boolean {
   if (document.term > 0 || ageS >= MAX_NEW_ROOM_AGE_S) return false
-  if (lockedBy === undefined) return tabCount === 1 && tabs > 1
-  return tabCount === 1 || !document.locked || isClaimRevoked(lockedBy, document)
+  if (visitingOwnerClaim === undefined) return tabCount === 1 && visitingTabCount > 1
+  return tabCount === 1 || !document.locked || isClaimRevoked(visitingOwnerClaim, document)
 }

@@ -1,9 +1,11 @@
 /*
- * Makes `Class-7` and `class-7` one room. A room's ids are derived from its name as its first tab
- * has spelled it, so that tabs of releases that distinguish letter case find it too. One of its
- * tabs also holds a case-insensitive id on the signaling server. A tab that has founded a room,
- * because it found nobody, and finds that id taken, asks its holder for the spelling and moves
- * there.
+ * Makes `Class-7` and `class-7` one room (a group of tabs). A room's ids on the signaling server
+ * follow from its name as its first tab has spelled it, because releases that distinguish letter
+ * case must find it too.
+ *
+ * In addition, one tab of the room holds a case-insensitive id. A tab with another spelling first
+ * finds nobody, and founds a room of its own. It then finds the case-insensitive id taken, asks its
+ * holder for the right spelling, and moves to that room.
  */
 
 import { utf8ToBytes } from '@noble/hashes/utils.js'
@@ -50,9 +52,9 @@ export class SpellingResolver {
   }
 
   /**
-   * Must be called when this tab's place in the room has changed. A founder must not wait for its
-   * next tick: a later tab with another spelling could take the id meanwhile, and a room that has a
-   * second tab by then would never join it.
+   * Must be called when this tab's place in the room has changed. A tab that has founded a room
+   * registers the id at once. If it waited for the next tick, a tab with another spelling could
+   * take the id, and the two rooms might never merge.
    */
   onChange(): void {
     if (this.mayMove && !this.registration && this.isWanted && this.options.isAlone())

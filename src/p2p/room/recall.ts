@@ -1,10 +1,10 @@
 /*
- * How the owner of a locked room (the tab that locked it) gets its tabs back after a reload, if the
- * interim host refuses to hand the role back.
+ * How the *owner* of a locked room (the tab that locked it) gets its tabs back after a reload.
+ * Meanwhile another tab was *interim host*, and normally hands the role back when the owner shows
+ * it a secret (lock.ts). But it could refuse.
  *
- * The claim of lock.ts cannot do that: it goes through the interim host, which may ignore it, and
- * then knows its secret. So the owner gives each tab a secret token of its own, a pass, and stores
- * the room. After a reload, it dials the tabs that do not come back, and proves to each that it
+ * So the owner also gives each tab a secret token of its own, a *pass*, and stores the room. After
+ * a reload it *recalls* the tabs that do not come back: it dials them, and proves to each that it
  * knows its pass.
  */
 

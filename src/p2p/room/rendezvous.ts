@@ -44,11 +44,11 @@ export class Rendezvous {
   private registration: Registration | null = null
   private isAcquiring = false
   private isPostponed = false
-  /** The join request that has not been answered yet. `settle` resolves `settled`. */
+  /** The join request that has not been answered yet. */
   private pendingRequest: {
     session: PeerSession
-    settled: Promise<void>
-    settle(): void
+    requestEnded: Promise<void>
+    endJoinRequest(): void
     restartTimeout(): void
   } | null = null
 
@@ -88,13 +88,13 @@ export class Rendezvous {
    * failed, or the time is up.
    */
   requestJoin(id: PeerId): Promise<void> {
-    if (this.pendingRequest) return this.pendingRequest.settled
+    if (this.pendingRequest) return this.pendingRequest.requestEnded
     const { links, sendJoinRequest, onFailure } = this.options
     const openSession = links.get(id)
     let deadline: ReturnType<typeof setTimeout>
-    let settle = () => {}
-    const settled = new Promise<void>((resolve) => {
-      settle = () => {
+    let endJoinRequest = () => {}
+    const requestEnded = new Promise<void>((resolve) => {
+      endJoinRequest = () => {
         clearTimeout(deadline)
         this.pendingRequest = null
         resolve()
@@ -103,32 +103,32 @@ export class Rendezvous {
     const restartTimeout = () => {
       clearTimeout(deadline)
       deadline = setTimeout(() => {
-        // Giving up ends the channel, and `onChannelLost` then settles the request.
+        // Giving up ends the channel, and `onChannelLost` then ends the request.
         if (this.askedSession?.isAnsweredButBlocked) return this.askedSession.giveUp()
-        settle()
+        endJoinRequest()
         onFailure(SILENT_HOST_MESSAGE)
       }, JOIN_REQUEST_TIMEOUT_MS)
     }
     this.pendingRequest = {
       session: openSession ?? links.dialAlias(id),
-      settled,
-      settle,
+      requestEnded,
+      endJoinRequest,
       restartTimeout,
     }
     restartTimeout()
     if (openSession) sendJoinRequest(openSession)
-    return settled
+    return requestEnded
   }
 
-  /** Called when the tab that was asked has answered, or is no longer needed. */
-  settle(): void {
-    this.pendingRequest?.settle()
+  /** Ends the pending join request, because it was answered or is no longer needed. */
+  endJoinRequest(): void {
+    this.pendingRequest?.endJoinRequest()
   }
 
   /** Called when the tab that was asked cannot admit this page now, but later. */
   postpone(): void {
     this.isPostponed = true
-    this.settle()
+    this.endJoinRequest()
   }
 
   onChannelOpen(session: PeerSession): void {
@@ -139,7 +139,7 @@ export class Rendezvous {
 
   onChannelLost(session: PeerSession, reason: string): void {
     if (session !== this.askedSession) return
-    this.settle()
+    this.endJoinRequest()
     this.options.onFailure(`This room cannot be joined: ${reason}. Trying again.`)
   }
 

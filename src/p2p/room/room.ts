@@ -386,7 +386,7 @@ export class Room {
     host.removeTab(
       id,
       `${this.requireOtherTab(id, 'remove').name} is gone: the host has removed it.`,
-      true,
+      { isFinal: true },
     )
   }
 
@@ -442,7 +442,8 @@ export class Room {
     const tab = this.document.tabs[peer]
     const name = tab?.name ?? 'Somebody outside of the room'
     this.listeners.violation.forEach((listener) => listener(`${name} was cut off: ${violation}.`))
-    if (tab) this.membership.host?.removeTab(peer, `${name} is gone: ${violation}.`, true)
+    if (tab)
+      this.membership.host?.removeTab(peer, `${name} is gone: ${violation}.`, { isFinal: true })
   }
 
   private onSignalingState(state: SignalingState): void {

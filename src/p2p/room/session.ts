@@ -56,7 +56,10 @@ export interface SessionHandlers {
 export interface SessionOptions {
   selfId: PeerId
   key: Uint8Array
-  /** The peer at the other end; null at the rendezvous id, whose holder will say who it is. */
+  /**
+   * The peer at the other end. Null if a room's well-known id was dialed, whose holder will say who
+   * it is.
+   */
   expectedPeer: PeerId | null
   isOutgoing: boolean
   handlers: SessionHandlers
@@ -88,7 +91,7 @@ export class PeerSession {
       onOpen: (channel) => this.startHandshake(channel),
       onData: (data) => {
         if (this.chunkLimiter.tryTake()) this.link?.receive(data)
-        else this.end('it flooded this tab with data', true)
+        else this.endForViolation('it flooded this tab with data')
       },
       onClose: (reason) => this.end(reason),
     })
@@ -160,7 +163,11 @@ export class PeerSession {
     this.connection.close()
   }
 
-  private end(reason: string, isViolation = false): void {
+  private endForViolation(reason: string): void {
+    this.end(reason, { isViolation: true })
+  }
+
+  private end(reason: string, { isViolation = false } = {}): void {
     if (this.state === 'ended') return
     this.close()
     this.options.handlers.onEnd(this, reason, isViolation)
@@ -192,17 +199,18 @@ export class PeerSession {
   private admit(kind: TrafficKind, bytes: number): TransferObserver | null {
     // An empty observer accepts the message without following its progress.
     if (kind === 'control' && bytes <= MAX_MESSAGE_TEXT_BYTES) return {}
-    if (kind === 'control') this.end('it sent a message that makes no sense', true)
+    if (kind === 'control') this.endForViolation('it sent a message that makes no sense')
     else if (this.state !== 'open')
       this.end('it sent data before proving that it knows the secret of the room')
-    else if (!this.dataLimiter.tryTake()) this.end('it flooded this tab with data', true)
+    else if (!this.dataLimiter.tryTake()) this.endForViolation('it flooded this tab with data')
     else return this.options.handlers.admit(this, kind, bytes)
     return null
   }
 
   private onControl(data: ArrayBuffer): void {
     if (this.state === 'ended') return
-    if (!this.controlLimiter.tryTake()) return this.end('it flooded this tab with messages', true)
+    if (!this.controlLimiter.tryTake())
+      return this.endForViolation('it flooded this tab with messages')
     if (this.isOtherVersion) return
     const protocol = this.peerNonce === null ? readHelloProtocol(data) : null
     if (protocol !== null && protocol !== ROOM_PROTOCOL) return this.onOtherVersion(protocol)
@@ -212,7 +220,7 @@ export class PeerSession {
       else this.end('it sent something else than a hello')
     } else if (!message && isUnknownRoomMessage(data)) return
     else if (!message || message.type === 'hello' || message.type === 'proof')
-      this.end('it sent a message that makes no sense', true)
+      this.endForViolation('it sent a message that makes no sense')
     else this.options.handlers.onMessage(this, message)
   }
 
@@ -267,9 +275,12 @@ export class PeerSession {
     proverSide: 'self' | 'peer',
   ): { mac: string; bound: string } {
     const { key } = this.options
-    const { own, theirs } = this.connection.certificates ?? { own: '', theirs: '' }
-    const proverCertificate = proverSide === 'self' ? own : theirs
-    const verifierCertificate = proverSide === 'self' ? theirs : own
+    const { own: ownCertificate, theirs: peerCertificate } = this.connection.certificates ?? {
+      own: '',
+      theirs: '',
+    }
+    const proverCertificate = proverSide === 'self' ? ownCertificate : peerCertificate
+    const verifierCertificate = proverSide === 'self' ? peerCertificate : ownCertificate
     return {
       mac: computeHandshakeProof(key, {
         ...statement,

@@ -31,7 +31,7 @@ export interface ArrayCoding {
   /** The parameter of the Golomb-Rice code; 0 for other codecs. */
   shift: number
   /** Number of values for sparse messages and blocks; otherwise 0. */
-  argument: number
+  valueCount: number
   /** The length in bytes, without the padding to a multiple of four. */
   bytes: number
   /** Bits of each quantized value; absent for others. */
@@ -41,6 +41,8 @@ export interface ArrayCoding {
 }
 
 const SCALE_BYTES = 4
+/** Byte codes are symmetric, from -127 to 127, so this one is invalid. */
+const UNUSED_BYTE_CODE = -128
 
 /**
  * Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the
@@ -48,6 +50,8 @@ const SCALE_BYTES = 4
  */
 export function chooseArrayCoding(message: Message, float16 = false): ArrayCoding {
   const unquantizedCoding = chooseUnquantizedCoding(message, float16)
+  // A message with `bits` and `codes` has quantized values, which replace the 4 bytes of each
+  // float.
   if (float16 || !('values' in message) || !message.bits || !message.codes) return unquantizedCoding
   const { bits, codes } = message
   const count = message.kind === 'dense' ? message.size : message.values.length
@@ -68,6 +72,7 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
   const { size } = message
   switch (message.kind) {
     case 'dense':
+      // A quantized message decodes its `values` only when they are read, so they are not checked.
       if (!isCoded(message))
         checkMessage(message.values.length === size, message, `${message.values.length} values`)
       return float16 ? createCoding('float16', 2 * size) : createCoding('float32', 4 * size)
@@ -84,7 +89,7 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
       return {
         codec: positions.name,
         shift: positions.shift,
-        argument: values.length,
+        valueCount: values.length,
         bytes: values.byteLength + positions.bytes,
       }
     }
@@ -98,12 +103,12 @@ function chooseUnquantizedCoding(message: Message, float16: boolean): ArrayCodin
       )
       return {
         ...createCoding('blocks', values.byteLength + (bytes ?? 0)),
-        argument: values.length,
+        valueCount: values.length,
       }
     }
     case 'byte':
       checkMessage(
-        message.codes.length === size && !message.codes.includes(-128),
+        message.codes.length === size && !message.codes.includes(UNUSED_BYTE_CODE),
         message,
         `${message.codes.length} codes, all from -127 to 127?`,
       )
@@ -177,7 +182,7 @@ export function writeMessage(
  * The memory used is at most 32 times the length of these bytes, whatever `size` claims.
  */
 export function readMessage(
-  { codec, shift, argument, bytes, bits }: ArrayCoding,
+  { codec, shift, valueCount, bytes, bits }: ArrayCoding,
   size: number,
   buffer: ArrayBuffer,
   start: number,
@@ -191,47 +196,47 @@ export function readMessage(
       : { values: new Float32Array(buffer, start, count) }
   switch (codec) {
     case 'float32':
-      if (argument !== 0 || bytes !== countValueBytes(size, bits)) return null
+      if (valueCount !== 0 || bytes !== countValueBytes(size, bits)) return null
       return bits
         ? createCodedMessage(size, bits, viewCodes(size))
         : { kind: 'dense', size, ...decodeValues(size) }
     case 'float16':
-      if (argument !== 0 || bytes !== 2 * size) return null
+      if (valueCount !== 0 || bytes !== 2 * size) return null
       return { kind: 'dense', size, values: fromFloat16(new Uint16Array(buffer, start, size)) }
     case 'bitmap':
     case 'varint':
     case 'rice': {
-      const valueBytes = countValueBytes(argument, bits)
-      if (argument > size || valueBytes > bytes) return null
+      const valueBytes = countValueBytes(valueCount, bits)
+      if (valueCount > size || valueBytes > bytes) return null
       const indices = readPositions(
         codec,
         shift,
         new Uint8Array(buffer, start + valueBytes, bytes - valueBytes),
-        argument,
+        valueCount,
         size,
       )
-      return indices && { kind: 'sparse', size, indices, ...decodeValues(argument) }
+      return indices && { kind: 'sparse', size, indices, ...decodeValues(valueCount) }
     }
     case 'blocks': {
-      const valueBytes = countValueBytes(argument, bits)
-      if (argument > size || valueBytes > bytes) return null
+      const valueBytes = countValueBytes(valueCount, bits)
+      if (valueCount > size || valueBytes > bytes) return null
       const edges = readVarints(
         new Uint8Array(buffer, start + valueBytes, bytes - valueBytes),
         null,
         size + 1,
       )
-      if (!edges || countBlockElements(edges) !== argument) return null
-      return { kind: 'blocks', size, edges, ...decodeValues(argument) }
+      if (!edges || countBlockElements(edges) !== valueCount) return null
+      return { kind: 'blocks', size, edges, ...decodeValues(valueCount) }
     }
     case 'byte': {
-      if (argument !== 0 || bytes !== SCALE_BYTES + size) return null
+      if (valueCount !== 0 || bytes !== SCALE_BYTES + size) return null
       const codes = new Int8Array(buffer, start + SCALE_BYTES, size)
-      return codes.includes(-128)
+      return codes.includes(UNUSED_BYTE_CODE)
         ? null
         : { kind: 'byte', size, scale: new Float32Array(buffer, start, 1)[0], codes }
     }
     case 'sign': {
-      if (argument !== 0 || bytes !== SCALE_BYTES + Math.ceil(size / 8)) return null
+      if (valueCount !== 0 || bytes !== SCALE_BYTES + Math.ceil(size / 8)) return null
       const bits = new Uint8Array(buffer, start + SCALE_BYTES, bytes - SCALE_BYTES)
       return isValidBitmap(bits, size)
         ? { kind: 'sign', size, scale: new Float32Array(buffer, start, 1)[0], bits }
@@ -266,7 +271,7 @@ export function roundAsReceived(message: Message, float16 = false): Message {
 const createCoding = (codec: Codec, bytes: number): ArrayCoding => ({
   codec,
   shift: 0,
-  argument: 0,
+  valueCount: 0,
   bytes,
 })
 

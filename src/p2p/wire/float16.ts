@@ -6,6 +6,9 @@
 
 const FLOAT32_INFINITY = 0x7f800000
 const FLOAT16_INFINITY = 0x7c00
+/** The biases of the exponents. A float32 has 23 bits of mantissa, 13 more than a half. */
+const FLOAT32_BIAS = 127
+const BIAS_DIFFERENCE = FLOAT32_BIAS - 15
 /** 65520, the smallest float32 that rounds to infinity. */
 const FIRST_TOO_LARGE = 0x477ff000
 /** 2^-14, the smallest normal binary16. */
@@ -34,7 +37,8 @@ function encodeHalf(bits: number): number {
     return sign | FLOAT16_INFINITY | ((magnitude >>> 13) & 0x3ff || 0x200)
   if (magnitude >= FIRST_TOO_LARGE) return sign | FLOAT16_INFINITY
   // The subtraction changes the exponent's bias from 127 to 15.
-  if (magnitude >= FIRST_NORMAL) return sign | shiftRightRounded(magnitude - 0x38000000, 13)
+  if (magnitude >= FIRST_NORMAL)
+    return sign | shiftRightRounded(magnitude - (BIAS_DIFFERENCE << 23), 13)
   if (magnitude <= LAST_ZERO) return sign
   // A subnormal result is the mantissa with its implicit leading 1, in units of 2^-24.
   return sign | shiftRightRounded((magnitude & 0x7fffff) | 0x800000, 126 - (magnitude >>> 23))
@@ -56,9 +60,14 @@ function decodeHalf(half: number): number {
   const exponent = (half >>> 10) & 31
   const mantissa = half & 0x3ff
   if (exponent === 31) return (sign | FLOAT32_INFINITY | (mantissa << 13)) >>> 0
-  if (exponent > 0) return (sign | ((exponent + 112) << 23) | (mantissa << 13)) >>> 0
+  if (exponent > 0) return (sign | ((exponent + BIAS_DIFFERENCE) << 23) | (mantissa << 13)) >>> 0
   if (mantissa === 0) return sign >>> 0
   // A subnormal half is mantissa * 2^-24, which is a normal float32.
   const leadingBit = 31 - Math.clz32(mantissa)
-  return (sign | ((leadingBit + 103) << 23) | ((mantissa << (23 - leadingBit)) & 0x7fffff)) >>> 0
+  return (
+    (sign |
+      ((leadingBit - 24 + FLOAT32_BIAS) << 23) |
+      ((mantissa << (23 - leadingBit)) & 0x7fffff)) >>>
+    0
+  )
 }

@@ -6,8 +6,10 @@
 import {
   createNameLookup,
   ENTRY_BYTES,
+  ENTRY_OFFSETS,
   FRAME_MAGIC,
   HEADER_BYTES,
+  HEADER_OFFSETS,
   KIND_CODES,
   padToFourBytes,
 } from './frame-layout.ts'
@@ -23,39 +25,39 @@ const findKindByCode = createNameLookup(KIND_CODES)
  */
 export function countFrame(message: ArrayBuffer, chunkHeaderBytes: number): ByteCount {
   const length = message.byteLength + chunkHeaderBytes
-  const values = countValues(message)
-  if (!values) return { payload: 0, framing: length, control: 0 }
-  if (values.training === 0) return { payload: 0, framing: 0, control: length }
+  const valueBytes = countValueBytes(message)
+  if (!valueBytes) return { payload: 0, framing: length, control: 0 }
+  if (valueBytes.training === 0) return { payload: 0, framing: 0, control: length }
   return {
-    payload: values.training,
-    framing: length - values.training - values.evaluation,
-    control: values.evaluation,
+    payload: valueBytes.training,
+    framing: length - valueBytes.training - valueBytes.evaluation,
+    control: valueBytes.evaluation,
   }
 }
 
 /** Returns a frame's payload by what the vectors hold. */
 export function countPayloadByKind(message: ArrayBuffer): PayloadByKind {
-  return countValues(message)?.byKind ?? zeroPayload()
+  return countValueBytes(message)?.byKind ?? zeroPayload()
 }
 
-interface ValueCount {
+interface ValueBytes {
   training: number
   evaluation: number
   byKind: PayloadByKind
 }
 
-function countValues(message: ArrayBuffer): ValueCount | null {
+function countValueBytes(message: ArrayBuffer): ValueBytes | null {
   const length = message.byteLength
   if (length < HEADER_BYTES) return null
   const view = new DataView(message)
-  const arrayCount = view.getUint16(20, true)
+  const arrayCount = view.getUint16(HEADER_OFFSETS.arrayCount, true)
   let end = HEADER_BYTES + ENTRY_BYTES * arrayCount
-  if (view.getUint32(0, true) !== FRAME_MAGIC || end > length) return null
-  const count: ValueCount = { training: 0, evaluation: 0, byKind: zeroPayload() }
+  if (view.getUint32(HEADER_OFFSETS.magic, true) !== FRAME_MAGIC || end > length) return null
+  const count: ValueBytes = { training: 0, evaluation: 0, byKind: zeroPayload() }
   for (let i = 0; i < arrayCount; i++) {
     const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
-    const kind = findKindByCode(view.getUint8(entryOffset))
-    const bytes = view.getUint32(entryOffset + 12, true)
+    const kind = findKindByCode(view.getUint8(entryOffset + ENTRY_OFFSETS.kind))
+    const bytes = view.getUint32(entryOffset + ENTRY_OFFSETS.bytes, true)
     end += padToFourBytes(bytes)
     if (!kind) return null
     if (kind === 'evaluation') count.evaluation += bytes

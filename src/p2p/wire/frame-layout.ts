@@ -60,6 +60,30 @@ export const FRAME_VERSION = 3
 export const HEADER_BYTES = 32
 export const ENTRY_BYTES = 16
 export const CHECKSUM_OFFSET = 28
+
+/** The byte offsets of the fields that are listed above. */
+export const HEADER_OFFSETS = {
+  magic: 0,
+  version: 4,
+  type: 5,
+  operation: 6,
+  reserved: 7,
+  runHash: 8,
+  roster: 12,
+  roundOrStep: 16,
+  arrayCount: 20,
+  phase: 22,
+  length: 24,
+} as const
+export const ENTRY_OFFSETS = {
+  kind: 0,
+  codec: 1,
+  riceShift: 2,
+  bits: 3,
+  size: 4,
+  valueCount: 8,
+  bytes: 12,
+} as const
 export const TYPE_CODES = { round: 1, settle: 2 } as const
 export const OPERATION_CODES = {
   mix: 1,

@@ -14,11 +14,13 @@ import {
   createNameLookup,
   DEFAULT_FRAME_BYTES,
   ENTRY_BYTES,
+  ENTRY_OFFSETS,
   FRAME_MAGIC,
   FRAME_VERSION,
   FrameError,
   type FrameFault,
   HEADER_BYTES,
+  HEADER_OFFSETS,
   KIND_CODES,
   MAX_ELEMENTS,
   OPERATION_CODES,
@@ -74,8 +76,8 @@ const findKindByCode = createNameLookup(KIND_CODES)
 const findCodecByCode = createNameLookup(CODEC_CODES)
 
 /** Returns the number that identifies a run in its frames: CRC-32 of the id's UTF-8. */
-export function hashRunId(run: string): number {
-  return crc32(new TextEncoder().encode(run))
+export function hashRunId(runId: string): number {
+  return crc32(new TextEncoder().encode(runId))
 }
 
 /**
@@ -107,30 +109,37 @@ export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): Array
 
   const buffer = new ArrayBuffer(length)
   const view = new DataView(buffer)
-  view.setUint32(0, FRAME_MAGIC, true)
-  view.setUint8(4, FRAME_VERSION)
-  view.setUint8(5, TYPE_CODES[frame.type])
-  view.setUint8(6, frame.type === 'round' ? OPERATION_CODES[frame.operation] : 0)
-  view.setUint32(8, checkUint('run hash', frame.run), true)
-  view.setUint32(12, checkUint('view number', frame.roster), true)
+  view.setUint32(HEADER_OFFSETS.magic, FRAME_MAGIC, true)
+  view.setUint8(HEADER_OFFSETS.version, FRAME_VERSION)
+  view.setUint8(HEADER_OFFSETS.type, TYPE_CODES[frame.type])
+  view.setUint8(
+    HEADER_OFFSETS.operation,
+    frame.type === 'round' ? OPERATION_CODES[frame.operation] : 0,
+  )
+  view.setUint32(HEADER_OFFSETS.runHash, checkUint('run hash', frame.run), true)
+  view.setUint32(HEADER_OFFSETS.roster, checkUint('view number', frame.roster), true)
   const roundOrStep =
     frame.type === 'round' ? checkUint('round', frame.round) : checkUint('step', frame.step)
-  view.setUint32(16, roundOrStep, true)
-  view.setUint16(20, checkUint('number of arrays', arrays.length, 16), true)
-  view.setUint16(22, checkUint('phase', frame.phase, 16), true)
-  view.setUint32(24, length, true)
+  view.setUint32(HEADER_OFFSETS.roundOrStep, roundOrStep, true)
+  view.setUint16(HEADER_OFFSETS.arrayCount, checkUint16('number of arrays', arrays.length), true)
+  view.setUint16(HEADER_OFFSETS.phase, checkUint16('phase', frame.phase), true)
+  view.setUint32(HEADER_OFFSETS.length, length, true)
 
   let start = HEADER_BYTES + ENTRY_BYTES * arrays.length
   arrays.forEach(({ kind, message }, i) => {
     const coding = codings[i]
     const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
-    view.setUint8(entryOffset, KIND_CODES[kind])
-    view.setUint8(entryOffset + 1, CODEC_CODES[coding.codec])
-    view.setUint8(entryOffset + 2, coding.shift)
-    view.setUint8(entryOffset + 3, coding.bits ?? 0)
-    view.setUint32(entryOffset + 4, checkUint('number of elements', message.size), true)
-    view.setUint32(entryOffset + 8, coding.argument, true)
-    view.setUint32(entryOffset + 12, coding.bytes, true)
+    view.setUint8(entryOffset + ENTRY_OFFSETS.kind, KIND_CODES[kind])
+    view.setUint8(entryOffset + ENTRY_OFFSETS.codec, CODEC_CODES[coding.codec])
+    view.setUint8(entryOffset + ENTRY_OFFSETS.riceShift, coding.shift)
+    view.setUint8(entryOffset + ENTRY_OFFSETS.bits, coding.bits ?? 0)
+    view.setUint32(
+      entryOffset + ENTRY_OFFSETS.size,
+      checkUint('number of elements', message.size),
+      true,
+    )
+    view.setUint32(entryOffset + ENTRY_OFFSETS.valueCount, coding.valueCount, true)
+    view.setUint32(entryOffset + ENTRY_OFFSETS.bytes, coding.bytes, true)
     writeMessage(message, coding, buffer, start)
     start += padToFourBytes(coding.bytes)
   })
@@ -152,20 +161,20 @@ export function decodeFrame(
   if (length < HEADER_BYTES) return toFailure('too-short')
   if (length > maxBytes) return toFailure('too-long')
   const view = new DataView(buffer)
-  if (view.getUint32(0, true) !== FRAME_MAGIC) return toFailure('magic')
-  if (view.getUint8(4) !== FRAME_VERSION) return toFailure('version')
-  if (view.getUint32(24, true) !== length) return toFailure('length')
+  if (view.getUint32(HEADER_OFFSETS.magic, true) !== FRAME_MAGIC) return toFailure('magic')
+  if (view.getUint8(HEADER_OFFSETS.version) !== FRAME_VERSION) return toFailure('version')
+  if (view.getUint32(HEADER_OFFSETS.length, true) !== length) return toFailure('length')
   if (view.getUint32(CHECKSUM_OFFSET, true) !== computeChecksum(buffer))
     return toFailure('checksum')
-  if (view.getUint8(7) !== 0) return toFailure('reserved')
+  if (view.getUint8(HEADER_OFFSETS.reserved) !== 0) return toFailure('reserved')
 
-  const operationCode = view.getUint8(6)
-  const run = view.getUint32(8, true)
-  const rosterNumber = view.getUint32(12, true)
-  const roundOrStep = view.getUint32(16, true)
-  const arrayCount = view.getUint16(20, true)
-  const phase = view.getUint16(22, true)
-  switch (view.getUint8(5)) {
+  const operationCode = view.getUint8(HEADER_OFFSETS.operation)
+  const run = view.getUint32(HEADER_OFFSETS.runHash, true)
+  const rosterNumber = view.getUint32(HEADER_OFFSETS.roster, true)
+  const roundOrStep = view.getUint32(HEADER_OFFSETS.roundOrStep, true)
+  const arrayCount = view.getUint16(HEADER_OFFSETS.arrayCount, true)
+  const phase = view.getUint16(HEADER_OFFSETS.phase, true)
+  switch (view.getUint8(HEADER_OFFSETS.type)) {
     case TYPE_CODES.settle:
       if (operationCode !== 0) return toFailure('operation')
       if (arrayCount !== 0 || length !== HEADER_BYTES) return toFailure('arrays')
@@ -209,29 +218,29 @@ function decodeArrays(
   let quantizedCount = 0
   for (let i = 0; i < arrayCount; i++) {
     const entryOffset = HEADER_BYTES + ENTRY_BYTES * i
-    const kind = findKindByCode(view.getUint8(entryOffset))
-    const codec = findCodecByCode(view.getUint8(entryOffset + 1))
-    const size = view.getUint32(entryOffset + 4, true)
-    const bytes = view.getUint32(entryOffset + 12, true)
+    const kind = findKindByCode(view.getUint8(entryOffset + ENTRY_OFFSETS.kind))
+    const codec = findCodecByCode(view.getUint8(entryOffset + ENTRY_OFFSETS.codec))
+    const size = view.getUint32(entryOffset + ENTRY_OFFSETS.size, true)
+    const bytes = view.getUint32(entryOffset + ENTRY_OFFSETS.bytes, true)
     if (!kind) return 'kind'
     if (!codec) return 'codec'
-    const bits = view.getUint8(entryOffset + 3)
+    const bits = view.getUint8(entryOffset + ENTRY_OFFSETS.bits)
     if (bits !== 0 && !isQuantizedBits(bits)) return 'reserved'
     if (size > maxElements) return 'size'
     if (padToFourBytes(bytes) > buffer.byteLength - start) return 'arrays'
-    for (let i = bytes; i < padToFourBytes(bytes); i++)
-      if (view.getUint8(start + i) !== 0) return 'reserved'
+    for (let padding = bytes; padding < padToFourBytes(bytes); padding++)
+      if (view.getUint8(start + padding) !== 0) return 'reserved'
     const coding: ArrayCoding = {
       codec,
-      shift: view.getUint8(entryOffset + 2),
-      argument: view.getUint32(entryOffset + 8, true),
+      shift: view.getUint8(entryOffset + ENTRY_OFFSETS.riceShift),
+      valueCount: view.getUint32(entryOffset + ENTRY_OFFSETS.valueCount, true),
       bytes,
     }
     if (isQuantizedBits(bits)) {
       coding.bits = bits
       // Quantized values grow when they are read, so a frame may have only as many as it could hold
       // as float32.
-      quantizedCount += codec === 'float32' ? size : coding.argument
+      quantizedCount += codec === 'float32' ? size : coding.valueCount
       if (4 * quantizedCount > maxBytes) return 'size'
     }
     const message = readMessage(coding, size, buffer, start)
@@ -254,5 +263,7 @@ function checkUint(name: string, value: number, bits = 32): number {
     `${name} must be an integer from 0 to 2^${bits} - 1, got ${value}`,
   )
 }
+
+const checkUint16 = (name: string, value: number) => checkUint(name, value, 16)
 
 const toFailure = (reason: FrameFault): DecodedFrame => ({ ok: false, reason })

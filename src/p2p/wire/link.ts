@@ -1,6 +1,8 @@
 /*
  * Sends long messages over a WebRTC data channel, which takes only short ones and must not be
- * filled too fast. A link adds chunking (chunks.ts), back-pressure and byte counts.
+ * filled too fast. A *link* adds chunking (chunks.ts), back-pressure and byte counts. A *frame* is
+ * a message with training vectors. Bytes are counted as *payload* (those vectors), *framing* (their
+ * headers) or *control* (all else).
  */
 
 import {

@@ -2,8 +2,8 @@
 export type PeerId = string
 
 /**
- * A numbered list of members in rank order, on which they agree. Each join or loss creates the next
- * one.
+ * The workers that train together, in rank order. Each time that one joins or leaves, a roster with
+ * the next `number` replaces it.
  */
 export interface Roster {
   number: number

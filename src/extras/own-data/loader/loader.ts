@@ -91,19 +91,19 @@ function buildWorkerData(request: DataRequest, examples: Examples | undefined): 
  * @throws LabError `dataset` if the worker resumes a checkpoint that was made with other examples
  */
 function checkIdentity(
-  { config, worker, expectedIdentity: expected }: DataRequest,
+  { config, worker, expectedIdentity }: DataRequest,
   examples: Examples,
 ): WorkerData['identity'] {
   const identity = {
     count: examples.labels.length,
     fingerprint: computeExamplesFingerprint(examples),
   }
-  if (!expected || expected.fingerprint === identity.fingerprint) return identity
+  if (!expectedIdentity || expectedIdentity.fingerprint === identity.fingerprint) return identity
   const examplesNoun = getDataNouns(config.dataset).examples
   const difference =
-    expected.count === identity.count
+    expectedIdentity.count === identity.count
       ? 'has other ones now, or another order'
-      : `had ${expected.count}, and has ${identity.count} now`
+      : `had ${expectedIdentity.count}, and has ${identity.count} now`
   throw new LabError(
     'dataset',
     `the ${examplesNoun} have changed since the run was saved: worker ${worker} ${difference}. It would be tested on what it has learned. Bring back the same ${examplesNoun}, or begin a new run`,
