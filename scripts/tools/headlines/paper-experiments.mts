@@ -34,7 +34,7 @@ export interface EvaluatedExperiment {
 }
 
 function evaluateExperiment(title: string, claim: Claim, scale: Scale): EvaluatedExperiment {
-  const { compared } = evaluateClaim(claim, readResults(claim, scale))
+  const { comparisonResults: compared } = evaluateClaim(claim, readResults(claim, scale))
   return { title, compared: compared.filter(({ difference }) => difference) }
 }
 

@@ -55,6 +55,7 @@ export const classroomPage: PageExtra = {
     },
   ],
   parts: {
+    /** the buttons on the start page */
     doors: { Content: LeadClassButton },
     headerButtons: { Content: HeaderCodeButton },
     belowHeader: {

@@ -1,7 +1,7 @@
 /*
- * The teacher's table of submissions: one line per student, with a *verdict* for each run of the
- * assignment (a *row*) that says whether the submitted result matches the reference. check.ts
- * computes the verdicts.
+ * The teacher's table of submissions, with one line for each student. An assignment consists of
+ * several runs with fixed settings, each of which is a column here. A *verdict* says whether the
+ * result that a student submitted for a run matches the reference. check.ts computes the verdicts.
  */
 
 import { Button, FileButton, Group, Menu } from '@mantine/core'
@@ -29,8 +29,8 @@ import { handInTexts } from './texts.ts'
 const { check: texts } = handInTexts
 
 export function CheckCard() {
-  const { files, problems } = useSubmissions()
-  const groups = useMemo(() => groupSubmissions(files), [files])
+  const { files: submissions, problems } = useSubmissions()
+  const groups = useMemo(() => groupSubmissions(submissions), [submissions])
   const topAnchor = useRef<HTMLDivElement>(null)
   // The user may have scrolled far down in the view before opening the check.
   useEffect(() => {
@@ -41,12 +41,12 @@ export function CheckCard() {
       <div ref={topAnchor} />
       {problems.length > 0 && (
         <ul className="problem" role="alert">
-          {problems.map(({ file, message }) => (
-            <li key={file}>{texts.refused(file, message)}</li>
+          {problems.map(({ file: fileName, message }) => (
+            <li key={fileName}>{texts.refused(fileName, message)}</li>
           ))}
         </ul>
       )}
-      {files.length === 0 && <p className="empty">{texts.empty}</p>}
+      {submissions.length === 0 && <p className="empty">{texts.empty}</p>}
       {groups.map((group) => (
         <SubmissionTable key={group.key} group={group} />
       ))}
@@ -79,71 +79,81 @@ function CheckButtons() {
 
 /** The submissions for one assignment. */
 function SubmissionTable({ group }: { group: FileGroup }) {
-  const { lesson, rows, files } = group
-  const results = useRowResults(rows)
-  const verdicts = useMemo(() => results && computeVerdicts(group, results), [group, results])
-  if (!results || !verdicts) return null
-  const findings = files.flatMap((file, i) =>
-    rows.flatMap(({ label }, j) => {
-      const verdict = verdicts[j][i]
-      return 'why' in verdict
-        ? [{ key: `${i} ${j}`, text: texts.finding(getStudentName(file), label, verdict.why) }]
+  const { lesson, rows: assignedRuns, submissions } = group
+  const teacherResults = useRowResults(assignedRuns)
+  const verdictsByRun = useMemo(
+    () => teacherResults && computeVerdicts(group, teacherResults),
+    [group, teacherResults],
+  )
+  if (!teacherResults || !verdictsByRun) return null
+  // Verdicts that give a reason are listed below the table.
+  const findings = submissions.flatMap((submission, submissionIndex) =>
+    assignedRuns.flatMap(({ label }, runIndex) => {
+      const verdict = verdictsByRun[runIndex][submissionIndex]
+      return 'reason' in verdict
+        ? [
+            {
+              key: `${submissionIndex} ${runIndex}`,
+              text: texts.finding(getStudentName(submission), label, verdict.reason),
+            },
+          ]
         : []
     }),
   )
+  const hasAllRuns = (submissionIndex: number) =>
+    verdictsByRun.every((verdictsOfRun) => verdictsOfRun[submissionIndex].kind !== 'missing')
+  const completeCount = submissions.filter(
+    (submission, submissionIndex) => hasAllAnswers(submission) && hasAllRuns(submissionIndex),
+  ).length
   return (
     <section className="checked" aria-label={lesson.title}>
       <h3 dir="auto">{lesson.title}</h3>
       <p className="dim" role="status">
-        {texts.summary(
-          files.length,
-          files.filter(
-            (file, i) =>
-              hasAllAnswers(file) &&
-              verdicts.every((rowVerdicts) => rowVerdicts[i].kind !== 'missing'),
-          ).length,
-        )}
+        {texts.summary(submissions.length, completeCount)}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
       <section className="figures scroll row-table" tabIndex={0} aria-label={lesson.title}>
-        <HeadedTable heads={[texts.student, texts.answers, ...rows.map(({ label }) => label)]}>
+        <HeadedTable
+          heads={[texts.student, texts.answers, ...assignedRuns.map(({ label }) => label)]}
+        >
           <tr>
-            <th scope="row">{texts.own}</th>
+            <th scope="row">{texts.teacherRuns}</th>
             <td />
-            {rows.map((row) => (
-              <td key={row.key}>
+            {assignedRuns.map((assignedRun) => (
+              <td key={assignedRun.key}>
                 <RowState
-                  row={row}
-                  results={results}
-                  button={texts.repeat}
-                  label={texts.repeatRow(row.label)}
+                  row={assignedRun}
+                  results={teacherResults}
+                  buttonText={texts.repeat}
+                  label={texts.repeatRow(assignedRun.label)}
                 />
               </td>
             ))}
           </tr>
-          {files.map((file, i) => (
+          {submissions.map((submission, submissionIndex) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: two files may have the same name
-            <tr key={i}>
-              <th scope="row" title={file.file}>
-                <bdi>{getStudentName(file)}</bdi> <SubmissionDate file={file} allFiles={files} />
-                {!file.isUntouched && (
+            <tr key={submissionIndex}>
+              <th scope="row" title={submission.fileName}>
+                <bdi>{getStudentName(submission)}</bdi>{' '}
+                <SubmissionDate submission={submission} allSubmissions={submissions} />
+                {!submission.isUntouched && (
                   <span className="tag" title={texts.editedHint}>
                     {texts.edited}
                   </span>
                 )}
               </th>
-              <AnswerCountCell file={file} />
-              {verdicts.map((rowVerdicts, j) => (
-                <td key={rows[j].key}>
-                  <VerdictLabel verdict={rowVerdicts[i]} />
+              <AnswerCountCell submission={submission} />
+              {verdictsByRun.map((verdictsOfRun, runIndex) => (
+                <td key={assignedRuns[runIndex].key}>
+                  <VerdictLabel verdict={verdictsOfRun[submissionIndex]} />
                 </td>
               ))}
             </tr>
           ))}
         </HeadedTable>
       </section>
-      <p className="dim small">{texts.sameMeans}</p>
-      {files.some(({ isUntouched }) => !isUntouched) && (
+      <p className="dim small">{texts.sameExplanation}</p>
+      {submissions.some(({ isUntouched }) => !isUntouched) && (
         <p className="dim small">{`“${texts.edited}”: ${texts.editedHint}`}</p>
       )}
       {findings.length > 0 && (
@@ -157,14 +167,18 @@ function SubmissionTable({ group }: { group: FileGroup }) {
         </div>
       )}
       <p className="for-teachers">
-        <button type="button" className="plain" onClick={() => saveVerdictsCsv(group, verdicts)}>
+        <button
+          type="button"
+          className="plain"
+          onClick={() => saveVerdictsCsv(group, verdictsByRun)}
+        >
           {texts.table}
         </button>
         {' · '}
         <Menu>
           <Menu.Target>
             <button type="button" className="plain">
-              {exportTexts.sheetForm}
+              {exportTexts.csvDialect}
             </button>
           </Menu.Target>
           <Menu.Dropdown>
@@ -178,49 +192,60 @@ function SubmissionTable({ group }: { group: FileGroup }) {
 }
 
 /** Saves the table as CSV, for the spreadsheet in which the teacher keeps grades. */
-function saveVerdictsCsv({ lesson, rows, files }: FileGroup, verdicts: Verdict[][]): void {
+function saveVerdictsCsv(
+  { lesson, rows: assignedRuns, submissions }: FileGroup,
+  verdictsByRun: Verdict[][],
+): void {
   const heads = [
     texts.student,
     texts.file,
     texts.edited,
     texts.answers,
-    ...rows.map(({ label }) => label),
+    ...assignedRuns.map(({ label }) => label),
     texts.written,
   ]
-  const lines = files.map((file, i) => [
-    file.student,
-    file.file,
-    file.isUntouched ? '' : texts.edited,
-    countAnswers(file).answered,
-    ...verdicts.map((rowVerdicts) => texts.verdicts[rowVerdicts[i].kind]),
-    file.writtenAt,
+  const lines = submissions.map((submission, submissionIndex) => [
+    submission.student,
+    submission.fileName,
+    submission.isUntouched ? '' : texts.edited,
+    countAnswers(submission).answeredCount,
+    ...verdictsByRun.map((verdictsOfRun) => texts.verdicts[verdictsOfRun[submissionIndex].kind]),
+    submission.writtenAt,
   ])
   saveCsvTable(buildRunFileName(lesson.title, Date.now()), [heads, ...lines])
 }
 
 /** If a student has handed in several files, shows this one's date and whether it is the newest. */
-function SubmissionDate({ file, allFiles }: { file: Submission; allFiles: readonly Submission[] }) {
-  const studentFiles = allFiles.filter((other) => getStudentName(other) === getStudentName(file))
-  if (studentFiles.length === 1) return null
-  const isNewest = studentFiles.every(({ writtenAt }) => writtenAt <= file.writtenAt)
+function SubmissionDate({
+  submission,
+  allSubmissions,
+}: {
+  submission: Submission
+  allSubmissions: readonly Submission[]
+}) {
+  const studentSubmissions = allSubmissions.filter(
+    (other) => getStudentName(other) === getStudentName(submission),
+  )
+  if (studentSubmissions.length === 1) return null
+  const isNewest = studentSubmissions.every(({ writtenAt }) => writtenAt <= submission.writtenAt)
   return (
     <>
-      <span className="dim small">{formatDateTime(Date.parse(file.writtenAt))}</span>{' '}
+      <span className="dim small">{formatDateTime(Date.parse(submission.writtenAt))}</span>{' '}
       {isNewest && <span className="tag you">{texts.newest}</span>}{' '}
     </>
   )
 }
 
-const getStudentName = ({ student, file }: Submission) => student || file
+const getStudentName = ({ student, fileName }: Submission) => student || fileName
 
-function hasAllAnswers(file: Submission): boolean {
-  const { answered, questions } = countAnswers(file)
-  return answered === questions
+function hasAllAnswers(submission: Submission): boolean {
+  const { answeredCount, questionCount } = countAnswers(submission)
+  return answeredCount === questionCount
 }
 
-function AnswerCountCell({ file }: { file: Submission }) {
-  const { answered, questions } = countAnswers(file)
-  return <td>{texts.ofQuestions(answered, questions)}</td>
+function AnswerCountCell({ submission }: { submission: Submission }) {
+  const { answeredCount, questionCount } = countAnswers(submission)
+  return <td>{texts.answeredCount(answeredCount, questionCount)}</td>
 }
 
 const verdictIcons = {
@@ -233,8 +258,8 @@ const verdictIcons = {
 function VerdictLabel({ verdict }: { verdict: Verdict }) {
   const Icon = verdictIcons[verdict.kind]
   let explanation: string | undefined
-  if ('why' in verdict) explanation = verdict.why
-  else if (verdict.kind === 'same') explanation = texts.sameAs[verdict.with]
+  if ('reason' in verdict) explanation = verdict.reason
+  else if (verdict.kind === 'same') explanation = texts.sameAs[verdict.reference]
   return (
     <span className="judged" data-verdict={verdict.kind} title={explanation}>
       <Icon size={13} />
@@ -244,7 +269,7 @@ function VerdictLabel({ verdict }: { verdict: Verdict }) {
 }
 
 /** Lists all students' answers question by question, which is how they are graded. */
-function AnswersByQuestion({ group: { lesson, files } }: { group: FileGroup }) {
+function AnswersByQuestion({ group: { lesson, submissions } }: { group: FileGroup }) {
   return (
     <details>
       <summary>{texts.allAnswers}</summary>
@@ -252,14 +277,16 @@ function AnswersByQuestion({ group: { lesson, files } }: { group: FileGroup }) {
         <section key={question} className="all-answers">
           <h4 dir="auto">{question}</h4>
           <dl>
-            {files.map((file, i) => (
+            {submissions.map((submission, submissionIndex) => (
               // biome-ignore lint/suspicious/noArrayIndexKey: two files may have the same name
-              <div key={i}>
+              <div key={submissionIndex}>
                 <dt>
-                  <bdi>{getStudentName(file)}</bdi>
+                  <bdi>{getStudentName(submission)}</bdi>
                 </dt>
                 <dd dir="auto">
-                  {findAnswer(file, question) || <span className="dim">{texts.noAnswer}</span>}
+                  {findAnswer(submission, question) || (
+                    <span className="dim">{texts.noAnswer}</span>
+                  )}
                 </dd>
               </div>
             ))}

@@ -70,7 +70,12 @@ function ResultCells({ row, results }: { row: AssignmentRow; results: RowResults
   return (
     <>
       <td>
-        <RowState row={row} results={results} button={texts.run} label={texts.runRow(row.label)} />
+        <RowState
+          row={row}
+          results={results}
+          buttonText={texts.run}
+          label={texts.runRow(row.label)}
+        />
       </td>
       <td>{result ? formatRowScore(result) : '–'}</td>
       <td>{result ? formatBytes(result.sentBytes) : '–'}</td>
@@ -83,15 +88,17 @@ interface StateProps {
   row: AssignmentRow
   results: RowResults
   /** text of the button that runs the row */
-  button: string
-  /** the same for screen readers, who need to hear which row */
+  buttonText: string
+  /** the button's label for screen readers, which also names the row */
   label: string
 }
 
 /** Whether a row has been run, how far its run is, or a button that runs it. */
-export function RowState({ row, results, button, label }: StateProps) {
+export function RowState({ row, results, buttonText, label }: StateProps) {
   const actions = useActions()
   const isBusy = useLab(({ run }) => isActive(run))
+  // While the tabs of the room share the rows, each one announces the index of the row that it
+  // trains.
   const trainingTabName = useLab(({ room }) =>
     room.sharedRows ? room.tabs.find((tab) => !tab.self && tab.row === row.index)?.name : undefined,
   )
@@ -116,7 +123,7 @@ export function RowState({ row, results, button, label }: StateProps) {
         void runRow(row, actions).catch(logIgnored('run', 'running a row of an assignment'))
       }
     >
-      {button}
+      {buttonText}
     </Button>
   )
 }
@@ -135,9 +142,9 @@ function ProgressSummary({ rows, results }: Omit<Props, 'position'>) {
   const meanSeconds = durations.reduce((sum, duration) => sum + duration, 0) / durations.length
   return (
     <p className="dim" role="status">
-      {texts.ofAll(rows.length - missingCount, rows.length)}{' '}
-      {missingCount > 0 && durations.length > 0 && texts.left(missingCount * meanSeconds)}{' '}
-      {missingCount > 1 && hostName && texts.hostShares(hostName)}
+      {texts.doneCount(rows.length - missingCount, rows.length)}{' '}
+      {missingCount > 0 && durations.length > 0 && texts.timeLeft(missingCount * meanSeconds)}{' '}
+      {missingCount > 1 && hostName && texts.hostCanShare(hostName)}
     </p>
   )
 }
@@ -164,8 +171,8 @@ function RunMissingButtons({ position, rows, results }: Props) {
           title={texts.shareHint}
           disabled={isBusy}
           onClick={() => {
-            // The plan is cleared first, because a former host may have left before its sharing
-            // ended.
+            // The room's plan (the state that the host shares with all tabs) is cleared first,
+            // because a former host may have left while it was still sharing rows.
             actions.changePlan({ sharedRows: null })
             actions.changePlan({ sharedRows: { id: lesson.id, code } })
           }}

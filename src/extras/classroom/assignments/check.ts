@@ -16,41 +16,41 @@ import { handInTexts } from './texts.ts'
 const { check: texts } = handInTexts
 
 export type Verdict =
-  /** `with`: the teacher's own run, or those of others */
-  | { kind: 'same'; with: 'own' | 'others' }
-  /** `why` names the numbers that differ */
-  | { kind: 'differs'; why: string }
+  /** `reference` is the teacher's own run, or the majority of the other students' runs */
+  | { kind: 'same'; reference: 'own' | 'others' }
+  /** `reason` names the numbers that differ */
+  | { kind: 'differs'; reason: string }
   | { kind: 'missing' }
   /**
    * no comparison is possible: these settings are not bitwise reproducible, or there is no
    * reference
    */
-  | { kind: 'unknown'; why: string }
+  | { kind: 'unknown'; reason: string }
 
 /** Files of the same assignment. */
 export interface SubmissionGroup {
   key: string
   lesson: Lesson
   rows: readonly AssignmentRow[]
-  files: readonly Submission[]
+  submissions: readonly Submission[]
 }
 
 /**
  * Groups the files that have the same runs and questions, whatever else a teacher has changed in
  * the lesson. Each group is sorted by student, with the newest file first.
  */
-export function groupSubmissions(files: readonly Submission[]): SubmissionGroup[] {
+export function groupSubmissions(submissions: readonly Submission[]): SubmissionGroup[] {
   const groups = new Map<string, SubmissionGroup>()
-  for (const file of files) {
-    const rows = listAssignmentRows(file.lesson)
-    const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(file.lesson)])
-    const group = groups.get(key) ?? { key, lesson: file.lesson, rows, files: [] }
-    groups.set(key, { ...group, files: [...group.files, file] })
+  for (const submission of submissions) {
+    const rows = listAssignmentRows(submission.lesson)
+    const key = JSON.stringify([rows.map(({ key }) => key), listQuestions(submission.lesson)])
+    const group = groups.get(key) ?? { key, lesson: submission.lesson, rows, submissions: [] }
+    groups.set(key, { ...group, submissions: [...group.submissions, submission] })
   }
   const collator = new Intl.Collator(undefined, { numeric: true })
   return [...groups.values()].map((group) => ({
     ...group,
-    files: [...group.files].sort(
+    submissions: [...group.submissions].sort(
       (a, b) => collator.compare(a.student, b.student) || b.writtenAt.localeCompare(a.writtenAt),
     ),
   }))
@@ -63,11 +63,11 @@ export const findRowResult = (
 
 /** Returns the verdicts as `verdicts[row][file]`. */
 export const computeVerdicts = (
-  { rows, files }: Pick<SubmissionGroup, 'rows' | 'files'>,
+  { rows, submissions }: Pick<SubmissionGroup, 'rows' | 'submissions'>,
   teacherResults: RowResults,
 ): Verdict[][] =>
   rows.map((row) => {
-    const results = files.map((file) => findRowResult(file, row))
+    const results = submissions.map((submission) => findRowResult(submission, row))
     const reference = chooseReference(teacherResults.get(row.key), results)
     return results.map((result) => {
       if (!result) return { kind: 'missing' }
@@ -76,14 +76,14 @@ export const computeVerdicts = (
       const isIdentical = (other?: RowResult) => other && fingerprintResult(other) === fingerprint
       const identicalCount = results.filter(isIdentical).length - 1
       return verdict.kind === 'differs' && identicalCount > 0
-        ? { ...verdict, why: verdict.why + texts.likeOthers(identicalCount) }
+        ? { ...verdict, reason: verdict.reason + texts.likeOthers(identicalCount) }
         : verdict
     })
   })
 
 interface Reference {
   result: RowResult
-  from: 'own' | 'others'
+  source: 'own' | 'others'
 }
 
 /**
@@ -94,30 +94,30 @@ function chooseReference(
   results: readonly (RowResult | undefined)[],
 ): Reference | string {
   if (teacherResult && !findReproducibilityCaveat(teacherResult))
-    return { result: teacherResult, from: 'own' }
+    return { result: teacherResult, source: 'own' }
   const votes = new Map<string, RowResult[]>()
   for (const result of results) {
     if (!result || findReproducibilityCaveat(result)) continue
     votes.set(fingerprintResult(result), [...(votes.get(fingerprintResult(result)) ?? []), result])
   }
   const [largestGroup, runnerUp] = [...votes.values()].sort((a, b) => b.length - a.length)
-  if (!largestGroup || (largestGroup.length === 1 && !runnerUp)) return texts.alone
+  if (!largestGroup || (largestGroup.length === 1 && !runnerUp)) return texts.noOtherRun
   return largestGroup.length > (runnerUp?.length ?? 0)
-    ? { result: largestGroup[0], from: 'others' }
-    : texts.disagree
+    ? { result: largestGroup[0], source: 'others' }
+    : texts.noMajority
 }
 
 function compareWithReference(result: RowResult, reference: Reference | string): Verdict {
   const caveat = findReproducibilityCaveat(result)
-  if (caveat) return { kind: 'unknown', why: caveat }
-  if (typeof reference === 'string') return { kind: 'unknown', why: reference }
-  const { result: otherResult, from } = reference
-  if (fingerprintResult(result) === fingerprintResult(otherResult))
-    return { kind: 'same', with: from }
-  const backends = [result, otherResult].map(describeBackends)
+  if (caveat) return { kind: 'unknown', reason: caveat }
+  if (typeof reference === 'string') return { kind: 'unknown', reason: reference }
+  const { result: referenceResult, source } = reference
+  if (fingerprintResult(result) === fingerprintResult(referenceResult))
+    return { kind: 'same', reference: source }
+  const backends = [result, referenceResult].map(describeBackends)
   if (backends[0] !== backends[1])
-    return { kind: 'unknown', why: texts.otherEngine(backends[0], backends[1]) }
-  return { kind: 'differs', why: describeResultDifferences(result, otherResult) }
+    return { kind: 'unknown', reason: texts.otherEngine(backends[0], backends[1]) }
+  return { kind: 'differs', reason: describeResultDifferences(result, referenceResult) }
 }
 
 /**
@@ -145,8 +145,8 @@ const fingerprintResult = ({
       ])
 
 /**
- * The caveats from `buildRepeatCommand`, by backend and settings. It takes some milliseconds, and a
- * class hands in the same runs many times.
+ * The caveats from `buildRepeatCommand`, by backend and settings. Computing one takes some
+ * milliseconds, and many students hand in the same runs.
  */
 const caveatCache = new Map<string, string | null>()
 
@@ -168,26 +168,28 @@ function findReproducibilityCaveat(result: RowResult): string | null {
   return note
 }
 
-function describeResultDifferences(result: RowResult, otherResult: RowResult): string {
+function describeResultDifferences(result: RowResult, referenceResult: RowResult): string {
   const pairs: [string, string, string][] = [
-    [texts.accuracy, formatRowScore(result), formatRowScore(otherResult)],
-    [texts.sent, formatBytes(result.sentBytes), formatBytes(otherResult.sentBytes)],
+    [texts.accuracy, formatRowScore(result), formatRowScore(referenceResult)],
+    [texts.sent, formatBytes(result.sentBytes), formatBytes(referenceResult.sentBytes)],
   ]
   const parts = pairs.flatMap(([name, submittedValue, expectedValue]) =>
-    submittedValue === expectedValue ? [] : [texts.instead(name, submittedValue, expectedValue)],
+    submittedValue === expectedValue
+      ? []
+      : [texts.valueDiffers(name, submittedValue, expectedValue)],
   )
-  if (result.parametersSha256 !== otherResult.parametersSha256) parts.push(texts.otherModel)
+  if (result.parametersSha256 !== referenceResult.parametersSha256) parts.push(texts.otherModel)
   return parts.join(', ') || texts.otherNumbers
 }
 
 export function countAnswers({ lesson, answers }: Submission): {
-  answered: number
-  questions: number
+  answeredCount: number
+  questionCount: number
 } {
   const questions = listQuestions(lesson)
   return {
-    answered: questions.filter((question) => findAnswer({ answers }, question) !== '').length,
-    questions: questions.length,
+    answeredCount: questions.filter((question) => findAnswer({ answers }, question) !== '').length,
+    questionCount: questions.length,
   }
 }
 

@@ -2,7 +2,8 @@
  * The format of the file that a student hands in. It is an HTML page, which opens anywhere and
  * prints well. At its end are the same data as JSON, for the teacher's check, and a checksum of
  * everything before it. That checksum only reveals casual edits, because anybody can recompute it.
- * What counts are the checksums of the models, which can be verified by repeating the runs.
+ * The real evidence is the hashes of the trained models, which the teacher can verify by repeating
+ * the runs.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -33,7 +34,7 @@ const handInSchema = z.object({
 
 export interface HandIn extends Omit<z.output<typeof handInSchema>, 'schema' | 'lesson' | 'runs'> {
   lesson: Lesson
-  /** the rows that have been run */
+  /** the results of the assignment's runs that the student has done */
   runs: readonly RowResult[]
 }
 
@@ -56,8 +57,8 @@ export const appendChecksum = (page: string): string =>
 
 /** A file that somebody has handed in. */
 export interface Submission extends HandIn {
-  file: string
-  /** the page is as the lab has written it */
+  fileName: string
+  /** whether the page's checksum matches, so that nobody has edited it since the lab wrote it */
   isUntouched: boolean
 }
 
@@ -75,7 +76,10 @@ export async function readHandIn(file: File): Promise<Submission> {
       `got ${file.size} bytes; ${EXPECTED_FILE_MESSAGE}, which has at most ${MAX_FILE_BYTES}`,
     )
   try {
-    return { file: file.name, ...parseHandIn(decodeText(new Uint8Array(await file.arrayBuffer()))) }
+    return {
+      fileName: file.name,
+      ...parseHandIn(decodeText(new Uint8Array(await file.arrayBuffer()))),
+    }
   } catch (error) {
     throw error instanceof HandInError
       ? error
@@ -84,7 +88,7 @@ export async function readHandIn(file: File): Promise<Submission> {
 }
 
 /** @throws HandInError, LessonError */
-export function parseHandIn(text: string): Omit<Submission, 'file'> {
+export function parseHandIn(text: string): Omit<Submission, 'fileName'> {
   const dataStart = text.lastIndexOf(DATA_START_TAG)
   const dataEnd = text.indexOf(DATA_END_TAG, dataStart)
   if (dataStart < 0 || dataEnd < 0) throw new HandInError(EXPECTED_FILE_MESSAGE)

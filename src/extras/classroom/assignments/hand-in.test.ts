@@ -237,13 +237,13 @@ it('a long run is shared without its steps, and has the same figures', () => {
 
 describe('the check', () => {
   const handedIn = (student: string, more: Partial<HandIn> = {}): Submission => ({
-    file: `${student}.html`,
+    fileName: `${student}.html`,
     isUntouched: true,
     ...handInOfStudent(student, more),
   })
   const [even, skewed] = rows
   const ofKinds = (files: Submission[], own = new Map<string, RowResult>()) =>
-    computeVerdicts({ rows, files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
+    computeVerdicts({ rows, submissions: files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
   const cheat = handedIn('Eve', {
     runs: [resultOf(even.config, 0.95), resultOf(skewed.config, 0.5)],
   })
@@ -255,9 +255,9 @@ describe('the check', () => {
       ['same', 'same', 'missing'],
       ['missing', 'missing', 'missing'],
     ])
-    expect(computeVerdicts({ rows, files }, new Map())[0][1]).toEqual({
+    expect(computeVerdicts({ rows, submissions: files }, new Map())[0][1]).toEqual({
       kind: 'differs',
-      why: 'accuracy 95.0 % instead of 80.0 %',
+      reason: 'accuracy 95.0 % instead of 80.0 %',
     })
   })
 
@@ -268,9 +268,9 @@ describe('the check', () => {
       'same',
       'differs',
     ])
-    const [[ada]] = computeVerdicts({ rows, files: [handedIn('Ada'), handedIn('Bo')] }, own)
+    const [[ada]] = computeVerdicts({ rows, submissions: [handedIn('Ada'), handedIn('Bo')] }, own)
     expect(ada, 'perhaps the teacher’s is outdated').toMatchObject({
-      why: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file',
+      reason: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file',
     })
   })
 
@@ -301,9 +301,9 @@ describe('the check', () => {
       handedIn('Bo', { lesson: other }),
       handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] }),
     ]
-    expect(groupSubmissions(files).map(({ files }) => files.map(({ student }) => student))).toEqual(
-      [['Ada', 'Cy'], ['Bo']],
-    )
-    expect(files.map((file) => countAnswers(file).answered)).toEqual([1, 1, 0])
+    expect(
+      groupSubmissions(files).map(({ submissions: files }) => files.map(({ student }) => student)),
+    ).toEqual([['Ada', 'Cy'], ['Bo']])
+    expect(files.map((file) => countAnswers(file).answeredCount)).toEqual([1, 1, 0])
   })
 })

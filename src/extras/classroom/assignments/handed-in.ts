@@ -29,8 +29,8 @@ interface Problem {
 /** The limit on the unpacked size of an archive. */
 const MAX_ARCHIVE_BYTES = 500_000_000
 /**
- * Archives may be nested: the teacher's contains that of a course system, which contains a
- * student's.
+ * Archives may be nested: the teacher's archive may contain one from a course system, which
+ * contains a student's.
  */
 const MAX_ARCHIVE_DEPTH = 2
 
@@ -80,10 +80,10 @@ export async function addSubmissionFiles(files: readonly File[]): Promise<void> 
         )
       else problems.push(entry)
     }
-  useSubmissions.setState((before) => ({
+  useSubmissions.setState((previousState) => ({
     files: [
       ...new Map(
-        [...before.files, ...submissions].map((entry) => [getSubmissionKey(entry), entry]),
+        [...previousState.files, ...submissions].map((entry) => [getSubmissionKey(entry), entry]),
       ).values(),
     ],
     problems,
@@ -115,5 +115,5 @@ async function* extractPages(file: File, depth = 0): AsyncGenerator<File | Probl
 
 const isArchive = ({ name }: Pick<File, 'name'>) => /\.zip$/i.test(name)
 
-const getSubmissionKey = ({ file, student, writtenAt }: Submission) =>
+const getSubmissionKey = ({ fileName: file, student, writtenAt }: Submission) =>
   JSON.stringify([file, student, writtenAt])

@@ -41,9 +41,12 @@ export const rowResultSchema = z.object({
   diverged: z.boolean().optional(),
   steps: countSchema,
   seconds: nonNegative,
-  /** of each worker, on average; with clients, what all of them would send to a server */
+  /**
+   * the mean of the bytes that each worker has sent; with simulated clients, what all clients would
+   * send to a server
+   */
   sentBytes: nonNegative,
-  /** at the last evaluation, as fractions */
+  /** the accuracies at the last evaluation, as fractions */
   accuracy: scoresSchema.nullable(),
   /** the test loss at the last evaluation, in nats */
   loss: z

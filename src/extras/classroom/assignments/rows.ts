@@ -29,6 +29,7 @@ export function listAssignmentRows(lesson: Lesson): readonly AssignmentRow[] {
   const cachedRows = rowCache.get(lesson)
   if (cachedRows) return cachedRows
   const rows = new Map<string, AssignmentRow>()
+  // A trial is one of the runs that a step offers. A draft is only a starting point for editing.
   for (const step of lesson.steps.keys())
     for (const { trial, config, isDraft } of findStepRuns({ lesson, step, code: null }))
       if (config && !isDraft && !rows.has(toRowKey(config)))
@@ -74,11 +75,11 @@ export const findRunForRow = (
   storedRuns: readonly ArchivedRun[],
 ): ArchivedRun | undefined =>
   storedRuns.find((run) => {
-    const { end, config, from, seats } = run
+    const { end, config, from: startingModel, seats: workers } = run
     return (
       (end === 'finished' || hasDiverged(run)) &&
-      !from &&
-      seats.every(({ lost }) => !lost) &&
+      !startingModel &&
+      workers.every(({ lost }) => !lost) &&
       toRowKey(config) === key
     )
   })

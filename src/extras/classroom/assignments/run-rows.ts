@@ -27,13 +27,13 @@ const IDLE_QUEUE: RowQueueState = { assignmentId: null, row: null }
 export const useRowQueue = create<RowQueueState>()(() => IDLE_QUEUE)
 
 /**
- * Trains a row with simulated workers in this tab. Rejects if this tab cannot train now, which is
- * in the log.
+ * Trains a row with simulated workers in this tab. Rejects if this tab cannot train now; the page's
+ * log then shows why.
  */
 export const runRow = (
   { config }: AssignmentRow,
   { start }: Pick<LabActions, 'start'>,
-): Promise<void> => start(config, true)
+): Promise<void> => start(config, /* simulated */ true)
 
 /** Ends `runMissingRows`, and the run that it has begun. */
 export function stopRows({ stop }: Pick<LabActions, 'stop'>): void {
@@ -81,8 +81,8 @@ export async function runMissingRows(
     logIgnored('run', 'running an assignment')(error)
   } finally {
     useRowQueue.setState(IDLE_QUEUE)
-    // The form would otherwise keep the last row's settings, which need not belong to the lesson's
-    // current step.
+    // Puts the first run of the lesson's current step back into the form, which would otherwise
+    // keep the last row's settings.
     const position = useLab.getState().lesson
     if (position?.lesson.id === lesson.id) chooseTrial(position, 0)
   }
@@ -97,10 +97,10 @@ export function chooseFreeRow(
   { tabs, sharedRows }: Pick<ShownRoom, 'tabs' | 'sharedRows'>,
 ): AssignmentRow | undefined {
   if (!sharedRows) return missingRows[0]
-  const freeRows = missingRows.filter(({ index }) =>
-    tabs.every(({ self, row }) => self || row !== index),
-  )
-  return freeRows[tabs.findIndex(({ self }) => self) % freeRows.length]
+  const takenIndices = tabs.filter((tab) => !tab.self).map((tab) => tab.row)
+  const freeRows = missingRows.filter(({ index }) => !takenIndices.includes(index))
+  const ownTabIndex = tabs.findIndex((tab) => tab.self)
+  return freeRows[ownTabIndex % freeRows.length]
 }
 
 /** Resolves with the phase in which the run on screen has ended, or will end. */
@@ -117,11 +117,11 @@ function waitForQueueChange(): Promise<void> {
   return new Promise((resolve) => {
     const unsubscribers = [
       useLab.subscribe(
-        ({ room, lesson }, before) =>
-          (room !== before.room || lesson !== before.lesson) && finish(),
+        ({ room, lesson }, previous) =>
+          (room !== previous.room || lesson !== previous.lesson) && finish(),
       ),
       useStoredRuns.subscribe(
-        ({ runs }, before) => runs?.length !== before.runs?.length && finish(),
+        ({ runs }, previous) => runs?.length !== previous.runs?.length && finish(),
       ),
       useRowQueue.subscribe(() => finish()),
     ]

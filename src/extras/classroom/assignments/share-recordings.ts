@@ -18,8 +18,8 @@ export function shareRecordings(
 ): (file: Uint8Array) => void {
   const decodeAndReceive = (text: string) =>
     onRecording(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
-  // The host has already read the recording when it validated the message, so that invalid files
-  // reach nobody else.
+  // The host calls `decodeAndReceive` to validate each message before passing it on, so that
+  // invalid files reach nobody else. So only the other tabs need to call it when a message arrives.
   const { send, listen } = room.channel('tabswarm:recording', recordingSchema, decodeAndReceive)
   listen((text) => void (room.isHost || decodeAndReceive(text)))
   return (file) => send(encodeBase64(file))

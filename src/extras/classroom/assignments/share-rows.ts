@@ -1,7 +1,8 @@
 /*
  * The tabs of a room can share the *rows* of an assignment, which are its runs. Each tab trains
  * rows that no other tab has, announces which one it is training, and receives the *recordings*
- * (packed metrics) of the rest. The host starts and ends this for all tabs.
+ * (packed metrics) of the rest. The host starts and ends the sharing by setting `sharedRows` in the
+ * room's state.
  */
 
 import { isActive } from '../../../app/api/base.ts'
@@ -27,7 +28,10 @@ import { findRunForRow, listAssignmentRows, toRowKey } from './rows.ts'
 import { runMissingRows, stopRows, useRowQueue } from './run-rows.ts'
 import { MAX_RECORDING_BYTES, shareRecordings } from './share-recordings.ts'
 
-/** The last recordings may arrive after the host has ended this. */
+/**
+ * The last recordings may arrive after the host has ended the sharing. They are accepted for this
+ * long.
+ */
 const LATE_RECORDING_MS = 10_000
 /** The limit on the unpacked size of a recording from another tab. */
 const MAX_UNPACKED_BYTES = 20_000_000
@@ -36,26 +40,26 @@ type Actions = Pick<LabActions, 'start' | 'stop' | 'changePlan'>
 
 /** Takes part when the room shares the rows of an assignment. */
 export function joinRowSharing({ room, coordinator }: Tab, actions: Actions): void {
-  let endedAtMs = Number.NEGATIVE_INFINITY
+  let sharingEndedAtMs = Number.NEGATIVE_INFINITY
   const send = shareRecordings(room, async (file) => {
     const acceptsRecordings =
       useLab.getState().room.sharedRows !== null ||
-      performance.now() - endedAtMs < LATE_RECORDING_MS
+      performance.now() - sharingEndedAtMs < LATE_RECORDING_MS
     return !acceptsRecordings || storeReceivedRun(file)
   })
-  useRowQueue.subscribe(({ row }, before) => {
-    if (row !== before.row)
+  useRowQueue.subscribe(({ row }, previous) => {
+    if (row !== previous.row)
       coordinator.updateAbout({ row: useLab.getState().room.sharedRows && row })
   })
-  useLab.subscribe(({ room, run }, before) => {
+  useLab.subscribe(({ room, run }, previous) => {
     const { sharedRows } = room
     if (
-      room !== before.room &&
-      JSON.stringify(sharedRows) !== JSON.stringify(before.room.sharedRows)
+      room !== previous.room &&
+      JSON.stringify(sharedRows) !== JSON.stringify(previous.room.sharedRows)
     ) {
       if (sharedRows) void trainSharedRows(sharedRows, actions)
       else {
-        endedAtMs = performance.now()
+        sharingEndedAtMs = performance.now()
         stopRows(actions)
       }
     }
@@ -64,7 +68,7 @@ export function joinRowSharing({ room, coordinator }: Tab, actions: Actions): vo
       sharedRows &&
       isTrainingRow &&
       run?.phase === 'finished' &&
-      before.run?.phase !== 'finished'
+      previous.run?.phase !== 'finished'
     )
       void sendFinishedRun(send)
   })
@@ -78,6 +82,7 @@ async function trainSharedRows(
 ): Promise<void> {
   const position = findShownPosition({ ...sharedLesson, step: 0, trial: 0 })
   const { lesson, run, screen, room, replay } = useLab.getState()
+  // The user is busy with a run, their own data, a replay that they opened, or another lesson.
   const isOccupied =
     isActive(run) ||
     isUserDataScreen(screen) ||
@@ -105,8 +110,8 @@ async function sendFinishedRun(send: (file: Uint8Array) => void): Promise<void> 
 }
 
 /**
- * Returns the metrics without the step events before each worker's last one, which says how far it
- * came and what it has sent. The table and the curves need no other.
+ * Drops all step events but each worker's last one, which says how many steps it did and what it
+ * sent. The table and the curves need no other step events.
  */
 export function keepOnlyLastSteps(metrics: MetricsStore): MetricsStore {
   const lastStepByRank = new Map(

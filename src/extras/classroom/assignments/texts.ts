@@ -24,11 +24,11 @@ export const handInTexts = {
     busy: 'A run is in progress',
     done: 'done',
     diverged: 'diverged',
-    ofAll: (done: number, total: number) =>
+    doneCount: (done: number, total: number) =>
       done === total
         ? `All ${formatRunCount(total)} are done.`
         : `${formatCount(done)} of ${formatRunCount(total)} done.`,
-    left: (seconds: number) =>
+    timeLeft: (seconds: number) =>
       seconds < 90
         ? `About ${10 * Math.ceil(seconds / 10)} seconds left.`
         : `About ${Math.ceil(seconds / 60)} minutes left.`,
@@ -37,7 +37,8 @@ export const handInTexts = {
     stop: 'Stop',
     share: (tabs: number) => `Share among ${formatCount(tabs)} tabs`,
     shareHint: 'Each tab of this room trains another row, and all tabs get all results',
-    hostShares: (host: string) => `${isolateBidi(host)}, the host, can share them among all tabs.`,
+    hostCanShare: (host: string) =>
+      `${isolateBidi(host)}, the host, can share them among all tabs.`,
     inTab: (name: string) => `in ${isolateBidi(name)}`,
   },
   /** above the names of the classes */
@@ -93,10 +94,10 @@ export const handInTexts = {
       `${formatCount(files)} ${files === 1 ? 'file' : 'files'}, of which ${formatCount(complete)} complete: with all runs and answers.`,
     student: 'Student',
     answers: 'Answers',
-    own: 'Your runs',
+    teacherRuns: 'Your runs',
     repeat: 'Repeat',
     repeatRow: (label: string) => `Repeat “${label}” in this tab`,
-    ofQuestions: (answered: number, questions: number) => `${answered} of ${questions}`,
+    answeredCount: (answered: number, questions: number) => `${answered} of ${questions}`,
     written: 'Written',
     newest: 'newest',
     edited: 'edited',
@@ -107,21 +108,21 @@ export const handInTexts = {
       own: 'Same model, accuracy and bytes as in your run',
       others: 'Same model, accuracy and bytes as in most files',
     },
-    sameMeans:
+    sameExplanation:
       '“same”: model (sha256), accuracy and bytes are those of your own run, or of most files if you have not run it. Answers are not compared.',
     findings: 'To look at',
     finding: (student: string, row: string, reason: string) => `${student}, “${row}”: ${reason}.`,
     allAnswers: 'All answers',
     noAnswer: 'no answer',
-    alone: 'Nobody else has this run. Repeat it to compare',
-    disagree: 'The files disagree. Repeat this run to see who is right',
+    noOtherRun: 'Nobody else has this run. Repeat it to compare',
+    noMajority: 'The files disagree. Repeat this run to see who is right',
     noChecksum: 'The file has no sha256 of this model',
     unknownEngine: 'It is not known what computed this run',
     otherEngine: (submitted: string, reference: string) =>
       `Computed with ${submitted}, and the other with ${reference}, which round differently`,
     accuracy: 'accuracy',
     sent: 'sent',
-    instead: (quantity: string, submitted: string, reference: string) =>
+    valueDiffers: (quantity: string, submitted: string, reference: string) =>
       `${quantity} ${submitted} instead of ${reference}`,
     otherModel: 'another model (sha256)',
     likeOthers: (count: number) =>

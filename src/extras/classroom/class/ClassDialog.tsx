@@ -47,7 +47,7 @@ export function ClassDialog({ opened, onClose }: { opened: boolean; onClose(): v
   )
 }
 
-/** The button on the start page that opens that dialog. */
+/** The button on the start page that opens `ClassDialog`. */
 export function LeadClassButton() {
   const [opened, { open, close }] = useDisclosure(false)
   return (
@@ -58,7 +58,7 @@ export function LeadClassButton() {
   )
 }
 
-/** A button for pupils, and for everybody whom somebody has told the name of a room. */
+/** A button that asks for a code: for pupils, and for anybody else who knows the name of a room. */
 export function CodeButton() {
   const [opened, { open, close }] = useDisclosure(false)
   const suggestedRoom = useLab((state) => state.suggestedRoom)

@@ -35,10 +35,10 @@ export function ClassStart() {
   const isTeacher = isOwnTabHost(room)
   return (
     <main className="class-start">
-      {isTeacher ? <ClassCode /> : <h2>{texts.wait}</h2>}
+      {isTeacher ? <ClassCode /> : <h2>{texts.waitForTeacher}</h2>}
       {isTeacher && <ActivityButtons />}
       <section aria-label={texts.tabs}>
-        <h3 role="status">{texts.here(room.tabs.length - 1)}</h3>
+        <h3 role="status">{texts.pupilCount(room.tabs.length - 1)}</h3>
         <Group component="ul" justify="center" gap={6} mt={8}>
           {room.tabs.map(({ id, name, self }) => (
             <li key={id} className={self ? 'tag you' : 'tag'} dir="auto">
@@ -48,7 +48,7 @@ export function ClassStart() {
         </Group>
       </section>
       {isTeacher ? (
-        <SubtleButton text={texts.more} onClick={showClassView} />
+        <SubtleButton text={texts.moreControls} onClick={showClassView} />
       ) : (
         <SubtleButton text={texts.lookAround} onClick={leaveStartPage} />
       )}

@@ -1,6 +1,7 @@
 /*
  * The view “Class”, with one tile for each tab of the room. The host, who is the teacher, controls
- * the class here; everybody else only watches.
+ * the school class here; everybody else only watches. In `classNames` and `maxClassCount`, a class
+ * is a label of the data set.
  */
 
 import {
@@ -90,7 +91,7 @@ function RemovedNote() {
   const actions = useActions()
   return (
     <Stack align="center" gap={12} py={60} c="var(--dim)">
-      <p>{classTexts.outside}</p>
+      <p>{classTexts.notInRoom}</p>
       <Button onClick={actions.reenterRoom}>{pageTexts.removed.comeBack}</Button>
     </Stack>
   )
@@ -122,7 +123,7 @@ function ClassHeader({ tiles, isAssigning, onAssigningChange }: Props) {
         {ownTile && (
           <p>
             {[
-              classTexts.you(ownTile.name, describeOwnRole(ownTile, tiles)),
+              classTexts.youAre(ownTile.name, describeOwnRole(ownTile, tiles)),
               describeOwnShard(ownTile, run),
             ]
               .filter(Boolean)
@@ -182,7 +183,7 @@ function describeWhoControls({ self, name }: ShownTab, locked: boolean): string 
 }
 
 function describeOwnRole(
-  { rank, coming: isJoining, busy, sitsOut }: ClassTile,
+  { rank, isJoining, busy, sitsOut }: ClassTile,
   tiles: ClassTile[],
 ): string {
   if (isJoining) return classTexts.youJoinSoon
@@ -206,6 +207,7 @@ function describeOwnShard({ shard, rank }: ClassTile, run: ShownRun | null): str
   const description = hasText
     ? classTexts.yourAuthors(mainClasses)
     : classTexts.yourShard(mainClasses, run.config.dataset)
+  // A latecomer's rank lies beyond the planned workers, so its shard overlaps with those of others.
   return rank < run.config.workers
     ? description
     : `${description} ${classTexts.overlaps(run.config.dataset)}`

@@ -22,9 +22,11 @@ interface Props {
   /** the largest number of images of one class that any worker has */
   maxClassCount: number
   classNames: string[]
-  /** set if there are many tabs: the tile has one line less, and no name of the adapter */
+  /** set if there are many tabs: the tile then omits the line with the device's name */
   isDense: boolean
-  /** called when the host chooses an action for the tab; null if this tab may not */
+  /**
+   * called when the host chooses an action for the tile's tab; null if the viewer may not manage it
+   */
   onAction: ((action: TileAction) => void) | null
 }
 
@@ -126,7 +128,9 @@ function formatResult(result: ClassTile['result'], isDense: boolean): string {
       ? chartTexts.languageModel.bits(formatBits(result.bits))
       : writingTexts.bits(formatBits(result.bits))
   if ('r2' in result) return `R² ${formatPercent(result.r2)}`
-  return isDense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
+  return isDense
+    ? formatPercent(result.accuracy)
+    : classTexts.accuracy(formatPercent(result.accuracy))
 }
 
 /** The current rank, with an arrow to the one in the next run if it differs. */

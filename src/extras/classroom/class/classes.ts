@@ -1,6 +1,7 @@
 /*
- * Opens and joins classes. A *class* is a room of tabs whose name is a short code, and whose host
- * is the teacher. The teacher locks the room, so that only their tab controls runs.
+ * Opens and joins school classes. A *class* is a room of tabs whose name is a short code, and whose
+ * host is the teacher. The teacher locks the room, so that only their tab controls runs. The *home
+ * room* is the default room of a browser's own tabs.
  */
 
 import { create } from 'zustand'
@@ -26,8 +27,8 @@ import { isHomeRoom, isRoomCode, readRoomFromFragment, repairLink } from '../../
 import { classTexts } from './texts.ts'
 
 /**
- * Opens a new room for a class, so that no forgotten tab can be its host, and only this tab can
- * change anything.
+ * Opens a class in a new room, so that no forgotten tab can be its host. `initializeClass` locks it
+ * once it is open.
  */
 export function openClass(): void {
   const code = generateRoomCode('class')
@@ -89,6 +90,8 @@ export function initializeClass({
     if (isOpeningClass) setLocked(true)
     if (isOpeningClass && DEFAULT_TAB_NAME_PATTERN.test(ownTab.name)) rename(classTexts.teacherName)
     const { run, lesson, screen, draft } = useLab.getState()
+    // `room.classes` are the image classes that are being taught, and `draft` is the settings in
+    // the form.
     const hasBegun =
       run ||
       lesson ||
@@ -102,20 +105,23 @@ export function initializeClass({
     )
       showScreen('class')
   })
-  useLab.subscribe(({ room, screen }, before) => {
+  useLab.subscribe(({ room, screen }, previous) => {
     // Without a teacher in control, there is nobody to wait for.
     if (
       screen === 'class' &&
       !room.locked &&
       room.tabs.length > 1 &&
-      room !== before.room &&
+      room !== previous.room &&
       !isOwnTabHost(room)
     )
       leaveStartPage()
   })
 }
 
-/** Whether this tab is the teacher's. A class stays one while it is unlocked. */
+/**
+ * Whether this tab is the teacher's. A room with a class code and pupils in it still counts as a
+ * class after it has been unlocked.
+ */
 export const isTeacherIn = (room: ShownRoom): boolean =>
   isOwnTabHost(room) &&
   !isHomeRoom(room.name) &&

@@ -21,14 +21,14 @@ export const classTexts = {
   larger: 'Larger',
   hideCode: 'Hide code',
   showCode: 'Show code',
-  wait: 'You are in. Your teacher will start.',
-  here: (pupils: number) => {
+  waitForTeacher: 'You are in. Your teacher will start.',
+  pupilCount: (pupils: number) => {
     if (pupils === 0) return 'Nobody has come in yet'
     return pupils === 1 ? 'One pupil is here' : `${pupils} pupils are here`
   },
   teachPictures: 'Teach pictures',
   showLesson: 'Show a lesson',
-  more: 'More: ranks, latecomers, lock',
+  moreControls: 'More: ranks, latecomers, lock',
   lookAround: 'Look around meanwhile',
   nobodyIn: (room: string) => `Nobody is in “${room}”. Check the code.`,
   noCode:
@@ -46,10 +46,10 @@ export const classTexts = {
     `${host} is the host. Only the host can lock the room, assign ranks and remove tabs. Anyone can start, pause and stop runs.`,
   host: 'You are the host. Start, Pause, Step and Stop apply to every tab.',
   hostLocked: 'You are the host, and the room is locked: only you can start, pause or stop runs.',
-  outside: 'This tab is not in a room, so there is no class to show.',
+  notInRoom: 'This tab is not in a room, so there is no class to show.',
   simulating:
     'This tab is running its own simulated workers, so it does not show what the class is training.',
-  you: (name: string, place: string) => `You are ${isolateBidi(name)}: ${place}.`,
+  youAre: (name: string, place: string) => `You are ${isolateBidi(name)}: ${place}.`,
   worker: (rank: number, workers: number) => `rank ${rank}, one of ${workers} workers`,
   onlyWorker: 'the only worker',
   youSitOut: 'you are sitting out and watching',
@@ -70,7 +70,7 @@ export const classTexts = {
   linked: 'linked',
   linking: 'connecting…',
   stepOf: (at: string, steps: number) => `${at} of ${formatCount(steps)}`,
-  right: (accuracy: string) => `${accuracy} correct`,
+  accuracy: (accuracy: string) => `${accuracy} correct`,
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,
   shard: (name: string, classes: string, dataset: unknown) =>

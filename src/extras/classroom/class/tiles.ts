@@ -42,14 +42,18 @@ export interface ClassTile {
    * rank in the run on screen, or in the next one while there is none; null for a tab that watches
    */
   rank: number | null
+  /** whether it is this tab */
   self: boolean
   host: boolean
+  /** it has left the room, or its connection has broken */
   lost: boolean
   /** getting ready to join the run under way */
-  coming: boolean
+  isJoining: boolean
+  /** the browser has put it into the background */
   hidden: boolean
   /** it runs in Node, without a browser */
   headless: boolean
+  /** it is running its own simulated workers */
   busy: boolean
   sitsOut: boolean
   /** its link to this tab; null for this tab itself, and for a lost one */
@@ -57,7 +61,7 @@ export interface ClassTile {
   status: ParticipantStatus
   /** null until the tab has reported it */
   device: Device | null
-  /** its progress as a worker of the run on screen; null if it is none */
+  /** its progress in the run on screen; null if it is not one of its workers */
   progress: { step: number; steps: number; clients: number } | null
   imagesPerSecond: number | null
   /**
@@ -85,7 +89,7 @@ export function buildClassTiles(
   const workers = participants.filter(({ rank }) => rank !== null)
   const nextRanks = new Map(listFreeTabs(room).map(({ id }, rank) => [id, rank]))
   return participants.map((participant): ClassTile => {
-    const { id, name, rank, lost, coming, tab } = participant
+    const { id, name, rank, lost, isJoining, tab } = participant
     const worker = run && rank !== null ? metrics.workers.get(rank) : undefined
     return {
       id,
@@ -93,8 +97,8 @@ export function buildClassTiles(
       rank,
       self: tab?.self ?? false,
       host: tab?.host ?? false,
-      lost: (lost && !coming) || !tab,
-      coming,
+      lost: (lost && !isJoining) || !tab,
+      isJoining,
       hidden: tab?.hidden ?? false,
       headless: tab?.headless ?? false,
       busy: tab?.busy ?? false,
@@ -153,8 +157,8 @@ function describeWaiting(
   workers: Participant[],
 ): string | null {
   if (!isActive(run) || rank === null || lost) return null
-  const other = findAwaitedNeighbor(rank, run, metrics, workers)
-  return other && pageTexts.waitingFor(other.name)
+  const awaitedWorker = findAwaitedNeighbor(rank, run, metrics, workers)
+  return awaitedWorker && pageTexts.waitingFor(awaitedWorker.name)
 }
 
 export function describeTileDevice({ name, adapter }: BackendChoice): Device {

@@ -1,6 +1,7 @@
 /*
- * The *composer*, a form in which a teacher writes a lesson without code. Each step takes its
- * settings from the run form, and the resulting link contains the whole lesson.
+ * The *composer*, a form in which a teacher writes a lesson without code. A lesson has steps, and a
+ * step has one or more runs, each of which pupils start with a button. A run takes its settings
+ * from the dashboard's run form. The resulting link contains the whole lesson.
  */
 
 import {
@@ -62,6 +63,8 @@ import { composerTexts } from './texts.ts'
 
 const texts = composerTexts
 
+const MAX_RUNS_PER_STEP = 6
+
 export function LessonComposer() {
   const isComposing = useLab((state) => state.composing)
   const composition = useComposition()
@@ -73,23 +76,22 @@ export function LessonComposer() {
     if (isComposing) heading.current?.focus()
   }, [isComposing])
   if (!isComposing) return null
-  const { title, summary, conclusion, controls, steps } = composition
-  const addStep = () =>
-    formConfig &&
-    changeComposition({
-      ...(steps.length === 0 && { simulated: useLab.getState().simulated }),
-      steps: [
-        ...steps,
-        createComposedStep({
-          title: '',
-          text: '',
-          watch: '',
-          questions: '',
-          view: useLab.getState().view,
-          runs: [{ label: '', config: formConfig }],
-        }),
-      ],
+  const { title, summary, conclusion, controls: shownControls, steps } = composition
+  const addStep = () => {
+    if (!formConfig) return
+    const { view, simulated } = useLab.getState()
+    const newStep = createComposedStep({
+      title: '',
+      text: '',
+      watch: '',
+      questions: '',
+      view,
+      runs: [{ label: '', config: formConfig }],
     })
+    // The first step decides whether the lesson's workers are simulated.
+    if (steps.length === 0) changeComposition({ simulated, steps: [newStep] })
+    else changeComposition({ steps: [...steps, newStep] })
+  }
   return (
     <section className="card lesson" aria-label={texts.title}>
       <header>
@@ -130,9 +132,9 @@ export function LessonComposer() {
       />
       <MultiSelect
         label={texts.controls}
-        placeholder={controls.length === 0 ? texts.allControls : undefined}
+        placeholder={shownControls.length === 0 ? texts.allControls : undefined}
         data={controlNames.map((value) => ({ value, label: getControlLabel(value) }))}
-        value={controls}
+        value={shownControls}
         clearable
         searchable
         onChange={(chosenControls) =>
@@ -147,7 +149,9 @@ export function LessonComposer() {
 /** Lets the teacher start from an existing lesson: the one that is open, or a built-in one. */
 function TemplateSelect() {
   const openPosition = useLab(({ lesson }) => lesson)
-  const lessons = [...(openPosition?.code ? [openPosition.lesson] : []), ...listLessons()]
+  // Only a lesson that came from a link or a file has a `code`: its encoded content.
+  const customLessons = openPosition?.code ? [openPosition.lesson] : []
+  const lessons = [...customLessons, ...listLessons()]
   const startFrom = (lesson: Lesson | undefined) => lesson && startCompositionFrom(lesson)
   return (
     <NativeSelect
@@ -164,30 +168,35 @@ function TemplateSelect() {
   )
 }
 
-const getControlLabel = (name: ControlName) =>
-  name === 'where'
-    ? runTexts.where.label
-    : getFieldLabel(name === 'algorithm' ? 'algorithm.id' : name)
+/** Returns the label of a control of the run form. `where` chooses between tabs and simulated workers. */
+function getControlLabel(name: ControlName): string {
+  if (name === 'where') return runTexts.where.label
+  return getFieldLabel(name === 'algorithm' ? 'algorithm.id' : name)
+}
 
 /** Returns the configuration in the run form, or null while it is invalid. */
 function useFormConfig() {
-  const draft = useLab((state) => state.draft)
+  const formSettings = useLab((state) => state.draft)
   const tabCount = useLab(countTabWorkers)
-  return checkRunDraft(draft, tabCount).config
+  return checkRunDraft(formSettings, tabCount).config
 }
 
 function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
-  const id = useId()
+  const headingId = useId()
   const formConfig = useFormConfig()
+  const { title, text, watch: whatToWatch, questions, runs } = step
   const updateStep = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
   const updateRun = (i: number, changes: Partial<ComposedRun>) =>
     updateStep({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
-  const { title, text, watch, questions, runs } = step
+  // The first run is described by how it differs from the defaults, the others by how they differ
+  // from the first.
+  const getReferenceConfig = (runIndex: number) =>
+    runIndex === 0 ? parseRunConfig({}) : runs[0].config
   return (
-    <Stack component="section" gap={6} aria-labelledby={id}>
+    <Stack component="section" gap={6} aria-labelledby={headingId}>
       <Divider />
       <Group component="header" justify="space-between">
-        <h3 id={id}>{texts.step(index + 1)}</h3>
+        <h3 id={headingId}>{texts.step(index + 1)}</h3>
         <StepButtons step={step} index={index} />
       </Group>
       <TextInput
@@ -205,8 +214,8 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         onChange={(event) => updateStep({ text: event.target.value })}
       />
       <TextInput
-        label={texts.watch}
-        value={watch}
+        label={texts.whatToWatch}
+        value={whatToWatch}
         maxLength={300}
         onChange={(event) => updateStep({ watch: event.target.value })}
       />
@@ -219,11 +228,11 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
         onChange={(event) => updateStep({ questions: event.target.value })}
       />
       {runs.map(({ label, config }, i) => (
-        // biome-ignore lint/suspicious/noArrayIndexKey: buttons have no other identity, and their fields no state of their own
+        // biome-ignore lint/suspicious/noArrayIndexKey: runs have no other identity, and their fields no state of their own
         <div key={i}>
           <TextInput
-            label={runs.length > 1 ? texts.button(i + 1) : texts.onlyButton}
-            description={describeDifferences(config, i === 0 ? parseRunConfig({}) : runs[0].config)}
+            label={runs.length > 1 ? texts.runLabel(i + 1) : texts.singleRunLabel}
+            description={describeDifferences(config, getReferenceConfig(i))}
             value={label}
             maxLength={60}
             onChange={(event) => updateRun(i, { label: event.target.value })}
@@ -232,28 +241,28 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
             <button
               type="button"
               className="plain"
-              aria-label={texts.ofButton(texts.toForm, i + 1)}
+              aria-label={texts.runActionLabel(texts.showInForm, i + 1)}
               onClick={() => setDraft(findMinimalDraft(config))}
             >
-              {texts.toForm}
+              {texts.showInForm}
             </button>
             <button
               type="button"
               className="plain"
-              aria-label={texts.ofButton(texts.fromForm, i + 1)}
+              aria-label={texts.runActionLabel(texts.takeFromForm, i + 1)}
               disabled={!formConfig}
               onClick={() => formConfig && updateRun(i, { config: formConfig })}
             >
-              {texts.fromForm}
+              {texts.takeFromForm}
             </button>
             {runs.length > 1 && (
               <button
                 type="button"
                 className="plain"
-                aria-label={texts.ofButton(texts.removeButton, i + 1)}
+                aria-label={texts.runActionLabel(texts.removeRun, i + 1)}
                 onClick={() => updateStep({ runs: runs.filter((_, j) => j !== i) })}
               >
-                {texts.removeButton}
+                {texts.removeRun}
               </button>
             )}
           </Group>
@@ -262,12 +271,12 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
       <Button
         size="compact-xs"
         variant="default"
-        disabled={!formConfig || runs.length >= 6}
+        disabled={!formConfig || runs.length >= MAX_RUNS_PER_STEP}
         onClick={() =>
           formConfig && updateStep({ runs: [...runs, { label: '', config: formConfig }] })
         }
       >
-        {texts.addButton}
+        {texts.addRun}
       </Button>
     </Stack>
   )
@@ -281,7 +290,7 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
       <ActionIcon
         variant="subtle"
         size="sm"
-        aria-label={texts.earlier(index + 1)}
+        aria-label={texts.moveUp(index + 1)}
         disabled={index === 0}
         onClick={() => moveStep(index, -1)}
       >
@@ -290,7 +299,7 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
       <ActionIcon
         variant="subtle"
         size="sm"
-        aria-label={texts.later(index + 1)}
+        aria-label={texts.moveDown(index + 1)}
         disabled={index === lastIndex}
         onClick={() => moveStep(index, 1)}
       >
@@ -310,7 +319,7 @@ function ShareSection({ composition }: { composition: Composition }) {
   if (!lesson)
     return (
       <div className="problem" role="status">
-        {texts.missing}
+        {texts.problemsHeading}
         <ul>
           {[...new Set(problems.map(describeComposerIssue))].map((problem) => (
             <li key={problem}>{problem}</li>
@@ -318,8 +327,8 @@ function ShareSection({ composition }: { composition: Composition }) {
         </ul>
       </div>
     )
-  const code = encodeLesson(toLessonInput(composition))
-  const position = { lesson, step: 0, code }
+  const encodedLesson = encodeLesson(toLessonInput(composition))
+  const position = { lesson, step: 0, code: encodedLesson }
   const buildLink = () =>
     writeUrl(new URL(location.href), {
       draft: {},
@@ -343,20 +352,20 @@ function ShareSection({ composition }: { composition: Composition }) {
       >
         {texts.save}
       </Button>
-      <Button variant="default" onClick={() => tryLesson(lesson, code)}>
-        {texts.try}
+      <Button variant="default" onClick={() => tryLesson(lesson, encodedLesson)}>
+        {texts.tryLesson}
       </Button>
       <Button variant="subtle" color="gray" onClick={clearComposition}>
         {texts.clear}
       </Button>
-      <p className="dim">{texts.length(buildLink().length)}</p>
+      <p className="dim">{texts.linkLength(buildLink().length)}</p>
     </Group>
   )
 }
 
-function tryLesson(lesson: Lesson, code: string): void {
+function tryLesson(lesson: Lesson, encodedLesson: string): void {
   closeComposer()
-  openLesson(lesson, code)
+  openLesson(lesson, encodedLesson)
 }
 
 function validateComposition(composition: Composition) {

@@ -20,7 +20,7 @@ const lessonLabels: Record<string, string> = {
 const stepLabels: Record<string, string> = {
   title: texts.stepTitle,
   text: texts.text,
-  watch: texts.watch,
+  watch: texts.whatToWatch,
   questions: texts.questions,
 }
 
@@ -36,14 +36,16 @@ const EMPTY_VALUE_PATTERN = /^got (""|\[\]|nothing);/
 
 /** Says what to do about a mistake in the lesson that is being written: "Step 1 needs a text." */
 export function describeComposerIssue({ field, message }: ConfigIssue): string {
-  const [key, index, stepKey, trial, trialKey] = field.split('.')
+  // The longest path is like `steps.0.trials.1.label`. A trial is one of a step's runs, with its
+  // button.
+  const [key, stepIndex, stepKey, trialIndex, trialKey] = field.split('.')
   if (EMPTY_VALUE_PATTERN.test(message)) {
-    if (index === undefined && requiredFieldNames[key])
+    if (stepIndex === undefined && requiredFieldNames[key])
       return texts.needs(texts.wholeLesson, requiredFieldNames[key])
     if (key === 'steps' && stepKey === 'trials' && trialKey === 'label')
-      return texts.needs(texts.buttonOf(Number(index) + 1, Number(trial) + 1), texts.aText)
+      return texts.needs(texts.buttonOf(Number(stepIndex) + 1, Number(trialIndex) + 1), texts.aText)
     if (key === 'steps' && requiredFieldNames[stepKey])
-      return texts.needs(texts.step(Number(index) + 1), requiredFieldNames[stepKey])
+      return texts.needs(texts.step(Number(stepIndex) + 1), requiredFieldNames[stepKey])
   }
   return `${getComposerFieldLabel(field)}: ${formatFieldAdvice(field.replace(/^.*\.config\./, ''), message)}`
 }
@@ -53,16 +55,16 @@ export function describeComposerIssue({ field, message }: ConfigIssue): string {
  * button 2".
  */
 export function getComposerFieldLabel(field: string): string {
-  const [key, index, ...subpath] = field.split('.')
-  if (index === undefined || key !== 'steps') return lessonLabels[key] ?? field
+  const [key, stepIndex, ...subpath] = field.split('.')
+  if (stepIndex === undefined || key !== 'steps') return lessonLabels[key] ?? field
   const label = getStepFieldLabel(subpath)
-  return label === null ? field : `${texts.step(Number(index) + 1)}: ${label}`
+  return label === null ? field : `${texts.step(Number(stepIndex) + 1)}: ${label}`
 }
 
 function getStepFieldLabel([key, ...subpath]: string[]): string | null {
   if (key === 'config') return subpath.length > 0 ? getFieldLabel(subpath.join('.')) : null
   if (key !== 'trials') return stepLabels[key] ?? null
-  const [trial, ...rest] = subpath
-  if (rest[0] === 'label') return texts.button(Number(trial) + 1)
+  const [trialIndex, ...rest] = subpath
+  if (rest[0] === 'label') return texts.runLabel(Number(trialIndex) + 1)
   return getStepFieldLabel(rest)
 }

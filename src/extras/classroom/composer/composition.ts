@@ -44,17 +44,15 @@ export interface ComposedStep {
   title: string
   /** an empty line ends a paragraph */
   text: string
+  /** a hint on what to watch during the step */
   watch: string
   /** the view that opens with the step */
   view: ViewName
-  /** one in each line */
+  /** the questions, one in each line */
   questions: string
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
-  /**
-   * the fields of the original lesson's step that the composer cannot edit, but preserves. The
-   * browser stores this key
-   */
+  /** Fields of the original lesson's step that the composer cannot edit, but preserves. */
   others?: Partial<
     Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'panels' | 'tabs' | 'links'>
   >
@@ -63,7 +61,7 @@ export interface ComposedStep {
 export interface Composition {
   title: string
   summary: string
-  /** of the lesson from which this one was made */
+  /** the audience of the lesson from which this one was made */
   audience?: Lesson['audience']
   /** what all runs together show; may be empty */
   conclusion: string
@@ -125,7 +123,7 @@ export const createComposedStep = (step: Omit<ComposedStep, 'key'>): ComposedSte
 
 /** Takes a lesson as the beginning of a new one. Can be undone. */
 export const startCompositionFrom = (lesson: Lesson): void =>
-  changeWithUndo(useComposition, toComposition(lesson), composerTexts.began(lesson.title))
+  changeWithUndo(useComposition, toComposition(lesson), composerTexts.templateLoaded(lesson.title))
 
 /** The reverse of `toLessonInput`. */
 export const toComposition = (lesson: Lesson): Composition => ({
@@ -154,7 +152,7 @@ export const toComposition = (lesson: Lesson): Composition => ({
       config,
       ...(trials[i]?.isDraft && { isDraft: true }),
     }))
-    const others = {
+    const preservedFields = {
       ...(step.diagram && { diagram: step.diagram }),
       ...(seen && { seen }),
       ...(axis && { axis }),
@@ -170,7 +168,7 @@ export const toComposition = (lesson: Lesson): Composition => ({
       view,
       questions: questions.join('\n'),
       runs,
-      others,
+      others: preservedFields,
     })
   }),
 })
@@ -202,11 +200,11 @@ export function moveStep(index: number, direction: -1 | 1): void {
 
 /** The oldest version of the settings whose releases can read a lesson with questions. */
 const MIN_VERSION_FOR_QUESTIONS = 4
-/** The same for a lesson's audience and the charts of its steps. */
+/** The oldest version that supports a lesson's audience and the charts of its steps. */
 const MIN_VERSION_FOR_AUDIENCE = 5
-/** The same for the view “Compare”, and for diagrams. */
+/** The oldest version that supports the view “Compare”, and diagrams. */
 const MIN_VERSION_FOR_COMPARE = 7
-/** The same for the panels of a step. */
+/** The oldest version that supports the panels of a step. */
 const MIN_VERSION_FOR_PANELS = 10
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
@@ -224,11 +222,17 @@ export function toLessonInput({
   // they can. Otherwise they ask to be updated.
   const version = Math.max(
     isAssignment ? MIN_VERSION_FOR_QUESTIONS : 0,
-    steps.some(({ others }) => others?.panels) ? MIN_VERSION_FOR_PANELS : 0,
-    steps.some(({ view, others }) => view === 'compare' || others?.diagram)
+    steps.some(({ others: preservedFields }) => preservedFields?.panels)
+      ? MIN_VERSION_FOR_PANELS
+      : 0,
+    steps.some(
+      ({ view, others: preservedFields }) => view === 'compare' || preservedFields?.diagram,
+    )
       ? MIN_VERSION_FOR_COMPARE
       : 0,
-    audience || steps.some(({ others }) => others?.charts) ? MIN_VERSION_FOR_AUDIENCE : 0,
+    audience || steps.some(({ others: preservedFields }) => preservedFields?.charts)
+      ? MIN_VERSION_FOR_AUDIENCE
+      : 0,
     ...steps.flatMap(({ runs }) => runs.map(({ config }) => findConfigVersion(config))),
   )
   return {
@@ -253,14 +257,14 @@ const pinToCpu = (step: ComposedStep): ComposedStep => ({
 })
 
 function toLessonStep(
-  { title, text, watch, view, questions, runs, others }: ComposedStep,
+  { title, text, watch, view, questions, runs, others: preservedFields }: ComposedStep,
   version: number,
 ): LessonInput['steps'][number] {
   const [firstRun] = runs
   const stepSettings = findOverrides(firstRun.config, {}, version)
   const questionList = splitAndTrim(questions, /\n/)
   return {
-    ...others,
+    ...preservedFields,
     title,
     text: splitAndTrim(text, /\n\s*\n/),
     ...(questionList.length > 0 && { questions: questionList }),

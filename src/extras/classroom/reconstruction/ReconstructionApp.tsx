@@ -17,16 +17,20 @@ const { imageShape } = shapes10.manifest
 const GRAY_IMAGE = new Uint8Array(countImageBytes(imageShape)).fill(128)
 
 export function ReconstructionApp() {
-  const [index, setIndex] = useState(1)
+  const [imageIndex, setImageIndex] = useState(1)
   const [protection, setProtection] = useState<Protection>('none')
   const [originalImage, setOriginalImage] = useState(GRAY_IMAGE)
   const { guess, isRunning, problem, start, stop } = useAttack()
   useEffect(() => {
-    void loadTestImage(index).then((bytes) => setOriginalImage(new Uint8Array(bytes)))
-  }, [index])
-  const afterStopping = (apply: () => void) => () => {
+    void loadTestImage(imageIndex).then((bytes) => setOriginalImage(new Uint8Array(bytes)))
+  }, [imageIndex])
+  const chooseProtection = (value: Protection) => {
     stop()
-    apply()
+    setProtection(value)
+  }
+  const showNextImage = () => {
+    stop()
+    setImageIndex((imageIndex) => imageIndex + 1)
   }
   return (
     <Page title={texts.title} subtitle={texts.subtitle} className="reconstruction">
@@ -36,7 +40,7 @@ export function ReconstructionApp() {
           label={texts.protection}
           options={texts.protections}
           value={protection}
-          onChange={(value) => afterStopping(() => setProtection(value))()}
+          onChange={chooseProtection}
         />
         <p>{texts.explained[protection]}</p>
         <div className="reconstruction-pictures">
@@ -54,14 +58,10 @@ export function ReconstructionApp() {
           </figure>
         </div>
         <Group gap={10}>
-          <Button size="sm" onClick={() => (isRunning ? stop() : start(index, protection))}>
+          <Button size="sm" onClick={() => (isRunning ? stop() : start(imageIndex, protection))}>
             {isRunning ? texts.stop : texts.start}
           </Button>
-          <Button
-            size="sm"
-            variant="default"
-            onClick={afterStopping(() => setIndex((index) => index + 1))}
-          >
+          <Button size="sm" variant="default" onClick={showNextImage}>
             {texts.another}
           </Button>
         </Group>
@@ -86,12 +86,12 @@ function useAttack() {
     setGuess(null)
     setProblem(null)
   }
-  const start = async (index: number, protection: Protection) => {
+  const start = async (imageIndex: number, protection: Protection) => {
     stop()
     const attackId = latestAttackId.current
     setIsRunning(true)
     try {
-      for await (const nextGuess of runInversionAttack(index, protection)) {
+      for await (const nextGuess of runInversionAttack(imageIndex, protection)) {
         if (latestAttackId.current !== attackId) return
         setGuess(nextGuess)
       }
@@ -104,7 +104,7 @@ function useAttack() {
     guess,
     isRunning,
     problem,
-    start: (index: number, protection: Protection) => void start(index, protection),
+    start: (imageIndex: number, protection: Protection) => void start(imageIndex, protection),
     stop,
   }
 }

@@ -147,6 +147,7 @@ class Adam {
     const meanCorrection = 1 - this.beta1Power
     const squareCorrection = 1 - this.beta2Power
     for (let i = 0; i < x.length; i++) {
+      // 0.1 and 0.001 are 1 - β₁ and 1 - β₂.
       this.mean[i] += 0.1 * (pixelGradient[i] - this.mean[i])
       this.meanSquare[i] += 0.001 * (pixelGradient[i] * pixelGradient[i] - this.meanSquare[i])
       x[i] -=

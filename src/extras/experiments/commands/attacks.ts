@@ -70,8 +70,8 @@ interface AttackTable {
   /** the settings that all runs share */
   config: StoredConfig
   /**
-   * the version whose defaults the algorithms have; 1 if this is missing, as in tables from
-   * releases up to 2026-12-21
+   * The version of the algorithms' default settings. It is missing in tables from releases up to
+   * 2026-12-21, which have version 1.
    */
   defaults?: number
   cells: AttackedRun[]
@@ -79,8 +79,8 @@ interface AttackTable {
 
 const SCHEMA = 'tabswarm/attacks/1'
 /**
- * Settings of all runs, as in the first release, whose tables are continued: a run takes seconds,
- * but still learns something.
+ * The settings of all runs: a run takes seconds, but still learns something. They must not change,
+ * because a table on disk is continued only if its settings are the same.
  */
 const sharedSettings = {
   model: 'cnn',
@@ -192,9 +192,10 @@ export function attacksCommand(): Command {
       `the table is in ${flags.out}${signal.aborted ? '; the same command goes on from there' : ''}`,
     )
     if (signal.aborted) process.exitCode = 130
-    process.stdout.write(
-      `${formatTable(plannedCells.flatMap((cell) => table.cells.find((finishedCell) => isSameCell(finishedCell, cell)) ?? []))}\n`,
+    const finishedCells = plannedCells.flatMap(
+      (cell) => table.cells.find((finishedCell) => isSameCell(finishedCell, cell)) ?? [],
     )
+    process.stdout.write(`${formatTable(finishedCells)}\n`)
   })
 }
 
@@ -202,24 +203,31 @@ type PlannedCell = Omit<AttackedRun, 'accuracy'>
 
 function listCells({ algorithms, attacks, defences, attackers }: Flags): PlannedCell[] {
   const counts = Array.from({ length: attackers }, (_, i) => i + 1)
-  const attacked = attacks.flatMap((attack) => counts.map((attackers) => ({ attack, attackers })))
+  const attackVariants = attacks.flatMap((attack) =>
+    counts.map((attackers) => ({ attack, attackers })),
+  )
   return algorithms.flatMap((algorithm) =>
-    [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((attackSettings) =>
+    [{ attack: 'none', attackers: 0 }, ...attackVariants].flatMap((attackSettings) =>
       defences.map((defence) => ({ algorithm, defence, ...attackSettings }) as PlannedCell),
     ),
   )
 }
 
-/** @throws ConfigError where the algorithm has no such defense, or too many attack */
+/**
+ * @throws ConfigError if the algorithm does not support the defense, or if there are too many
+ * attackers
+ */
 function resolveCellConfig(
   config: RunConfig,
   { algorithm, defence, attack, attackers }: PlannedCell,
-  defaults: number,
+  defaultsVersion: number,
 ): RunConfig {
+  // `defendAgainst` and `trainerVersion` are left out, so that they are resolved anew for each
+  // cell.
   const { defendAgainst, trainerVersion, ...shared } = config
   return resolveConfig(
     { ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) },
-    { version: defaults },
+    { version: defaultsVersion },
   ).config
 }
 

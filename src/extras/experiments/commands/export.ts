@@ -60,6 +60,7 @@ export function exportCommand(): Command {
     .option('--owners <file>', 'the same for its table of owners')
     .action(async (file: string, { partition, dataset, owners, ...formats }: ExportFlags) => {
       const { onnx, html, half, peft, torch, tensorboard } = formats
+      // --partition excludes all other formats, and --dataset and --owners make sense only with it.
       const [conflictingFlag] = Object.keys(
         partition ? formats : filterValues({ dataset, owners }, (_, value) => value),
       )
@@ -92,24 +93,25 @@ export function exportCommand(): Command {
               'got no file to write; name one with --onnx, --html, --half, --peft, --torch, --tensorboard or --partition',
           },
         ])
-      const trained = await readTrainedModelFile(file)
-      if (onnx) await writeOutput('--onnx', onnx, writeOnnx(trained))
+      const trainedModel = await readTrainedModelFile(file)
+      if (onnx) await writeOutput('--onnx', onnx, writeOnnx(trainedModel))
       if (html) {
         await ensurePrerequisites({ build: true })
-        const packedBackbone = usesBackbone(trained) ? await loadBackbone() : undefined
+        const packedBackbone = usesBackbone(trainedModel) ? await loadBackbone() : undefined
         await writeOutput(
           '--html',
           html,
           writeClassifierPage(
             await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'),
-            trained,
+            trainedModel,
             packedBackbone,
           ),
         )
       }
-      if (half) await writeOutput('--half', half, writeSafetensors(trained, true))
-      if (peft) await writeFolder('--peft', peft, createPeftFiles(trained))
-      if (torch) await writeFolder('--torch', torch, createTorchFiles(trained))
+      const asFloat16 = true
+      if (half) await writeOutput('--half', half, writeSafetensors(trainedModel, asFloat16))
+      if (peft) await writeFolder('--peft', peft, createPeftFiles(trainedModel))
+      if (torch) await writeFolder('--torch', torch, createTorchFiles(trainedModel))
     })
 }
 

@@ -1,6 +1,8 @@
 /*
  * `lab paper`: tests the claims of papers, and repeats well-known benchmarks. Each claim
- * (paper/claim.ts) defines sweeps at up to three scales, and the comparisons that decide it.
+ * (paper/claim.ts) defines sweeps at up to three scales (sizes of the experiment), and the
+ * comparisons that decide it. A row of a sweep is one combination of settings, which is run with
+ * several seeds.
  */
 
 import path from 'node:path'
@@ -48,6 +50,7 @@ interface PaperFlags extends MachineFlags {
   seeds?: number
   mostSeeds?: number
   out: string
+  /** a folder with summaries of finished runs, which are not computed again */
   known?: string
   only?: RowFilter
   queue?: string
@@ -108,7 +111,7 @@ export function paperCommand(): Command {
     .option('--dry-run', 'list the runs, estimate the time, and stop')
   return addMachineFlags(command).action(
     async (name: string | undefined, parsedFlags: PaperFlags) => {
-      const { threads, dryRun, only = [] } = parsedFlags
+      const { threads, dryRun, only: rowFilter = [] } = parsedFlags
       if (!name) return printClaims(threads)
       const namedClaims = claims.filter((claim) => claim.name === name)
       const isScaleGiven = command.getOptionValueSource('scale') !== 'default'
@@ -127,25 +130,27 @@ export function paperCommand(): Command {
             `error: --scale: got "${scale}"; allowed for ${name}: ${listClaimScales(claim).join(', ')}`,
           )
       for (const claim of selectedClaims) {
-        const issue = findFilterProblem(only, planClaim(claim, scale, 1).rows)
+        const issue = findFilterProblem(rowFilter, planClaim(claim, scale, 1).rows)
         if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
       }
       if (!dryRun) return testClaims(selectedClaims, flags)
       for (const claim of selectedClaims) {
-        const { first } = countSeeds(claim, flags)
-        const countRowSeeds = (settings: Settings) => (matchesFilter(settings, only) ? first : 0)
+        const seedCount = countSeeds(claim, flags).initialCount
+        const countRowSeeds = (settings: Settings) =>
+          matchesFilter(settings, rowFilter) ? seedCount : 0
         process.stdout.write(
-          await describeDryRun(planClaim(claim, scale, first, countRowSeeds), threads),
+          await describeDryRun(planClaim(claim, scale, seedCount, countRowSeeds), threads),
         )
       }
     },
   )
 }
 
+/** Returns how many seeds each row starts with, and how many an undecided comparison may get. */
 function countSeeds(claim: Claim, { scale, seeds, mostSeeds }: PaperFlags) {
   const defaults = getDefaultSeedCounts(claim, scale)
-  const first = seeds ?? Math.min(defaults.first, mostSeeds ?? Number.POSITIVE_INFINITY)
-  return { first, most: Math.max(first, mostSeeds ?? seeds ?? defaults.most) }
+  const initialCount = seeds ?? Math.min(defaults.first, mostSeeds ?? Number.POSITIVE_INFINITY)
+  return { initialCount, maxCount: Math.max(initialCount, mostSeeds ?? seeds ?? defaults.most) }
 }
 
 /** Prints all claims, and how long it takes to test each on this machine. */
@@ -179,16 +184,18 @@ async function testClaims(selectedClaims: readonly Claim[], flags: PaperFlags): 
  * results as text.
  */
 async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
-  const { out, scale, known: knownFolder, only = [] } = flags
-  const { first, most } = countSeeds(claim, flags)
-  const seeds = new SeedCounts(first, most)
+  const { out, scale, known: knownFolder, only: rowFilter = [] } = flags
+  const { initialCount, maxCount } = countSeeds(claim, flags)
+  const seeds = new SeedCounts(initialCount, maxCount)
   const knownFlag = knownFolder ? ` --known ${quoteShellWord(knownFolder)}` : ''
   const onlyFlag =
-    only.length > 0 ? ` --only ${quoteShellWord(only.map((part) => part.join('=')).join(','))}` : ''
-  const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
+    rowFilter.length > 0
+      ? ` --only ${quoteShellWord(rowFilter.map((part) => part.join('=')).join(','))}`
+      : ''
+  const resumeCommand = `${terminalCommand} paper ${claim.name} --scale ${scale} --seeds ${initialCount} --max-seeds ${maxCount} --out ${quoteShellWord(out)}${knownFlag}${onlyFlag}`
   for (;;) {
     const knownRuns = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
-    const plan = planSelectedRuns(claim, scale, { seeds, only, known: knownRuns })
+    const plan = planSelectedRuns(claim, scale, { seeds, only: rowFilter, known: knownRuns })
     const summary = await runSweep({
       ...flags,
       plan,
@@ -198,14 +205,17 @@ async function testClaim(claim: Claim, flags: PaperFlags, signal: AbortSignal): 
       signal,
     })
     if (knownFolder) await writeKnownSummary(knownFolder, summary)
-    const { compared, speedups, verdict } = evaluateClaim(claim, summary)
-    if (!signal.aborted && seeds.addSeeds(compared, summary.table)) continue
+    const { comparisonResults, speedups, verdict } = evaluateClaim(claim, summary)
+    if (!signal.aborted && seeds.addSeeds(comparisonResults, summary.table)) continue
     const details = claim.benchmark
       ? [...listBenchmarkRows(claim, summary).map(formatBenchmarkLine), claim.benchmark.differences]
       : [
           ...speedups.map(describeSpeedup),
-          ...compared.map((comparison) => describeComparison(comparison, claim)),
+          ...comparisonResults.map((comparison) => describeComparison(comparison, claim)),
         ]
-    return `${formatSweepTable(summary.table)}\n\n${claim.statement} (${claim.paper})${claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
+    const verdictText = claim.benchmark ? '' : `: ${formatVerdict(verdict, claim)}`
+    const heading = `${claim.statement} (${claim.paper})${verdictText}`
+    const detailLines = details.map((line) => `  ${line}\n`).join('')
+    return `${formatSweepTable(summary.table)}\n\n${heading}\n${detailLines}\n`
   }
 }

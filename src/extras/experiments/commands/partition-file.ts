@@ -40,31 +40,34 @@ const createFieldError = (field: string, message: string) => new ConfigError([{ 
 
 /**
  * Returns the indices of each worker's examples as JSON.
- * @param run the run's folder
+ * @param runFolder the run's folder
  * @throws ConfigError, LabError
  */
-export async function exportPartitionJson(run: string, dataFlags: DataFlags): Promise<string> {
-  const file = path.join(run, 'config.json')
-  const stored = await readTextFile(file, MAX_CONFIG_BYTES)
+export async function exportPartitionJson(
+  runFolder: string,
+  dataFlags: DataFlags,
+): Promise<string> {
+  const configPath = path.join(runFolder, 'config.json')
+  const storedConfig = await readTextFile(configPath, MAX_CONFIG_BYTES)
     .then(parseJsonText)
     .catch((error: unknown) => {
       throw error instanceof TextError
         ? createFieldError(
             'lab export',
-            `got ${quoteValue(run)}, whose config.json ${error.message}; allowed with --partition: the folder of a run`,
+            `got ${quoteValue(runFolder)}, whose config.json ${error.message}; allowed with --partition: the folder of a run`,
           )
         : error
     })
-  const config = readPastConfig(stored)
+  const config = readPastConfig(storedConfig)
   const shards = findUserData(config)
-    ? await listOwnImageShards(config, file, dataFlags)
-    : await listDatasetShards(config, run, dataFlags)
+    ? await listOwnImageShards(config, configPath, dataFlags)
+    : await listDatasetShards(config, runFolder, dataFlags)
   return `{\n${shards.map((indices, rank) => `  "${rank}": ${JSON.stringify(indices)}`).join(',\n')}\n}\n`
 }
 
 async function listDatasetShards(
   config: RunConfig,
-  run: string,
+  runFolder: string,
   dataFlags: DataFlags,
 ): Promise<number[][]> {
   refuseOwnersFlag(dataFlags)
@@ -80,7 +83,7 @@ async function listDatasetShards(
       : await ensureDataset(config.dataset, {
           onProgress: ({ stage, fraction }) => progress.update(stage, fraction),
         })
-  for (const warning of await listOrderWarnings(dataset, run))
+  for (const warning of await listOrderWarnings(dataset, runFolder))
     process.stderr.write(`warning: ${warning}\n`)
   return listPartitionRecords(dataset, await getRunPartition(dataset, config))
 }
@@ -89,10 +92,10 @@ async function listDatasetShards(
  * Warns if the local copy of a data set, to which the indices refer, has another order than the
  * official one or the run's.
  */
-export async function listOrderWarnings(dataset: Dataset, run: string): Promise<string[]> {
+export async function listOrderWarnings(dataset: Dataset, runFolder: string): Promise<string[]> {
   const { name, title } = dataset.manifest
   const { orderChecksum } = await identifyDatasetCopy(dataset)
-  const summary = await readRunSummary(run).catch(logIgnored('storage', 'reading a summary'))
+  const summary = await readRunSummary(runFolder).catch(logIgnored('storage', 'reading a summary'))
   const runChecksum = summary?.datasetCopy?.orderChecksum ?? orderChecksum
   const warnings = [
     describeUnofficialOrder(name, orderChecksum),
@@ -104,7 +107,7 @@ export async function listOrderWarnings(dataset: Dataset, run: string): Promise<
 
 async function listOwnImageShards(
   config: RunConfig,
-  file: string,
+  configPath: string,
   dataFlags: DataFlags,
 ): Promise<number[][]> {
   if (config.dataset !== 'own')
@@ -112,7 +115,7 @@ async function listOwnImageShards(
       '--partition',
       `got a run on own ${getDataNouns(config.dataset).data}; allowed: runs on a data set or on own images`,
     )
-  const files = await openFolderDataset({ ...dataFlags, config: file })
+  const files = await openFolderDataset({ ...dataFlags, config: configPath })
   if (!files)
     throw createFieldError(
       '--dataset',
@@ -123,9 +126,9 @@ async function listOwnImageShards(
     await files.source.load({ ...config, startFrom: 'scratch' }),
     config,
   )
-  const model = path.join(path.dirname(file), MODEL_FILE)
-  const runFingerprint = existsSync(model)
-    ? (await readTrainedModelFile(model)).provenance?.fingerprint
+  const modelPath = path.join(path.dirname(configPath), MODEL_FILE)
+  const runFingerprint = existsSync(modelPath)
+    ? (await readTrainedModelFile(modelPath)).provenance?.fingerprint
     : undefined
   if (runFingerprint === undefined)
     process.stderr.write('The run has left no record of its images, so these must be the same.\n')

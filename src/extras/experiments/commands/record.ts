@@ -37,7 +37,10 @@ interface Flags {
   markdown?: boolean
 }
 
-/** The exit code 1 is taken: every command uses it for input that cannot be read or run. */
+/**
+ * The exit code for each outcome of a check. A record is "reproduced" if accuracy and bytes match,
+ * but the hash cannot. Code 1 is taken: every command uses it for input that cannot be read or run.
+ */
 const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
 
 export function recordCommand(extras: Extras): Command {

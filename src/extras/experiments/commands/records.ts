@@ -23,7 +23,7 @@ import {
   TASK,
 } from '../leaderboard/tables.ts'
 
-/** A record has two kilobytes, and a few more with a typed rule. */
+/** A record has two kilobytes, and a few more if it contains a user's own update rule. */
 const MAX_BYTES = 1_000_000
 
 /** @throws ResultsError that names the file, and what is wrong with it */
@@ -68,7 +68,7 @@ async function readEntries(folder: string): Promise<Entry[]> {
  * Escapes Markdown, since names come from strangers and must not become links, markup or columns.
  */
 const escapeMarkdown = (text: string) =>
-  text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+  text.replace(/[\\`*_[\]<>|&]/g, (character) => `&#${character.charCodeAt(0)};`)
 
 function formatEntryCells({ name, by, config: { algorithm, model }, result }: Entry): string[] {
   const method =
@@ -91,11 +91,14 @@ function formatEntryCells({ name, by, config: { algorithm, model }, result }: En
 export async function formatLeaderboard(folder: string): Promise<string> {
   const entries = await readEntries(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${getFieldFlag({ path })} ${value}`)
-  const rankings = rankingTables.map(({ least, admits = () => true }) =>
+  // Each ranking sorts its eligible entries by one cost, such as bytes, with the lowest first.
+  const rankings = rankingTables.map(({ cost, isEligible = () => true }) =>
     entries
-      .filter(({ config }) => admits(config))
-      .sort((a, b) => a.result[least] - b.result[least]),
+      .filter(({ config }) => isEligible(config))
+      .sort((a, b) => a.result[cost] - b.result[cost]),
   )
+  // Every entry is eligible for the first ranking. A place is empty where a ranking lacks the
+  // entry.
   const rows = rankings[0].map((entry) => [
     ...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')),
     ...formatEntryCells(entry),

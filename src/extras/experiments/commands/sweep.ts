@@ -44,6 +44,7 @@ interface SweepFlags extends MachineFlags {
 interface WorkFlags extends MachineFlags {
   queue: string
   scratch?: string
+  /** the minutes without work after which the command quits */
   idle: number
 }
 
@@ -212,7 +213,7 @@ function workCommand(): Command {
       const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: false })
       process.stderr.write(`ready for runs, on ${threads} threads\n`)
       let lastBusyMs = performance.now()
-      const isOver = () => performance.now() - lastBusyMs >= 60_000 * idle
+      const isIdleTooLong = () => performance.now() - lastBusyMs >= 60_000 * idle
       const onBusy = () => {
         lastBusyMs = performance.now()
       }
@@ -230,7 +231,7 @@ function workCommand(): Command {
           artifacts,
           folder: scratch,
           signal,
-          isOver,
+          shouldStopWhenIdle: isIdleTooLong,
           onBusy,
           onTake,
           onRestart,

@@ -24,17 +24,16 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
   )
   for (const [i, { file }] of runs.entries()) {
     // This also checks the whole file before anything is written.
-    let seconds = 0
+    let durationSeconds = 0
     for await (const event of readMetricEvents(file, 'lab export'))
-      if (event.type === 'step') seconds = event.seconds
+      if (event.type === 'step') durationSeconds = event.seconds
     try {
       await mkdir(folders[i], { recursive: true })
+      // The file was last written when the run ended.
+      const startTimeSeconds = (await stat(file)).mtimeMs / 1_000 - durationSeconds
       await writeFileAtomically(
         path.join(folders[i], TENSORBOARD_EVENT_FILE),
-        generateTensorboardRecords(
-          readMetricEvents(file, 'lab export'),
-          (await stat(file)).mtimeMs / 1_000 - seconds,
-        ),
+        generateTensorboardRecords(readMetricEvents(file, 'lab export'), startTimeSeconds),
       )
     } catch (error) {
       throw new ResultsError(
@@ -47,13 +46,13 @@ export async function writeTensorBoard(source: string, out: string): Promise<voi
 }
 
 async function listMetricFiles(source: string): Promise<{ name: string; file: string }[]> {
-  const [summary, folder] = ['summary.json', 'runs'].map((name) => path.join(source, name))
-  if (!existsSync(summary) || !existsSync(folder)) {
+  const [summaryPath, runsFolder] = ['summary.json', 'runs'].map((name) => path.join(source, name))
+  if (!existsSync(summaryPath) || !existsSync(runsFolder)) {
     const file = await findMetricsFile(source)
     const { dir, name } = path.parse(path.resolve(file))
     return [{ name: name === 'metrics' ? path.basename(dir) : name, file }]
   }
-  const runs = readSweepSummary(await readFile(summary, 'utf8')).runs.filter(
+  const runs = readSweepSummary(await readFile(summaryPath, 'utf8')).runs.filter(
     ({ status }) => status === 'finished',
   )
   if (runs.length === 0)
@@ -65,6 +64,6 @@ async function listMetricFiles(source: string): Promise<{ name: string; file: st
     ])
   return runs.map(({ key, purpose, settings }) => ({
     name: `${purpose === 'trial' ? 'trial ' : ''}${nameMethod(settings)}`,
-    file: path.join(folder, path.basename(key), 'metrics.jsonl'),
+    file: path.join(runsFolder, path.basename(key), 'metrics.jsonl'),
   }))
 }

@@ -56,6 +56,8 @@ const LINE_WIDTH = 1.1
 const GRID_COLOR = '#dddddd'
 const AXIS_COLOR = '#000000'
 const MARKER_RADIUS = 2.1
+/** A narrower figure has fewer ticks, and is taller for its width. */
+const MIN_WIDE_FIGURE_WIDTH = 300
 /** The most markers along a line. */
 const MAX_MARKERS = 7
 
@@ -84,15 +86,18 @@ const dashes: readonly (readonly number[] | undefined)[] = [
   [1, 2],
 ]
 
-const polygon = (corners: number, rotation = 0): Point[] =>
+const buildRegularPolygon = (corners: number, rotation = 0): Point[] =>
   Array.from({ length: corners }, (_, i) => {
     const angle = ((i + rotation) * 2 * Math.PI) / corners
     return [Math.sin(angle), -Math.cos(angle)]
   })
 /** Outlines of the marks: circle, square, triangle, diamond, then the same in white. */
-const markerOutlines = [polygon(20), polygon(4, 0.5), polygon(3), polygon(4)].map((outline, i) =>
-  outline.map(([x, y]): Point => [x * [1, 1.2, 1.3, 1.3][i], y * [1, 1.2, 1.3, 1.3][i]]),
-)
+const markerOutlines = [
+  { outline: buildRegularPolygon(20), scale: 1 },
+  { outline: buildRegularPolygon(4, 0.5), scale: 1.2 },
+  { outline: buildRegularPolygon(3), scale: 1.3 },
+  { outline: buildRegularPolygon(4), scale: 1.3 },
+].map(({ outline, scale }) => outline.map(([x, y]): Point => [x * scale, y * scale]))
 
 /** Returns the style of the line with this index. */
 export function getFigureLineStyle(line: number) {
@@ -111,9 +116,10 @@ export function getFigureLineStyle(line: number) {
 /** Draws a figure. @param width in points, such as one of `figureWidths` */
 export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawing {
   const points = lines.flatMap((line) => line.points)
+  const isNarrow = width < MIN_WIDE_FIGURE_WIDTH
   const xAxis = buildAxis(
     points.map((point) => point.x),
-    { log: x.log ?? false, count: width < 300 ? 4 : 8, isTight: true },
+    { log: x.log ?? false, count: isNarrow ? 4 : 8, isTight: true },
   )
   const yAxis = buildAxis(
     points.flatMap((point) => [point.low ?? point.y, point.y, point.high ?? point.y]),
@@ -127,14 +133,14 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   const right =
     width - Math.max(4, measureText(formatTick(xAxis.ticks.at(-1) ?? 0), SMALL_FONT_SIZE) / 2)
   const top = legend.height + 4
-  const bottom = top + Math.round(width < 300 ? 0.56 * width : 0.36 * width)
-  const toPosition = (at: { x: number }, value: number): Point => [
-    left + xAxis.at(at.x) * (right - left),
-    bottom - yAxis.at(value) * (bottom - top),
+  const bottom = top + Math.round(isNarrow ? 0.56 * width : 0.36 * width)
+  const toPosition = (point: { x: number }, value: number): Point => [
+    left + xAxis.toFraction(point.x) * (right - left),
+    bottom - yAxis.toFraction(value) * (bottom - top),
   ]
 
   const grid = yAxis.ticks.flatMap((tick) => {
-    const height = bottom - yAxis.at(tick) * (bottom - top)
+    const height = bottom - yAxis.toFraction(tick) * (bottom - top)
     return [
       createLine(GRID_COLOR, 0.5, [left, height], [right, height]),
       createText(
@@ -146,7 +152,7 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     ]
   })
   const xTicks = xAxis.ticks.flatMap((tick) => {
-    const tickX = left + xAxis.at(tick) * (right - left)
+    const tickX = left + xAxis.toFraction(tick) * (right - left)
     return [
       createLine(AXIS_COLOR, 0.6, [tickX, bottom], [tickX, bottom + 2.5]),
       createText(formatTick(tick), [tickX, bottom + 4 + SMALL_FONT_SIZE], SMALL_FONT_SIZE),
@@ -176,11 +182,11 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   const curves = lines.flatMap(({ points }, i): Shape[] => {
     const { color, dash, markAt } = getFigureLineStyle(i)
     const positions = points.map((point) => toPosition(point, point.y))
-    const texts = points.flatMap(({ label }, at) =>
+    const texts = points.flatMap(({ label }, index) =>
       label
         ? createText(
             label,
-            [positions[at][0], positions[at][1] + 5 + SMALL_FONT_SIZE],
+            [positions[index][0], positions[index][1] + 5 + SMALL_FONT_SIZE],
             SMALL_FONT_SIZE,
           )
         : [],
@@ -188,7 +194,7 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     // The markers of each line are shifted, because those of overlapping curves would cover each
     // other.
     const markerStride = Math.ceil(points.length / MAX_MARKERS)
-    const markerPositions = positions.filter((_, at) => (at + i) % markerStride === 0)
+    const markerPositions = positions.filter((_, index) => (index + i) % markerStride === 0)
     return [
       ...(positions.length > 1
         ? [{ kind: 'line', points: positions, color, width: LINE_WIDTH, dash } as const]
@@ -206,7 +212,7 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
 }
 
 /**
- * Builds an axis for these values. `at` maps a value to its position, from 0 to 1.
+ * Builds an axis for these values. `toFraction` maps a value to its position, from 0 to 1.
  * @param options with `isTight`, the axis ends at the largest value
  */
 function buildAxis(
@@ -221,7 +227,8 @@ function buildAxis(
   const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
   return {
     ticks: ticks.filter((tick) => tick <= high),
-    at: (value: number) => toAxisFraction([low, high], log, Math.min(high, Math.max(low, value))),
+    toFraction: (value: number) =>
+      toAxisFraction([low, high], log, Math.min(high, Math.max(low, value))),
   }
 }
 
@@ -258,31 +265,31 @@ function layOutLegend(
   let x = 0
   let y = rowHeight - 3
   const shapes = lines.flatMap(({ name }, i): Shape[] => {
-    const texts = wrapText(name, width - LEGEND_SAMPLE_WIDTH - LEGEND_GAP)
-    const space =
-      texts.length > 1
+    const nameRows = wrapText(name, width - LEGEND_SAMPLE_WIDTH - LEGEND_GAP)
+    const entryWidth =
+      nameRows.length > 1
         ? width
         : LEGEND_SAMPLE_WIDTH + 4 + FONT_WIDTH_MARGIN * measureText(name, FONT_SIZE)
-    if (x > 0 && x + space > width) {
+    if (x > 0 && x + entryWidth > width) {
       x = 0
       y += rowHeight
     }
-    const [from, top] = [x, y]
-    x += space + LEGEND_GAP
-    y += (texts.length - 1) * rowHeight
+    const [left, top] = [x, y]
+    x += entryWidth + LEGEND_GAP
+    y += (nameRows.length - 1) * rowHeight
     const { color, dash, markAt } = getFigureLineStyle(i)
     const middle = top - 0.33 * FONT_SIZE
     const sample = {
-      ...createLine(color, LINE_WIDTH, [from, middle], [from + LEGEND_SAMPLE_WIDTH, middle]),
+      ...createLine(color, LINE_WIDTH, [left, middle], [left + LEGEND_SAMPLE_WIDTH, middle]),
       dash,
     }
     return [
       sample,
-      markAt([from + LEGEND_SAMPLE_WIDTH / 2, middle]),
-      ...texts.map((text, at) =>
+      markAt([left + LEGEND_SAMPLE_WIDTH / 2, middle]),
+      ...nameRows.map((text, index) =>
         createText(
           text,
-          [from + LEGEND_SAMPLE_WIDTH + 4, top + at * rowHeight],
+          [left + LEGEND_SAMPLE_WIDTH + 4, top + index * rowHeight],
           FONT_SIZE,
           'start',
         ),
@@ -296,8 +303,8 @@ function layOutLegend(
  * Wraps a name into rows. It is never shortened, because its end may be all that distinguishes it
  * from another one.
  */
-function wrapText(name: string, space: number): string[] {
-  const fits = (text: string) => FONT_WIDTH_MARGIN * measureText(text, FONT_SIZE) <= space
+function wrapText(name: string, maxWidth: number): string[] {
+  const fits = (text: string) => FONT_WIDTH_MARGIN * measureText(text, FONT_SIZE) <= maxWidth
   const rows = ['']
   for (const piece of name.split(/(?<= )/).flatMap((word) => (fits(word) ? [word] : [...word]))) {
     if (fits((rows[rows.length - 1] + piece).trimEnd())) rows[rows.length - 1] += piece

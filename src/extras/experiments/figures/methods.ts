@@ -33,7 +33,7 @@ export interface Method<
   config: RunConfig | null
   /** Its runs, one for each seed. */
   runs: readonly Run[]
-  /** their bytes are those of one worker, not of all */
+  /** whether the runs count the bytes that one worker sent, instead of those of all workers */
   isPerWorker?: boolean
 }
 
@@ -118,7 +118,7 @@ export function listSweepMethods({
   })
 }
 
-/** The settings of a row's first run; null if the file does not have them. */
+/** Returns the settings of a row's first run; null if the sweep's summary does not have them. */
 export function readRowConfig({ config }: SweepSummary['table'][number]): RunConfig | null {
   try {
     return config ? readPastConfig(config) : null
@@ -133,7 +133,8 @@ const RULE_PATH = 'algorithm.rule'
 /**
  * Names a method by the settings in which it differs from the others: `GT-DSUM, alpha 0.1, 4 local
  * steps`.
- * @param rules the typed rules of all methods; a rule is named by what distinguishes it from these
+ * @param rules the update rules that the user has typed for any of the methods; a rule is named by
+ * what distinguishes it from these
  */
 export const nameMethod = (settings: Settings, rules: readonly string[] = []): string =>
   Object.entries(settings)
@@ -156,14 +157,14 @@ export const nameMethod = (settings: Settings, rules: readonly string[] = []): s
 
 /** What the horizontal axis of a figure may count. */
 export const figureAxes = {
-  steps: { label: 'Steps', of: ({ step }: SeedsPoint) => step },
-  epochs: { label: 'Epochs', of: ({ epoch }: SeedsPoint) => epoch },
+  steps: { label: 'Steps', getValue: ({ step }: SeedsPoint) => step },
+  epochs: { label: 'Epochs', getValue: ({ epoch }: SeedsPoint) => epoch },
   megabytes: {
     label: 'MB sent by all workers',
     log: true,
-    of: ({ sentBytes }: SeedsPoint) => sentBytes / 1e6,
+    getValue: ({ sentBytes }: SeedsPoint) => sentBytes / 1e6,
   },
-  seconds: { label: 'Seconds', of: ({ seconds }: SeedsPoint) => seconds },
+  seconds: { label: 'Seconds', getValue: ({ seconds }: SeedsPoint) => seconds },
 }
 export type FigureAxisName = keyof typeof figureAxes
 /** The labels of the axes for runs with simulated clients. */
@@ -194,7 +195,7 @@ export interface MethodFigure {
 }
 
 export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisName): MethodFigure {
-  const { of, ...axisOptions } = figureAxes[axis]
+  const { getValue: getX, ...axisOptions } = figureAxes[axis]
   const x = { ...axisOptions, label: getAxisLabel(axis, methods) }
   const configs = methods.flatMap(({ config }) => config ?? [])
   const dataset = findCommonValue(configs.map((config) => getDatasetTitle(config.dataset)))
@@ -207,9 +208,9 @@ export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisNa
     name,
     points: averageOverSeeds(runs, getResult)
       // A logarithmic axis cannot show 0, and a model that has diverged has no result.
-      .filter((point) => Number.isFinite(point.mean) && (!('log' in x) || of(point) > 0))
+      .filter((point) => Number.isFinite(point.mean) && (!('log' in x) || getX(point) > 0))
       .map((point) => ({
-        x: of(point),
+        x: getX(point),
         y: point.mean,
         ...(runs.length > 1 && {
           low: Math.max(0, point.mean - point.deviation),
@@ -229,9 +230,10 @@ export function buildMethodFigure(methods: readonly Method[], axis: FigureAxisNa
 
 const SPARSE_CURVES_NOTE =
   'The averaged model was tested at some of the evaluations only. For whole curves, train with “Evaluate averaged model” (--evaluate-averaged) set to always.'
-/** Long curves are thinned, but keep more points than this. */
+/** Long curves are downsampled, but keep more points than this. */
 const MIN_THINNED_POINTS = 50
 
+/** Tells whether a run's curve lacks more than a fifth of its evaluations. */
 const isSparse = ({ config, runs }: Method) =>
   config !== null &&
   runs.some(
@@ -241,9 +243,9 @@ const isSparse = ({ config, runs }: Method) =>
 /** Explains the lines and bands, for a caption. */
 function explainBands(methods: readonly Method[]): string {
   const counts = [...new Set(methods.map(({ runs }) => runs.length))].sort((a, b) => a - b)
-  const [fewest, most] = [counts[0], counts[counts.length - 1]]
-  if (most === 1) return 'Each line is a single run.'
-  return `Lines are means over ${fewest === most ? most : `${fewest} to ${most}`} seeds, and bands show one standard deviation.`
+  const [minSeeds, maxSeeds] = [counts[0], counts[counts.length - 1]]
+  if (maxSeeds === 1) return 'Each line is a single run.'
+  return `Lines are means over ${minSeeds === maxSeeds ? maxSeeds : `${minSeeds} to ${maxSeeds}`} seeds, and bands show one standard deviation.`
 }
 
 /** The value that all have; undefined if they differ, or if there are none. */

@@ -14,12 +14,12 @@ export interface NotebookRun extends PastRun {
   /** names its folder in `runs` */
   id: string
   method: string
-  /** of the averaged model; null if unknown */
+  /** the hash of the averaged model's parameters; null if unknown */
   parametersSha256: string | null
 }
 
 interface LabCommand {
-  /** starts the lab's command line; default: in a checkout */
+  /** the command that starts the lab's command line; default: that of a Git checkout */
   start?: string
   /** the folder in which this command works; default: that of the notebook */
   folder?: string
@@ -60,9 +60,10 @@ function buildNotebook(
   title: string,
   runs: readonly NotebookRun[],
   methods: readonly Method[],
-  { start = CHECKOUT_COMMAND, folder = '.' }: LabCommand,
+  { start: startCommand = CHECKOUT_COMMAND, folder = '.' }: LabCommand,
 ): string {
-  // Repeated runs test the averaged model each time, for whole curves. The model stays the same.
+  // Repeated runs test the averaged model at every evaluation, to get whole curves. That does not
+  // change the training.
   const repetitions = runs.map((run) => ({
     run,
     ...buildRepeatCommand(
@@ -71,7 +72,7 @@ function buildNotebook(
     ),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
-  const { averaged: value, factor } = scores[getTask(runs[0].config)]
+  const { averaged: scoreColumn, factor } = scores[getTask(runs[0].config)]
   const { figure } = buildMethodFigure(methods, 'steps')
   const cells = [
     markdownCell(
@@ -88,7 +89,7 @@ Made by Tabswarm, a federated training lab. Run the cells from top to bottom. Th
 from pathlib import Path
 
 lab = ${toPython(folder)}  # the folder in which you start the lab; change it if this notebook lies elsewhere
-start = ${toPython(start.split(' '))}
+start = ${toPython(startCommand.split(' '))}
 runs = ${toPython(
         repetitions.map(({ run, words }) => ({
           method: run.method,
@@ -120,8 +121,8 @@ for run in runs:
 def read(run):
     """The results of the averaged model, and the megabytes that all workers have sent until then."""
     events = pd.read_json(summary_of(run)[1] / "metrics.jsonl", lines=True)
-    results = events[events["type"] == "evaluation"].dropna(subset=["${value}"])
-    results = results.assign(value=results["${value}"] * ${factor}, megabytes=(results["payloadBytes"] + results["framingBytes"]) / 1e6)
+    results = events[events["type"] == "evaluation"].dropna(subset=["${scoreColumn}"])
+    results = results.assign(value=results["${scoreColumn}"] * ${factor}, megabytes=(results["payloadBytes"] + results["framingBytes"]) / 1e6)
     curve = results.groupby("step", as_index=False).agg({"value": "first", "megabytes": "sum"})
     return curve.assign(method=run["method"], seed=run["seed"])
 
@@ -178,7 +179,7 @@ function findSharedSettings(runs: readonly NotebookRun[]): object {
 /**
  * Formats a value as a Python literal, with a line for each entry of the outermost list or object.
  */
-function toPython(value: unknown, isInner = false): string {
+function toPython(value: unknown, isNested = false): string {
   if (value === null || value === undefined) return 'None'
   if (typeof value === 'boolean') return value ? 'True' : 'False'
   if (typeof value !== 'object') return JSON.stringify(value)
@@ -189,7 +190,7 @@ function toPython(value: unknown, isInner = false): string {
         ([name, item]) => `${JSON.stringify(name)}: ${toPython(item, true)}`,
       )
   const [open, close] = isList ? '[]' : '{}'
-  const isShort = isInner || (isList && value.every((item) => typeof item !== 'object'))
+  const isShort = isNested || (isList && value.every((item) => typeof item !== 'object'))
   return isShort
     ? `${open}${entries.join(', ')}${close}`
     : `${open}\n${entries.map((entry) => `    ${entry},\n`).join('')}${close}`

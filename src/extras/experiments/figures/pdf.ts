@@ -25,6 +25,7 @@ export function renderPdf(
     ...shapes.map((shape) => `/G${opacities.indexOf(getOpacity(shape))} gs ${renderShape(shape)}`),
   ]
   const lastCharacter = FIRST_CHARACTER + GLYPH_WIDTHS.length - 1
+  // The objects are numbered from 1 in this order, and `5 0 R` refers to the fifth.
   return assembleFile([
     '<< /Type /Catalog /Pages 2 0 R >>',
     '<< /Type /Pages /Kids [3 0 R] /Count 1 >>',
@@ -68,7 +69,9 @@ const formatPath = (points: readonly (readonly number[])[]) =>
 
 /** `#0072b2` as red, green and blue from 0 to 1. */
 const formatColor = (color: string) =>
-  [1, 3, 5].map((at) => roundLength(Number.parseInt(color.slice(at, at + 2), 16) / 255)).join(' ')
+  [1, 3, 5]
+    .map((offset) => roundLength(Number.parseInt(color.slice(offset, offset + 2), 16) / 255))
+    .join(' ')
 
 const formatString = (text: string) => `(${toPrintableText(text).replace(/[()\\]/g, '\\$&')})`
 

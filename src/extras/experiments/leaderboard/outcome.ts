@@ -25,14 +25,14 @@ export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, 'allowed: 64 hexa
 
 export const outcomeSchema = z.object({
   steps: count,
-  /** sent by all workers together */
+  /** the bytes that all workers together have sent */
   bytes: count,
   /**
-   * in the batches of all workers, each as often as it was learned from, and those on which
-   * BatchNorm was calibrated
+   * how many images all workers have processed: those of every batch, and those that calibrated
+   * BatchNorm
    */
   images: count,
-  /** of the averaged model after the last step, from 0 to 1 */
+  /** the accuracy of the averaged model after the last step, from 0 to 1 */
   accuracy: z.number().min(0).max(1),
   parametersSha256: sha256Schema,
 })
@@ -127,25 +127,28 @@ const isCalibrated = (config: RunConfig) =>
 function countRecordImages(config: RunConfig): number {
   const { steps, batchSize, workers } = config
   const calibrations = config.calibrateEvaluations ? countEvaluations(config) : 1
-  const calibrated = isCalibrated(config)
+  const calibrationImageCount = isCalibrated(config)
     ? calibrations * workers * countCalibrationImagesPerWorker(config)
     : 0
-  return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrated
+  return Math.round(steps * batchSize * countActiveWorkers(config, workers)) + calibrationImageCount
 }
 
-const countAverageBytes = ({ workers }: RunConfig, values: number) =>
-  2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values
+/**
+ * Returns the bytes of one global average: every other worker sends its values to one worker, and
+ * gets the mean back.
+ */
+const countAverageBytes = ({ workers }: RunConfig, valueCount: number) =>
+  2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * valueCount
 
 /**
  * Returns the bytes of one average of BatchNorm's statistics, or 0 if a calibration replaces it.
- * Records of release 0.1.0 do not count them.
  */
 function countStatisticsBytes(config: RunConfig): number {
-  const values = buildRunModel(config).nodes.reduce(
+  const valueCount = buildRunModel(config).nodes.reduce(
     (sum, { layer }) => sum + (layer.op === 'batch-norm' ? 2 * layer.mean.size : 0),
     0,
   )
-  return isCalibrated(config) ? 0 : countAverageBytes(config, values)
+  return isCalibrated(config) ? 0 : countAverageBytes(config, valueCount)
 }
 
 /**
@@ -156,9 +159,10 @@ function countStatisticsBytes(config: RunConfig): number {
 export function computeOutcome(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
   const config = readEffectiveConfig(summary)
-  const lastAverage =
+  const finalAverageBytes =
     consensusDistance === 0 ? 0 : countAverageBytes(config, buildRunModel(config).size)
-  const bytes = sentBytes.payload + sentBytes.framing + lastAverage + countStatisticsBytes(config)
+  const bytes =
+    sentBytes.payload + sentBytes.framing + finalAverageBytes + countStatisticsBytes(config)
   return outcomeSchema.parse({
     steps,
     bytes,
@@ -196,7 +200,7 @@ function listDifferences(claimed: Outcome, actual: Partial<Outcome>, source: str
     .map((name) => `${name}: the record says ${claimed[name]}, ${source} ${actual[name]}`)
 }
 
-const FAILS = 'The record does not hold.'
+const FAILURE_TEXT = 'The record does not hold.'
 
 /**
  * Fails a record that contradicts its own settings, which needs no training. Returns null for any
@@ -208,26 +212,27 @@ export function checkRecordSettings({ config, result }: RunRecord): Verdict | nu
     { steps: config.steps, images: countRecordImages(config) },
     'its settings give',
   )
-  return differences.length > 0 ? { status: 'fails', text: FAILS, differences } : null
+  return differences.length > 0 ? { status: 'fails', text: FAILURE_TEXT, differences } : null
 }
 
 /**
- * How much worse than its record a repetition may be if its bits must differ: in accuracy, and as a
- * share of the bytes.
+ * How much worse than its record a repetition may be if it cannot be bitwise equal: in accuracy,
+ * and as a share of the bytes.
  */
 export const TOLERANCE = { accuracy: 0.01, bytes: 0.02 }
 
 /** Compares a record with its repetition. */
 export function compareWithRecord(
   record: RunRecord,
-  repeated: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string },
+  repetition: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string },
 ): Verdict {
   const { config, result: claimed } = record
-  const { result, backend = config.backend } = repeated
-  const isCountedAsBefore = claimed.bytes === result.bytes - countStatisticsBytes(config)
+  const { result, backend = config.backend } = repetition
+  // Records of release 0.1.0 did not count the bytes of BatchNorm's statistics, and still hold.
+  const omitsStatisticsBytes = claimed.bytes === result.bytes - countStatisticsBytes(config)
   const differences = listDifferences(
     claimed,
-    isCountedAsBefore ? { ...result, bytes: claimed.bytes } : result,
+    omitsStatisticsBytes ? { ...result, bytes: claimed.bytes } : result,
     'this run',
   )
   if (differences.length === 0)
@@ -237,15 +242,19 @@ export function compareWithRecord(
       differences,
     }
   const changedConditions = [
-    ...(repeated.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
+    ...(repetition.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
     ...(backend === config.backend ? [] : [`the backend ${backend}`]),
   ]
-  if (changedConditions.length === 0) return { status: 'fails', text: FAILS, differences }
-  // Accuracies are counts of images, and rounding must not decide about one at the limit.
-  const accuracy = result.accuracy >= claimed.accuracy - TOLERANCE.accuracy - 1e-9
-  const bytes = result.bytes <= claimed.bytes * (1 + TOLERANCE.bytes)
+  if (changedConditions.length === 0) return { status: 'fails', text: FAILURE_TEXT, differences }
+  // The 1e-9 keeps rounding errors from failing an accuracy that lies exactly at the limit.
+  const isAccuracyReproduced = result.accuracy >= claimed.accuracy - TOLERANCE.accuracy - 1e-9
+  const areBytesReproduced = result.bytes <= claimed.bytes * (1 + TOLERANCE.bytes)
   const describe = (isReproduced: boolean) => (isReproduced ? 'reproduced' : 'not reproduced')
   const hash = describe(result.parametersSha256 === claimed.parametersSha256)
-  const text = `Accuracy: ${describe(accuracy)}. Bytes: ${describe(bytes)}. Hash: ${hash}; this run had ${changedConditions.join(' and ')}, which changes the bits.`
-  return { status: accuracy && bytes ? 'reproduced' : 'fails', text, differences }
+  const text = `Accuracy: ${describe(isAccuracyReproduced)}. Bytes: ${describe(areBytesReproduced)}. Hash: ${hash}; this run had ${changedConditions.join(' and ')}, which changes the bits.`
+  return {
+    status: isAccuracyReproduced && areBytesReproduced ? 'reproduced' : 'fails',
+    text,
+    differences,
+  }
 }

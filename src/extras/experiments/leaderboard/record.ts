@@ -37,9 +37,9 @@ const fileSchema = z.object({
     .trim()
     .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAME_RULE),
   result: outcomeSchema,
-  /** of the images and labels; null for data sets that are part of the lab */
+  /** the hash of the images and labels; null for data sets that are part of the lab */
   dataSha256: sha256Schema.nullable(),
-  /** a typed rule is one of the settings */
+  /** all settings of the run, including an update rule that the user has typed */
   config: z.looseObject({}),
 })
 
@@ -50,7 +50,8 @@ const fileSchema = z.object({
 export function readRecord(json: unknown): RunRecord {
   const { schema } = Object(json) as { schema?: unknown }
   if (schema !== SCHEMA) {
-    const advice = /^tabswarm\/record\//.test(quoteValue(schema).slice(1))
+    const isOtherRecordVersion = /^tabswarm\/record\//.test(quoteValue(schema).slice(1))
+    const advice = isOtherRecordVersion
       ? 'Update Tabswarm to open what a newer one has written'
       : 'This is no record'
     throw new ConfigError([

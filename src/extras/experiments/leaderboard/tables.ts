@@ -23,8 +23,9 @@ import { reproducibleBackends } from './outcome.ts'
 export const TARGET_ACCURACY = 0.8
 
 /**
- * The seed belongs to the task because it determines the shards, and some partitions are easier
- * than others. So does `drawVersion`, the way in which they are drawn.
+ * The settings that all entries must have. They include the seed, because it determines the shards,
+ * and some partitions are easier than others. `drawVersion` says how the shards are drawn from the
+ * seed.
  */
 export const TASK = {
   dataset: 'cifar10',
@@ -87,7 +88,10 @@ const FREE_SETTINGS: readonly (keyof RunConfig)[] = [
 ]
 
 const MAX_NEIGHBORS = 4
-/** By then, a time-varying topology has used all of its links, or too many. */
+/**
+ * After this many rounds, a time-varying topology has either used all of its links, or already
+ * exceeded MAX_NEIGHBORS.
+ */
 const CHECKED_ROUNDS = 32
 
 /**
@@ -107,19 +111,19 @@ export function isSparseGossip(config: RunConfig): boolean {
   )
 }
 
-/** The rankings. In each, the admitted entry with the smallest value of `least` comes first. */
+/** The rankings. In each, the eligible entry with the lowest `cost` comes first. */
 export const rankingTables: readonly {
   title: string
-  least: 'bytes' | 'images'
-  admits?(config: RunConfig): boolean
+  cost: 'bytes' | 'images'
+  isEligible?(config: RunConfig): boolean
 }[] = [
-  { title: 'Fewest bytes', least: 'bytes' },
+  { title: 'Fewest bytes', cost: 'bytes' },
   {
     title: 'Fewest bytes by gossip with at most four neighbors',
-    least: 'bytes',
-    admits: isSparseGossip,
+    cost: 'bytes',
+    isEligible: isSparseGossip,
   },
-  { title: 'Fewest images', least: 'images' },
+  { title: 'Fewest images', cost: 'images' },
 ]
 
 /** Why a record does not qualify for the tables; empty if it does. */

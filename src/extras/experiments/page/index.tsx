@@ -13,7 +13,7 @@ import { pastRunTexts } from '../../../app/api/lab.ts'
 import { openSweepFile, useComparison, varyRun, watchComparison } from './compare/store.ts'
 import { askForRecord, useRecord } from './leaderboard/shown-record.ts'
 
-const words = {
+const menuTexts = {
   notebook: 'Notebook for Python (.ipynb)',
   html: 'Report, one file (.html)',
   record: 'Record that others can check…',
@@ -23,8 +23,8 @@ const RecordBar = lazy(() => import('./leaderboard/RecordBar.tsx'))
 const loadSaveModule = () => import('./report/save.ts')
 
 function ShownRecord() {
-  const shown = useRecord((state) => state.shown)
-  return shown && <RecordBar shown={shown} />
+  const shownRecord = useRecord((state) => state.shown)
+  return shownRecord && <RecordBar shown={shownRecord} />
 }
 
 export const experimentsPage: PageExtra = {
@@ -39,7 +39,10 @@ export const experimentsPage: PageExtra = {
     aboveViews: { Content: ShownRecord },
     runButtons: {
       Content: ({ run }) => (
-        <RunAction label={pastRunTexts.storedRuns.vary(run.name)} onClick={() => varyRun(run)}>
+        <RunAction
+          label={pastRunTexts.storedRuns.compareVariants(run.name)}
+          onClick={() => varyRun(run)}
+        >
           <GitCompareArrowsIcon size={15} />
         </RunAction>
       ),
@@ -49,7 +52,7 @@ export const experimentsPage: PageExtra = {
         <Menu.Item
           onClick={() => void save(async (...run) => (await loadSaveModule()).saveNotebook(...run))}
         >
-          {words.notebook}
+          {menuTexts.notebook}
         </Menu.Item>
       ),
     },
@@ -59,12 +62,12 @@ export const experimentsPage: PageExtra = {
           <Menu.Item
             onClick={() => void save(async (run) => (await loadSaveModule()).saveReport(run))}
           >
-            {words.html}
+            {menuTexts.html}
           </Menu.Item>
           <Menu.Item
             onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}
           >
-            {words.record}
+            {menuTexts.record}
           </Menu.Item>
         </>
       ),

@@ -12,20 +12,21 @@ import {
 } from '../../../library/index.ts'
 
 /** As many runs as a sweep can have. */
-const MAX_LISTED = 20_000
-/** What follows the comma of a number. */
+const MAX_RANGE_LENGTH = 20_000
+/** Matches what follows a decimal comma, such as the `05` of `0,05`. */
 export const DECIMALS = /^\d+(e[-+]?\d+)?%?$/i
 /** A name, and what separates it from its value if that is not a colon and a space. */
 const NEARLY_YAML = /^\s*(?:- *)?["'“”]?([\w.]+)["'“”]?(\s*=\s*|:(?=[^\s:]))(.+)$/
-/** Longer lines are no setting with its value. */
+/** Only this many characters of a line are examined; a setting with its value is shorter. */
 const MAX_LINE_LENGTH = 500
 
 /** Says how to write something like `steps = 3` or `steps:3`; null if it is something else. */
 export function adviseYamlSyntax(text: string, isKnown: (name: string) => boolean): string | null {
-  const [, name = '', sign = '', value = ''] =
+  const [, name = '', separator = '', value = ''] =
     NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
-  const reason = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
+  const reason =
+    separator === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
   return `got ${truncateText(text.trim())}; ${reason}: ${truncateText(`${name}: ${value.trim()}`)}`
 }
 
@@ -43,15 +44,14 @@ const integerPaths = new Set(
  * Expands `1-5`, `1..5` or `1, 2, 3` to a list of integers. Returns null if the text is no such
  * list, or the setting takes no integers.
  */
-export function expandIntegerList(name: string, typed: string): number[] | null {
-  if (!integerPaths.has(name) || Number.isInteger(parseFieldNumber(name, typed))) return null
-  const text = stripQuotes(typed.trim())
+export function expandIntegerList(name: string, typedText: string): number[] | null {
+  if (!integerPaths.has(name) || Number.isInteger(parseFieldNumber(name, typedText))) return null
+  const text = stripQuotes(typedText.trim())
   if (/^\d+(?:\s*,\s*\d+)+$/.test(text)) return text.split(',').map(Number)
-  const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u
-    .exec(text)
-    ?.slice(1)
-    .map(Number) ?? [0, -1]
-  return first <= last && last - first < MAX_LISTED
+  const rangeMatch = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u.exec(text)
+  if (!rangeMatch) return null
+  const [first, last] = rangeMatch.slice(1).map(Number)
+  return first <= last && last - first < MAX_RANGE_LENGTH
     ? Array.from({ length: last - first + 1 }, (_, i) => first + i)
     : null
 }

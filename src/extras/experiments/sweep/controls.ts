@@ -1,6 +1,7 @@
 /*
  * Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the
- * label skew, the workers, or their messages.
+ * label skew, the workers, or their messages. A draft is a set of settings as text. `indices` is a
+ * partition that the user has given as lists of example indices.
  */
 
 import { getEffectiveOptimizer, getOwnIndices, type RunConfig } from '../../../engine/index.ts'

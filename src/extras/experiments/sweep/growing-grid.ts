@@ -1,6 +1,6 @@
 /*
- * The learning rates that continue a grid beyond its edges. tuning.ts decides which of them are
- * tried.
+ * Extends a grid search of learning rates beyond its edges. A candidate is one point of the grid.
+ * tuning.ts decides which of the added rates are tried.
  */
 
 import type { TuningCandidate } from './plan-types.ts'
@@ -8,24 +8,30 @@ import type { TuningCandidate } from './plan-types.ts'
 const MAX_ADDED_RATES = 6
 
 /**
- * Gives a candidate at an edge of the grid its `beyond`, which plans the next candidates on demand.
+ * If a candidate lies at an edge of the grid, gives it `planNextCandidate`, which plans the
+ * candidates beyond that edge on demand.
  * @param sortedRates the learning rates of the grid
- * @param withRate plans the same candidate with another rate; null if that is not allowed
+ * @param planWithRate plans the same candidate with another rate; returns null if that rate is not
+ * allowed
  */
 export function extendGrid(
   candidate: TuningCandidate,
   sortedRates: number[],
-  withRate: (rate: number) => TuningCandidate | null,
+  planWithRate: (rate: number) => TuningCandidate | null,
 ): TuningCandidate {
-  const chainRates = (current: TuningCandidate, [rate, ...further]: number[]): TuningCandidate => {
-    let next: TuningCandidate | null | undefined
-    const beyond = () => {
-      if (next !== undefined) return next
-      const planned = withRate(rate)
-      next = planned && chainRates(planned, further)
-      return next
+  const chainRates = (
+    currentCandidate: TuningCandidate,
+    [rate, ...remainingRates]: number[],
+  ): TuningCandidate => {
+    // undefined until it has been planned
+    let nextCandidate: TuningCandidate | null | undefined
+    const planNextCandidate = () => {
+      if (nextCandidate !== undefined) return nextCandidate
+      const plannedCandidate = planWithRate(rate)
+      nextCandidate = plannedCandidate && chainRates(plannedCandidate, remainingRates)
+      return nextCandidate
     }
-    return rate ? { ...current, beyond } : current
+    return rate ? { ...currentCandidate, planNextCandidate } : currentCandidate
   }
   return chainRates(candidate, listRatesBeyond(candidate, sortedRates))
 }

@@ -21,7 +21,7 @@ export interface PlannedRow {
   settings: Settings
   /** If there are several, the one whose trial is best on held-out images is used. */
   candidates: TuningCandidate[]
-  /** With it, the best trial is the one that first reaches this loss. */
+  /** If this is set, the best trial is the one that first reaches this loss. */
   targetLoss?: number
 }
 
@@ -36,10 +36,10 @@ export interface TuningCandidate {
    */
   score?: 'mean'
   /**
-   * At an edge of the grid: the same choice with the next learning rate, which is planned only when
-   * it is needed.
+   * Present at an edge of the grid. Plans the same candidate with the next learning rate beyond
+   * that edge.
    */
-  beyond?(): TuningCandidate | null
+  planNextCandidate?(): TuningCandidate | null
 }
 
 export interface SweepPlan {

@@ -1,6 +1,8 @@
 /*
  * Turns a sweep file into the rows of its table, each with the runs that it needs (plan-types.ts).
- * An entry is the settings at one place in the file, and a draft is a set of settings as text.
+ * An entry is the settings at one place in the file, and a draft is a set of settings as text. A
+ * trial is a run on held-out images that tries one candidate of a tuned setting. A control is an
+ * extra row without label skew, workers or communication.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -55,19 +57,19 @@ export function planSweep(
   maxRuns = MAX_RUNS,
 ): SweepPlan {
   const { name, base, axes, tune } = file
-  const isSeed = ({ options }: Axis) =>
+  const isSeedAxis = ({ options }: Axis) =>
     options.every(({ draft }) => Object.keys(draft).join() === 'seed')
-  const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
-  const otherAxes = axes.filter((axis) => !isSeed(axis))
+  const seeds = axes.filter(isSeedAxis).flatMap(({ options }) => options)
+  const otherAxes = axes.filter((axis) => !isSeedAxis(axis))
   const countCombinations = (someAxes: Axis[]) =>
     someAxes.reduce((product, { options }) => product * options.length, 1)
-  const count =
+  const runCount =
     (countCombinations(otherAxes) + file.controls.length) *
     countCombinations(tune) *
     Math.max(1, seeds.length)
-  if (count > maxRuns)
+  if (runCount > maxRuns)
     throw new ConfigError([
-      { field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` },
+      { field: name, message: `these are ${runCount} runs; at most ${maxRuns} are allowed` },
     ])
 
   const planner = new Planner(file, defaults, seeds)
@@ -104,7 +106,7 @@ class Planner {
   /** The settings that apply to at least one run. */
   readonly usedPaths = new Set<string>()
   private readonly options: ResolveOptions
-  private readonly baseline: Draft
+  private readonly denseBaselineSettings: Draft
   /**
    * Whether grids are extended beyond their edges. With the defaults of an earlier release, they
    * are not.
@@ -126,7 +128,10 @@ class Planner {
       frontEnd: 'sweep',
       isSimulated: true,
     }
-    this.baseline = keepBaselinesDense([...base, ...axes.flatMap(({ options }) => options)])
+    this.denseBaselineSettings = keepBaselinesDense([
+      ...base,
+      ...axes.flatMap(({ options }) => options),
+    ])
     this.growsGrids = getFrontEndBehavior(defaults).growsGrids || file.trialLength !== undefined
   }
 
@@ -142,13 +147,14 @@ class Planner {
         : mergeDrafts(entries)
     const resolved = this.issues.resolve(
       entries,
-      { ...this.baseline, ...writtenDraft, ...overrides },
+      { ...this.denseBaselineSettings, ...writtenDraft, ...overrides },
       this.options,
     )
     if (!resolved) return null
     const { config } = resolved
     const control = entries.find((entry) => entry.control)?.control
-    // Trials and controls differ from the runs only in what the lab itself has chosen.
+    // Trials and controls add no notes: they differ from ordinary runs only in settings that the
+    // planner has chosen.
     if (!Number(overrides.heldOutImages) && !control)
       for (const text of [
         ...listNoteTexts(resolved.notes),
@@ -156,11 +162,11 @@ class Planner {
       ])
         this.notes.add(text)
     for (const path of this.listActivePaths(resolved, entries)) this.usedPaths.add(path)
-    const varied = this.listActivePaths(
+    const variedPaths = this.listActivePaths(
       resolved,
       entries.slice(base.length).filter((entry) => !entry.control),
     )
-    const settings = withFileNames(pickSettings(resolved, varied), entries)
+    const settings = withFileNames(pickSettings(resolved, variedPaths), entries)
     return {
       key: (data?.computeKey ?? computeRunKey)(config),
       config,
@@ -179,17 +185,10 @@ class Planner {
       .filter(({ draft }) => Object.keys(draft).every((path) => !(path in mergeDrafts(base))))
     return this.file.controls.flatMap(({ id, place }) => {
       const baseRun = this.planRun([...base, ...firstOptions])
-      return baseRun
-        ? [
-            [
-              {
-                place,
-                control: id,
-                draft: { ...mergeDrafts(firstOptions), ...controlDrafts[id](baseRun.config) },
-              },
-            ],
-          ]
-        : []
+      if (!baseRun) return []
+      const draft = { ...mergeDrafts(firstOptions), ...controlDrafts[id](baseRun.config) }
+      const controlEntries = [{ place, control: id, draft }]
+      return [controlEntries]
     })
   }
 
@@ -198,22 +197,18 @@ class Planner {
    * different trial.
    */
   planGrid(row: PlannedRun, rowEntries: SweepEntry[]): TuningCandidate[] {
-    const grid = new Map<string, { planCandidate: TuningCandidate; entries: SweepEntry[] }>()
+    const grid = new Map<string, { candidate: TuningCandidate; entries: SweepEntry[] }>()
     for (const values of listCombinations(this.file.tune)) {
       const entries = [...rowEntries, ...values]
       const candidate = this.planCandidate(row, entries)
       if (!candidate || grid.has(candidate.trial.key)) continue
       if (grid.size === 0) this.recordChangedDefaults(entries)
-      grid.set(candidate.trial.key, { planCandidate: candidate, entries })
+      grid.set(candidate.trial.key, { candidate, entries })
     }
     const rates = [
-      ...new Set(
-        [...grid.values()].map(({ planCandidate: candidate }) =>
-          Number(candidate.tuned.learningRate),
-        ),
-      ),
+      ...new Set([...grid.values()].map(({ candidate }) => Number(candidate.tuned.learningRate))),
     ].sort((a, b) => a - b)
-    return [...grid.values()].map(({ planCandidate: candidate, entries }) => {
+    return [...grid.values()].map(({ candidate, entries }) => {
       const withRate = (rate: number) =>
         this.planCandidate(row, [
           ...entries,
@@ -236,17 +231,18 @@ class Planner {
       tune.length > 0 ? { heldOutImages: countHeldOut(row.config), ...trialOverrides } : {},
     )
     if (!trial || !runs.every((run) => run !== null)) return null
-    // A trial belongs to its row even if that is named by its length.
+    // A shortened trial takes the settings of the full run, so that it still matches a row that
+    // varies the number of steps.
     const { settings } = trialOverrides ? runs[0] : trial
     const tuned = Object.fromEntries(
       Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)),
     )
-    const neverCommunicate = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
+    const workersTrainAlone = trial.config.workers > 1 && findPartnerKind(trial.config) === 'nobody'
     return {
       tuned,
       trial: { ...trial, settings },
       runs,
-      ...(this.growsGrids && neverCommunicate && { score: 'mean' }),
+      ...(this.growsGrids && workersTrainAlone && { score: 'mean' }),
     }
   }
 
@@ -256,7 +252,7 @@ class Planner {
     const isDense =
       getFrontEndBehavior(this.defaults).namesDenseRows &&
       resolved.choices.valueBits === 32 &&
-      !('compressUpdates' in this.baseline)
+      !('compressUpdates' in this.denseBaselineSettings)
     return Object.keys(mergeDrafts(entries)).filter(
       (path) =>
         isSettingKept(resolved, path) ||
@@ -271,13 +267,19 @@ class Planner {
   private recordChangedDefaults(entries: readonly SweepEntry[]): void {
     const draft = mergeDrafts(entries)
     if (this.file.data || 'recipe' in draft) return
-    const inVersion = (version: number) =>
-      tryResolveConfig(parseDraftChoices(applyRuleNumbers({ ...this.baseline, ...draft })), {
-        ...this.options,
-        version,
-      })
-    const since = this.defaults === CONFIG_VERSION ? 1 : this.defaults
-    for (const change of listChangedDefaults(inVersion(since), inVersion(CONFIG_VERSION)))
+    const resolveInVersion = (version: number) =>
+      tryResolveConfig(
+        parseDraftChoices(applyRuleNumbers({ ...this.denseBaselineSettings, ...draft })),
+        {
+          ...this.options,
+          version,
+        },
+      )
+    const oldVersion = this.defaults === CONFIG_VERSION ? 1 : this.defaults
+    for (const change of listChangedDefaults(
+      resolveInVersion(oldVersion),
+      resolveInVersion(CONFIG_VERSION),
+    ))
       this.changedDefaults.set(change.path, change)
   }
 }
@@ -332,9 +334,9 @@ const countHeldOut = ({ trainImages, heldOutImages }: RunConfig) =>
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
 function pickSettings(
   { config, values, choices: userChoices }: ResolvedSettings,
-  varied: string[],
+  variedPaths: string[],
 ): Settings {
-  const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
+  const paths = variedPaths.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
   const draft = {
     ...toDraft(filterValues({ ...userChoices, ...values }, (path) => paths.includes(path))),
     ...listRuleSettings(config, paths),

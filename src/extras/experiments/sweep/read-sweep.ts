@@ -1,6 +1,7 @@
 /*
- * Reads a sweep file (docs/guides/sweeps.md). A place is a position in the file, such as
- * `sweep.yaml:3:12 axes.alpha`, and every error names one.
+ * Reads a sweep file (docs/guides/sweeps.md), with helpful errors for common typing mistakes. A
+ * place is a position in the file, such as `sweep.yaml:3:12 axes.alpha`, and every error names one.
+ * A draft is a set of settings as text.
  */
 
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, Scalar } from 'yaml'
@@ -42,21 +43,21 @@ import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
 
-const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
+const SECTION_NAMES = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [
   ...new Set(
     [...fieldByPath.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableSettingNames),
   ),
 ]
 /** Returns the name of a setting as people write it: `algorithm`, not `algorithm.id`. */
-const toFieldName = (written: string) =>
-  fieldByPath.has(`${written}.id`) ? written : toSettingPath(written)
+const toFieldName = (writtenName: string) =>
+  fieldByPath.has(`${writtenName}.id`) ? writtenName : toSettingPath(writtenName)
 
 /** Returns a scalar as it was typed, because the name of a column may look like a number. */
 const getTypedText = (node: unknown) =>
   isScalar(node) ? stripQuotes(String(node.source ?? node.value)) : ''
 const isField = (name: string) => isChoosablePath(toSettingPath(name)) || isRuleNumber(name)
-const isKnown = (name: string) => isField(name) || PARTS.includes(name)
+const isKnown = (name: string) => isField(name) || SECTION_NAMES.includes(name)
 const namesUserData = (typed: string) =>
   Object.values(modalities).some(
     ({ user }) => typed === user.dataset || typed.startsWith(user.prefix),
@@ -104,38 +105,38 @@ class SweepReader {
 
   read(): SweepFile {
     const { errors } = this.yaml.document
-    const tab = errors.length > 0 ? /^ *\t/m.exec(this.text) : null
-    if (tab)
+    const leadingTab = errors.length > 0 ? /^ *\t/m.exec(this.text) : null
+    if (leadingTab)
       this.addIssue(
-        this.locate(tab.index),
+        this.locate(leadingTab.index),
         'is no YAML: this line begins with a tab, and only spaces may stand there',
       )
     else if (errors.length === 0 || !this.refuseNearYaml())
       for (const { pos, message } of errors)
         this.addIssue(this.locate(pos[0]), `is no YAML: ${truncateText(message)}`)
-    const parts = new Map<string, Node | null>()
+    const sections = new Map<string, Node | null>()
     if (this.issues.length === 0)
       for (const { name, place, value } of this.readPairs(
         this.yaml.document.contents,
         this.file,
         'base, axes and tune',
       )) {
-        if (PARTS.includes(name)) parts.set(name, value)
-        else this.addIssue(place, `unknown part; ${describeAllowedNames(name, PARTS)}`)
+        if (SECTION_NAMES.includes(name)) sections.set(name, value)
+        else this.addIssue(place, `unknown part; ${describeAllowedNames(name, SECTION_NAMES)}`)
       }
-    const name = parts.get('name')
-    const { onnx, others: settings } = this.extractOnnx(this.readPartPairs('base', parts))
-    const { quoteNode, others } = this.extractDataSource(settings)
+    const name = sections.get('name')
+    const { onnx, others: settings } = this.extractOnnx(this.readSectionPairs('base', sections))
+    const { source, others } = this.extractDataSource(settings)
     const sweep = {
       name: isScalar(name) ? String(name.value) : this.file.replace(/^.*[\\/]|\.ya?ml$/g, ''),
-      ...(quoteNode && { source: quoteNode }),
+      ...(source && { source }),
       ...(onnx && { onnx }),
       base: others.flatMap(({ name, place, value }) => this.readEntry(name, place, value) ?? []),
-      axes: this.readAxes('axes', parts),
-      tune: this.readAxes('tune', parts),
-      trialLength: this.readTrialLength(parts),
-      controls: this.readControls(parts.get('controls')),
-      defaults: this.readDefaults(parts),
+      axes: this.readAxes('axes', sections),
+      tune: this.readAxes('tune', sections),
+      trialLength: this.readTrialLength(sections),
+      controls: this.readControls(sections.get('controls')),
+      defaults: this.readDefaults(sections),
       notes: this.notes,
     }
     if (this.issues.length > 0) throw new ConfigError(this.issues)
@@ -167,7 +168,7 @@ class SweepReader {
    * `base`.
    */
   private extractDataSource(pairs: ReturnType<SweepReader['readPairs']>): {
-    quoteNode?: SweepFile['source']
+    source?: SweepFile['source']
     others: typeof pairs
   } {
     const dataset = pairs.find(
@@ -179,24 +180,24 @@ class SweepReader {
     if (!dataset) return { others: pairs }
     const [, prefix, place] = /^(.*?:)(.*)$/s.exec(getTypedText(dataset.value)) ?? []
     const flagPairs = pairs.filter(({ name }) => isTableFlag(name))
-    const words = flagPairs.map(({ name, value }) => [
+    const flagValues = flagPairs.map(({ name, value }) => [
       name,
       isSeq(value) ? joinNames(value.items.map(getTypedText)) : getTypedText(value),
     ])
-    const placesOfWords = Object.fromEntries(flagPairs.map(({ name, place }) => [name, place]))
+    const flagPlaces = Object.fromEntries(flagPairs.map(({ name, place }) => [name, place]))
     return {
-      quoteNode: {
+      source: {
         prefix,
         place,
-        tableFlags: Object.fromEntries(words),
-        tableFlagPlaces: placesOfWords,
+        tableFlags: Object.fromEntries(flagValues),
+        tableFlagPlaces: flagPlaces,
       },
       others: pairs.filter((pair) => pair !== dataset && !flagPairs.includes(pair)),
     }
   }
 
-  private readDefaults(parts: ReadonlyMap<string, Node | null>): number | undefined {
-    const node = parts.get('defaults')
+  private readDefaults(sections: ReadonlyMap<string, Node | null>): number | undefined {
+    const node = sections.get('defaults')
     if (node === undefined) return undefined
     const version = isScalar(node) ? Number(node.value) : 0
     if (version >= 1 && isConfigVersion(version)) return version
@@ -208,12 +209,13 @@ class SweepReader {
     return undefined
   }
 
-  private readTrialLength(parts: ReadonlyMap<string, Node | null>): number | undefined {
-    const node = parts.get('trialLength')
+  private readTrialLength(sections: ReadonlyMap<string, Node | null>): number | undefined {
+    const node = sections.get('trialLength')
     if (node === undefined) return undefined
+    // `trialLength` is no setting of a run, so it borrows the parser of another decimal number.
     const share = parseFieldNumber('learningRate', getTypedText(node)) ?? 0
-    if (share > 0 && share <= 1 && parts.has('tune')) return share
-    const allowed = parts.has('tune')
+    if (share > 0 && share <= 1 && sections.has('tune')) return share
+    const allowed = sections.has('tune')
       ? 'allowed: a share of a run’s steps, above 0 and at most 1'
       : 'allowed only beside tune'
     this.addIssue(
@@ -223,9 +225,9 @@ class SweepReader {
     return undefined
   }
 
-  private readControls(listed?: Node | null): SweepFile['controls'] {
-    if (!listed) return []
-    const nodes = isSeq(listed) ? (listed.items as Node[]) : [listed]
+  private readControls(listNode?: Node | null): SweepFile['controls'] {
+    if (!listNode) return []
+    const nodes = isSeq(listNode) ? (listNode.items as Node[]) : [listNode]
     return nodes.flatMap((node) => {
       const place = `${this.locate(node.range?.[0] ?? 0)} controls`
       const id = controlIds.find((controlId) => isScalar(node) && node.value === controlId)
@@ -238,19 +240,19 @@ class SweepReader {
     })
   }
 
-  private readAxes(part: string, parts: ReadonlyMap<string, Node | null>): Axis[] {
-    return this.readPartPairs(part, parts).map(({ name, place, value }) => {
+  private readAxes(section: string, sections: ReadonlyMap<string, Node | null>): Axis[] {
+    return this.readSectionPairs(section, sections).map(({ name, place, value }) => {
       if (!isField(name)) {
         this.addIssue(place, explainUnknownField(name))
         return { place, options: [] }
       }
       // Other programs write lists as `{ values: [1, 2] }`.
-      const listed = isMap(value) && value.items.length === 1 ? value.get('values') : value
-      const items = isSeq(listed) ? (listed.items as (Node | null)[]) : [value]
+      const listNode = isMap(value) && value.items.length === 1 ? value.get('values') : value
+      const items = isSeq(listNode) ? (listNode.items as (Node | null)[]) : [value]
       if (items.length === 0) this.addIssue(place, 'got an empty list; expected the values to try')
       const options = items.flatMap((item, i): SweepEntry | SweepEntry[] => {
         const node = this.resolveAlias(item)
-        const itemPlace = node?.range ? `${this.locate(node.range[0])} ${part}.${name}` : place
+        const itemPlace = node?.range ? `${this.locate(node.range[0])} ${section}.${name}` : place
         this.refuseDecimalComma(name, itemPlace, items, i)
         const integers = isScalar(node) ? expandIntegerList(name, String(node.source)) : null
         return (
@@ -316,19 +318,20 @@ class SweepReader {
     items: readonly (Node | null)[],
     i: number,
   ): void {
-    const [before, item] = [items[i - 1], items[i]]
+    const [previousItem, item] = [items[i - 1], items[i]]
     const isNumber = isRuleNumber(name) || parseFieldNumber(name, '0.5') !== null
-    if (!isNumber || !isScalar(item) || !this.areJoined(before, item)) return
-    const [whole, decimals] = [before.source ?? '', item.source ?? '']
+    if (!isNumber || !isScalar(item) || !this.areJoined(previousItem, item)) return
+    const [whole, decimals] = [previousItem.source ?? '', item.source ?? '']
     // 0 is often a value of its own. The comma must be a decimal one only if the field does not
     // allow 0, or the list has it twice.
-    const zeros = items.filter(
+    const itemsAfterZeroAndComma = items.filter(
       (candidate, k) =>
         k > 0 && this.areJoined(items[k - 1], candidate) && (items[k - 1] as Scalar).source === '0',
     )
     const isDecimal = decimals.startsWith('0')
       ? decimals !== '0'
-      : whole === '0' && (zeros.length > 1 || name in checkDraft({ [name]: '0' }).issues)
+      : whole === '0' &&
+        (itemsAfterZeroAndComma.length > 1 || name in checkDraft({ [name]: '0' }).issues)
     if (isDecimal)
       this.addIssue(
         place,
@@ -337,11 +340,12 @@ class SweepReader {
   }
 
   /** Whether two numbers have nothing but a comma between them, as in `0,05`. */
-  private areJoined(before: unknown, item: unknown): before is Scalar {
-    if (!isScalar(before) || !isScalar(item) || !before.range || !item.range) return false
+  private areJoined(previousItem: unknown, item: unknown): previousItem is Scalar {
+    if (!isScalar(previousItem) || !isScalar(item) || !previousItem.range || !item.range)
+      return false
     return (
-      this.text.slice(before.range[1], item.range[0]) === ',' &&
-      /^\d[\d,]*$/.test(before.source ?? '') &&
+      this.text.slice(previousItem.range[1], item.range[0]) === ',' &&
+      /^\d[\d,]*$/.test(previousItem.source ?? '') &&
       DECIMALS.test(item.source ?? '')
     )
   }
@@ -351,19 +355,19 @@ class SweepReader {
    * are any.
    */
   private refuseNearYaml(): boolean {
-    const before = this.issues.length
+    const issueCountBefore = this.issues.length
     let start = 0
     for (const line of this.text.split('\n')) {
       const advice = adviseYamlSyntax(line, isKnown)
       if (advice) this.addIssue(this.locate(start + line.search(/\S/)), advice)
       start += line.length + 1
     }
-    return this.issues.length > before
+    return this.issues.length > issueCountBefore
   }
 
-  private readPartPairs(part: string, parts: ReadonlyMap<string, Node | null>) {
-    const node = parts.get(part)
-    return node ? this.readPairs(node, part, 'fields of a run', `${part}.`, toFieldName) : []
+  private readSectionPairs(section: string, sections: ReadonlyMap<string, Node | null>) {
+    const node = sections.get(section)
+    return node ? this.readPairs(node, section, 'fields of a run', `${section}.`, toFieldName) : []
   }
 
   private readPairs(
@@ -388,11 +392,11 @@ class SweepReader {
         continue
       }
       const start = (key as Node | null)?.range?.[0] ?? 0
-      const written = isScalar(key)
+      const writtenName = isScalar(key)
         ? stripQuotes(String(key.source ?? key.value))
         : this.quoteNode(key as Node)
-      const name = toName(written)
-      const place = `${this.locate(start)} ${prefix}${truncateText(written)}`
+      const name = toName(writtenName)
+      const place = `${this.locate(start)} ${prefix}${truncateText(writtenName)}`
       const advice = adviseYamlSyntax(name, isKnown)
       if (advice) this.addIssue(this.locate(start), advice)
       else if (names.has(name)) this.addIssue(place, 'stands here twice; expected each name once')

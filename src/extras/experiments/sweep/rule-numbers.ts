@@ -1,6 +1,7 @@
 /*
- * Numbers of a typed rule as settings of a sweep: `algorithm.rule.beta: [0.5, 0.9]` writes each
- * value into the rule’s line `beta = 0.9`.
+ * Lets a sweep vary the constants of an update rule that the user has typed as text:
+ * `algorithm.rule.beta: [0.5, 0.9]` writes each value into the rule's line `beta = 0.9`. A draft is
+ * a set of settings as text.
  */
 
 import { ConfigError, type RunConfig, readNumberInRange } from '../../../engine/index.ts'
@@ -26,20 +27,27 @@ const toNumberPath = (name: string) => `${RULE_PATH}.${name.replace('\\', '')}`
 /**
  * Returns the rule of a run and each number that it sets, as settings; nothing if its algorithm has
  * no rule.
- * @param varied settings that have their own columns, and so are removed from the rule's text
+ * @param variedPaths settings that have their own columns, and so are removed from the rule's text
  */
-export function listRuleSettings({ algorithm }: RunConfig, varied: readonly string[] = []): Draft {
+export function listRuleSettings(
+  { algorithm }: RunConfig,
+  variedPaths: readonly string[] = [],
+): Draft {
   if (!('rule' in algorithm)) return {}
   const rule = String(algorithm.rule)
   const numbers = listRuleNumbers(rule)
-  const variedNumbers = numbers.filter(({ name }) => varied.includes(toNumberPath(name)))
+  const variedNumbers = numbers.filter(({ name }) => variedPaths.includes(toNumberPath(name)))
+  // The varied numbers are blanked, which leaves lines such as `beta =`. Those lines are dropped
+  // below.
   const lines = formatRuleInOneLine(
     variedNumbers.reduce((text, { name }) => setRuleNumber(text, name, ''), rule),
   ).split(', ')
   return {
     [RULE_PATH]:
       variedNumbers.length === 0 ? rule : lines.filter((line) => !line.endsWith('=')).join(', '),
-    ...Object.fromEntries(numbers.map(({ name, typed }) => [toNumberPath(name), typed])),
+    ...Object.fromEntries(
+      numbers.map(({ name, typed: numberText }) => [toNumberPath(name), numberText]),
+    ),
   }
 }
 
@@ -55,9 +63,9 @@ export function applyRuleNumbers(draft: Draft): Draft {
   if (otherSettings['algorithm.id'] !== 'own-rule' || numbers.length === 0) return otherSettings
   const rule = String(otherSettings[RULE_PATH] ?? defaultRule)
   const assignedNames = listRuleNumbers(rule).map(({ name }) => name)
-  const newRule = numbers.reduce((text, [path, typed]) => {
+  const newRule = numbers.reduce((text, [path, numberText]) => {
     const name = assignedNames.find((name) => toNumberPath(name) === path)
-    const { value, message } = readNumberInRange(String(typed), {})
+    const { value, message } = readNumberInRange(String(numberText), {})
     if (name !== undefined && value !== null) return setRuleNumber(text, name, String(value))
     const allowed =
       assignedNames.length > 0

@@ -10,7 +10,7 @@ import { quoteValue } from '../../../engine/index.ts'
 /** Settings of a row or a run, with the names that they have in the sweep's file. */
 const settings = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
 const count = z.int().min(0)
-const size = z.number().min(0)
+const nonNegativeNumber = z.number().min(0)
 const fraction = z.number().min(0).max(1)
 
 /**
@@ -36,8 +36,8 @@ const row = z.object({
   /** Mean accuracy of the workers' local models. */
   localAccuracy: estimate.nullable(),
   /**
-   * The R² of the averaged and of the local models, for a regression. Its accuracies are then R²
-   * too, but at least 0.
+   * For a regression: the R² of the averaged model and of the local models. The fields for accuracy
+   * then hold the same values, clamped to at least 0.
    */
   r2: signedEstimate.nullable().optional(),
   localR2: signedEstimate.nullable().optional(),
@@ -47,7 +47,7 @@ const row = z.object({
    */
   personalizedAccuracy: estimate.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
-  sentBytes: size.nullable(),
+  sentBytes: nonNegativeNumber.nullable(),
   /**
    * All settings of its first run, as in that run's config.json. Null until tuned values are
    * chosen; missing in sweeps of earlier releases.
@@ -79,20 +79,22 @@ export const runRecordSchema = z.object({
   reached: fraction.nullable().optional(),
   machine: z.string().nullable(),
   steps: count,
-  seconds: size,
+  seconds: nonNegativeNumber,
   /** As in the summary of a run. */
   accuracy: scoresSchema.nullable(),
   /** The mean over the workers. */
   personalizedAccuracy: fraction.optional(),
   /** Only for a regression. */
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
-  /** Of each worker's shard, by rank. */
-  effectiveClasses: z.array(size).optional(),
-  consensusDistance: size.nullable(),
-  sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
+  /** The effective number of classes in each worker's shard, by rank. */
+  effectiveClasses: z.array(nonNegativeNumber).optional(),
+  consensusDistance: nonNegativeNumber.nullable(),
+  sentBytes: z
+    .object({ payload: nonNegativeNumber, framing: nonNegativeNumber, control: nonNegativeNumber })
+    .nullable(),
   /** Only for algorithms with global averages. */
-  relativeCommunicationCost: size.optional(),
-  relativeUnicastCost: size.optional(),
+  relativeCommunicationCost: nonNegativeNumber.optional(),
+  relativeUnicastCost: nonNegativeNumber.optional(),
   parametersSha256: z.string().nullable(),
   curve: z.array(curvePointSchema),
 })
@@ -107,7 +109,7 @@ const summary = z.object({
    * is missing, as in sweeps up to 2026-12-21.
    */
   defaults: z.int().min(1).optional(),
-  /** about settings that have no effect in some of its runs */
+  /** warnings about settings that have no effect in some of the runs */
   notes: z.array(z.string()).optional(),
   /** An `unfinished` sweep is under way or was interrupted. */
   status: z.enum(['finished', 'stopped', 'unfinished']),

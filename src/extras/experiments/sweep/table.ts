@@ -16,37 +16,39 @@ export type TableRow = SweepSummary['table'][number]
 export type Estimate = NonNullable<TableRow['accuracy']>
 
 export function buildSweepTable({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
-  const isPersonal = rows.some(({ candidates }) => isPersonalized(candidates[0].runs[0].config))
+  const hasPersonalization = rows.some(({ candidates }) =>
+    isPersonalized(candidates[0].runs[0].config),
+  )
   return rows.map((row) => {
-    const chosen = findBestCandidate(row, records)
-    const rowRecords = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
-    const finished = rowRecords.filter(({ status }) => status === 'finished')
+    const bestCandidate = findBestCandidate(row, records)
+    const rowRecords = bestCandidate?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
+    const finishedRuns = rowRecords.filter(({ status }) => status === 'finished')
     // A sweep that is only about the averaged model tests each local one on a single image.
-    const skipsLocalTests = chosen?.runs[0].config.ownModelTests === 1
-    const bytes = finished.flatMap(({ sentBytes }) =>
+    const skipsLocalTests = bestCandidate?.runs[0].config.ownModelTests === 1
+    const bytes = finishedRuns.flatMap(({ sentBytes }) =>
       sentBytes ? sentBytes.payload + sentBytes.framing : [],
     )
     return {
       settings: row.settings,
-      tuned: row.candidates.length > 1 && chosen ? chosen.tuned : null,
+      tuned: row.candidates.length > 1 && bestCandidate ? bestCandidate.tuned : null,
       planned: row.candidates[0].runs.length,
-      finished: finished.length,
-      failed: rowRecords.length - finished.length,
-      accuracy: estimateAccuracy(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
+      finished: finishedRuns.length,
+      failed: rowRecords.length - finishedRuns.length,
+      accuracy: estimateAccuracy(finishedRuns.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
       localAccuracy: skipsLocalTests
         ? null
-        : estimateAccuracy(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
-      ...(finished.some(({ r2 }) => r2) && {
-        r2: estimateMean(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
-        localR2: estimateMean(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
+        : estimateAccuracy(finishedRuns.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+      ...(finishedRuns.some(({ r2 }) => r2) && {
+        r2: estimateMean(finishedRuns.flatMap(({ r2 }) => r2?.averaged ?? [])),
+        localR2: estimateMean(finishedRuns.flatMap(({ r2 }) => r2?.mean ?? [])),
       }),
-      ...(isPersonal && {
+      ...(hasPersonalization && {
         personalizedAccuracy: estimateAccuracy(
-          finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
+          finishedRuns.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []),
         ),
       }),
       sentBytes: bytes.length > 0 ? computeMean(bytes) : null,
-      config: chosen && toStoredConfig(chosen.runs[0].config),
+      config: bestCandidate && toStoredConfig(bestCandidate.runs[0].config),
     }
   })
 }
@@ -169,15 +171,15 @@ export const formatRowValue = (value: string | number | boolean): string =>
 export function formatSweepTable(table: TableRow[]): string {
   const names = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
-  const averaged = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
-  const isPersonal = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
+  const averagedTitle = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
+  const hasPersonalization = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
   const header = [
     ...names,
     ...(isTuned ? ['tuned'] : []),
     'runs',
-    averaged,
+    averagedTitle,
     "workers' mean",
-    ...(isPersonal ? ['personalized'] : []),
+    ...(hasPersonalization ? ['personalized'] : []),
     'MB sent',
   ]
   const cells = table.map(
@@ -198,7 +200,7 @@ export function formatSweepTable(table: TableRow[]): string {
       `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
       formatEstimate(r2 ?? accuracy),
       formatEstimate(localR2 ?? localAccuracy),
-      ...(isPersonal ? [formatEstimate(personalizedAccuracy)] : []),
+      ...(hasPersonalization ? [formatEstimate(personalizedAccuracy)] : []),
       sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
     ],
   )

@@ -1,7 +1,8 @@
 /*
- * Decides which runs a sweep needs, from the trials that have ended. A row first tries all
- * candidates of its grid. While the best learning rate lies at an edge, it then tries the next one
- * beyond it, since an optimum at an edge only says that the grid was too small.
+ * Decides which runs a sweep needs, from the trials that have ended. A row is one combination of
+ * settings. Its candidates are the points of a grid search, and a trial is the run that scores one
+ * of them. While the best learning rate lies at an edge of the grid, the next one beyond it is
+ * tried too, since an optimum at an edge only says that the grid was too small.
  */
 
 import { scoreStepsToLoss } from '../../../cluster/index.ts'
@@ -22,20 +23,23 @@ const noRecords: Records = new Map()
 export function evaluateTuning(
   { candidates, targetLoss }: PlannedRow,
   records = noRecords,
-): { tried: TuningCandidate[]; chosen: TuningCandidate | null } {
-  if (candidates.length === 1) return { tried: [], chosen: candidates[0] }
-  const tried = [...candidates]
+): { triedCandidates: TuningCandidate[]; bestCandidate: TuningCandidate | null } {
+  if (candidates.length === 1) return { triedCandidates: [], bestCandidate: candidates[0] }
+  const triedCandidates = [...candidates]
   for (;;) {
-    const trials = tried.flatMap(({ trial }) => records.get(trial.key) ?? [])
-    if (trials.length < tried.length) return { tried, chosen: null }
-    const scores = trials.map((trial, i) => scoreTrial(trial, tried[i], targetLoss))
-    const best = Math.max(...scores)
-    const chosen = Number.isFinite(best) ? tried[scores.indexOf(best)] : null
+    const trials = triedCandidates.flatMap(({ trial }) => records.get(trial.key) ?? [])
+    if (trials.length < triedCandidates.length) return { triedCandidates, bestCandidate: null }
+    const scores = trials.map((trial, i) => scoreTrial(trial, triedCandidates[i], targetLoss))
+    const bestScore = Math.max(...scores)
+    const bestCandidate = Number.isFinite(bestScore)
+      ? triedCandidates[scores.indexOf(bestScore)]
+      : null
     const haveAllDiverged = trials.every(({ diverged }) => diverged)
-    const edge = haveAllDiverged ? findLowestRate(tried) : chosen
-    const next = edge?.beyond?.()
-    if (!next || tried.some(({ trial }) => trial.key === next.trial.key)) return { tried, chosen }
-    tried.push(next)
+    const candidateToExtend = haveAllDiverged ? findLowestRate(triedCandidates) : bestCandidate
+    const next = candidateToExtend?.planNextCandidate?.()
+    if (!next || triedCandidates.some(({ trial }) => trial.key === next.trial.key))
+      return { triedCandidates, bestCandidate }
+    triedCandidates.push(next)
   }
 }
 
@@ -45,38 +49,38 @@ function scoreTrial(trial: RunRecord, candidate: TuningCandidate, targetLoss?: n
   return (trial.r2 ?? trial.accuracy)?.[candidate.score ?? 'averaged'] ?? Number.NEGATIVE_INFINITY
 }
 
-const findLowestRate = (choices: TuningCandidate[]) =>
-  choices.reduce((a, b) => (b.trial.config.learningRate < a.trial.config.learningRate ? b : a))
+const findLowestRate = (candidates: TuningCandidate[]) =>
+  candidates.reduce((a, b) => (b.trial.config.learningRate < a.trial.config.learningRate ? b : a))
 
 export const findBestCandidate = (row: PlannedRow, records: Records): TuningCandidate | null =>
-  evaluateTuning(row, records).chosen
+  evaluateTuning(row, records).bestCandidate
 
 /** Lists all candidates that the rows may come to try, including those beyond their grids. */
 export function listPossibleCandidates({ rows }: SweepPlan): TuningCandidate[] {
   const withSuccessors = (candidate?: TuningCandidate | null): TuningCandidate[] =>
-    candidate ? [candidate, ...withSuccessors(candidate.beyond?.())] : []
+    candidate ? [candidate, ...withSuccessors(candidate.planNextCandidate?.())] : []
   return rows.flatMap(({ candidates }) => candidates.flatMap(withSuccessors))
 }
 
 export interface NeededRun extends PlannedRun {
   purpose: RunRecord['purpose']
   /**
-   * Trials come first, then all rows with the first seed, and so on. So a sweep that is stopped
-   * early has results for all rows.
+   * The position in the queue. Trials come first, then all rows with the first seed, and so on. So
+   * a sweep that is stopped early has results for all rows.
    */
   turn: number
 }
 
 export function listNeededRuns({ rows }: SweepPlan, records: Records): NeededRun[] {
   return rows.flatMap((row, i) => {
-    const { tried, chosen } = evaluateTuning(row, records)
+    const { triedCandidates, bestCandidate } = evaluateTuning(row, records)
     return [
-      ...tried.map(({ trial }): NeededRun => ({ ...trial, purpose: 'trial', turn: i })),
-      ...(chosen?.runs ?? []).map(
-        (run, seed): NeededRun => ({
+      ...triedCandidates.map(({ trial }): NeededRun => ({ ...trial, purpose: 'trial', turn: i })),
+      ...(bestCandidate?.runs ?? []).map(
+        (run, seedIndex): NeededRun => ({
           ...run,
           purpose: 'result',
-          turn: (seed + 1) * rows.length + i,
+          turn: (seedIndex + 1) * rows.length + i,
         }),
       ),
     ]
@@ -89,8 +93,11 @@ export function listNeededRuns({ rows }: SweepPlan, records: Records): NeededRun
  */
 export const listExpectedRuns = ({ rows }: SweepPlan, records = noRecords): PlannedRun[] =>
   rows.flatMap((row) => {
-    const { tried, chosen } = evaluateTuning(row, records)
-    return [...tried.map(({ trial }) => trial), ...((chosen ?? row.candidates.at(0))?.runs ?? [])]
+    const { triedCandidates, bestCandidate } = evaluateTuning(row, records)
+    return [
+      ...triedCandidates.map(({ trial }) => trial),
+      ...((bestCandidate ?? row.candidates.at(0))?.runs ?? []),
+    ]
   })
 
 export const countRuns = (plan: SweepPlan, records?: Records): number =>

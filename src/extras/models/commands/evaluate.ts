@@ -67,33 +67,38 @@ export function createEvaluateCommand(): Command {
 
 const createFlagError = (field: string, message: string) => new ConfigError([{ field, message }])
 
-async function evaluateModel(trained: TrainedModel, file: string, flags: Flags) {
-  if (isTextModel(trained.model) || trained.layout)
+async function evaluateModel(trainedModel: TrainedModel, file: string, flags: Flags) {
+  // Only a model of tabular data has a `layout`.
+  if (isTextModel(trainedModel.model) || trainedModel.layout)
     throw createFlagError(
       'model',
-      `got ${file}, a model of ${trained.layout ? 'a table, for `predict`' : 'text, for `write`'}; allowed: models of images`,
+      `got ${file}, a model of ${trainedModel.layout ? 'a table, for `predict`' : 'text, for `write`'}; allowed: models of images`,
     )
-  const dataset = flags.dataset ?? trained.provenance?.dataset
+  const dataset = flags.dataset ?? trainedModel.provenance?.dataset
   if (!dataset || findUserData({ dataset }))
     throw createFlagError(
       '--dataset',
       `${file} does not say where its test images are; expected a data set, or folder:PATH`,
     )
-  const { test, names, notes } = await loadTestSet(trained, { ...flags, dataset })
-  const { classNames } = trained
-  const modelLabels = names.map((name) => classNames.indexOf(name))
+  const {
+    test,
+    names: testClassNames,
+    notes,
+  } = await loadTestSet(trainedModel, { ...flags, dataset })
+  const { classNames } = trainedModel
+  const modelLabels = testClassNames.map((name) => classNames.indexOf(name))
   const confusion = classNames.map(() => classNames.map(() => 0))
   const examples = test.labels.length
   const valuesPerImage = test.images.length / examples
   const progress = createProgressLine('evaluate')
-  for (let first = 0; first < examples; first += BATCH_SIZE) {
-    progress.update('testing', first / examples)
+  for (let batchStart = 0; batchStart < examples; batchStart += BATCH_SIZE) {
+    progress.update('testing', batchStart / examples)
     const batchScores = await classify(
-      trained,
-      test.images.subarray(first * valuesPerImage, (first + BATCH_SIZE) * valuesPerImage),
+      trainedModel,
+      test.images.subarray(batchStart * valuesPerImage, (batchStart + BATCH_SIZE) * valuesPerImage),
       loadBackbone,
     )
-    for (const [k, label] of test.labels.subarray(first, first + BATCH_SIZE).entries()) {
+    for (const [k, label] of test.labels.subarray(batchStart, batchStart + BATCH_SIZE).entries()) {
       const scores = batchScores.subarray(k * classNames.length, (k + 1) * classNames.length)
       confusion[modelLabels[label]][scores.indexOf(Math.max(...scores))]++
     }
@@ -102,7 +107,7 @@ async function evaluateModel(trained: TrainedModel, file: string, flags: Flags) 
   const correctCount = sum(confusion.map((row, label) => row[label]))
   const classes = confusion.map((row, label) => {
     const support = sum(row)
-    const predictedCount = sum(confusion.map((other) => other[label]))
+    const predictedCount = sum(confusion.map((trueClassRow) => trueClassRow[label]))
     return {
       name: classNames[label],
       support,
@@ -131,22 +136,26 @@ async function evaluateModel(trained: TrainedModel, file: string, flags: Flags) 
  * pretrained backbone. `names` has the class name of each of the test set's labels.
  */
 async function loadTestSet(
-  trained: TrainedModel,
+  trainedModel: TrainedModel,
   { dataset, testImages, owners }: Flags & { dataset: string },
 ) {
-  const { needsBackbone } = getModelModality(trained)
+  const { needsBackbone } = getModelModality(trainedModel)
+  // `photos` is the setting's value for the pretrained backbone.
   const backboneSettings = needsBackbone ? { startFrom: 'photos', model: 'logistic' } : {}
-  const checkClassNames = (names: readonly string[]) => {
-    const unknownNames = names.filter((name) => !trained.classNames.includes(name))
-    if (unknownNames.length === 0) return names
+  const checkClassNames = (testClassNames: readonly string[]) => {
+    const unknownNames = testClassNames.filter((name) => !trainedModel.classNames.includes(name))
+    if (unknownNames.length === 0) return testClassNames
     throw createFlagError(
       '--dataset',
-      `got ${dataset}, with the classes ${formatNameList(unknownNames)}; allowed: those of the model, ${formatNameList(trained.classNames)}`,
+      `got ${dataset}, with the classes ${formatNameList(unknownNames)}; allowed: those of the model, ${formatNameList(trainedModel.classNames)}`,
     )
   }
-  const { provenance = {} } = trained
+  const { provenance = {} } = trainedModel
   const partition = provenance.split?.partition
-  const files = await openFolderDataset({ dataset, owners, partition }, { parentModel: trained })
+  const files = await openFolderDataset(
+    { dataset, owners, partition },
+    { parentModel: trainedModel },
+  )
   if (files) {
     if (testImages)
       throw createFlagError(
@@ -157,22 +166,22 @@ async function loadTestSet(
       ...backboneSettings,
       dataset: 'own',
       classNames: files.derivedSettings.classNames,
-      ...(!needsBackbone && toOwnImageSettings(trained)),
+      ...(!needsBackbone && toOwnImageSettings(trainedModel)),
     })
     const config = { ...baseConfig, ...provenance.split }
-    const names = checkClassNames(config.classNames)
-    const { test, learned } = selectTestExamples(
+    const testClassNames = checkClassNames(config.classNames)
+    const { test, learned: excludedCount } = selectTestExamples(
       await files.source.load(config),
       provenance,
       config,
     )
     const leakageNote =
-      learned > 0
-        ? `This is the folder of the model’s own run, so only its test images count: ${learned} others are left out.`
+      excludedCount > 0
+        ? `This is the folder of the model’s own run, so only its test images count: ${excludedCount} others are left out.`
         : 'All images count as test images. If the model has learned from some of them, the result is too good.'
     return {
       test: { ...test, images: test.rows ?? test.images },
-      names,
+      names: testClassNames,
       notes: [...files.source.notes, leakageNote],
     }
   }
@@ -182,11 +191,11 @@ async function loadTestSet(
     testImages: testImages?.toString(),
     dryRun: true,
   })
-  const names = checkClassNames(resolveInputFormat(baseConfig).classNames)
-  if (String(resolveInputFormat(baseConfig).imageShape) !== String(trained.imageShape))
+  const testClassNames = checkClassNames(resolveInputFormat(baseConfig).classNames)
+  if (String(resolveInputFormat(baseConfig).imageShape) !== String(trainedModel.imageShape))
     throw createFlagError(
       '--dataset',
-      `got ${dataset}, with images of ${resolveInputFormat(baseConfig).imageShape.join(' x ')}; allowed: ${trained.imageShape.join(' x ')}`,
+      `got ${dataset}, with images of ${resolveInputFormat(baseConfig).imageShape.join(' x ')}; allowed: ${trainedModel.imageShape.join(' x ')}`,
     )
   const progress = createProgressLine('evaluate')
   const onProgress = ({ stage, fraction }: { stage: string; fraction: number }) =>
@@ -197,7 +206,7 @@ async function loadTestSet(
       : await ensureDataset(baseConfig.dataset, { onProgress })
   const config = { ...baseConfig, testImages: testImages ?? openedDataset.manifest.testRecords }
   const test: Examples = await loadEvaluationSet(openedDataset, config)
-  if (!needsBackbone) return { test, names, notes: [] }
+  if (!needsBackbone) return { test, names: testClassNames, notes: [] }
   const { embed, close } = openEmbedder(
     {},
     createLocalDataAccess({ showMessage: progress.print }),
@@ -206,7 +215,7 @@ async function loadTestSet(
   const images = await embed(test.images, openedDataset.manifest.imageShape, (fraction) =>
     onProgress({ stage: 'embedding', fraction }),
   ).finally(close)
-  return { test: { ...test, images }, names, notes: [] }
+  return { test: { ...test, images }, names: testClassNames, notes: [] }
 }
 
 function formatEvaluation({

@@ -69,11 +69,11 @@ export async function importOnnxFile(file: string, normalization?: string): Prom
       throw new Error(`allowed: a file of up to ${MAX_ONNX_BYTES} bytes`)
     return readFile(filePath)
   }
-  const readExternalFile = async (name: string) => {
+  const readExternalFile = async (externalName: string) => {
     try {
       const [modelPath, externalPath] = await Promise.all([
         realpath(file),
-        realpath(path.join(path.dirname(file), name)),
+        realpath(path.join(path.dirname(file), externalName)),
       ])
       if (path.dirname(modelPath) !== path.dirname(externalPath))
         throw new Error('it is a link to another folder')
@@ -81,7 +81,7 @@ export async function importOnnxFile(file: string, normalization?: string): Prom
     } catch (error) {
       throw new LabError(
         'model',
-        `has its weights in ${quoteValue(name)}, which cannot be read (${getErrorMessage(error)})`,
+        `has its weights in ${quoteValue(externalName)}, which cannot be read (${getErrorMessage(error)})`,
       )
     }
   }

@@ -10,6 +10,20 @@ const OPSET = 17
 export const ONNX_FLOAT_TYPE = 1
 const INT64 = 7
 
+// The field numbers of each protobuf message.
+const MODEL = { irVersion: 1, producerName: 2, graph: 7, opsetImport: 8, metadataProps: 14 }
+const OPERATOR_SET = { version: 2 }
+const GRAPH = { node: 1, name: 2, initializer: 5, input: 11, output: 12 }
+const NODE = { input: 1, output: 2, opType: 4, attribute: 5 }
+const ATTRIBUTE = { name: 1, float: 2, int: 3, string: 4, ints: 8, type: 20 }
+const TENSOR = { dims: 1, dataType: 2, name: 8, rawData: 9 }
+const VALUE_INFO = { name: 1, type: 2 }
+const TYPE = { tensorType: 1 }
+const TENSOR_TYPE = { elementType: 1, shape: 2 }
+const SHAPE = { dimension: 1 }
+const DIMENSION = { size: 1, name: 2 }
+const METADATA_ENTRY = { key: 1, value: 2 }
+
 type Attribute = number | number[] | string
 type OnnxValues = Float32Array | number[]
 
@@ -19,7 +33,7 @@ export class OnnxGraph {
   private nameCount = 0
 
   constructor(name: string) {
-    this.graph.writeStringField(2, name)
+    this.graph.writeStringField(GRAPH.name, name)
   }
 
   /**
@@ -32,14 +46,19 @@ export class OnnxGraph {
     attributes: Record<string, Attribute> = {},
     output = this.createName(operation),
   ): string {
-    this.graph.writeMessage(1, writeNode, { operation, inputs, attributes, outputs: [output] })
+    this.graph.writeMessage(GRAPH.node, writeNode, {
+      operation,
+      inputs,
+      attributes,
+      outputs: [output],
+    })
     return output
   }
 
   /** Splits a tensor into equal parts along its last axis. */
   addSplit(input: string, parts: number): string[] {
     const outputs = Array.from({ length: parts }, () => this.createName('Split'))
-    this.graph.writeMessage(1, writeNode, {
+    this.graph.writeMessage(GRAPH.node, writeNode, {
       operation: 'Split',
       inputs: [input],
       attributes: { axis: -1 },
@@ -71,20 +90,25 @@ export class OnnxGraph {
     output: { name: string; shape: number[] },
     metadata: Record<string, string>,
   ): Uint8Array<ArrayBuffer> {
-    this.graph.writeMessage(11, writeValueInfo, input)
-    this.graph.writeMessage(12, writeValueInfo, output)
+    this.graph.writeMessage(GRAPH.input, writeValueInfo, input)
+    this.graph.writeMessage(GRAPH.output, writeValueInfo, output)
     const file = new PbfWriter()
-    file.writeVarintField(1, IR_VERSION)
-    file.writeStringField(2, 'tabswarm')
-    file.writeBytesField(7, this.graph.finish())
-    file.writeMessage(8, (version: number, writer) => writer.writeVarintField(2, version), OPSET)
-    for (const entry of Object.entries(metadata)) file.writeMessage(14, writeMetadataEntry, entry)
+    file.writeVarintField(MODEL.irVersion, IR_VERSION)
+    file.writeStringField(MODEL.producerName, 'tabswarm')
+    file.writeBytesField(MODEL.graph, this.graph.finish())
+    file.writeMessage(
+      MODEL.opsetImport,
+      (version: number, writer) => writer.writeVarintField(OPERATOR_SET.version, version),
+      OPSET,
+    )
+    for (const entry of Object.entries(metadata))
+      file.writeMessage(MODEL.metadataProps, writeMetadataEntry, entry)
     return file.finish() as Uint8Array<ArrayBuffer>
   }
 
   private addConstant(type: number, shape: number[], bytes: Uint8Array): string {
     const name = this.createName('constant')
-    this.graph.writeMessage(5, writeTensor, { name, type, shape, bytes })
+    this.graph.writeMessage(GRAPH.initializer, writeTensor, { name, type, shape, bytes })
     return name
   }
 
@@ -101,29 +125,29 @@ interface OnnxNode {
 }
 
 function writeNode({ operation, inputs, outputs, attributes }: OnnxNode, writer: PbfWriter): void {
-  for (const input of inputs) writer.writeStringField(1, input)
-  for (const output of outputs) writer.writeStringField(2, output)
-  writer.writeStringField(4, operation)
+  for (const input of inputs) writer.writeStringField(NODE.input, input)
+  for (const output of outputs) writer.writeStringField(NODE.output, output)
+  writer.writeStringField(NODE.opType, operation)
   for (const attribute of Object.entries(attributes))
-    writer.writeMessage(5, writeAttribute, attribute)
+    writer.writeMessage(NODE.attribute, writeAttribute, attribute)
 }
 
 const attributeTypes = { float: 1, int: 2, string: 3, ints: 7 }
 
 function writeAttribute([name, value]: [string, Attribute], writer: PbfWriter): void {
-  writer.writeStringField(1, name)
+  writer.writeStringField(ATTRIBUTE.name, name)
   if (typeof value === 'string') {
-    writer.writeBytesField(4, new TextEncoder().encode(value))
-    writer.writeVarintField(20, attributeTypes.string)
+    writer.writeBytesField(ATTRIBUTE.string, new TextEncoder().encode(value))
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.string)
   } else if (Array.isArray(value)) {
-    for (const element of value) writer.writeVarintField(8, element)
-    writer.writeVarintField(20, attributeTypes.ints)
+    for (const element of value) writer.writeVarintField(ATTRIBUTE.ints, element)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.ints)
   } else if (name !== 'epsilon') {
-    writer.writeVarintField(3, value)
-    writer.writeVarintField(20, attributeTypes.int)
+    writer.writeVarintField(ATTRIBUTE.int, value)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.int)
   } else {
-    writer.writeFloatField(2, value)
-    writer.writeVarintField(20, attributeTypes.float)
+    writer.writeFloatField(ATTRIBUTE.float, value)
+    writer.writeVarintField(ATTRIBUTE.type, attributeTypes.float)
   }
 }
 
@@ -131,36 +155,45 @@ function writeTensor(
   { name, type, shape, bytes }: { name: string; type: number; shape: number[]; bytes: Uint8Array },
   writer: PbfWriter,
 ): void {
-  for (const size of shape) writer.writeVarintField(1, size)
-  writer.writeVarintField(2, type)
-  writer.writeStringField(8, name)
-  writer.writeBytesField(9, bytes)
+  for (const size of shape) writer.writeVarintField(TENSOR.dims, size)
+  writer.writeVarintField(TENSOR.dataType, type)
+  writer.writeStringField(TENSOR.name, name)
+  writer.writeBytesField(TENSOR.rawData, bytes)
 }
 
 function writeValueInfo(
   { name, shape }: { name: string; shape: number[] },
   writer: PbfWriter,
 ): void {
-  writer.writeStringField(1, name)
-  writer.writeMessage(2, (_: null, type) => type.writeMessage(1, writeTensorType, shape), null)
+  writer.writeStringField(VALUE_INFO.name, name)
+  writer.writeMessage(
+    VALUE_INFO.type,
+    (_: null, type) => type.writeMessage(TYPE.tensorType, writeTensorType, shape),
+    null,
+  )
 }
 
 function writeTensorType(shape: number[], writer: PbfWriter): void {
-  writer.writeVarintField(1, ONNX_FLOAT_TYPE)
-  writer.writeMessage(2, writeShape, shape)
+  writer.writeVarintField(TENSOR_TYPE.elementType, ONNX_FLOAT_TYPE)
+  writer.writeMessage(TENSOR_TYPE.shape, writeShape, shape)
 }
 
 function writeShape(shape: number[], writer: PbfWriter): void {
+  // The batch dimension is dynamic, so it has a name in place of a size.
   writer.writeMessage(
-    1,
-    (name: string, dimension) => dimension.writeStringField(2, name),
+    SHAPE.dimension,
+    (name: string, dimension) => dimension.writeStringField(DIMENSION.name, name),
     'pictures',
   )
   for (const size of shape)
-    writer.writeMessage(1, (value: number, dimension) => dimension.writeVarintField(1, value), size)
+    writer.writeMessage(
+      SHAPE.dimension,
+      (value: number, dimension) => dimension.writeVarintField(DIMENSION.size, value),
+      size,
+    )
 }
 
 function writeMetadataEntry([key, value]: [string, string], writer: PbfWriter): void {
-  writer.writeStringField(1, key)
-  writer.writeStringField(2, value)
+  writer.writeStringField(METADATA_ENTRY.key, key)
+  writer.writeStringField(METADATA_ENTRY.value, value)
 }

@@ -75,16 +75,18 @@ function writeLayer(
     case 'add-columns':
       throw new Error(`only the pretrained model has ${layer.op}`)
     case 'conv': {
-      const [rows, columns, channels, out] = layer.weight.shape
+      const [rows, columns, channels, outChannels] = layer.weight.shape
       const weight = values.get(layer.weight.name) ?? new Float32Array()
       const filters = graph.addNode(
         'Transpose',
-        [graph.addFloats(weight, [rows, columns, channels, out])],
+        [graph.addFloats(weight, [rows, columns, channels, outChannels])],
         {
           perm: [3, 2, 0, 1],
         },
       )
-      const convInputs = layer.bias ? [x, filters, addWeights(layer.bias, [out])] : [x, filters]
+      const convInputs = layer.bias
+        ? [x, filters, addWeights(layer.bias, [outChannels])]
+        : [x, filters]
       return graph.addNode('Conv', convInputs, {
         kernel_shape: layer.kernel,
         strides: layer.stride,
@@ -94,10 +96,10 @@ function writeLayer(
     }
     /** A frozen convolution that whitens the patches of the input image. */
     case 'whiten': {
-      const [channels, out] = [inputShape[2], shape[2]]
+      const [channels, outChannels] = [inputShape[2], shape[2]]
       const filters = graph.addNode(
         'Transpose',
-        [addWeights(layer.filters, [WHITENING_SIDE, WHITENING_SIDE, channels, out])],
+        [addWeights(layer.filters, [WHITENING_SIDE, WHITENING_SIDE, channels, outChannels])],
         { perm: [3, 2, 0, 1] },
       )
       // Above and on the left, pixels are repeated, so that the image keeps its size.
@@ -243,7 +245,8 @@ function writeLayer(
       )
     case 'tokens': {
       const [tokenCount, width] = shape
-      // Repeats the class token for each image.
+      // Zeros of the shape [batch, 1, width], to which the class token is added, repeat it for each
+      // image.
       const zeros = graph.addNode('Mul', [
         graph.addNode('Gather', [x, graph.addIntegers([0])], { axis: 1 }),
         graph.addFloats([0], []),
@@ -285,6 +288,7 @@ const createOnnxArithmetic = (graph: OnnxGraph) =>
       const inputs = operands.map((operand) =>
         typeof operand === 'number' ? graph.addFloats([operand], []) : operand,
       )
+      // overRoot(a, b) is a / sqrt(b), and above(a, b) is 1 if a > b, or else 0.
       if (name === 'overRoot')
         return graph.addNode('Div', [inputs[0], graph.addNode('Sqrt', [inputs[1]])])
       return name === 'above'
@@ -319,10 +323,10 @@ function writeCrop(
   x: string,
   xShape: number[],
   shape: number[],
-  { from, step }: LayerWithOp<'crop'>,
+  { from: startIndices, step }: LayerWithOp<'crop'>,
 ): string {
-  const leadingPadding = from.map((first) => Math.max(0, -first))
-  const ends = from.map((first, k) => first + (shape[k] - 1) * step[k] + 1)
+  const leadingPadding = startIndices.map((first) => Math.max(0, -first))
+  const ends = startIndices.map((first, k) => first + (shape[k] - 1) * step[k] + 1)
   const padded = graph.addNode('Pad', [
     x,
     graph.addIntegers([
@@ -332,14 +336,14 @@ function writeCrop(
       ...ends.map((end, k) => Math.max(0, end - xShape[k])),
     ]),
   ])
-  const [starts, stops] = [from, ends].map((indices) =>
+  const [starts, stops] = [startIndices, ends].map((indices) =>
     graph.addIntegers(indices.map((index, k) => index + leadingPadding[k])),
   )
   return graph.addNode('Slice', [
     padded,
     starts,
     stops,
-    graph.addIntegers(from.map((_, k) => k + 1)),
+    graph.addIntegers(startIndices.map((_, k) => k + 1)),
     graph.addIntegers(step),
   ])
 }
@@ -398,6 +402,7 @@ function writeAttention(
     products,
     temperature ?? graph.addFloats([1 / Math.sqrt(width / heads)], []),
   ])
+  // No token may attend to itself.
   if (mask === 'self') {
     const diagonal = Array.from({ length: tokenCount * tokenCount }, (_, i) =>
       i % (tokenCount + 1) === 0 ? MASKED_SCORE : 0,

@@ -19,27 +19,28 @@ import type { OnnxGraph } from './onnx-graph.ts'
  * numbers are not quantized to a byte.
  */
 export function writeCellEncoding(graph: OnnxGraph, layout: TableLayout): string {
-  const addRow = (values: number[]) => graph.addFloats(values, [values.length])
-  const addQuantizedRow = (values: number[]) =>
-    addRow(values.map((value) => dequantizeFeature(quantizeFeature(value))))
-  const zero = addRow([0])
+  const addVector = (values: number[]) => graph.addFloats(values, [values.length])
+  const addQuantizedVector = (values: number[]) =>
+    addVector(values.map((value) => dequantizeFeature(quantizeFeature(value))))
+  const zero = addVector([0])
+  // Features are clipped to the range that their quantized form can express.
   const clipBounds = [1, 255].map((byte) => graph.addFloats([dequantizeFeature(byte)], []))
   const features = layout.columns.flatMap((column, i) => {
     const cell = graph.addNode('Gather', ['cells', graph.addIntegers([i])], { axis: 1 })
     const isMissing = graph.addNode('IsNaN', [cell])
     if (column.kind === 'category') {
       // The one-hot vector is centered by subtracting each category's frequency.
-      const { shares } = column
+      const { shares: categoryFrequencies } = column
       const oneHot = graph.addNode('Where', [
-        graph.addNode('Equal', [cell, addRow([...shares.keys()])]),
-        addQuantizedRow(shares.map((share) => 1 - share)),
-        addQuantizedRow(shares.map((share) => -share)),
+        graph.addNode('Equal', [cell, addVector([...categoryFrequencies.keys()])]),
+        addQuantizedVector(categoryFrequencies.map((frequency) => 1 - frequency)),
+        addQuantizedVector(categoryFrequencies.map((frequency) => -frequency)),
       ])
       return [graph.addNode('Where', [isMissing, zero, oneHot])]
     }
     const standardized = graph.addNode('Div', [
-      graph.addNode('Sub', [cell, addRow([column.mean])]),
-      addRow([column.deviation]),
+      graph.addNode('Sub', [cell, addVector([column.mean])]),
+      addVector([column.deviation]),
     ])
     const value = graph.addNode('Clip', [
       graph.addNode('Where', [isMissing, zero, standardized]),
@@ -47,7 +48,7 @@ export function writeCellEncoding(graph: OnnxGraph, layout: TableLayout): string
     ])
     // A column with missing values has a second feature, which marks them.
     return column.hasGaps
-      ? [value, graph.addNode('Where', [isMissing, addQuantizedRow([1]), zero])]
+      ? [value, graph.addNode('Where', [isMissing, addQuantizedVector([1]), zero])]
       : [value]
   })
   return graph.addNode('Reshape', [
@@ -74,8 +75,8 @@ export function finishTableOnnx(
       { model, classNames, table },
     )
   }
-  // Without a layout version, the model predicts a distribution over fixed target values, whose
-  // mean is the result.
+  // Layouts of early releases have no version. Their models predict a distribution over fixed
+  // target values, whose mean is the result.
   const standardized = version
     ? modelOutput
     : graph.addNode('MatMul', [

@@ -17,8 +17,8 @@ import { OnnxGraph } from './onnx-graph.ts'
 import { writeOnnxLayers } from './onnx-layers.ts'
 import { finishTableOnnx, writeCellEncoding } from './onnx-table.ts'
 
-const explainMissingOnnxExport = (trained: TrainedModel): string | null =>
-  (usesBackbone(trained) ? modalities.embeddings : getModelModality(trained)).whyNot.onnx
+const explainMissingOnnxExport = (trainedModel: TrainedModel): string | null =>
+  (usesBackbone(trainedModel) ? modalities.embeddings : getModelModality(trainedModel)).whyNot.onnx
 
 /**
  * Writes a model as an ONNX file for onnxruntime and other programs. The input `pixels` is
@@ -27,26 +27,26 @@ const explainMissingOnnxExport = (trained: TrainedModel): string | null =>
  * tables have the input and output of onnx-table.ts.
  * @throws LabError `model` for a modality that has no such file
  */
-export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
-  const refusalReason = explainMissingOnnxExport(trained)
+export function writeOnnx(trainedModel: TrainedModel): Uint8Array<ArrayBuffer> {
+  const refusalReason = explainMissingOnnxExport(trainedModel)
   if (refusalReason) throw new LabError('model', `${refusalReason}; use the web page (--html)`)
-  const { classNames, mean, std, layout } = trained
-  const model = buildTrainedModel(trained)
+  const { classNames, mean, std, layout: tableLayout } = trainedModel
+  const model = buildTrainedModel(trainedModel)
   const [height, width, channels] = model.imageShape
-  const graph = new OnnxGraph(trained.model)
+  const graph = new OnnxGraph(trainedModel.model)
   const addChannelConstant = (values: number[]) => graph.addFloats(values, [channels, 1, 1])
-  const input = layout
-    ? writeCellEncoding(graph, layout)
+  const input = tableLayout
+    ? writeCellEncoding(graph, tableLayout)
     : graph.addNode('Div', [
         graph.addNode('Sub', ['pixels', addChannelConstant(mean)]),
         addChannelConstant(std),
       ])
   const values = new Map(
-    listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor.values]),
+    listTensors(model, trainedModel.weights).map((tensor) => [tensor.name, tensor.values]),
   )
   const logits = writeOnnxLayers(graph, model, values, input)
-  const metadata = { model: trained.model, classNames: joinNames(classNames, ',') }
-  if (layout) return finishTableOnnx(graph, logits, layout, metadata)
+  const metadata = { model: trainedModel.model, classNames: joinNames(classNames, ',') }
+  if (tableLayout) return finishTableOnnx(graph, logits, tableLayout, metadata)
   graph.addNode('Softmax', [logits], { axis: -1 }, 'probabilities')
   return graph.encodeFile(
     { name: 'pixels', shape: [channels, height, width] },

@@ -21,21 +21,25 @@ const TENSOR_PREFIX = 'base_model.model.'
  * Returns the files of the adapter's folder, by name.
  * @throws LabError `model` for a model without adapters
  */
-export function createPeftFiles(trained: TrainedModel): Record<string, Uint8Array<ArrayBuffer>> {
-  if (!hasAdapters(trained))
+export function createPeftFiles(
+  trainedModel: TrainedModel,
+): Record<string, Uint8Array<ArrayBuffer>> {
+  if (!hasAdapters(trainedModel))
     throw new LabError(
       'model',
-      `this ${trained.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`,
+      `this ${trainedModel.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`,
     )
-  const { loraRank, loraAlpha, inputSize } = pickLoraSettings(trained)
+  const { loraRank, loraAlpha, inputSize } = pickLoraSettings(trainedModel)
   const modules = new Set<string>()
-  const tensors = listTensors(buildTrainedModel(trained), trained.weights).flatMap(
+  const tensors = listTensors(buildTrainedModel(trainedModel), trainedModel.weights).flatMap(
     (tensor): Tensor | Tensor[] => {
       if (tensor.name === 'head.bias') return { ...tensor, name: `${TENSOR_PREFIX}classifier.bias` }
       // Hugging Face's classifier also reads the mean of the patch tokens. Its weights for those
       // are zero.
       if (tensor.name === 'head.weight')
         return toTorchMatrix(tensor, `${TENSOR_PREFIX}classifier.weight`, 2 * backbone.width)
+      // An adapter's tensor is named after its transformer block, the layer in it, and its LoRA
+      // matrix.
       const [block, target, factor] = tensor.name.split('.')
       const module = `dinov2.encoder.layer.${block}.${target === 'fc1' ? 'mlp' : 'attention.attention'}.${target}`
       // Later versions of transformers call the projections q_proj, k_proj and v_proj. PEFT renames
@@ -57,8 +61,8 @@ export function createPeftFiles(trained: TrainedModel): Record<string, Uint8Arra
   }
   const metadata = {
     format: 'pt',
-    classNames: JSON.stringify(trained.classNames),
-    imageShape: JSON.stringify(trained.imageShape),
+    classNames: JSON.stringify(trainedModel.classNames),
+    imageShape: JSON.stringify(trainedModel.imageShape),
     inputSize: `${inputSize}`,
   }
   return {
@@ -68,10 +72,10 @@ export function createPeftFiles(trained: TrainedModel): Record<string, Uint8Arra
 }
 
 /** Returns the adapter's folder as the consecutive chunks of a zip file. */
-export function createPeftZip(trained: TrainedModel): Uint8Array<ArrayBuffer>[] {
+export function createPeftZip(trainedModel: TrainedModel): Uint8Array<ArrayBuffer>[] {
   const zip = new ZipWriter()
   return [
-    ...Object.entries(createPeftFiles(trained)).flatMap(
+    ...Object.entries(createPeftFiles(trainedModel)).flatMap(
       ([name, file]) => zip.add(name, file).pieces,
     ),
     ...zip.end(),

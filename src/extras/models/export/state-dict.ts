@@ -44,7 +44,10 @@ export function permuteAxes(
 /** Marks the names of tensors that the import has created, which are in no state_dict. */
 export const SYNTHETIC_TENSOR_PREFIX = '#'
 
-/** Converts a tensor from the lab's memory layout to PyTorch's. */
+/**
+ * Converts a tensor from the lab's memory layout to PyTorch's. An `OriginalTensor` is its name and
+ * shape in PyTorch, and the permutation of axes that the import has applied.
+ */
 export const toOriginalLayout = (
   values: Float32Array,
   [, shape, order = []]: OriginalTensor,
@@ -59,23 +62,24 @@ export const toOriginalLayout = (
  * Returns the state_dict of an imported model as a safetensors file. It lacks BatchNorm's
  * `num_batches_tracked`, which is in no ONNX file and which `load_state_dict` does not ask for.
  */
-export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
-  const graph = readLayerGraph(trained.layers)
+export function writeStateDict(trainedModel: TrainedModel): Uint8Array<ArrayBuffer> {
+  const graph = readLayerGraph(trainedModel.layers)
   const head = findGraphHead(graph)
   const valuesByName = new Map(
-    listTensors(buildTrainedModel(trained), trained.weights).map(({ name, values }) => [
+    listTensors(buildTrainedModel(trainedModel), trainedModel.weights).map(({ name, values }) => [
       name,
       values,
     ]),
   )
-  const classes = trained.classNames.length
-  const newHeadTensors = head && countHeadClasses(head) !== classes ? head.tensors : []
+  const classCount = trainedModel.classNames.length
+  const newHeadTensors = head && countHeadClasses(head) !== classCount ? head.tensors : []
   const tensors = listGraphTensors(graph).flatMap((tensor): Tensor[] => {
     const [name, originalShape, order] = tensor
     if (name.startsWith(SYNTHETIC_TENSOR_PREFIX)) return []
-    // A new head has another number of outputs. They are the last axis in the lab's layout.
+    // A head that was replaced has another number of outputs than the file's. The outputs are the
+    // last axis in the lab's layout.
     const shape = newHeadTensors?.includes(tensor)
-      ? originalShape.with(order?.at(-1) ?? -1, classes)
+      ? originalShape.with(order?.at(-1) ?? -1, classCount)
       : originalShape
     const values = toOriginalLayout(valuesByName.get(name) ?? new Float32Array(), [
       name,
@@ -87,10 +91,10 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
     )
     return [name, ...aliases].map((name) => ({ name, shape, values }))
   })
-  const { mean, std } = graph.normalization === 'dataset' ? trained : graph.normalization
+  const { mean, std } = graph.normalization === 'dataset' ? trainedModel : graph.normalization
   return encodeSafetensors(tensors, {
     format: 'pt',
-    classNames: JSON.stringify(trained.classNames),
+    classNames: JSON.stringify(trainedModel.classNames),
     mean: `${mean}`,
     std: `${std}`,
   })
@@ -102,6 +106,8 @@ export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
  */
 export const createStateDictSideFile = (
   name: string,
-  trained: TrainedModel,
+  trainedModel: TrainedModel,
 ): Record<string, Uint8Array> =>
-  isImported(trained) ? { [name.replace('model', 'state_dict')]: writeStateDict(trained) } : {}
+  isImported(trainedModel)
+    ? { [name.replace('model', 'state_dict')]: writeStateDict(trainedModel) }
+    : {}

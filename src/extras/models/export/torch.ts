@@ -79,6 +79,8 @@ function toPythonLayer(
   submoduleName: string,
   weights: Map<string, Tensor>,
 ): PythonLayer | null {
+  // Returns a tensor with its axes permuted. The lab has [height, width, in, out] for a convolution
+  // and [in, out] for a Linear layer; PyTorch has [out, in, height, width] and [out, in].
   const exportTensor = (
     { name }: { name: string },
     labShape = weights.get(name)?.shape ?? [],
@@ -134,8 +136,9 @@ function toPythonLayer(
         running_mean: exportTensor(layer.mean),
         running_var: exportTensor(layer.variance),
       }
+      const momentum = layer.follow
       return {
-        submodule: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`,
+        submodule: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${momentum})`,
         call,
         tensors,
       }
@@ -193,17 +196,19 @@ function toPythonLayer(
  * Returns the files by name.
  * @throws LabError `model` for text, tables and the pretrained backbone
  */
-export function createTorchFiles(trained: TrainedModel): Record<string, string | Uint8Array> {
-  if (isImported(trained)) return { [STATE_DICT_FILE]: writeStateDict(trained) }
-  const refusal = new LabError(
+export function createTorchFiles(trainedModel: TrainedModel): Record<string, string | Uint8Array> {
+  if (isImported(trainedModel)) return { [STATE_DICT_FILE]: writeStateDict(trainedModel) }
+  const unsupportedModelError = new LabError(
     'model',
-    `--torch: got the model ${trained.model}; allowed: models of images without the pretrained backbone`,
+    `--torch: got the model ${trainedModel.model}; allowed: models of images without the pretrained backbone`,
   )
-  if (getModelModality(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
-  const { classNames, imageShape, mean, std } = trained
-  const model = buildTrainedModel(trained)
+  // `whyNot.pixelSettings` is set for data that are not images.
+  if (getModelModality(trainedModel).whyNot.pixelSettings || usesBackbone(trainedModel))
+    throw unsupportedModelError
+  const { classNames, imageShape, mean, std } = trainedModel
+  const model = buildTrainedModel(trainedModel)
   const weights = new Map(
-    listTensors(model, trained.weights).map((tensor) => [tensor.name, tensor]),
+    listTensors(model, trainedModel.weights).map((tensor) => [tensor.name, tensor]),
   )
   const initLines: string[] = []
   const forwardLines: string[] = []
@@ -218,7 +223,7 @@ export function createTorchFiles(trained: TrainedModel): Record<string, string |
       `self.${name}`,
       weights,
     )
-    if (!layer) throw refusal
+    if (!layer) throw unsupportedModelError
     if (layer.submodule) initLines.push(`self.${name} = ${layer.submodule}`)
     forwardLines.push(`x${i} = ${layer.call}`)
     for (const [part, tensor] of Object.entries(layer.tensors ?? {}))
@@ -230,7 +235,7 @@ export function createTorchFiles(trained: TrainedModel): Record<string, string |
   )
   const [height, width, channels] = imageShape
   // A list of strings in JSON is one in Python too.
-  const moduleSource = `"""${trained.model}, trained in Tabswarm. Needs torch and safetensors.
+  const moduleSource = `"""${trainedModel.model}, trained in Tabswarm. Needs torch and safetensors.
 
     from model import CLASSES, load
     CLASSES[load()(images)[0].argmax()]    # images: [batch, ${channels}, ${height}, ${width}], from 0 to 1

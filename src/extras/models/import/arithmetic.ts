@@ -80,7 +80,8 @@ function combineWithScalar(
     computeProduct(getValueShape(x))
   )
     throw createOperandError(x)
-  if (scalar === (operation === 'add' ? 0 : 1)) return x
+  const neutralElement = operation === 'add' ? 0 : 1
+  if (scalar === neutralElement) return x
   if (x.kind === 'activation' || x.kind === 'erf')
     return operation === 'add'
       ? { ...x, offset: x.offset + scalar }
@@ -106,7 +107,7 @@ function combineWithParameter(
   const tensor = alignParameter(parameter, axes, x.axes.length)
   const [, tensorShape] = tensor
   const size = computeProduct(tensorShape)
-  const arranged = writer.moveInnermost(x, axes, size === 1)
+  const arranged = writer.moveInnermost(x, axes, /* asOneAxis */ size === 1)
   const previousStep = writer.getStep(writer.skipReshape(arranged.wire))
   // A bias after a Linear layer without one becomes that layer's bias.
   if (
@@ -140,6 +141,8 @@ function attachAffineParameter(
 ): Value | null {
   if (other.kind !== 'parameter' || (operation === 'multiply' && norm.scale)) return null
   const channels = getViewShape(norm.x)[1]
+  // The activation is [batch, channels, height, width], so a per-channel parameter is [channels, 1,
+  // 1].
   const isPerChannel = computeProduct(other.shape) === channels && other.shape.at(-3) === channels
   if (!isPerChannel) return null
   const tensor = alignParameter(other, [1], 4)
@@ -155,10 +158,10 @@ function addTokensStep(
   const [, tokenCount, width] = shape
   if (String(position.shape.slice(-2)) !== String([tokenCount, width]))
     throw createImportError(`adds [${position.shape}] to ${tokenCount} tokens of ${width}`)
-  const rows = context.writer.reshape(context.writer.moveInnermost(x, [1, 2], false).wire, [
-    tokenCount - 1,
-    width,
-  ])
+  const rows = context.writer.reshape(
+    context.writer.moveInnermost(x, [1, 2], /* asOneAxis */ false).wire,
+    [tokenCount - 1, width],
+  )
   const tensors = [arrangeParameter(token, [2]), alignParameter(position, [1, 2], 3)]
   return context.addStep(
     { wire: rows, axes: [x.axes[0], createAxis(tokenCount, width), createAxis(width, 1)] },
@@ -313,7 +316,7 @@ function mapInput(
       `computes with ${x.tensor.name} alone, which is only allowed for a buffer${context.translation.facts.advice}`,
     )
   return x.kind === 'constant'
-    ? createConstant(x.shape, (k) => mapNumber(x.values[k]), false)
+    ? createConstant(x.shape, (k) => mapNumber(x.values[k]), /* isInteger */ false)
     : mapActivation()
 }
 

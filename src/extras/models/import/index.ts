@@ -36,7 +36,10 @@ export interface ImportOptions extends Omit<ReadOptions, 'normalization'> {
 export interface OnnxImport {
   /** The run's settings for this model. `layers` is its layer graph as JSON. */
   settings: { model: 'own-layers'; layers: string }
-  /** Tells the settings resolver that the run begins from a file, and from which. */
+  /**
+   * For the settings resolver: `parent` is JSON that names the file and the hash of the weights
+   * from which the run begins.
+   */
   found: { parent: string }
   /** All tensors, concatenated in the order of the graph and in the lab's memory layout. */
   values: Float32Array

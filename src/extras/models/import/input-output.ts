@@ -91,8 +91,9 @@ export function findNeededNodes(nodes: OnnxNode[], output: string): OnnxNode[] {
 const MAX_OUTPUTS = 16
 
 /**
- * Returns the name of the logits: the output that depends on every parameter on which any output
- * does. Other outputs are features, or the legacy exporter's running statistics.
+ * Returns the name of the output that has the logits. That is the one which depends on all weights
+ * that any output uses. Other outputs are intermediate features, or the legacy exporter's running
+ * statistics.
  */
 export function findLogitsOutput(
   { nodes, outputs, initializers }: OnnxFile,

@@ -72,17 +72,17 @@ function readWindow(context: NodeContext, kernel = context.readNumbers('kernel_s
 function translateConv(context: NodeContext): Activation {
   const x = context.getActivation(0)
   const weight = context.getParameter(1)
-  const [out, inputsPerGroup, ...kernel] = weight.shape
+  const [outputCount, inputsPerGroup, ...kernel] = weight.shape
   const window = readWindow(context, kernel)
   const groups = context.readNumber('group', 1)
   if (inputsPerGroup * groups !== getViewShape(x)[1])
     throw createImportError(`has weights of [${weight.shape}] for [${getViewShape(x)}]`)
   return context.addImageStep(x, {
     op: 'conv',
-    out,
+    out: outputCount,
     groups,
     ...window,
-    tensors: [arrangeParameter(weight, [2, 3, 1, 0]), ...readBias(context, out)],
+    tensors: [arrangeParameter(weight, [2, 3, 1, 0]), ...readBias(context, outputCount)],
   })
 }
 
@@ -92,16 +92,16 @@ function translateConv(context: NodeContext): Activation {
  */
 function addDense(context: NodeContext, x: Activation, weight: Parameter): Activation {
   const lastAxis = x.axes.length - 1
-  const [inputs, out] = weight.shape
+  const [inputs, outputCount] = weight.shape
   if (weight.shape.length !== 2 || inputs !== getViewShape(x)[lastAxis])
     throw createImportError(`has weights of [${weight.shape}] for [${getViewShape(x)}]`)
   const arranged = context.writer.moveInnermost(x, [lastAxis])
   const { wire } = context.addStep(arranged, {
     op: 'dense',
-    out,
-    tensors: [arrangeParameter(weight, [0, 1]), ...readBias(context, out)],
+    out: outputCount,
+    tensors: [arrangeParameter(weight, [0, 1]), ...readBias(context, outputCount)],
   })
-  return toActivation(resizeViewAxis(arranged, lastAxis, out, wire))
+  return toActivation(resizeViewAxis(arranged, lastAxis, outputCount, wire))
 }
 
 function translatePool(
@@ -114,7 +114,7 @@ function translatePool(
   const { kernel, stride, pad } = window
   const isPadded = pad.some((amount) => amount > 0)
   if (kind === 'mean' && !isPadded && String(kernel) === String(sides))
-    return applyMean(context, x, [2, 3], true)
+    return applyMean(context, x, [2, 3], /* keepsAxes */ true)
   // With ceil_mode there is a last window that reaches beyond the padding, if it begins inside the
   // image.
   const extraPadding = sides.map((side, k) => {
@@ -126,6 +126,7 @@ function translatePool(
     kind === 'mean' && isPadded && context.readNumber('count_include_pad', 0) === 1
   if (countsPadding && extraPadding.some((amount) => amount > 0))
     throw createImportError('has padding, count_include_pad and ceil_mode; allowed: two of them')
+  // ONNX orders padding as [top, left, bottom, right]. The extra padding goes to the last two.
   const totalPadding = pad.map((amount, k) => amount + (extraPadding[k - 2] ?? 0))
   return context.addImageStep(x, {
     op: 'pool',
@@ -139,6 +140,8 @@ function translatePool(
 
 function translateDropout(context: NodeContext): Value {
   const x = context.getInput(0)
+  // The third argument of `readNumber` is the index of the input that replaces the attribute in
+  // newer opsets.
   const rate = roundFloatAttribute(context.readNumber('ratio', 0.5, 1))
   if (rate === 0 || !context.readNumber('training_mode', 0, 2)) return x
   if (x.kind !== 'attentionScores')
@@ -303,7 +306,7 @@ export const layerOperators: Record<string, Operator> = {
       context,
       context.getActivation(0),
       [...context.getPendingActivation(0).axes.keys()].slice(2),
-      true,
+      /* keepsAxes */ true,
     ),
   ReduceMax(context) {
     const x = context.getActivation(0)

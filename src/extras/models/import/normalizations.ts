@@ -34,6 +34,8 @@ const readEpsilon = (context: NodeContext) =>
  */
 const NEUTRAL_INPUTS = [1, 0, 0, 1]
 const DEFAULT_MOMENTUM = 0.1
+/** One more than a tensor's largest rank. It bounds the work on a damaged file. */
+const MAX_READ_AXES = 9
 
 /** Returns these inputs of the node as tensors with one value for each channel. */
 export function readChannelTensors(
@@ -82,7 +84,7 @@ export function applyMean(
 
 export const readReducedAxes = (context: NodeContext, { axes }: Activation): number[] =>
   (context.readNumbers('axes', 1) ?? [...axes.keys()])
-    .slice(0, 9)
+    .slice(0, MAX_READ_AXES)
     .map((axis) => context.resolveAxis(axis, axes.length))
     .sort()
 

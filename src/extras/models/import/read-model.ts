@@ -31,6 +31,7 @@ import { findTrainingFacts, type TrainingFacts } from './training-facts.ts'
 import { translateOnnxGraph } from './translate.ts'
 import { checkWitness } from './witness.ts'
 
+/** 4 bytes for each parameter, and room for the graph. */
 export const MAX_ONNX_BYTES = 4 * IMPORT_LIMITS.parameters + 32_000_000
 
 export interface ReadOptions {
@@ -87,13 +88,16 @@ async function parseAndCheckModel(
   const tensorsByName = new Map(
     [...file.initializers, ...createdTensors].map((tensor) => [tensor.name, tensor]),
   )
-  const readWeights = (tensor: OriginalTensor) =>
-    readPermutedWeights(tensorsByName.get(tensor[0]) as OnnxTensor, tensor)
+  const readWeights = (tensor: OriginalTensor) => {
+    const [tensorName] = tensor
+    return readPermutedWeights(tensorsByName.get(tensorName) as OnnxTensor, tensor)
+  }
   const values = new Float32Array(countImportedWeights(JSON.stringify(graph)))
   let offset = 0
   for (const tensor of listGraphTensors(graph)) {
     values.set(readWeights(tensor), offset)
-    offset += computeProduct(tensor[1])
+    const [, shape] = tensor
+    offset += computeProduct(shape)
   }
   if (facts.witness) {
     const witnessBackend = backend ?? (await openBackend(await chooseBackend('simd')))
@@ -123,24 +127,28 @@ function findUntrainedTensors(
   { stateDictNames, aliases, isFrozen }: TrainingFacts,
 ) {
   const usedNames = new Set(listGraphTensors({ steps }).map(([name]) => name))
-  const frozen = steps.flatMap((step) => {
+  const frozenNames = steps.flatMap((step) => {
     // BatchNorm's last two tensors are its running statistics.
+    // They are frozen if its momentum (`follow`) is 0.
     const isInEval = step.op === 'batch-norm' && step.follow === 0
     const names = (step.tensors ?? []).map(([name]) => name)
     return names.filter((name, i) => (i < 2 ? isFrozen(name) : isInEval))
   })
-  const kept = initializers
+  const unusedTensors = initializers
     .filter(({ name }) => stateDictNames.has(name) && !usedNames.has(name))
     .map(({ name, shape }): OriginalTensor => [name, shape])
   return {
-    ...(frozen.length > 0 && { frozen: [...new Set(frozen)] }),
-    ...(kept.length > 0 && { kept }),
+    ...(frozenNames.length > 0 && { frozen: [...new Set(frozenNames)] }),
+    ...(unusedTensors.length > 0 && { kept: unusedTensors }),
     ...(aliases.length > 0 && { aliases }),
   }
 }
 
-function describeUntrainedTensors({ frozen = [], kept = [] }: LayerGraph): string[] {
-  const names = [...frozen, ...kept.map(([name]) => name)].filter(
+function describeUntrainedTensors({
+  frozen: frozenNames = [],
+  kept: unusedTensors = [],
+}: LayerGraph): string[] {
+  const names = [...frozenNames, ...unusedTensors.map(([name]) => name)].filter(
     (name) => !name.startsWith(SYNTHETIC_TENSOR_PREFIX),
   )
   return names.length > 0

@@ -101,6 +101,7 @@ function sliceAxis(
   const outerSize = multiplySizes(neighbors.outer)
   const innerSize = multiplySizes(neighbors.inner)
   const { wire } = writer.arrange(x, [...neighbors.outer, ...x.axes[axis], ...neighbors.inner])
+  // Views the wire with `shape`, and takes a strided slice of it.
   const crop = (shape: number[], start: number[], step: number[], croppedShape: number[]) =>
     writer.add({
       op: 'crop',

@@ -17,6 +17,7 @@ const recordSchema = z.object({
   version: z.literal(1, 'this Tabswarm reads version 1'),
   /** The names in the state_dict, without the aliases of tied tensors. */
   tensors: namesSchema,
+  /** The names of the tensors with requires_grad. */
   trained: namesSchema,
   aliases: z.array(z.tuple([z.string(), z.string()])),
   /** The names of the running means of modules in eval(). */
@@ -144,10 +145,11 @@ function parseSignature({ signature }: OnnxFile): Map<string, string> {
       /(PARAMETER|BUFFER|CONSTANT)\w* target='([^'\n]{1,200})'( persistent=False)?/g,
     ),
   ]
-  const isConstant = ([, , name, isNonPersistent]: string[]) =>
-    isNonPersistent || name.endsWith('num_batches_tracked')
   return new Map(
-    matches.map((match) => [match[2], isConstant(match) ? 'constant' : match[1].toLowerCase()]),
+    matches.map(([, kind, name, isNonPersistent]) => {
+      const isConstant = isNonPersistent || name.endsWith('num_batches_tracked')
+      return [name, isConstant ? 'constant' : kind.toLowerCase()]
+    }),
   )
 }
 

@@ -47,6 +47,8 @@ const operators = new Map(
 const MAX_FOLDED_VALUES = 20_000_000
 /** How many nodes an error names for each unsupported operator. */
 const MAX_LISTED_NODES = 3
+const MAX_LISTED_OPERATORS = 50
+const MAX_RANK = 8
 
 /** @throws LabError `model` whose message lacks its subject, the file's name */
 export function translateOnnxGraph(
@@ -127,8 +129,9 @@ function translateNode(context: NodeContext): Value | Value[] {
  */
 function readInitializer(tensor: OnnxTensor, { stateDictNames, isFrozen }: TrainingFacts): Value {
   const { name, type, shape } = tensor
-  const isWeight =
-    shape.length > 0 ? shape.length <= 8 && shape.every((size) => size > 0) : !isFrozen(name)
+  const isScalar = shape.length === 0
+  const hasValidShape = shape.length <= MAX_RANK && shape.every((size) => size > 0)
+  const isWeight = isScalar ? !isFrozen(name) : hasValidShape
   return isWeight && stateDictNames.has(name) && !isIntegerType(type)
     ? toParameter(tensor)
     : readTensorAsConstant(tensor)
@@ -140,6 +143,7 @@ function readInitializer(tensor: OnnxTensor, { stateDictNames, isFrozen }: Train
  */
 function removeBatchStatistics(nodes: OnnxNode[]): OnnxNode[] {
   const producers = new Map(nodes.map(({ op, outputs }) => [outputs[0], op]))
+  // A BatchNormalization has the inputs x, scale, bias, mean and variance.
   const lacksRunningStatistics = ({ op, inputs }: OnnxNode) =>
     op === 'BatchNormalization' && producers.get(inputs[3]) === 'ReduceMean'
   return nodes.map((node) =>
@@ -172,7 +176,7 @@ function checkOperators(nodes: OnnxNode[], input: string): void {
   }
   if (nodesByUnknownOperator.size > 0)
     throw createImportError(
-      `has operators that the lab cannot train, with these nodes: ${[...nodesByUnknownOperator].slice(0, 50).map(describeOperator).join('; ')}`,
+      `has operators that the lab cannot train, with these nodes: ${[...nodesByUnknownOperator].slice(0, MAX_LISTED_OPERATORS).map(describeOperator).join('; ')}`,
     )
 }
 

@@ -44,13 +44,14 @@ export const sortByMemoryOrder = (dimensions: Dimension[]): Dimension[] =>
 
 /** Merges adjacent dimensions that are also contiguous in memory. */
 function mergeContiguous(dimensions: Dimension[]): Dimension[] {
-  const runs: Dimension[] = []
+  const mergedDimensions: Dimension[] = []
   for (const { size, stride } of dimensions) {
-    const last = runs.at(-1)
-    if (last?.stride === size * stride) runs[runs.length - 1] = { size: last.size * size, stride }
-    else runs.push({ size, stride })
+    const last = mergedDimensions.at(-1)
+    if (last?.stride === size * stride)
+      mergedDimensions[mergedDimensions.length - 1] = { size: last.size * size, stride }
+    else mergedDimensions.push({ size, stride })
   }
-  return runs
+  return mergedDimensions
 }
 
 /** Divides dimensions into axes of these sizes, as a reshape does. */
@@ -120,7 +121,8 @@ export class StepWriter {
 
   /** Appends a step, and returns its wire. */
   add(step: GraphStep): number {
-    // Steps that were replaced by fused ones are still counted.
+    // The list still contains the steps that fused ones have replaced, so it may be several times
+    // as long as the limit.
     if (this.steps.length > 4 * IMPORT_LIMITS.steps)
       throw createImportError(`is beyond the limit of ${IMPORT_LIMITS.steps} layers`)
     this.wires.push(addGraphStep(this.builder, step, this.wires))
@@ -142,15 +144,15 @@ export class StepWriter {
 
   /** Returns the same tensor, with its memory in this order of all its dimensions but the batch. */
   arrange(view: View, order: Dimension[]): View {
-    const runs = mergeContiguous(order)
-    const storedRuns = sortByMemoryOrder(runs)
-    const sizes = storedRuns.map(({ size }) => size)
+    const mergedDimensions = mergeContiguous(order)
+    const storedDimensions = sortByMemoryOrder(mergedDimensions)
+    const sizes = storedDimensions.map(({ size }) => size)
     const wire =
-      runs.length > 1
+      mergedDimensions.length > 1
         ? this.add({
             op: 'transpose',
             from: [this.reshape(view.wire, sizes)],
-            order: runs.map((run) => storedRuns.indexOf(run)),
+            order: mergedDimensions.map((dimension) => storedDimensions.indexOf(dimension)),
           })
         : view.wire
     return createView(wire, view.axes, order)

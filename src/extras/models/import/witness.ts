@@ -122,6 +122,7 @@ async function recomputeWitness(
   backend: Backend,
 ) {
   const steps = graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step))
+  // `kept` lists the unused tensors, which are left out here.
   const layers = JSON.stringify({ ...graph, steps, normalization: 'dataset', kept: undefined })
   const model = buildModel('own-layers', { imageShape: graph.input, classes }, { layers })
   const tensors = new Map(listGraphTensors(graph).map((tensor) => [tensor[0], tensor]))
@@ -134,9 +135,11 @@ async function recomputeWitness(
   }))
   for (const { name, values, tensor } of weightViews) {
     values.set(readWeights(tensor))
-    // A head of zeros would hide all gradients before it.
+    // Trained tensors of zeros are replaced by noise, as in the Python script, because a head of
+    // zeros would hide all gradients before it.
+    const [, shape, axisOrder = []] = tensor
     if (expectedGradients.has(name) && !values.some(Boolean))
-      values.set(permuteAxes(createNoise(values.length, 1 / 8), tensor[1], tensor[2] ?? []))
+      values.set(permuteAxes(createNoise(values.length, 1 / 8), shape, axisOrder))
   }
   const [height, width, channels] = graph.input
   const pixels = createNoise(examples * computeProduct(graph.input), 2)
@@ -148,13 +151,14 @@ async function recomputeWitness(
     seeds: new Uint32Array(examples),
   }
   const runner = backend.runner(model)
-  const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+  const [parameters, gradient] = [runner.space.zeros(), runner.space.zeros()]
   try {
-    x.write(weights.subarray(0, model.size))
+    parameters.write(weights.subarray(0, model.size))
     runner.state?.write(weights.subarray(model.size))
-    const logits = await runner.logits(x, batch, 'training')
-    await runner.gradient(x, batch, g)
-    weights.set(await g.read())
+    const logits = await runner.logits(parameters, batch, 'training')
+    await runner.gradient(parameters, batch, gradient)
+    /** The gradient overwrites the weights, so that `weightViews` now show it tensor by tensor. */
+    weights.set(await gradient.read())
     return {
       // Logits are taken relative to each example's first, so that a final softmax changes nothing.
       logits: [...logits].map((logit, i) => logit - logits[i - (i % classes)]),
@@ -167,6 +171,6 @@ async function recomputeWitness(
       ),
     }
   } finally {
-    for (const resource of [x, g, runner]) resource.dispose()
+    for (const resource of [parameters, gradient, runner]) resource.dispose()
   }
 }

@@ -22,7 +22,7 @@ export const useOpenedModel = create<{ parsedModel: ParsedOnnxModel | null }>()(
 let openedImport: OnnxImport | null = null
 
 /**
- * Returns the model that a sweep names by its file, if it is open on this page.
+ * Returns the opened model if it has this file name, which a sweep's file gives; otherwise null.
  * @throws LabError `model` for a wrong normalization
  */
 export function findOpenedModel(file: string, normalization?: string): OnnxImport | null {

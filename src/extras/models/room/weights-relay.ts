@@ -1,8 +1,9 @@
 /*
  * Brings the weights of an imported model from the tab that has opened its file to the workers of a
- * run. The run's settings have their SHA-256, so a tab that has them from an earlier run asks for
- * nothing. The others ask the room's host for one chunk after the other, and the host asks the tab
- * that has started the run. A chunk is its offset as a little-endian u32, followed by its bytes.
+ * run. The run's settings contain the weights' SHA-256, so a tab that has cached them from an
+ * earlier run needs no transfer. Every other tab asks the room's host for one chunk after the
+ * other, and the host asks the tab that has started the run (`weightsFrom`). A chunk is its offset
+ * as a little-endian u32, followed by its bytes. A run's roster lists its workers.
  */
 
 import { z } from 'zod'
@@ -24,7 +25,9 @@ import {
 } from '../../../engine/index.ts'
 import type { PeerId, Room } from '../../../p2p/index.ts'
 
-/** With this size, the largest model needs fewer requests than a tab may send in a burst. */
+/**
+ * Chunks are large enough that even the largest model stays within a tab's rate limit for messages.
+ */
 const CHUNK_BYTES = 2 ** 19
 const HEADER_BYTES = 4
 /** Retries can be rare, because a request or its answer is lost only if the channel breaks. */
@@ -53,7 +56,7 @@ export class WeightsRelay {
   cachedWeights: ImportedWeights | null = null
   /** The state of the transfer for the run that is being prepared. */
   private transfer: {
-    run: string
+    runId: string
     weights: ImportedWeights
     receivedBytes: number
     source: PeerId | null
@@ -70,10 +73,10 @@ export class WeightsRelay {
     private readonly coordinator: RunCoordinator,
   ) {
     room.setReceiver('weights', {
-      allowedBytes: (from) => (from === this.transfer?.source ? HEADER_BYTES + CHUNK_BYTES : 0),
-      onArrival: (from, chunk) => this.receiveChunk(from, chunk),
+      allowedBytes: (sender) => (sender === this.transfer?.source ? HEADER_BYTES + CHUNK_BYTES : 0),
+      onArrival: (sender, chunk) => this.receiveChunk(sender, chunk),
     })
-    room.onMessage((from, body) => this.handleRequest(from, body))
+    room.onMessage((sender, body) => this.handleRequest(sender, body))
     room.subscribe(() => this.syncTransfer())
     coordinator.onTick(() => this.syncTransfer())
   }
@@ -100,7 +103,8 @@ export class WeightsRelay {
       this.transfer = null
       return
     }
-    if (this.transfer?.run !== run.run) {
+    const { run: runId } = run
+    if (this.transfer?.runId !== runId) {
       const { layers, parent } = run.config
       const cachedValues =
         this.cachedWeights && readWeightsHash(this.cachedWeights) === readWeightsHash(run.config)
@@ -112,7 +116,7 @@ export class WeightsRelay {
         values: cachedValues ?? new Float32Array(countImportedWeights(layers)),
       }
       const receivedBytes = cachedValues?.byteLength ?? 0
-      this.transfer = { run: run.run, weights, receivedBytes, source: null, askedAtMs: 0 }
+      this.transfer = { runId, weights, receivedBytes, source: null, askedAtMs: 0 }
       this.serveRequests()
       if (cachedValues) return this.giveToWorker(cachedValues)
     }
@@ -122,11 +126,12 @@ export class WeightsRelay {
   }
 
   /** Queues a request. It is answered only while a run with these weights is being prepared. */
-  private handleRequest(to: PeerId, body: unknown): void {
+  private handleRequest(requester: PeerId, body: unknown): void {
     if (Object(body).type !== 'askWeights') return
     const { data } = requestSchema.safeParse(body)
-    if (!data) return this.room.banPeer(to, 'it sent a message about runs that makes no sense')
-    this.requests.set(to, data)
+    if (!data)
+      return this.room.banPeer(requester, 'it sent a message about runs that makes no sense')
+    this.requests.set(requester, data)
     this.serveRequests()
   }
 
@@ -154,7 +159,7 @@ export class WeightsRelay {
     Object.assign(transfer, { source, askedAtMs: performance.now() })
     this.room.send(source, {
       type: 'askWeights',
-      run: transfer.run,
+      run: transfer.runId,
       offset: transfer.receivedBytes,
     } satisfies z.input<typeof requestSchema>)
   }
@@ -162,20 +167,20 @@ export class WeightsRelay {
   private serveRequests(): void {
     if (!this.transfer) return
     const { weights, receivedBytes } = this.transfer
-    for (const [to, { run, offset }] of this.requests) {
-      if (run !== this.transfer.run || offset >= receivedBytes) continue
+    for (const [requester, { run: runId, offset }] of this.requests) {
+      if (runId !== this.transfer.runId || offset >= receivedBytes) continue
       const chunk = new Uint8Array(HEADER_BYTES + Math.min(CHUNK_BYTES, receivedBytes - offset))
       new DataView(chunk.buffer).setUint32(0, offset, true)
       chunk.set(
         new Uint8Array(weights.values.buffer, offset, chunk.length - HEADER_BYTES),
         HEADER_BYTES,
       )
-      this.requests.delete(to)
-      this.room.sendData(to, 'weights', chunk.buffer)
+      this.requests.delete(requester)
+      this.room.sendData(requester, 'weights', chunk.buffer)
     }
   }
 
-  private receiveChunk(from: PeerId, chunk: ArrayBuffer): void {
+  private receiveChunk(sender: PeerId, chunk: ArrayBuffer): void {
     const { transfer } = this
     if (
       !transfer ||
@@ -193,11 +198,11 @@ export class WeightsRelay {
       end > values.byteLength ||
       (end === values.byteLength && hashWeights(values) !== readWeightsHash(transfer.weights))
     )
-      return this.room.banPeer(from, 'it sent other weights than those of the run')
+      return this.room.banPeer(sender, 'it sent other weights than those of the run')
     transfer.receivedBytes = end
-    this.coordinator.onTransferProgress(from, 'weights', end / values.byteLength)
+    this.coordinator.onTransferProgress(sender, 'weights', end / values.byteLength)
     this.serveRequests()
-    if (end < values.byteLength) return this.requestChunk(from)
+    if (end < values.byteLength) return this.requestChunk(sender)
     this.cachedWeights = transfer.weights
     this.giveToWorker(values)
   }

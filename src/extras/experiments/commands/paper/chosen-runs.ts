@@ -1,6 +1,8 @@
 /*
- * Which runs of a claim are computed: the rows that `--only` names, as many seeds as a verdict
- * needs, and none that is known already.
+ * Chooses which runs of a paper's claim are computed: the rows that `--only` names, with as many
+ * seeds as a verdict needs. A row is one combination of a sweep's settings. A "known" run is a
+ * finished one whose summary is in the folder `--known`; it is not computed again. A trial is a run
+ * that tunes a setting, such as the learning rate.
  */
 
 import { mkdir, readFile } from 'node:fs/promises'
@@ -21,11 +23,13 @@ import type { ComparisonResult } from './verdict.ts'
  */
 export type RowFilter = readonly (readonly [name: string, value: string])[]
 
-export const matchesFilter = (settings: Settings, only: RowFilter): boolean =>
-  only.every(([name]) =>
-    only.some(
-      ([other, value]) =>
-        other === name && settings[name] !== undefined && String(settings[name]) === value,
+export const matchesFilter = (settings: Settings, rowFilter: RowFilter): boolean =>
+  rowFilter.every(([name]) =>
+    rowFilter.some(
+      ([allowedName, allowedValue]) =>
+        allowedName === name &&
+        settings[name] !== undefined &&
+        String(settings[name]) === allowedValue,
     ),
   )
 
@@ -46,17 +50,17 @@ export function parseRowFilter(text: string): RowFilter {
  * selects at least one.
  */
 export function findFilterProblem(
-  only: RowFilter,
+  rowFilter: RowFilter,
   rows: readonly { settings: Settings }[],
 ): string | null {
   const names = listSettingNames(rows)
-  for (const [name, value] of only) {
+  for (const [name, value] of rowFilter) {
     if (!names.includes(name)) return `got "${name}"; ${describeAllowedNames(name, names)}`
     const values = [...new Set(rows.flatMap(({ settings }) => settings[name] ?? []))].map(String)
     if (!values.includes(value))
       return `got "${name}=${value}"; ${describeAllowedNames(value, values)}`
   }
-  return rows.some(({ settings }) => matchesFilter(settings, only))
+  return rows.some(({ settings }) => matchesFilter(settings, rowFilter))
     ? null
     : 'no row has all of these settings'
 }
@@ -78,16 +82,16 @@ export class SeedCounts {
 
   /** Adds seeds to the rows of undecided comparisons. Returns whether it has added any. */
   addSeeds(
-    compared: readonly ComparisonResult[],
+    comparisonResults: readonly ComparisonResult[],
     table: readonly { settings: Settings }[],
   ): boolean {
-    const undecidedRows = compared
+    const undecidedRows = comparisonResults
       .filter(({ verdict }) => verdict === 'not decided')
       .flatMap(({ comparison: { plus, minus } }) => [...plus, ...minus])
     const rowsToExtend = table.filter(
       ({ settings }) =>
         this.getCount(settings) < this.maxCount &&
-        undecidedRows.some((wanted) => matchesRow(settings, wanted)),
+        undecidedRows.some((selector) => matchesRow(settings, selector)),
     )
     // Runs are compared seed by seed, so the settings of a comparison need equally many.
     const count = Math.min(
@@ -109,7 +113,7 @@ export function planSelectedRuns(
   scale: Scale,
   {
     seeds,
-    only,
+    only: rowFilter,
     known: knownRuns,
   }: { seeds: SeedCounts; only: RowFilter; known: SweepSummary['runs'] },
 ) {
@@ -123,7 +127,7 @@ export function planSelectedRuns(
   return planClaim(claim, scale, seedCount, (settings) => {
     const row = JSON.stringify(settings)
     return Math.max(
-      matchesFilter(settings, only) ? seeds.getCount(settings) : 0,
+      matchesFilter(settings, rowFilter) ? seeds.getCount(settings) : 0,
       rowsOfResults.filter((other) => other === row).length,
     )
   })
@@ -145,21 +149,23 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
 export async function writeKnownSummary(folder: string, summary: SweepSummary): Promise<void> {
   const knownRuns = await readKnownRuns(folder, summary.name)
   const endedRuns = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
-  // These are trials of rows that `--only` has left out, and runs of an earlier design.
-  const unplanned = knownRuns.filter(({ key }) => !endedRuns.some((run) => run.key === key))
-  const finished = [...endedRuns, ...unplanned]
-  const { runs: _, ...rest } = {
+  // Known runs that this sweep lacks are kept: trials of rows that `--only` has left out, and runs
+  // of an earlier design of the claim.
+  const unplannedRuns = knownRuns.filter(({ key }) => !endedRuns.some((run) => run.key === key))
+  const runsToWrite = [...endedRuns, ...unplannedRuns]
+  const { runs: _, ...summaryWithoutRuns } = {
     ...summary,
-    runCount: summary.runCount + unplanned.length,
+    runCount: summary.runCount + unplannedRuns.length,
     machines: [],
     expectedEnd: null,
   }
-  const lines = finished.map((run) =>
+  const lines = runsToWrite.map((run) =>
     JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }),
   )
   await mkdir(folder, { recursive: true })
   await writeFileAtomically(
     getSummaryPath(folder, summary.name),
-    `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
+    /** The closing brace of the JSON is cut off, so that the runs can be appended line by line. */
+    `${JSON.stringify(summaryWithoutRuns).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`,
   )
 }

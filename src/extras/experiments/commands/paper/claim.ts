@@ -17,8 +17,8 @@ export const scales = ['minutes', 'night', 'full'] as const
 export type Scale = (typeof scales)[number]
 
 /**
- * The number of runs for each setting, each with its own seed: at first, and at most for
- * comparisons that are not decided before.
+ * The number of seeds of each row: `first` at the start, and up to `most` while a comparison is
+ * undecided.
  */
 const DEFAULT_SEED_COUNTS: Record<Scale, { first: number; most: number }> = {
   minutes: { first: 4, most: 4 },
@@ -27,14 +27,16 @@ const DEFAULT_SEED_COUNTS: Record<Scale, { first: number; most: number }> = {
 }
 
 export function getDefaultSeedCounts({ seeds }: Claim, scale: Scale) {
-  const fixed = seeds?.[scale]
-  return fixed ? { first: fixed.length, most: fixed.length } : DEFAULT_SEED_COUNTS[scale]
+  const fixedSeeds = seeds?.[scale]
+  return fixedSeeds
+    ? { first: fixedSeeds.length, most: fixedSeeds.length }
+    : DEFAULT_SEED_COUNTS[scale]
 }
 
 /** The seeds of the claim's design, and after them 1, 2, 3, ... */
 function listSeeds({ seeds }: Claim, scale: Scale, count: number): number[] {
-  const counted = Array.from({ length: count }, (_, i) => i + 1)
-  return [...new Set([...(seeds?.[scale] ?? []), ...counted])].slice(0, count)
+  const consecutiveSeeds = Array.from({ length: count }, (_, i) => i + 1)
+  return [...new Set([...(seeds?.[scale] ?? []), ...consecutiveSeeds])].slice(0, count)
 }
 
 type SettingValue = string | number | boolean | ({ id: string } & Settings)
@@ -43,10 +45,13 @@ type SettingValue = string | number | boolean | ({ id: string } & Settings)
 export interface Sweep {
   base: Record<string, SettingValue>
   axes: Record<string, SettingValue | SettingValue[]>
+  /** the values to try for each tuned setting; a run that tries one is a trial */
   tune?: Record<string, number[]>
+  /** the length of a trial, as a fraction of a full run */
   trialLength?: number
-  /** With it, the trial that first reaches this loss wins, and not the most accurate one. */
+  /** If this is set, the trial that first reaches this loss wins, and not the most accurate one. */
   targetLoss?: number
+  /** the version of the default settings */
   defaults?: number
   /** the most seeds that its rows get */
   maxSeeds?: number
@@ -68,12 +73,12 @@ export interface Claim {
    */
   sweeps: Partial<Record<Scale, Sweep[]>>
   /**
-   * The seeds of a design that was fixed before its runs. Unless flags ask for it, an undecided
-   * comparison then gets no more of them, because stopping at a verdict would bias it.
+   * Seeds that were fixed before the experiment ran. An undecided comparison then gets no further
+   * seeds unless flags ask for them, because adding seeds until there is a verdict would bias it.
    */
   seeds?: Partial<Record<Scale, number[]>>
   comparisons: Comparison[]
-  /** for a claim about the steps to a loss */
+  /** for a claim about how many steps it takes to reach a loss */
   speedups?: SpeedupTest[]
   /** for sweeps that test no claim, but repeat what others have published */
   benchmark?: Benchmark
@@ -175,25 +180,38 @@ export function planClaim(
       .filter(({ settings }) => countRowSeeds(settings) > 0)
       .map((row) => ({
         ...row,
-        choices: row.candidates.map((choice) => limitSeeds(choice, countRowSeeds(row.settings))),
+        candidates: row.candidates.map((candidate) =>
+          limitSeeds(candidate, countRowSeeds(row.settings)),
+        ),
       })),
   }
 }
 
 function planSweepOfClaim(name: string, sweep: Sweep, seeds: number[]): SweepPlan {
-  const { axes, tune = {}, maxSeeds, targetLoss, ...parts } = sweep
+  const { axes, tune = {}, maxSeeds, targetLoss, ...otherFields } = sweep
   const seed = seeds.slice(0, maxSeeds)
-  const file = { defaults: DEFAULTS_VERSION, ...parts, axes: { ...axes, seed }, tune }
+  const file = { defaults: DEFAULTS_VERSION, ...otherFields, axes: { ...axes, seed }, tune }
   const plan = planSweep(readSweep(name, JSON.stringify(file)))
   return { ...plan, rows: plan.rows.map((row) => ({ ...row, targetLoss })) }
 }
 
-function limitSeeds({ runs, beyond, ...choice }: TuningCandidate, count: number): TuningCandidate {
-  const next = () => {
-    const nextChoice = beyond?.()
-    return nextChoice ? limitSeeds(nextChoice, count) : null
+/**
+ * Keeps the runs of the first `count` seeds, also in the candidates by which tuning may extend its
+ * grid.
+ */
+function limitSeeds(
+  { runs, planNextCandidate, ...candidate }: TuningCandidate,
+  count: number,
+): TuningCandidate {
+  const createLimitedCandidate = () => {
+    const nextCandidate = planNextCandidate?.()
+    return nextCandidate ? limitSeeds(nextCandidate, count) : null
   }
-  return { ...choice, runs: runs.slice(0, count), beyond: beyond && next }
+  return {
+    ...candidate,
+    runs: runs.slice(0, count),
+    planNextCandidate: planNextCandidate && createLimitedCandidate,
+  }
 }
 
 /** The shared settings of runs on CIFAR-10, for each scale. */
@@ -215,7 +233,10 @@ export const fullBase = {
   schedule: 'cosine',
 }
 
-/** The start page's full run: ResNet20 in four workers at alpha 0.1, for seven epochs. */
+/**
+ * The full run that the app's start page offers: ResNet20 in four workers at alpha 0.1, for seven
+ * epochs.
+ */
 export const startPageRun = { recipe: 'cifar10-resnet20' }
 
 export const sweepStartPageRun = (axes: Sweep['axes'], base: Sweep['base'] = {}): Sweep => ({
@@ -224,12 +245,13 @@ export const sweepStartPageRun = (axes: Sweep['axes'], base: Sweep['base'] = {})
   axes: { ...startPageRun, ...axes },
 })
 
-/** The start page's own seed, which the recordings have, and the first three others. */
+/** The seed of the start page's run, and three further seeds. */
 export const startPageSeeds = [42, 1, 2, 3]
 
 /**
- * Tunes a rival that the start page does not offer. It gets the budget that each algorithm there
- * has had: four trials of half an epoch, on 2,000 held-out images.
+ * Adds tuning to the sweep of an algorithm that the start page does not offer. It gets the same
+ * budget as the start page's algorithms had: four trials of half an epoch (of seven), on 2,000
+ * held-out images.
  */
 export const tuneRival = (sweep: Sweep): Sweep => ({
   ...sweep,

@@ -34,7 +34,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
   const make = (scale: Scale) => {
     const plan = planClaim(claim, scale, SEEDS)
     const { rows } = plan
-    const { speedups, compared } = evaluateClaim(claim, {
+    const { speedups, comparisonResults: compared } = evaluateClaim(claim, {
       table: rows as unknown as SweepSummary['table'],
       runs: [],
     })
@@ -125,7 +125,8 @@ function comparing(
     minus: [{ algorithm: 'dgc' }],
     ...range,
   }
-  return evaluateClaim({ ...claims[0], comparisons: [comparison] }, { table, runs }).compared[0]
+  return evaluateClaim({ ...claims[0], comparisons: [comparison] }, { table, runs })
+    .comparisonResults[0]
 }
 
 describe('a comparison', () => {

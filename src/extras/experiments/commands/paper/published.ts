@@ -12,41 +12,49 @@ import type { Claim, PublishedRow } from './claim.ts'
 /** A published row, and our runs of the same settings. */
 export interface BenchmarkRow {
   published: PublishedRow
-  seeds: number
-  /** how many of them diverged */
-  diverged: number
-  /** if all of them diverged, what they had reached at their last evaluation */
+  /** how many runs have ended, each with its own seed */
+  runCount: number
+  /** how many of the runs diverged */
+  divergedCount: number
+  /**
+   * The averaged model's final accuracy, over the runs that did not diverge. If all diverged, it is
+   * the accuracy at their last evaluation.
+   */
   accuracy: Estimate | null
   /** mean time of a run; null if none has ended */
-  seconds: number | null
+  meanSeconds: number | null
 }
 
+/**
+ * Pairs each published row that the sweep has with the results of its runs. A row is one
+ * combination of settings. Runs that only tune a setting are left out.
+ */
 export function listBenchmarkRows(
   { benchmark }: Claim,
   { table, runs }: Pick<SweepSummary, 'table' | 'runs'>,
 ): BenchmarkRow[] {
-  const rows =
-    benchmark?.rows.filter(({ row }) => table.some(({ settings }) => matchesRow(settings, row))) ??
-    []
-  return rows.map((published) => {
+  const isInSweep = ({ row }: PublishedRow) =>
+    table.some(({ settings }) => matchesRow(settings, row))
+  const publishedRows = benchmark?.rows.filter(isInSweep) ?? []
+  return publishedRows.map((published) => {
     const rowRuns = runs.filter(
       ({ purpose, status, diverged, settings }) =>
         purpose === 'result' &&
         (status === 'finished' || diverged) &&
         matchesRow(settings, published.row),
     )
-    const finished = rowRuns.filter(({ diverged }) => !diverged)
-    const seconds = rowRuns.reduce((sum, run) => sum + run.seconds, 0) / rowRuns.length
+    const finishedRuns = rowRuns.filter(({ diverged }) => !diverged)
+    const finalAccuracies = finishedRuns.flatMap(({ accuracy }) => accuracy?.averaged ?? [])
+    const accuraciesBeforeDivergence = rowRuns.flatMap((run) => run.reached ?? [])
+    const meanSeconds = rowRuns.reduce((sum, run) => sum + run.seconds, 0) / rowRuns.length
     return {
       published,
-      seeds: rowRuns.length,
-      diverged: rowRuns.length - finished.length,
+      runCount: rowRuns.length,
+      divergedCount: rowRuns.length - finishedRuns.length,
       accuracy: estimateMean(
-        finished.length > 0
-          ? finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])
-          : rowRuns.flatMap(({ reached }) => reached ?? []),
+        finishedRuns.length > 0 ? finalAccuracies : accuraciesBeforeDivergence,
       ),
-      seconds: rowRuns.length > 0 ? seconds : null,
+      meanSeconds: rowRuns.length > 0 ? meanSeconds : null,
     }
   })
 }
@@ -57,31 +65,31 @@ export function listBenchmarkRows(
  */
 export const formatBenchmarkCells = ({
   published: { title, accuracy },
-  accuracy: measured,
-  seeds,
-  diverged,
-  seconds,
+  accuracy: measuredAccuracy,
+  runCount,
+  divergedCount,
+  meanSeconds,
 }: BenchmarkRow): string[] => [
   title,
-  `${formatEstimate(measured)}${describeDivergence(diverged, seeds)}`,
+  `${formatEstimate(measuredAccuracy)}${describeDivergence(divergedCount, runCount)}`,
   accuracy,
-  seconds === null ? '-' : formatRoughDuration(seconds),
+  meanSeconds === null ? '-' : formatRoughDuration(meanSeconds),
 ]
 
-function describeDivergence(diverged: number, seeds: number): string {
-  if (diverged === 0) return ''
-  return diverged === seeds ? ', then it diverged' : `; ${diverged} diverged`
+function describeDivergence(divergedCount: number, runCount: number): string {
+  if (divergedCount === 0) return ''
+  return divergedCount === runCount ? ', then it diverged' : `; ${divergedCount} diverged`
 }
 
 export const BENCHMARK_HEADER = ['setting', 'averaged model', 'published', 'time of a run'] as const
 
 /** Formats a row as a line: `IID, FedAvg: 70.9 % (1 seed) after 31 minutes; published: 71.7 %` */
 export function formatBenchmarkLine(row: BenchmarkRow): string {
-  const { seeds } = row
-  const [says, measured, published, time] = formatBenchmarkCells(row)
-  const ours =
-    seeds === 0
+  const { runCount } = row
+  const [title, measuredAccuracy, publishedAccuracy, time] = formatBenchmarkCells(row)
+  const labResult =
+    runCount === 0
       ? 'no runs yet'
-      : `${measured} (${seeds} seed${seeds === 1 ? '' : 's'}) after ${time}`
-  return `${says}: ${ours}${published === '-' ? '' : `; published: ${published}`}`
+      : `${measuredAccuracy} (${runCount} seed${runCount === 1 ? '' : 's'}) after ${time}`
+  return `${title}: ${labResult}${publishedAccuracy === '-' ? '' : `; published: ${publishedAccuracy}`}`
 }

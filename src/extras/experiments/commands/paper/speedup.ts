@@ -42,14 +42,16 @@ export function measureSpeedups(
 
 function measureSpeedup(test: SpeedupTest, runs: readonly RunRecord[]): MeasuredSpeedup {
   const oneWorkerArrivals = findArrivals(runs, test.oneWorker, test.targetLoss)
-  const pairs = findArrivals(runs, test.row, test.targetLoss).flatMap((many) => {
-    const one = oneWorkerArrivals.find(({ seed }) => seed === many.seed)
+  const pairs = findArrivals(runs, test.row, test.targetLoss).flatMap((manyWorkers) => {
+    const singleWorker = oneWorkerArrivals.find(({ seed }) => seed === manyWorkers.seed)
     // Without the single worker's steps, not even a bound is known.
-    return one && !one.isMiss ? { one, many } : []
+    return singleWorker && !singleWorker.isMiss ? { one: singleWorker, many: manyWorkers } : []
   })
-  const speedup = estimateGeometricMean(pairs.map(({ one, many }) => one.steps / many.steps))
-  const steps = estimateGeometricMean(pairs.map(({ many }) => many.steps))
-  const misses = pairs.filter(({ many }) => many.isMiss).length
+  const speedup = estimateGeometricMean(
+    pairs.map(({ one: singleWorker, many: manyWorkers }) => singleWorker.steps / manyWorkers.steps),
+  )
+  const steps = estimateGeometricMean(pairs.map(({ many: manyWorkers }) => manyWorkers.steps))
+  const misses = pairs.filter(({ many: manyWorkers }) => manyWorkers.isMiss).length
   const verdict = decideSpeedup(speedup, misses, MIN_EFFICIENCY * test.workers)
   return { test, speedup, steps: steps?.mean ?? null, seeds: pairs.length, misses, verdict }
 }
@@ -79,9 +81,9 @@ function estimateGeometricMean(values: number[]): Estimate | null {
   }
 }
 
-function decideSpeedup(speedup: Estimate | null, misses: number, required: number): Verdict {
+function decideSpeedup(speedup: Estimate | null, misses: number, minSpeedup: number): Verdict {
   if (!speedup?.interval) return 'not decided'
   const [low, high] = speedup.interval
-  if (high < required) return 'does not hold'
-  return low >= required && misses === 0 ? 'holds' : 'not decided'
+  if (high < minSpeedup) return 'does not hold'
+  return low >= minSpeedup && misses === 0 ? 'holds' : 'not decided'
 }

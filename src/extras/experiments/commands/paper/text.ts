@@ -36,12 +36,12 @@ export const formatVerdict = (verdict: Verdict, claim?: ClaimOrigin): string =>
     ? 'not reproduced by our reconstruction'
     : verdict
 
-export function describeComparison(compared: ComparisonResult, claim?: ClaimOrigin): string {
-  const { comparison, verdict, seeds } = compared
+export function describeComparison(result: ComparisonResult, claim?: ClaimOrigin): string {
+  const { comparison, verdict, seeds } = result
   const published = comparison.published
     ? `; published: ${formatPublishedDifference(comparison)}`
     : ''
-  return `${comparison.statement}: ${formatVerdict(verdict, claim)}. Points over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatDifference(compared)}${published}`
+  return `${comparison.statement}: ${formatVerdict(verdict, claim)}. Points over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatDifference(result)}${published}`
 }
 
 /** A speedup with its confidence interval: `5.9 [5.1, 6.8]` */
@@ -58,8 +58,8 @@ export function nameSpeedupTest({ model, series, workers, interval }: SpeedupTes
   return `${model}, ${series}, ${workers} workers that exchange ${exchanges}`
 }
 
-export function describeSpeedup(measured: MeasuredSpeedup): string {
-  const { test, verdict, seeds, misses } = measured
-  const missed = misses > 0 ? `; ${misses} did not reach it` : ''
-  return `${nameSpeedupTest(test)}: ${verdict}. Speedup to a loss of ${test.targetLoss} over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatSpeedup(measured)}${missed}`
+export function describeSpeedup(measuredSpeedup: MeasuredSpeedup): string {
+  const { test, verdict, seeds, misses } = measuredSpeedup
+  const missesText = misses > 0 ? `; ${misses} did not reach it` : ''
+  return `${nameSpeedupTest(test)}: ${verdict}. Speedup to a loss of ${test.targetLoss} over ${seeds} seed${seeds === 1 ? '' : 's'}: ${formatSpeedup(measuredSpeedup)}${missesText}`
 }

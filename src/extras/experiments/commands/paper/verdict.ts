@@ -48,19 +48,26 @@ function evaluateComparisons(
 }
 
 export interface ClaimResults {
-  compared: ComparisonResult[]
+  comparisonResults: ComparisonResult[]
   speedups: MeasuredSpeedup[]
   verdict: Verdict
 }
 
 /** Evaluates the comparisons and speedups whose rows the sweep has. */
 export function evaluateClaim(claim: Claim, results: Results): ClaimResults {
-  const compared = evaluateComparisons(claim.comparisons, results)
+  const comparisonResults = evaluateComparisons(claim.comparisons, results)
   const speedups = measureSpeedups(claim.speedups ?? [], results)
-  const deciding = [...compared, ...speedups.filter(({ test }) => test.varies === 'workers')]
+  const decidingResults = [
+    ...comparisonResults,
+    ...speedups.filter(({ test }) => test.varies === 'workers'),
+  ]
   // A single seed gives no interval, so such comparisons do not count towards the verdict.
-  const repeated = deciding.filter(({ seeds }) => seeds !== 1)
-  return { compared, speedups, verdict: combineVerdicts(repeated.map(({ verdict }) => verdict)) }
+  const multiSeedResults = decidingResults.filter(({ seeds }) => seeds !== 1)
+  return {
+    comparisonResults,
+    speedups,
+    verdict: combineVerdicts(multiSeedResults.map(({ verdict }) => verdict)),
+  }
 }
 
 /**
@@ -71,16 +78,19 @@ export function computePairedDifference(
   { plus, minus, localModelsAt }: Pick<Comparison, 'plus' | 'minus' | 'localModelsAt'>,
   runs: readonly Run[],
 ): Difference {
-  const bySeed = (selector: RowSelector) => readAccuracies(runs, selector, localModelsAt)
-  const addedRows = plus.map(bySeed)
-  const subtractedRows = minus.map(bySeed)
+  const readRowAccuracies = (selector: RowSelector) => readAccuracies(runs, selector, localModelsAt)
+  const addedRows = plus.map(readRowAccuracies)
+  const subtractedRows = minus.map(readRowAccuracies)
   const differences = [...addedRows[0].keys()].flatMap((seed) => {
-    const parts = [
+    const accuracies = [
       ...addedRows.map((row) => row.get(seed)),
       ...subtractedRows.map((row) => row.get(seed)),
     ]
-    if (!parts.every((part) => typeof part === 'number')) return []
-    return parts.reduce((sum, part, i) => (i < addedRows.length ? sum + part : sum - part), 0)
+    if (!accuracies.every((accuracy) => typeof accuracy === 'number')) return []
+    return accuracies.reduce(
+      (sum, accuracy, i) => (i < addedRows.length ? sum + accuracy : sum - accuracy),
+      0,
+    )
   })
   return { difference: estimateMean(differences), seeds: differences.length }
 }

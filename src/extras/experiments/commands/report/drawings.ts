@@ -16,9 +16,9 @@ const SIDE_MARGIN = 12
  * Differences of accuracy with their confidence intervals, the expected ranges (shaded) and the
  * published values (diamonds).
  */
-export function drawDifferences(compared: readonly ComparisonResult[]): Drawing {
+export function drawDifferences(comparisonResults: readonly ComparisonResult[]): Drawing {
   const ROW_HEIGHT = 30
-  const plottedValues = compared.flatMap(
+  const plottedValues = comparisonResults.flatMap(
     ({ difference, comparison: { minPoints, maxPoints, published } }) => [
       ...(difference ? [difference.mean, ...(difference.interval ?? [])] : []),
       minPoints ?? 0,
@@ -35,14 +35,14 @@ export function drawDifferences(compared: readonly ComparisonResult[]): Drawing 
   )
   const toX = (points: number) =>
     SIDE_MARGIN + toAxisFraction(domain, false, points) * (WIDTH - 2 * SIDE_MARGIN)
-  const bottom = compared.length * ROW_HEIGHT + 6
+  const bottom = comparisonResults.length * ROW_HEIGHT + 6
   const axis = ticks.flatMap((tick) => [
     createLine(tick === 0 ? '#777777' : '#e4e4e4', 0.7, [toX(tick), 6], [toX(tick), bottom]),
     createText(String(tick), [toX(tick), bottom + 11], FONT_SIZE),
   ])
   // A full circle, and a hollow diamond.
   const [measuredStyle, publishedStyle] = [getFigureLineStyle(0), getFigureLineStyle(7)]
-  const rows = compared.flatMap(
+  const rows = comparisonResults.flatMap(
     (
       {
         comparison: { statement, minPoints = domain[0], maxPoints = domain[1], published },
@@ -51,27 +51,24 @@ export function drawDifferences(compared: readonly ComparisonResult[]): Drawing 
       i,
     ) => {
       const y = i * ROW_HEIGHT + 25
-      return [
-        {
-          ...createRectangle('#cfe8d5', [toX(minPoints), y - 5], [toX(maxPoints), y + 5]),
-          opacity: 0.7,
-        },
+      const expectedRange = createRectangle(
+        '#cfe8d5',
+        [toX(minPoints), y - 5],
+        [toX(maxPoints), y + 5],
+      )
+      const shadedRange = { ...expectedRange, opacity: 0.7 }
+      const shapes: Drawing['shapes'][number][] = [
+        shadedRange,
         createText(statement, [SIDE_MARGIN, y - 10], FONT_SIZE, 'start'),
-        ...(published
-          ? [publishedStyle.markAt([toX(computePublishedDifference(published)), y])]
-          : []),
-        ...(difference?.interval
-          ? [
-              createLine(
-                measuredStyle.color,
-                1.4,
-                [toX(difference.interval[0]), y],
-                [toX(difference.interval[1]), y],
-              ),
-            ]
-          : []),
-        ...(difference ? [measuredStyle.markAt([toX(difference.mean), y])] : []),
       ]
+      if (published)
+        shapes.push(publishedStyle.markAt([toX(computePublishedDifference(published)), y]))
+      if (difference?.interval) {
+        const [low, high] = difference.interval
+        shapes.push(createLine(measuredStyle.color, 1.4, [toX(low), y], [toX(high), y]))
+      }
+      if (difference) shapes.push(measuredStyle.markAt([toX(difference.mean), y]))
+      return shapes
     },
   )
   return {

@@ -10,8 +10,8 @@ const END = '<!-- lab report has written until here -->'
 const FIGURES = 'figures'
 
 /**
- * Reads the sweep in a folder, or else those in its subfolders and small summaries.
- * @throws SweepSummaryError if there is none
+ * Reads the sweep in a folder. If there is none, reads the sweeps in its subfolders and JSON files.
+ * @throws SweepSummaryError if it finds no sweep
  */
 export async function readSweepResults(folder: string): Promise<ReportedSweep[]> {
   const sweepInFolder = await readOneSweep(folder)
@@ -58,6 +58,7 @@ export async function writeReport(
   for (const [name, svg] of figures) await writeFile(path.join(folder, name), svg)
   const oldPage = await readFile(file, 'utf8').catch(() => `# Results\n\n${BEGIN}\n${END}\n`)
   const [begin, end] = [oldPage.indexOf(BEGIN), oldPage.indexOf(END)]
+  // A page without the two markers keeps all its text, and the report is appended.
   const [head, tail] =
     begin < 0 || end < begin
       ? [`${oldPage.trimEnd()}\n\n`, '\n']

@@ -1,6 +1,7 @@
 /*
  * Writes the page of `lab report` as Markdown: benchmarks, the verdicts on the papers' claims, and
- * a section for each sweep. A row is one combination of a sweep's settings.
+ * a section for each sweep. A row is one combination of a sweep's settings. A run is either a
+ * trial, which tunes a setting, or a result.
  */
 
 import { type RunConfig, stepsPerRound } from '../../../../engine/index.ts'
@@ -77,14 +78,14 @@ export const listReportedMethods = ({ summary, configs }: ReportedSweep): Method
   )
 
 /**
- * Writes a page of results in Markdown, and its figures, by file name.
- * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not
- * spell out what its overview shows
+ * Builds a page of results in Markdown, and its figures, by file name.
+ * @param includesRows whether each sweep gets a table of all its rows, and repeats its claim's
+ * statement
  */
 export function buildReport(
   sweeps: readonly ReportedSweep[],
   figuresFolder: string,
-  rows = true,
+  includesRows = true,
 ): { page: string; figures: Map<string, string> } {
   const allSections = sweeps.map(buildSection)
   const benchmarks = allSections.flatMap(({ claim, sweep }) =>
@@ -93,15 +94,16 @@ export function buildReport(
   const sections = allSections.filter(({ claim }) => !claim?.benchmark)
   const claimSections = sections.filter(({ claim }) => claim)
   const figures = new Map<string, string>()
-  for (const { compared, curves, sweep } of sections) {
+  for (const { comparisonResults, curves, sweep } of sections) {
     const fileName = `${sweep.summary.name}.svg`
-    if (compared.length > 0) figures.set(fileName, renderSvg(drawDifferences(compared)))
+    if (comparisonResults.length > 0)
+      figures.set(fileName, renderSvg(drawDifferences(comparisonResults)))
     if (curves) figures.set(fileName, renderSvg(drawFigure(curves.figure, figureWidths.page)))
   }
   const page = [
     ...(benchmarks.length > 0 ? [formatBenchmarks(benchmarks)] : []),
     ...(claimSections.length > 0 ? [formatClaims(claimSections)] : []),
-    ...sections.map((section) => formatSection(section, figuresFolder, rows)),
+    ...sections.map((section) => formatSection(section, figuresFolder, includesRows)),
   ].join('\n\n')
   return { page, figures }
 }
@@ -115,7 +117,7 @@ function buildSection(sweep: ReportedSweep): Section {
     return {
       title: name,
       claim: null,
-      compared: [],
+      comparisonResults: [],
       speedups: [],
       verdict: 'not decided',
       curves: methods.length > 0 ? buildMethodFigure(methods, 'steps') : null,
@@ -154,11 +156,11 @@ function findPlannedConfigs(plan: SweepPlan, { runs }: SweepSummary): Map<string
 function formatBenchmarks(benchmarks: readonly (ReportedSweep & { claim: Claim })[]): string {
   const rows = benchmarks.flatMap(({ claim, summary }) =>
     listBenchmarkRows(claim, summary)
-      .filter(({ seeds }) => seeds > 0)
+      .filter(({ runCount: seeds }) => seeds > 0)
       .map((benchmarkRow) => [
         claim.paper,
         ...formatBenchmarkCells(benchmarkRow),
-        String(benchmarkRow.seeds),
+        String(benchmarkRow.runCount),
       ]),
   )
   const notes = benchmarks.map(({ claim, summary, configs }) => {
@@ -182,11 +184,13 @@ A speedup is the ratio of the steps that one worker and N workers need to reach 
 A claim holds if all of its comparisons with several seeds do. Where a paper's formulas were not available, the runs test the lab's reconstruction of its algorithms and cannot refute the paper, so a comparison that fails is *not reproduced by our reconstruction*. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
 
 function formatClaims(sections: readonly Section[]): string {
-  const rows = sections.map(({ title, claim, compared, speedups, verdict }) => {
-    const outcomes = [...compared, ...speedups]
-    const holding = outcomes.filter((outcome) => outcome.verdict === 'holds')
+  const rows = sections.map(({ title, claim, comparisonResults, speedups, verdict }) => {
+    const outcomes = [...comparisonResults, ...speedups]
+    const holdingOutcomes = outcomes.filter((outcome) => outcome.verdict === 'holds')
     const share =
-      outcomes.length > 1 ? `: ${holding.length} of ${outcomes.length} comparisons hold` : ''
+      outcomes.length > 1
+        ? `: ${holdingOutcomes.length} of ${outcomes.length} comparisons hold`
+        : ''
     return [title, claim?.statement ?? '', `**${formatVerdict(verdict, claim)}**${share}`]
   })
   return `## Claims of the papers\n\n${formatMarkdownTable(['paper', 'claim', 'where it holds'], rows)}\n\n${EXPLANATION}`
@@ -198,41 +202,38 @@ const MID_ROUND_NOTE =
   '\\* These runs end in the middle of a round. Their workers have drifted apart since the last exchange, so their local models are usually worse than right after one.'
 
 function formatSection(
-  { title, claim, compared, speedups, curves, sweep }: Section,
+  { title, claim, comparisonResults, speedups, curves, sweep }: Section,
   figuresFolder: string,
-  rows: boolean,
+  includesRows: boolean,
 ): string {
   const { summary, configs } = sweep
   const { name, status, runs, runCount, table } = summary
-  const [header, cells] = rows ? buildRowTable(sweep) : [[], []]
-  const comparisons = compared.map((outcome) => [
+  const [header, cells] = includesRows ? buildRowTable(sweep) : [[], []]
+  const comparisons = comparisonResults.map((outcome) => [
     outcome.comparison.statement,
     formatVerdict(outcome.verdict, claim),
     formatDifference(outcome),
     String(outcome.seeds),
     formatPublishedDifference(outcome.comparison),
   ])
-  return [
-    `## ${title}`,
-    ...(status === 'finished' ? [] : [`${runs.length} of ${runCount} runs are done.`]),
-    ...(speedups.length > 0 ? [tabulateSpeedups(speedups)] : []),
-    ...(claim && compared.length > 0
-      ? [
-          ...(rows ? [`${claim.statement}.`] : []),
-          formatMarkdownTable(
-            ['comparison', 'verdict', 'difference, points', 'seeds', 'published'],
-            comparisons,
-          ),
-          `![Differences of accuracy](${figuresFolder}/${name}.svg)`,
-        ]
-      : []),
-    ...(curves ? [`![${curves.figure.title}](${figuresFolder}/${name}.svg)`, curves.caption] : []),
-    ...(rows ? [formatMarkdownTable(header, cells)] : []),
-    ...(cells.flat().some((cell) => cell.endsWith(MID_ROUND_MARK)) ? [MID_ROUND_NOTE] : []),
-    ...(configs.size > 0
-      ? [`All runs: ${describeSharedSettings([...configs.values()], listSettingNames(table))}.`]
-      : []),
-  ].join('\n\n')
+  const figurePath = `${figuresFolder}/${name}.svg`
+  const paragraphs = [`## ${title}`]
+  if (status !== 'finished') paragraphs.push(`${runs.length} of ${runCount} runs are done.`)
+  if (speedups.length > 0) paragraphs.push(tabulateSpeedups(speedups))
+  if (claim && comparisonResults.length > 0) {
+    if (includesRows) paragraphs.push(`${claim.statement}.`)
+    const comparisonHeader = ['comparison', 'verdict', 'difference, points', 'seeds', 'published']
+    paragraphs.push(formatMarkdownTable(comparisonHeader, comparisons))
+    paragraphs.push(`![Differences of accuracy](${figurePath})`)
+  }
+  if (curves) paragraphs.push(`![${curves.figure.title}](${figurePath})`, curves.caption)
+  if (includesRows) paragraphs.push(formatMarkdownTable(header, cells))
+  if (cells.flat().some((cell) => cell.endsWith(MID_ROUND_MARK))) paragraphs.push(MID_ROUND_NOTE)
+  if (configs.size > 0)
+    paragraphs.push(
+      `All runs: ${describeSharedSettings([...configs.values()], listSettingNames(table))}.`,
+    )
+  return paragraphs.join('\n\n')
 }
 
 function tabulateSpeedups(speedups: readonly MeasuredSpeedup[]): string {
@@ -254,8 +255,8 @@ function buildRowTable({
 }: ReportedSweep): [string[], string[][]] {
   const names = listSettingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
-  const best = table.reduce((best, row) =>
-    (row.accuracy?.mean ?? 0) > (best.accuracy?.mean ?? 0) ? row : best,
+  const bestRow = table.reduce((bestRow, row) =>
+    (row.accuracy?.mean ?? 0) > (bestRow.accuracy?.mean ?? 0) ? row : bestRow,
   )
   // A setting that the row lacks becomes `undefined`, which distinguishes it from rows that have
   // it. Tuned settings are left out, since they differ between the row's trials.
@@ -284,10 +285,10 @@ function buildRowTable({
     ...(isTuned ? [describeTuning(row, selectRow(row), runs)] : []),
     `${row.finished}${row.failed > 0 ? `, ${row.failed} failed` : ''}`,
     formatEstimate(row.accuracy),
-    row === best
+    row === bestRow
       ? ''
       : formatDifference(
-          computePairedDifference({ plus: [selectRow(row)], minus: [selectRow(best)] }, runs),
+          computePairedDifference({ plus: [selectRow(row)], minus: [selectRow(bestRow)] }, runs),
         ),
     `${formatEstimate(row.localAccuracy)}${endsMidRound(row) ? MID_ROUND_MARK : ''}`,
     row.sentBytes === null ? '-' : (row.sentBytes / 1e6).toFixed(1),
@@ -308,30 +309,35 @@ function describeTuning(
     ({ purpose, settings: trialSettings }) =>
       purpose === 'trial' && matchesRow(trialSettings, selector),
   )
-  const tried = trials.map(({ settings: trialSettings }) =>
+  const triedValues = trials.map(({ settings: trialSettings }) =>
     Object.keys(tuned)
       .map((name) => formatRowValue(trialSettings[name]))
       .join(' and '),
   )
-  return `${formatRowSettings(tuned)}, of ${tried.join(', ')}`
+  return `${formatRowSettings(tuned)}, of ${triedValues.join(', ')}`
 }
 
 /** The settings that all runs share, except those with their default value. */
-function describeSharedSettings(configs: readonly RunConfig[], varied: readonly string[]): string {
-  const drafts = configs.map(toDraft)
-  return listActiveFields(drafts[0])
+function describeSharedSettings(
+  configs: readonly RunConfig[],
+  variedNames: readonly string[],
+): string {
+  const settingsOfRuns = configs.map(toDraft)
+  return listActiveFields(settingsOfRuns[0])
     .map((field) => ({
       field,
       name: field.path.replace(/\.id$/, ''),
-      value: getFieldValue(drafts[0], field),
+      value: getFieldValue(settingsOfRuns[0], field),
     }))
     .filter(
       ({ field, name, value }) =>
-        !varied.includes(name) &&
+        !variedNames.includes(name) &&
         name !== 'seed' &&
         String(value) !== String(getScriptDefault(field)),
     )
-    .filter(({ field, value }) => drafts.every((draft) => getFieldValue(draft, field) === value))
+    .filter(({ field, value }) =>
+      settingsOfRuns.every((runSettings) => getFieldValue(runSettings, field) === value),
+    )
     .map(({ name, value }) => `${name} ${formatRowValue(value)}`)
     .join(', ')
 }

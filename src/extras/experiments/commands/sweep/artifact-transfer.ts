@@ -12,8 +12,8 @@ import type { Database, Query } from './database.ts'
 
 const METRICS_FILE = 'metrics.jsonl'
 /**
- * Only files with these names are written, because others who can write to the database must not
- * choose where files go.
+ * Only files with these names are fetched, because whoever can write to the database must not be
+ * able to choose paths on this machine.
  */
 const ALLOWED_FILES = [
   MODEL_FILE,
@@ -23,7 +23,7 @@ const ALLOWED_FILES = [
   'config.json',
   'summary.json',
 ]
-const WEIGHTS = 'imported weights'
+const WEIGHTS_FILE_NAME = 'imported weights'
 const PART_BYTES = 16 * 2 ** 20
 
 /**
@@ -33,7 +33,7 @@ const PART_BYTES = 16 * 2 ** 20
  */
 export class ArtifactTransfer {
   /** how much of each run's metrics is in the database, and in how many parts */
-  private readonly sent = new Map<string, { bytes: number; parts: number }>()
+  private readonly sentMetrics = new Map<string, { bytes: number; parts: number }>()
 
   constructor(
     private readonly database: Database,
@@ -41,21 +41,21 @@ export class ArtifactTransfer {
   ) {}
 
   /**
-   * Sends a checkpoint, so that another machine can continue it.
-   * @param bytes length of the metrics when the run was saved
+   * Sends a run's checkpoint, so that another machine can continue the run.
+   * @param metricsBytes the length of the metrics file when the checkpoint was saved
    */
-  async sendSaved(key: string, folder: string, bytes: number): Promise<void> {
-    await this.send(key, folder, bytes, ['config.json', CHECKPOINT_FILE])
+  async sendCheckpoint(key: string, folder: string, metricsBytes: number): Promise<void> {
+    await this.send(key, folder, metricsBytes, ['config.json', CHECKPOINT_FILE])
   }
 
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
     const metrics = await stat(path.join(folder, METRICS_FILE)).catch(() => null)
-    const model = [MODEL_FILE, STATE_DICT_FILE].filter((name) =>
+    const modelFiles = [MODEL_FILE, STATE_DICT_FILE].filter((name) =>
       existsSync(path.join(folder, name)),
     )
     if (metrics)
-      await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
+      await this.send(key, folder, metrics.size, [...modelFiles, 'config.json', 'summary.json'])
   }
 
   /**
@@ -83,11 +83,11 @@ export class ArtifactTransfer {
       await renameWithRetries(path.join(folder, `${name}.new`), path.join(folder, name))
     if (names.includes(METRICS_FILE)) {
       const { size } = await stat(path.join(folder, METRICS_FILE))
-      this.sent.set(key, {
+      this.sentMetrics.set(key, {
         bytes: size,
         parts: parts.filter(({ name }) => name === METRICS_FILE).length,
       })
-    } else this.sent.delete(key)
+    } else this.sentMetrics.delete(key)
     return names.length > 0
   }
 
@@ -95,10 +95,10 @@ export class ArtifactTransfer {
   async sendWeights(values: Float32Array): Promise<void> {
     const key = hashWeights(values).slice(0, 32)
     const bytes = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
-    for (let at = 0; at < bytes.length; at += PART_BYTES)
+    for (let offset = 0; offset < bytes.length; offset += PART_BYTES)
       await this.database.query(
         'insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing',
-        [key, WEIGHTS, at / PART_BYTES, bytes.subarray(at, at + PART_BYTES)],
+        [key, WEIGHTS_FILE_NAME, offset / PART_BYTES, bytes.subarray(offset, offset + PART_BYTES)],
       )
   }
 
@@ -106,18 +106,23 @@ export class ArtifactTransfer {
   async fetchWeights(sha256: string): Promise<Float32Array | null> {
     const parts = await this.database.query<{ data: Uint8Array }>(
       'select data from tabswarm.file where run = $1 and name = $2 order by part',
-      [sha256.slice(0, 32), WEIGHTS],
+      [sha256.slice(0, 32), WEIGHTS_FILE_NAME],
     )
     const values = new Float32Array(concatBytes(...parts.map(({ data }) => data)).buffer)
     return hashWeights(values) === sha256 ? values : null
   }
 
-  private async send(key: string, folder: string, bytes: number, names: string[]): Promise<void> {
-    const alreadySent = this.sent.get(key) ?? { bytes: 0, parts: 0 }
+  private async send(
+    key: string,
+    folder: string,
+    metricsBytes: number,
+    names: string[],
+  ): Promise<void> {
+    const alreadySent = this.sentMetrics.get(key) ?? { bytes: 0, parts: 0 }
     const newParts = await readCompressedParts(
       path.join(folder, METRICS_FILE),
       alreadySent.bytes,
-      bytes,
+      metricsBytes,
     )
     await this.database.transaction(async (query) => {
       // If this machine was away for longer than its lease, another one has taken over the run.
@@ -143,7 +148,7 @@ export class ArtifactTransfer {
           await insertPart(query, key, name, part++, data)
       }
     })
-    this.sent.set(key, { bytes, parts: alreadySent.parts + newParts.length })
+    this.sentMetrics.set(key, { bytes: metricsBytes, parts: alreadySent.parts + newParts.length })
   }
 }
 

@@ -32,8 +32,8 @@ export interface SweepOptions {
   queue: SweepQueue
   /** null if the runs are computed in this folder */
   artifacts: ArtifactTransfer | null
-  /** runs that are finished elsewhere */
-  known: readonly RunRecord[]
+  /** finished runs from another folder, which need not be computed again */
+  knownRecords: readonly RunRecord[]
   signal: AbortSignal
   onRun(record: RunRecord, summary: SweepSummary): void
   /**
@@ -44,15 +44,17 @@ export interface SweepOptions {
 }
 
 const POLL_INTERVAL_MS = 500
-/** The largest share of the time for writing results, which takes a while for thousands of runs. */
+/**
+ * Writing the results of thousands of runs is slow, so it may take at most this share of the time.
+ */
 const MAX_WRITING_SHARE = 0.05
 /** Results are written at least this often, for a page that follows the sweep. */
-const MAX_SAVE_MS = 60_000
+const MAX_WRITE_INTERVAL_MS = 60_000
 /**
  * Missing runs are added to the queue again this often, because another sweep with the same runs
  * may have removed them.
  */
-const OFFER_AGAIN_MS = 60_000
+const REQUEUE_INTERVAL_MS = 60_000
 
 export const getRunsFolder = (folder: string) => path.join(folder, 'runs')
 
@@ -67,17 +69,16 @@ export async function collectSweep(options: SweepOptions): Promise<SweepSummary>
 class Collector {
   private readonly records = new Map<string, RunRecord>()
   private readonly earlierRecords = new Map<string, RunRecord>()
-  private readonly known: ReadonlyMap<string, RunRecord>
-  private readonly offered = new Set<string>()
+  private readonly knownRecords: ReadonlyMap<string, RunRecord>
+  private readonly queuedKeys = new Set<string>()
   private readonly forecast: SweepForecast
-  private writtenMs = Number.NEGATIVE_INFINITY
-  /** how long writing took */
-  private writingMs = 0
-  private offeredMs = performance.now()
+  private lastWriteAtMs = Number.NEGATIVE_INFINITY
+  private writeDurationMs = 0
+  private lastRequeueAtMs = performance.now()
 
   constructor(private readonly options: SweepOptions) {
     this.forecast = new SweepForecast(options.plan)
-    this.known = new Map(options.known.map((run) => [run.key, run]))
+    this.knownRecords = new Map(options.knownRecords.map((run) => [run.key, run]))
   }
 
   async collect(): Promise<SweepSummary> {
@@ -104,10 +105,10 @@ class Collector {
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
       const pauseMs = Math.min(
-        Math.max(SUMMARY_INTERVAL_MS, this.writingMs / MAX_WRITING_SHARE),
-        MAX_SAVE_MS,
+        Math.max(SUMMARY_INTERVAL_MS, this.writeDurationMs / MAX_WRITING_SHARE),
+        MAX_WRITE_INTERVAL_MS,
       )
-      if (performance.now() - this.writtenMs >= pauseMs) await this.write(summary)
+      if (performance.now() - this.lastWriteAtMs >= pauseMs) await this.write(summary)
       await setTimeout(POLL_INTERVAL_MS, null, { signal }).catch(logIgnored('sweep', 'waiting'))
     }
     await this.write(summary)
@@ -115,8 +116,8 @@ class Collector {
   }
 
   /**
-   * Lists the runs that are needed, as far as tuning has decided that, and that have no results
-   * yet.
+   * Lists the runs without results. The final runs of a tuned row appear only once tuning has
+   * chosen its settings.
    */
   private listMissingRuns(): NeededRun[] {
     return listNeededRuns(this.options.plan, this.records).filter(
@@ -127,39 +128,39 @@ class Collector {
   /** Takes results of an earlier sweep from the folder, and puts the other runs into the queue. */
   private async queueMissingRuns(): Promise<void> {
     const { queue } = this.options
-    const newRuns = this.listMissingRuns().filter(({ key }) => !this.offered.has(key))
+    const newRuns = this.listMissingRuns().filter(({ key }) => !this.queuedKeys.has(key))
     for (const run of newRuns) await this.reuseEarlierResult(run)
-    const missing = newRuns.filter(({ key }) => !this.records.has(key))
+    const runsToQueue = newRuns.filter(({ key }) => !this.records.has(key))
     if (newRuns.length > 0) {
       const states = await queue.readStates()
       // Runs that failed in an earlier sweep are tried again, and those that were already collected
       // are no longer needed in the queue.
-      const isDone = ({ key }: NeededRun) =>
+      const shouldLeaveQueue = ({ key }: NeededRun) =>
         this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
       await queue.removeRuns(
-        newRuns.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key),
+        newRuns.filter((run) => states.has(run.key) && shouldLeaveQueue(run)).map(({ key }) => key),
       )
     }
-    const isLate = performance.now() - this.offeredMs > OFFER_AGAIN_MS
-    await queue.offer(isLate ? this.listMissingRuns() : missing)
-    if (isLate) this.offeredMs = performance.now()
-    for (const { key } of missing) this.offered.add(key)
+    const isRequeueDue = performance.now() - this.lastRequeueAtMs > REQUEUE_INTERVAL_MS
+    await queue.enqueue(isRequeueDue ? this.listMissingRuns() : runsToQueue)
+    if (isRequeueDue) this.lastRequeueAtMs = performance.now()
+    for (const { key } of runsToQueue) this.queuedKeys.add(key)
   }
 
   private async reuseEarlierResult({ key, purpose, settings }: NeededRun): Promise<void> {
-    const earlier = this.earlierRecords.get(key)
+    const earlierRecord = this.earlierRecords.get(key)
     const folder = path.join(getRunsFolder(this.options.folder), key)
-    const localResults = earlier?.diverged
-      ? { ...earlier, reached: earlier.reached ?? (await readLastAccuracy(folder)) }
-      : await readFinished(folder, earlier?.curve)
-    const results = localResults ?? this.known.get(key)
+    const localResults = earlierRecord?.diverged
+      ? { ...earlierRecord, reached: earlierRecord.reached ?? (await readLastAccuracy(folder)) }
+      : await readFinishedResults(folder, earlierRecord?.curve)
+    const results = localResults ?? this.knownRecords.get(key)
     if (results)
       this.records.set(key, {
         ...results,
         key,
         purpose,
         settings,
-        machine: earlier?.machine ?? null,
+        machine: earlierRecord?.machine ?? null,
       })
   }
 
@@ -176,12 +177,12 @@ class Collector {
       await artifacts.fetch(key, runFolder)
     }
     const isFailed = outcome?.status === 'failed'
-    const failed = {
+    const failure = {
       status: 'failed',
       message: outcome?.message ?? null,
       diverged: outcome?.diverged ?? false,
     } as const
-    const reached = failed.diverged ? await readLastAccuracy(runFolder) : null
+    const lastAccuracy = failure.diverged ? await readLastAccuracy(runFolder) : null
     const noResults = {
       accuracy: null,
       consensusDistance: null,
@@ -190,15 +191,15 @@ class Collector {
       curve: [],
     }
     const results = isFailed
-      ? { ...failed, ...noResults, reached, steps, seconds }
-      : await readFinished(runFolder)
+      ? { ...failure, ...noResults, reached: lastAccuracy, steps, seconds }
+      : await readFinishedResults(runFolder)
     await queue.removeRuns([key])
     if (!results) {
-      this.offered.delete(key)
+      this.queuedKeys.delete(key)
       return
     }
-    // Written at once, because the reason of a failure is stored nowhere else.
-    if (isFailed) this.writtenMs = Number.NEGATIVE_INFINITY
+    // A failure makes the next poll write the summary, because its reason is stored nowhere else.
+    if (isFailed) this.lastWriteAtMs = Number.NEGATIVE_INFINITY
     const record = { key, purpose, settings, machine, ...results }
     this.records.set(key, record)
     onRun(record, this.buildSummary('unfinished', [], null))
@@ -236,8 +237,8 @@ class Collector {
       summary.status === 'finished' &&
       buildSweepNotebook(summary, { folder: projectFolder, start: projectCommand })
     if (notebook) await writeFileAtomically(path.join(folder, 'notebook.ipynb'), notebook)
-    this.writtenMs = performance.now()
-    this.writingMs = this.writtenMs - startMs
+    this.lastWriteAtMs = performance.now()
+    this.writeDurationMs = this.lastWriteAtMs - startMs
   }
 }
 
@@ -251,7 +252,7 @@ const MAX_POINTS = 100
  * Reads the results in a run's folder; null unless the run is finished.
  * @param curve the curve if it is known, because reading it takes a while
  */
-async function readFinished(
+async function readFinishedResults(
   folder: string,
   curve?: CurvePoint[],
 ): Promise<Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> | null> {

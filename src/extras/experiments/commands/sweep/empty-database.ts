@@ -17,14 +17,14 @@ import { logIgnored } from '../../../../engine/index.ts'
 export async function copyEmptyDatabase(folder: string): Promise<void> {
   if (!existsSync(emptyDatabaseFolder))
     await tryToCreateFolder(emptyDatabaseFolder, initializeDatabase)
-  await tryToCreateFolder(folder, (temporary) =>
-    cp(emptyDatabaseFolder, temporary, { recursive: true }),
+  await tryToCreateFolder(folder, (temporaryFolder) =>
+    cp(emptyDatabaseFolder, temporaryFolder, { recursive: true }),
   )
 }
 
 /**
- * For when a database does not open: the empty one may be damaged too, or come from another version
- * of PostgreSQL.
+ * Deletes the empty database. Call this when a copy does not open: the original may be damaged too,
+ * or come from another version of PostgreSQL.
  */
 export async function forgetEmptyDatabase(): Promise<void> {
   await rm(emptyDatabaseFolder, { recursive: true, force: true }).catch(
@@ -44,15 +44,15 @@ async function initializeDatabase(folder: string): Promise<void> {
  */
 async function tryToCreateFolder(
   folder: string,
-  fill: (temporary: string) => Promise<void>,
+  fill: (temporaryFolder: string) => Promise<void>,
 ): Promise<void> {
-  const temporary = `${folder}-${randomUUID()}`
+  const temporaryFolder = `${folder}-${randomUUID()}`
   try {
-    await mkdir(temporary, { recursive: true })
-    await fill(temporary)
-    await renameWithRetries(temporary, folder)
+    await mkdir(temporaryFolder, { recursive: true })
+    await fill(temporaryFolder)
+    await renameWithRetries(temporaryFolder, folder)
   } catch {
-    await rm(temporary, { recursive: true, force: true }).catch(
+    await rm(temporaryFolder, { recursive: true, force: true }).catch(
       logIgnored('sweep', 'deleting a temporary database'),
     )
   }

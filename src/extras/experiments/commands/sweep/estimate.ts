@@ -1,3 +1,9 @@
+/*
+ * The dry run of a sweep: its list of runs, and how long they take. A row of a sweep is one
+ * combination of settings. A tuned row has several candidates (such as learning rates), each of
+ * which gets a trial run; the best candidate is then run with every seed.
+ */
+
 import { nodeBackendOptions } from '../../../../cli/system/tunings.ts'
 import { estimateComputeSeconds } from '../../../../cluster/index.ts'
 import { getSpeedKey, measureRunSpeed, type RunSpeed } from '../../../../engine/index.ts'
@@ -28,32 +34,39 @@ export async function estimateSeconds(
 
 /** Lists the runs of a sweep, and estimates how long they take. */
 export async function describeDryRun(plan: SweepPlan, threads: number): Promise<string> {
-  const lines = plan.rows.flatMap(({ candidates }) => [
-    ...(candidates.length > 1
-      ? candidates.map(
-          ({ trial }) => `${formatRowSettings(trial.settings)}: a trial, on held-out images`,
-        )
-      : []),
-    ...candidates[0].runs.map(({ settings }) =>
-      candidates.length > 1
-        ? `${formatRowSettings({ ...settings, ...toPlaceholders(candidates[0].tuned) })}`
-        : formatRowSettings(settings),
-    ),
-  ])
-  if (plan.rows.some(({ candidates }) => candidates.some(({ beyond }) => beyond)))
-    lines.push('more trials where the best learning rate lies at an edge')
-  const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
-  return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${formatRoughDuration(seconds)} on ${threads} threads of this machine\n`
+  const lines = plan.rows.flatMap(describeRowRuns)
+  const canExtendGrid = plan.rows.some(({ candidates }) =>
+    candidates.some((candidate) => candidate.planNextCandidate),
+  )
+  if (canExtendGrid) lines.push('more trials where the best learning rate lies at an edge')
+  const duration = formatRoughDuration(await estimateSeconds(plan, threads))
+  const runCount = countRuns(plan)
+  return `${lines.join('\n')}\n${runCount} run${runCount === 1 ? '' : 's'}, about ${duration} on ${threads} threads of this machine\n`
 }
 
-const toPlaceholders = (tuned: object) =>
-  Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
+/** Returns a line for each run of a row. */
+function describeRowRuns({ candidates }: SweepPlan['rows'][number]): string[] {
+  const { runs, tuned: tunedSettings } = candidates[0]
+  if (candidates.length === 1) return runs.map(({ settings }) => formatRowSettings(settings))
+  const trialLines = candidates.map(
+    ({ trial }) => `${formatRowSettings(trial.settings)}: a trial, on held-out images`,
+  )
+  // The trials have not run yet, so "the best" stands in for the value of each tuned setting.
+  const placeholders = Object.fromEntries(
+    Object.keys(tunedSettings).map((name) => [name, 'the best']),
+  )
+  const finalLines = runs.map(({ settings }) => formatRowSettings({ ...settings, ...placeholders }))
+  return [...trialLines, ...finalLines]
+}
+
+const MINUTE_SECONDS = 60
+const HOUR_SECONDS = 60 * MINUTE_SECONDS
+const DAY_SECONDS = 24 * HOUR_SECONDS
 
 /** A duration in a suitable unit, such as `14 minutes`. */
 export function formatRoughDuration(seconds: number): string {
-  if (seconds < 120) return `${Math.ceil(seconds)} s`
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`
-  return seconds < 172_800
-    ? `${(seconds / 3_600).toFixed(1)} hours`
-    : `${(seconds / 86_400).toFixed(1)} days`
+  if (seconds < 2 * MINUTE_SECONDS) return `${Math.ceil(seconds)} s`
+  if (seconds < 2 * HOUR_SECONDS) return `${Math.round(seconds / MINUTE_SECONDS)} minutes`
+  if (seconds < 2 * DAY_SECONDS) return `${(seconds / HOUR_SECONDS).toFixed(1)} hours`
+  return `${(seconds / DAY_SECONDS).toFixed(1)} days`
 }

@@ -13,15 +13,19 @@ export class SweepForecast {
 
   constructor(private readonly plan: SweepPlan) {}
 
+  /**
+   * Returns the fraction of the work that is done, and the expected end, which is null while no
+   * speed is known.
+   */
   predict(
-    records: Records,
+    endedRuns: Records,
     states: ReadonlyMap<string, JobState>,
     machines: readonly Machine[],
   ): { fraction: number; end: Date | null } {
-    const runs = listExpectedRuns(this.plan, records)
+    const runs = listExpectedRuns(this.plan, endedRuns)
     let doneImages = 0
     let totalImages = 0
-    let coreSeconds = 0
+    let remainingCoreSeconds = 0
     for (const { key, config } of runs) {
       const state = states.get(key)
       if (state && state.steps > 0) {
@@ -35,18 +39,18 @@ export class SweepForecast {
     }
     for (const { key, config } of runs) {
       const images = countTrainedExamples(config)
-      const trainedImages = records.has(key)
+      const trainedImages = endedRuns.has(key)
         ? images
         : (images * (states.get(key)?.steps ?? 0)) / config.steps
       totalImages += images
       doneImages += trainedImages
-      coreSeconds += (images - trainedImages) * this.secondsPerImage(config.model)
+      remainingCoreSeconds += (images - trainedImages) * this.secondsPerImage(config.model)
     }
     const threads = machines.reduce((sum, machine) => sum + machine.threads, 0)
-    const leftMs = (1000 * coreSeconds) / threads
+    const remainingMs = (1000 * remainingCoreSeconds) / threads
     return {
       fraction: totalImages > 0 ? doneImages / totalImages : 1,
-      end: Number.isFinite(leftMs) ? new Date(Date.now() + leftMs) : null,
+      end: Number.isFinite(remainingMs) ? new Date(Date.now() + remainingMs) : null,
     }
   }
 

@@ -310,7 +310,7 @@ it('a sweep keeps the defaults with which it has begun, here or on another machi
     /^This sweep has algorithm.momentumChanges each-round; .*each-step, which "defaults: 1"/,
   )
   const queueOf = (plan: SweepPlan) => ({
-    count: async (keys: readonly string[]) =>
+    countQueuedRuns: async (keys: readonly string[]) =>
       listPlanKeys(plan).filter((key) => keys.includes(key)).length,
   })
   expect(await findEarlierPlanInQueue(queueOf(today), sweep, today)).toBeNull()

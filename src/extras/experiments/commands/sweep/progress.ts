@@ -19,22 +19,22 @@ export class SweepProgress {
   }
 
   update({ runs, runCount, machines, expectedEnd }: SweepSummary, fraction: number): void {
-    const running = machines.reduce((sum, machine) => sum + machine.runs, 0)
+    const runningCount = machines.reduce((sum, machine) => sum + machine.runs, 0)
     const machineCount = new Set(machines.map(({ name }) => name)).size
     const end = expectedEnd ? `, until about ${formatEndTime(new Date(expectedEnd))}` : ''
     this.line.update(
       'training',
       fraction,
-      `${runs.length} of ${runCount} runs done, ${running} running on ${machineCount} machine${machineCount === 1 ? '' : 's'}${end}`,
+      `${runs.length} of ${runCount} runs done, ${runningCount} running on ${machineCount} machine${machineCount === 1 ? '' : 's'}${end}`,
     )
   }
 
   reportRun(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
     const { settings, purpose, seconds, machine } = record
-    const result = formatResult(
-      record,
-      purpose === 'trial' ? findRunRow(settings, rows)?.candidates.at(0)?.score : undefined,
-    )
+    // A trial, which is a run that tunes a setting, shows the score by which trials are compared.
+    const trialScore =
+      purpose === 'trial' ? findRunRow(settings, rows)?.candidates.at(0)?.score : undefined
+    const result = formatResult(record, trialScore)
     this.print(
       `${formatRowSettings(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`,
     )
@@ -50,24 +50,30 @@ export class SweepProgress {
   }
 }
 
-/** @param score what the tuner compares, if that is not the averaged model */
+/**
+ * @param score `mean` for the mean over the workers' local models; without it, the averaged model's
+ * result is shown
+ */
 function formatResult(
   { purpose, status, message, accuracy, r2 }: RunRecord,
   score?: 'mean',
 ): string {
   if (status === 'failed') return `FAILED: ${message}`
-  const figure = `${r2 ? 'R² ' : ''}${(((r2 ?? accuracy)?.[score ?? 'averaged'] ?? 0) * 100).toFixed(1)} %`
-  return `${score ? "workers' local models " : ''}${figure}${purpose === 'trial' ? ' on the validation set' : ''}`
+  const fraction = (r2 ?? accuracy)?.[score ?? 'averaged'] ?? 0
+  const modelsPrefix = score ? "workers' local models " : ''
+  const metricPrefix = r2 ? 'R² ' : ''
+  const dataSuffix = purpose === 'trial' ? ' on the validation set' : ''
+  return `${modelsPrefix}${metricPrefix}${(fraction * 100).toFixed(1)} %${dataSuffix}`
 }
 
 /** A time such as `18:40`, or `Sat 18:40` if it is more than 12 hours away. */
 function formatEndTime(time: Date): string {
-  const isFar = time.getTime() - Date.now() > 12 * HOUR_MS
-  const isVeryFar = time.getTime() - Date.now() > 6 * 24 * HOUR_MS
+  const needsWeekday = time.getTime() - Date.now() > 12 * HOUR_MS
+  const needsDate = time.getTime() - Date.now() > 6 * 24 * HOUR_MS
   return time.toLocaleString('en-GB', {
     hour: '2-digit',
     minute: '2-digit',
-    ...(isFar && { weekday: 'short' }),
-    ...(isVeryFar && { day: 'numeric', month: 'short' }),
+    ...(needsWeekday && { weekday: 'short' }),
+    ...(needsDate && { day: 'numeric', month: 'short' }),
   })
 }

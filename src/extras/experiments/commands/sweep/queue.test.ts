@@ -25,17 +25,17 @@ afterEach(async () => {
 it('gives a run up after 21 lost machines, however often it was stopped', async () => {
   const queue = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: true })
   const other = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: false })
-  await queue.offer([{ key, config: parseRunConfig({ workers: 1 }), turn: 1 }])
+  await queue.enqueue([{ key, config: parseRunConfig({ workers: 1 }), turn: 1 }])
   const stop = async () => {
-    expect((await queue.take())?.key).toBe(key)
+    expect((await queue.takeNextJob())?.key).toBe(key)
     await queue.returnToQueue(key)
   }
   const lose = async () => {
-    expect((await queue.take())?.key).toBe(key)
+    expect((await queue.takeNextJob())?.key).toBe(key)
     await database.query('delete from tabswarm.machine where id = $1', [queue.machineId])
-    await other.renew(new Map())
+    await other.renewLease(new Map())
   }
-  expect(await queue.count([key, randomBytes(16).toString('hex')])).toBe(1)
+  expect(await queue.countQueuedRuns([key, randomBytes(16).toString('hex')])).toBe(1)
   for (let i = 0; i < 2; i++) await stop()
   for (let i = 0; i < 20; i++) await lose()
   await stop()
@@ -47,5 +47,5 @@ it('gives a run up after 21 lost machines, however often it was stopped', async 
     status: 'failed',
     message: 'the process that computed it was lost 21 times',
   })
-  expect(await queue.take()).toBeNull()
+  expect(await queue.takeNextJob()).toBeNull()
 })

@@ -64,7 +64,7 @@ export interface Machine {
   runs: number
 }
 
-const QUEUE = 'runs'
+const QUEUE_NAME = 'runs'
 const CLOSE_TIMEOUT_MS = 5_000
 /**
  * A run whose machine was lost this often fails, because it is probably what crashes the machines.
@@ -102,8 +102,8 @@ export class SweepQueue {
   ) {}
 
   /**
-   * @param alone whether no other machine uses the database. Runs that were interrupted are then
-   * free at once, not only after the lease
+   * @param alone whether no other machine uses the database. Interrupted runs can then be taken at
+   * once, without waiting for their lease to expire
    */
   static async open(
     database: Database,
@@ -119,11 +119,11 @@ export class SweepQueue {
     })
     boss.on('error', logIgnored('sweep', 'the job queue'))
     await boss.start()
-    await boss.createQueue(QUEUE)
+    await boss.createQueue(QUEUE_NAME)
     await database.query(CREATE_TABLES)
     if (alone) await database.query(`update tabswarm.machine set lease = '-infinity'`)
     const queue = new SweepQueue(database, boss, threads, leaseSeconds)
-    await queue.renew(new Map())
+    await queue.renewLease(new Map())
     return queue
   }
 
@@ -133,12 +133,12 @@ export class SweepQueue {
   }
 
   /** Adds jobs that are not in the queue yet. */
-  async offer(jobs: readonly OfferedJob[]): Promise<void> {
+  async enqueue(jobs: readonly OfferedJob[]): Promise<void> {
     if (jobs.length === 0) return
     await this.boss.insert(
       jobs.map(({ key, config, turn }) => ({
         id: key,
-        name: QUEUE,
+        name: QUEUE_NAME,
         data: { config: toStoredConfig(config) },
         priority: -turn,
       })),
@@ -149,17 +149,19 @@ export class SweepQueue {
    * Removes the waiting runs that are not among these. Their progress stays, so they continue if
    * they are offered again.
    */
-  async keepOnly(keys: readonly string[]): Promise<void> {
+  async removeWaitingRunsExcept(keys: readonly string[]): Promise<void> {
     await this.database.query(
       `delete from tabswarm_queue.job where name = $1 and state < 'active' and id <> all($2::uuid[])`,
-      [QUEUE, keys],
+      [QUEUE_NAME, keys],
     )
   }
 
   /** Takes the next run from the queue for this machine; null if there is none. */
-  take(): Promise<TakenJob | null> {
+  takeNextJob(): Promise<TakenJob | null> {
     return this.database.transaction(async (query) => {
-      const [job] = await this.boss.fetch<{ config: unknown }>(QUEUE, { db: toBossDatabase(query) })
+      const [job] = await this.boss.fetch<{ config: unknown }>(QUEUE_NAME, {
+        db: toBossDatabase(query),
+      })
       if (!job) return null
       const [{ steps }] = await query<{ steps: number }>(
         `insert into tabswarm.run (id, machine, ran_on) values ($1, $2, $3)
@@ -173,17 +175,17 @@ export class SweepQueue {
   /**
    * The number of these runs that are in the queue, whether they wait, are under way or are over.
    */
-  async count(keys: readonly string[]): Promise<number> {
+  async countQueuedRuns(keys: readonly string[]): Promise<number> {
     const [{ count }] = await this.database.query<{ count: number }>(
       'select count(*)::int as count from tabswarm_queue.job where name = $1 and id = any($2::uuid[])',
-      [QUEUE, keys],
+      [QUEUE_NAME, keys],
     )
     return count
   }
 
   /** The number of runs that no machine is working on. */
   countWaiting(): Promise<number> {
-    return this.boss.getQueueSize(QUEUE)
+    return this.boss.getQueueSize(QUEUE_NAME)
   }
 
   /**
@@ -191,8 +193,8 @@ export class SweepQueue {
    * whose lease has expired. Resolves with the keys of runs that this machine has lost, because its
    * own lease had expired.
    */
-  async renew(running: ReadonlyMap<string, Progress>): Promise<string[]> {
-    const progress = [...running].map(([id, ownedRuns]) => ({ id, ...ownedRuns }))
+  async renewLease(progressByRun: ReadonlyMap<string, Progress>): Promise<string[]> {
+    const progress = [...progressByRun].map(([id, runProgress]) => ({ id, ...runProgress }))
     return this.database.transaction(async (query) => {
       await query(
         `insert into tabswarm.machine values ($1, $2, $3, now() + $4::float8 * interval '1 second')
@@ -206,8 +208,8 @@ export class SweepQueue {
         [JSON.stringify(progress), this.machineId],
       )
       await this.requeueExpiredRuns(query)
-      const keptKeys = new Set(ownedRuns.map(({ id }) => toRunKey(id)))
-      return [...running.keys()].filter((key) => !keptKeys.has(key))
+      const ownedKeys = new Set(ownedRuns.map(({ id }) => toRunKey(id)))
+      return [...progressByRun.keys()].filter((key) => !ownedKeys.has(key))
     })
   }
 
@@ -215,12 +217,12 @@ export class SweepQueue {
    * Requeues the runs of machines whose lease has expired, or fails those that were lost too often.
    */
   private async requeueExpiredRuns(query: Query): Promise<void> {
-    const lost = await query<{ id: string; losses: number }>(
+    const lostRuns = await query<{ id: string; losses: number }>(
       `update tabswarm.run set machine = null, losses = losses + 1
        where outcome is null and machine is not null and machine not in (select id from tabswarm.machine where lease >= now()) returning id, losses`,
     )
     await query(`delete from tabswarm.machine where lease < now() - interval '1 hour'`)
-    for (const { id, losses } of lost)
+    for (const { id, losses } of lostRuns)
       if (losses <= MAX_LOSSES) await this.requeue(id, query)
       else {
         const outcome: RunOutcome = {
@@ -231,7 +233,7 @@ export class SweepQueue {
           id,
           JSON.stringify(outcome),
         ])
-        await this.boss.complete(QUEUE, id, {}, { db: toBossDatabase(query) })
+        await this.boss.complete(QUEUE_NAME, id, {}, { db: toBossDatabase(query) })
       }
   }
 
@@ -240,12 +242,12 @@ export class SweepQueue {
    * limited, and a run may be stopped and continued often.
    */
   private async requeue(id: string, query: Query): Promise<void> {
-    await this.boss.cancel(QUEUE, id, { db: toBossDatabase(query) })
-    await this.boss.resume(QUEUE, id, { db: toBossDatabase(query) })
+    await this.boss.cancel(QUEUE_NAME, id, { db: toBossDatabase(query) })
+    await this.boss.resume(QUEUE_NAME, id, { db: toBossDatabase(query) })
   }
 
   /** Stores how a run ended. Resolves with false if another machine has taken it over. */
-  end(key: string, progress: Progress, outcome: RunOutcome): Promise<boolean> {
+  endRun(key: string, progress: Progress, outcome: RunOutcome): Promise<boolean> {
     return this.database.transaction(async (query) => {
       const ownedRuns = await query(
         `update tabswarm.run set steps = $3, accuracy = $4, seconds = $5, threads = $6, outcome = $7 where id = $1 and machine = $2 returning id`,
@@ -260,7 +262,7 @@ export class SweepQueue {
         ],
       )
       if (ownedRuns.length > 0)
-        await this.boss.complete(QUEUE, key, {}, { db: toBossDatabase(query) })
+        await this.boss.complete(QUEUE_NAME, key, {}, { db: toBossDatabase(query) })
       return ownedRuns.length > 0
     })
   }
@@ -280,7 +282,7 @@ export class SweepQueue {
   async removeRuns(keys: readonly string[]): Promise<void> {
     if (keys.length === 0) return
     await this.database.transaction(async (query) => {
-      await this.boss.deleteJob(QUEUE, [...keys], { db: toBossDatabase(query) })
+      await this.boss.deleteJob(QUEUE_NAME, [...keys], { db: toBossDatabase(query) })
       await query('delete from tabswarm.run where id = any($1::uuid[])', [keys])
       await query('delete from tabswarm.file where run = any($1::uuid[])', [keys])
     })
@@ -318,6 +320,7 @@ export class SweepQueue {
   }
 }
 
+/** A run's key is stored as a UUID, which PostgreSQL returns with dashes. */
 const toRunKey = (id: string) => id.replaceAll('-', '')
 
 const toBossDatabase = (query: Query): PgBoss.Db => ({

@@ -15,10 +15,10 @@ export async function readSweepFile(file: string): Promise<SweepFile> {
     throw toSweepError(file, error)
   })
   const sweep = readSweep(file, text)
-  for (const entry of [
-    ...sweep.base,
-    ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
-  ]) {
+  const axisEntries = [...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)
+  for (const entry of [...sweep.base, ...axisEntries]) {
+    // An entry's draft is its settings as text. Where a setting names a file, the draft gets the
+    // file's content, and `written` keeps the name.
     const draft = await readNamedFiles(entry.draft, () => entry.place)
     if (draft !== entry.draft) Object.assign(entry, { draft, written: entry.draft })
   }

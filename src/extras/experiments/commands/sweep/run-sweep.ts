@@ -57,8 +57,8 @@ export function addMachineFlags(command: Command): Command {
 export interface RunSweepOptions extends MachineFlags {
   plan: SweepPlan
   /**
-   * the file that the plan was made from; without it, the plan stays as it is whatever the queue
-   * contains
+   * The file that the plan was made from. With it, the sweep is planned again if the queue has its
+   * runs with the defaults of an earlier release.
    */
   sweep?: SweepFile
   folder: string
@@ -83,23 +83,25 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
   const {
     sweep,
     folder,
-    queue: url,
+    queue: serverUrl,
     threads,
     parallel = threads,
     lease,
-    known = [],
+    known: knownRuns = [],
     resumeCommand,
-    signal: interrupted,
+    signal: interruptSignal,
   } = options
   await makeResultsFolder(getRunsFolder(folder))
   const failure = new AbortController()
-  const signal = AbortSignal.any([interrupted, failure.signal])
+  const signal = AbortSignal.any([interruptSignal, failure.signal])
   const progress = new SweepProgress()
   progress.prepare()
-  const database = await (url ? openServer(url) : openEmbedded(path.join(folder, 'queue')))
-  const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !url })
-  const artifacts = url ? new ArtifactTransfer(database, queue.machineId) : null
-  let isOver = false
+  const database = await (serverUrl
+    ? openServer(serverUrl)
+    : openEmbedded(path.join(folder, 'queue')))
+  const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !serverUrl })
+  const artifacts = serverUrl ? new ArtifactTransfer(database, queue.machineId) : null
+  let isCollectingOver = false
   /** Stops both working and collecting if one of them fails. */
   const abortOnFailure = <Result>(task: Promise<Result>) =>
     task.catch((error) => {
@@ -109,13 +111,13 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
   try {
     const plan =
       (sweep && (await findEarlierPlanInQueue(queue, sweep, options.plan))) ?? options.plan
-    // An earlier start may have left runs that are no longer wanted. On a server, they could be
-    // those of another sweep.
-    if (!url) await queue.keepOnly(listPlanKeys(plan))
+    // An earlier start may have left runs in the queue that are no longer wanted. A server's queue
+    // is not cleaned, because such runs could belong to another sweep.
+    if (!serverUrl) await queue.removeWaitingRunsExcept(listPlanKeys(plan))
     if (sweep?.imported) await artifacts?.sendWeights(sweep.imported.values)
     const note = sweep && describeSweepDefaults(sweep, plan)
     if (note) progress.print(note)
-    const [working, collecting] = await Promise.allSettled([
+    const [computeOutcome, collectOutcome] = await Promise.allSettled([
       abortOnFailure(
         computeQueuedRuns({
           queue,
@@ -126,7 +128,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           data: sweep?.data,
           imported: sweep?.imported,
           folder: artifacts ? path.join(folder, 'under-way') : getRunsFolder(folder),
-          isOver: () => isOver,
+          shouldStopWhenIdle: () => isCollectingOver,
           onRestart: (message) => progress.print(message),
         }),
       ),
@@ -136,24 +138,24 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           folder,
           queue,
           artifacts,
-          known,
+          knownRecords: knownRuns,
           signal,
           onRun: (record, summary) => progress.reportRun(record, summary, plan),
           onProgress: (summary, fraction) => progress.update(summary, fraction),
         }),
       ).finally(() => {
-        isOver = true
+        isCollectingOver = true
       }),
     ])
-    if (working.status === 'rejected') throw working.reason
-    if (collecting.status === 'rejected') throw collecting.reason
-    const summary = collecting.value
+    if (computeOutcome.status === 'rejected') throw computeOutcome.reason
+    if (collectOutcome.status === 'rejected') throw collectOutcome.reason
+    const summary = collectOutcome.value
     progress.print(
       `results in ${folder}; to see them: ${terminalCommand} sweep show ${quoteShellWord(folder)}`,
     )
     if (summary.status === 'stopped')
       progress.print(
-        `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${resumeCommand}${url ? ' --queue ...' : ''}`,
+        `${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${resumeCommand}${serverUrl ? ' --queue ...' : ''}`,
       )
     return summary
   } finally {

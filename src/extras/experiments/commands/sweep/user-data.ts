@@ -26,15 +26,15 @@ import type { SweepData, SweepFile } from '../../sweep/sweep-file.ts'
 
 /**
  * Reads the data that a sweep names, if it names any.
- * @param defaults the version whose defaults apply
+ * @param defaultsVersion the version whose defaults apply
  * @throws LabError `dataset`, ConfigError
  */
 export async function attachUserData(
   sweep: SweepFile,
-  defaults = sweep.defaults,
+  defaultsVersion = sweep.defaults,
 ): Promise<SweepFile> {
   if (!sweep.source) return sweep
-  const { prefix, place, tableFlags, tableFlagPlaces } = sweep.source
+  const { prefix, place: dataPath, tableFlags, tableFlagPlaces } = sweep.source
   const firstRunDraft: Draft = Object.assign(
     {},
     ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(
@@ -49,14 +49,14 @@ export async function attachUserData(
   }
   const files = await findUserFiles({
     ...tableFlags,
-    dataset: prefix + resolveInputPath(place),
-    defaults,
+    dataset: prefix + resolveInputPath(dataPath),
+    defaults: defaultsVersion,
     pipelineVersion,
     ...partitionDraft,
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const locateInFile = (flag: string) =>
-      Object.entries(tableFlagPlaces).find(([word]) => toFlag(word) === flag)?.[1] ??
+      Object.entries(tableFlagPlaces).find(([flagName]) => toFlag(flagName) === flag)?.[1] ??
       `${sweep.name}: base.${flag.slice(2)}`
     throw new ConfigError(
       error.issues.map(({ field, message }) => ({ field: locateInFile(field), message })),
@@ -68,7 +68,8 @@ export async function attachUserData(
     files.derivedSettings,
     (name) => ['workers', 'partition'].includes(name) && !partitionDraft[name],
   )
-  // Validation chooses one model for all runs, so that they differ only in what the file says.
+  // Unless the file fixes the model, one model is chosen on validation data and used for all runs,
+  // so that they differ only in what the file says.
   const isModelFixed = [
     ...sweep.base,
     ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options),
@@ -81,12 +82,13 @@ export async function attachUserData(
   }
   const { config, notes } = await prepareUserDataRun(source, choices, {
     found: inferredSettings,
-    version: defaults,
+    version: defaultsVersion,
     frontEnd: 'sweep',
   })
-  const { parts, owners, uses } = await source.load(config)
+  // The hash of the examples becomes part of each run's key, so that changed data gives new runs.
+  const { parts, owners, uses: givenSplit } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
-  if (uses && getRunBehavior(config).keepsGivenSplit) hash.update(uses)
+  if (givenSplit && getRunBehavior(config).keepsGivenSplit) hash.update(givenSplit)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)

@@ -61,7 +61,7 @@ export interface WorkOptions {
   /** When it fires, running runs are saved and put back into the queue. */
   signal: AbortSignal
   /** Whether to stop when there is nothing to do. */
-  isOver(): boolean
+  shouldStopWhenIdle(): boolean
   /** Called again and again while there is something to do. */
   onBusy?(): void
   onTake?(job: Job): void
@@ -72,9 +72,9 @@ export interface WorkOptions {
 interface ActiveRun {
   threads: number
   progress: Progress
-  ended: Promise<void>
+  completion: Promise<void>
   /** Stops the run, because another machine has taken it over. */
-  lose(): void
+  abandon(): void
 }
 
 const POLL_INTERVAL_MS = 300
@@ -84,7 +84,7 @@ const RENEW_MS = 2_000
  * How often a checkpoint is sent to the database. If the machine is lost, the work since then is
  * lost too.
  */
-const SEND_SAVED_MS = 60_000
+const CHECKPOINT_UPLOAD_INTERVAL_MS = 60_000
 
 /**
  * Takes runs from the queue and carries them out on all threads, until `isOver` or the signal ends
@@ -92,69 +92,73 @@ const SEND_SAVED_MS = 60_000
  * @throws ResultsError, QueueError
  */
 export async function computeQueuedRuns(options: WorkOptions): Promise<void> {
-  const { queue, threads, parallel, isOver } = options
+  const { queue, threads, parallel, shouldStopWhenIdle: isOver } = options
   const failure = new AbortController()
   const signal = AbortSignal.any([options.signal, failure.signal])
   const fail = (error: unknown) => failure.abort(error)
-  const running = new Map<string, ActiveRun>()
+  const activeRuns = new Map<string, ActiveRun>()
   const stopRenewing = new AbortController()
-  const renewing = renewRegularly(queue, running, stopRenewing.signal).catch(fail)
+  const renewing = renewRegularly(queue, activeRuns, stopRenewing.signal).catch(fail)
   const datasets = new Map<string, Promise<unknown>>()
-  const prepare = (name: string) => {
-    const preparing =
+  const prepareDataset = (name: string) => {
+    const preparation =
       datasets.get(name) ??
       (name === BACKBONE_NAME ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
-    datasets.set(name, preparing)
+    datasets.set(name, preparation)
     // After a failure, the next run tries again.
-    preparing.catch(() => datasets.delete(name))
-    return preparing
+    preparation.catch(() => datasets.delete(name))
+    return preparation
   }
 
   try {
     while (!signal.aborted) {
-      if (running.size > 0) options.onBusy?.()
-      const freeThreads = threads - [...running.values()].reduce((sum, run) => sum + run.threads, 0)
-      const slots = Math.min(freeThreads, parallel - running.size)
-      const job = slots > 0 ? await queue.take() : null
+      if (activeRuns.size > 0) options.onBusy?.()
+      const freeThreads =
+        threads - [...activeRuns.values()].reduce((sum, run) => sum + run.threads, 0)
+      const freeRunSlots = Math.min(freeThreads, parallel - activeRuns.size)
+      const job = freeRunSlots > 0 ? await queue.takeNextJob() : null
       if (job) {
         // When few runs are left, each gets more than one thread.
         const threadsPerRun = Math.floor(
-          freeThreads / Math.min(slots, 1 + (await queue.countWaiting())),
+          freeThreads / Math.min(freeRunSlots, 1 + (await queue.countWaiting())),
         )
-        const lost = new AbortController()
+        const takeover = new AbortController()
         const run: ActiveRun = {
           threads: Math.min(threadsPerRun, getMaxThreads(job.config)),
           progress: { steps: 0, accuracy: null, seconds: 0, threads: 1 },
-          ended: Promise.resolve(),
-          lose: () => lost.abort(),
+          completion: Promise.resolve(),
+          abandon: () => takeover.abort(),
         }
-        running.set(job.key, run)
+        activeRuns.set(job.key, run)
         options.onTake?.(job)
-        run.ended = executeJob(job, run, {
+        run.completion = executeJob(job, run, {
           ...options,
-          prepare,
-          signal: AbortSignal.any([signal, lost.signal]),
+          prepare: prepareDataset,
+          signal: AbortSignal.any([signal, takeover.signal]),
         })
           .catch(async (error) => {
             // A run that is stopped during its preparation has nothing to save.
             if (signal.aborted) await queue.returnToQueue(job.key)
             else if (isMachineError(error)) throw error
             else
-              await queue.end(job.key, run.progress, { status: 'failed', message: String(error) })
+              await queue.endRun(job.key, run.progress, {
+                status: 'failed',
+                message: String(error),
+              })
           })
           .catch(fail)
-          .finally(() => running.delete(job.key))
-      } else if (running.size === 0 && isOver()) break
+          .finally(() => activeRuns.delete(job.key))
+      } else if (activeRuns.size === 0 && isOver()) break
       else
         await Promise.race([
           setTimeout(POLL_INTERVAL_MS),
-          ...[...running.values()].map(({ ended }) => ended),
+          ...[...activeRuns.values()].map(({ completion: ended }) => ended),
         ])
     }
   } catch (error) {
     fail(error)
   }
-  await Promise.all([...running.values()].map(({ ended }) => ended))
+  await Promise.all([...activeRuns.values()].map(({ completion: ended }) => ended))
   stopRenewing.abort()
   await renewing
   failure.signal.throwIfAborted()
@@ -169,14 +173,14 @@ const getMaxThreads = (config: RunConfig) =>
 
 async function renewRegularly(
   queue: SweepQueue,
-  running: ReadonlyMap<string, ActiveRun>,
+  activeRuns: ReadonlyMap<string, ActiveRun>,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    const lost = await queue.renew(
-      new Map([...running].map(([key, { progress }]) => [key, progress])),
+    const lostKeys = await queue.renewLease(
+      new Map([...activeRuns].map(([key, { progress }]) => [key, progress])),
     )
-    for (const key of lost) running.get(key)?.lose()
+    for (const key of lostKeys) activeRuns.get(key)?.abandon()
     await setTimeout(Math.min(RENEW_MS, queue.leaseMs / 4), null, { signal }).catch(
       logIgnored('sweep', 'waiting'),
     )
@@ -191,13 +195,14 @@ async function loadImportedWorkers(
   config: RunConfig,
   { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>,
 ) {
-  const from = isImported(config) && parseProvenance(config.parent)?.from
-  if (!from) return undefined
+  const modelOrigin = isImported(config) && parseProvenance(config.parent)?.from
+  if (!modelOrigin) return undefined
   const values =
     imported?.found.parent === config.parent
       ? imported.values
-      : await artifacts?.fetchWeights(from.sha256)
-  if (!values) throw new LabError('model', `the queue does not have the weights of ${from.file}`)
+      : await artifacts?.fetchWeights(modelOrigin.sha256)
+  if (!values)
+    throw new LabError('model', `the queue does not have the weights of ${modelOrigin.file}`)
   return createWorkersFromModel(buildImportedModel(config, values), config)
 }
 
@@ -211,7 +216,7 @@ async function executeJob(
     data,
     imported,
     signal,
-    prepare,
+    prepare: prepareDataset,
     onRestart,
   }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
@@ -220,23 +225,23 @@ async function executeJob(
   if (artifacts) await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
   await artifacts?.fetch(key, folder)
-  const saved = await readFolderCheckpoint(folder).catch((error: Error) => {
+  const checkpoint = await readFolderCheckpoint(folder).catch((error: Error) => {
     onRestart(`run ${key} begins anew: ${error.message}`)
     return undefined
   })
-  if (saved === null) {
+  if (checkpoint === null) {
     const steps = job.steps || ((await readRunSummary(folder))?.steps ?? 0)
     if (steps > 0)
       onRestart(
         `run ${key} begins anew: it ended after ${steps} ${getProgressUnit(job.config)}s, before it was first saved`,
       )
   }
-  let sentMs = performance.now()
-  // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all
-  // workers at once.
+  let lastUploadAtMs = performance.now()
+  // On a CPU, simulated clients are played by one worker for each thread, because more models would
+  // not fit into the cache. A GPU trains the clients of all workers at once.
   const workers =
     hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
-  const config = { ...job.config, workers: saved?.config.workers ?? workers }
+  const config = { ...job.config, workers: checkpoint?.config.workers ?? workers }
   const userData = findUserData(config)
   // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it
   // fail one run after another.
@@ -247,19 +252,19 @@ async function executeJob(
       maxThreads: threads,
       memory: getMachineMemory(),
       startThread: startSimulationThread,
-      prepareDataset: prepare,
+      prepareDataset,
     },
   ).catch((error: unknown) =>
     error instanceof NotEnoughMemoryError ? error : Promise.reject(error),
   )
-  // Smaller runs of the sweep may well fit.
+  // A lack of memory fails only this run, because smaller runs of the sweep may well fit.
   if (placement instanceof NotEnoughMemoryError)
-    return void (await queue.end(key, progress, {
+    return void (await queue.endRun(key, progress, {
       status: 'failed',
       message: placement.message,
       diverged: false,
     }))
-  if (usesBackbone(config)) await prepare(BACKBONE_NAME)
+  if (usesBackbone(config)) await prepareDataset(BACKBONE_NAME)
   const provenance: Provenance = {}
   const loadShards = async () => {
     // The queue may still have runs from before a file was changed.
@@ -276,37 +281,46 @@ async function executeJob(
         folder,
         provenance,
         createModelSideFiles: createStateDictSideFile,
-        from: saved && { folder, saved },
+        resumedRun: checkpoint && { folder, checkpoint },
         progress: silentProgress,
         signal,
       },
       async (recorder) =>
         placement.simulate({
           ...recorder,
-          run: saved?.run ?? randomUUID(),
+          run: checkpoint?.run ?? randomUUID(),
           brought: userData && (await loadShards()),
-          saved: saved?.readWorker ?? (await loadImportedWorkers(config, { imported, artifacts })),
+          saved:
+            checkpoint?.readWorker ?? (await loadImportedWorkers(config, { imported, artifacts })),
           onEvent(event) {
             updateProgress(progress, event)
             recorder.onEvent(event)
           },
           async onSave(workers) {
-            let bytes = 0
-            const onLast = () => {
-              bytes = statSync(path.join(folder, 'metrics.jsonl')).size
+            let metricsBytes = 0
+            const measureMetricsFile = () => {
+              metricsBytes = statSync(path.join(folder, 'metrics.jsonl')).size
             }
-            await recorder.onSave(yieldWithHookBeforeLast(workers, config.workers, onLast))
-            if (!artifacts || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS))
+            await recorder.onSave(
+              yieldWithHookBeforeLast(workers, config.workers, measureMetricsFile),
+            )
+            if (
+              !artifacts ||
+              !(
+                signal.aborted ||
+                performance.now() - lastUploadAtMs >= CHECKPOINT_UPLOAD_INTERVAL_MS
+              )
+            )
               return
-            await artifacts.sendSaved(key, folder, bytes)
-            sentMs = performance.now()
+            await artifacts.sendCheckpoint(key, folder, metricsBytes)
+            lastUploadAtMs = performance.now()
           },
         }),
     ),
   )
   if (!outcome) return queue.returnToQueue(key)
   await artifacts?.sendResults(key, folder)
-  await queue.end(key, progress, outcome)
+  await queue.endRun(key, progress, outcome)
   if (artifacts) await rm(folder, { recursive: true, force: true })
 }
 
@@ -334,8 +348,9 @@ async function captureOutcome(
 }
 
 /**
- * Whether an error is the machine's and not the run's. It must stop this machine, but a faulty run
- * must not stop all machines in turn.
+ * Tells whether an error lies with this machine, such as a full disk or one of the lab's errors
+ * with a `kind`. Such an error stops the machine. Any other fails only the run, so that a faulty
+ * run cannot stop all machines in turn.
  */
 function isMachineError(error: Error & { kind?: string; code?: string }): boolean {
   return (

@@ -8,7 +8,7 @@ import { NewComparison } from './NewComparison.tsx'
 import { OpenComparison } from './OpenComparison.tsx'
 import { buildManualRunCurves, useChartColors } from './results.ts'
 import { useComparison } from './store.ts'
-import { comparisonTexts as words } from './texts.ts'
+import { comparisonTexts as texts } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
 import './comparison.css'
 
@@ -35,7 +35,7 @@ export default function CompareView() {
 }
 
 function ManualRuns() {
-  const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
+  const [scope, setScope] = useState<keyof typeof texts.scopes>('charts')
   const storedRuns = useStoredRuns(({ runs }) => runs)
   const chartedRunIds = useLab(
     useShallow(({ run, earlierRuns, runIdBeforeLesson, lesson }) =>
@@ -57,12 +57,12 @@ function ManualRuns() {
   return (
     <>
       <Group>
-        <Choice label={words.scope} options={words.scopes} value={scope} onChange={setScope} />
+        <Choice label={texts.scope} options={texts.scopes} value={scope} onChange={setScope} />
       </Group>
       {curves?.length ? (
-        <SweepResults name={words.title} curves={coloredCurves} />
+        <SweepResults name={texts.title} curves={coloredCurves} />
       ) : (
-        <p className="empty">{curves ? words.none : words.reading}</p>
+        <p className="empty">{curves ? texts.noRuns : texts.reading}</p>
       )}
     </>
   )

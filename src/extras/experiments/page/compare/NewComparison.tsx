@@ -1,4 +1,7 @@
-/* The form of a comparison: one setting of a run, its values, the seeds and the controls. */
+/*
+ * The form of a comparison: one setting of a run, the values to try, the number of seeds, and the
+ * control runs (IID, centralized, no communication).
+ */
 
 import { Button, Checkbox, Group, NativeSelect, TextInput } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
@@ -25,13 +28,14 @@ import { comparisonTexts as words } from './texts.ts'
 /** Starts from the settings in the dashboard's form. */
 export function NewComparison() {
   const config = useLab((state) => checkRunDraft(state.draft, countTabWorkers(state)).config)
+  // Invalid settings cannot be compared, and neither can runs on the user's own data.
   const refusal = config ? findUserData(config) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card
       className="new-comparison"
       gap={8}
       title={words.create}
-      unit={config && words.of(formatRunTitle(config))}
+      unit={config && words.ofRun(formatRunTitle(config))}
       help={words.createHelp}
       empty={refusal}
     >
@@ -53,44 +57,44 @@ function Variations({ config }: { config: RunConfig }) {
   const fields = useMemo(() => listVariableFields(config, simulated), [config, simulated])
   const [path, setPath] = useState('algorithm.id')
   const field = fields.find((candidate) => candidate.path === path) ?? fields[0]
-  const [ticks, setTicks] = useState<Record<string, string[]>>({})
-  const [typed, setTyped] = useState('')
+  const [checkedValuesByKey, setCheckedValuesByKey] = useState<Record<string, string[]>>({})
+  const [typedText, setTypedText] = useState('')
   const [seeds, setSeeds] = useState('3')
   const [controls, setControls] = useState<ControlId[]>([])
 
   const [showsAll, setShowsAll] = useState(false)
 
   const currentValue = String(toDraft(config)[field.path])
-  // Ticks are kept for each value of the form, since the offered values depend on it, and a ticked
-  // one must stay visible.
-  const tickKey = `${field.path} ${currentValue}`
-  const ticked = ticks[tickKey] ?? [currentValue]
-  const typedValues = field.kind === 'number' ? typed.split(/,?\s+|;/).filter(Boolean) : []
-  const values = [...new Set([...ticked, ...typedValues])]
-  const text = writeComparisonSweep(config, {
+  // The checked values are remembered for each setting and its current value. The offered values
+  // depend on the current one, and a checked value must stay among them.
+  const checkedValuesKey = `${field.path} ${currentValue}`
+  const checkedValues = checkedValuesByKey[checkedValuesKey] ?? [currentValue]
+  const typedValues = field.kind === 'number' ? typedText.split(/,?\s+|;/).filter(Boolean) : []
+  const values = [...new Set([...checkedValues, ...typedValues])]
+  const sweepText = writeComparisonSweep(config, {
     path: field.path,
     values,
     seeds: Number(seeds),
     controls,
   })
-  const planned = useMemo(() => planComparison(text), [text])
-  const problems = values.length === 0 ? [words.noValue] : planned.problems
-  const offered = listOfferedValues(field, config)
-  const listed = offered.filter(
+  const planning = useMemo(() => planComparison(sweepText), [sweepText])
+  const problems = values.length === 0 ? [words.noValue] : planning.problems
+  const offeredValues = listOfferedValues(field, config)
+  const visibleValues = offeredValues.filter(
     (value, i) =>
       showsAll ||
-      offered.length <= INITIALLY_LISTED + 1 ||
+      offeredValues.length <= INITIALLY_LISTED + 1 ||
       i < INITIALLY_LISTED ||
       value === currentValue ||
-      ticked.includes(value),
+      checkedValues.includes(value),
   )
   const start = () => {
-    setComparison({ text, simulated, isRunning: false })
+    setComparison({ text: sweepText, simulated, isRunning: false })
     void runComparison(actions)
   }
   const chooseSetting = (path: string) => {
     setPath(path)
-    setTyped('')
+    setTypedText('')
     setShowsAll(false)
   }
   return (
@@ -105,29 +109,31 @@ function Variations({ config }: { config: RunConfig }) {
         {field.kind === 'number' && (
           <TextInput
             label={words.otherValues}
-            value={typed}
-            onChange={({ currentTarget }) => setTyped(currentTarget.value)}
+            value={typedText}
+            onChange={({ currentTarget }) => setTypedText(currentTarget.value)}
           />
         )}
       </Group>
       <Checkbox.Group
         size="xs"
         label={words.values}
-        value={ticked}
-        onChange={(tickedValues) => setTicks({ ...ticks, [tickKey]: tickedValues })}
+        value={checkedValues}
+        onChange={(newValues) =>
+          setCheckedValuesByKey({ ...checkedValuesByKey, [checkedValuesKey]: newValues })
+        }
       >
         <div className="compared-values">
-          {listed.map((value) => (
+          {visibleValues.map((value) => (
             <Checkbox key={value} value={value} label={formatSettingValue(field.path, value)} />
           ))}
-          {(showsAll || listed.length < offered.length) && (
+          {(showsAll || visibleValues.length < offeredValues.length) && (
             <button
               type="button"
               className="plain"
               aria-expanded={showsAll}
               onClick={() => setShowsAll(!showsAll)}
             >
-              {showsAll ? words.fewer : words.all(offered.length)}
+              {showsAll ? words.showFewer : words.showAll(offeredValues.length)}
             </button>
           )}
         </div>
@@ -144,14 +150,14 @@ function Variations({ config }: { config: RunConfig }) {
             ))}
           </Group>
         </Checkbox.Group>
-        {planned.plan && (
+        {planning.plan && (
           <QueueTime
-            runs={listExpectedRuns(planned.plan).map((run) => run.config)}
+            runs={listExpectedRuns(planning.plan).map((run) => run.config)}
             simulated={simulated}
           />
         )}
         <Button ml="auto" leftSection={<PlayIcon />} disabled={problems.length > 0} onClick={start}>
-          {words.start(planned.plan ? countRuns(planned.plan) : 0)}
+          {words.start(planning.plan ? countRuns(planning.plan) : 0)}
         </Button>
       </Group>
       {problems.map((problem) => (

@@ -58,30 +58,30 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
   const waitingRuns = records
     ? listExpectedRuns(plan, records).filter(({ key }) => !records.has(key))
     : []
-  const { reported, problem } = useMemo(
+  const { reported: reportedRecords, problem } = useMemo(
     () => readReported(comparison.reported, plan),
     [comparison.reported, plan],
   )
-  const showsReported = reported !== undefined && missingCount > 0
-  const agreementFlags = reported ? compareWithReported(reported, doneRuns) : []
-  const shownRecords = showsReported ? reported : records
+  const showsReported = reportedRecords !== undefined && missingCount > 0
+  const matchesByRun = reportedRecords ? compareWithReported(reportedRecords, doneRuns) : []
+  const shownRecords = showsReported ? reportedRecords : records
   const curves = useChartColors(
     useMemo(() => buildPlanCurves(plan, shownRecords ?? new Map()), [plan, shownRecords]),
   )
-  const startLabel = reported ? words.again : words.start(missingCount)
-  const status = useRef<HTMLParagraphElement>(null)
+  const startLabel = reportedRecords ? words.runAgain : words.start(missingCount)
+  const statusRef = useRef<HTMLParagraphElement>(null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: the button that had the focus goes when the runs begin, and when they are over
   useEffect(() => {
-    if (document.activeElement === document.body) status.current?.focus({ preventScroll: true })
+    if (document.activeElement === document.body) statusRef.current?.focus({ preventScroll: true })
   }, [isRunning, missingCount])
   return (
     <>
       <section className="card" aria-label={words.title} style={{ gap: 6 }}>
         <Group gap="6px 10px">
-          <p ref={status} tabIndex={-1} role="status">
+          <p ref={statusRef} tabIndex={-1} role="status">
             <strong>
-              {words.done(doneRuns.length, runCount)}
-              {reported && words.here}
+              {words.runsDone(doneRuns.length, runCount)}
+              {reportedRecords && words.doneHereSuffix}
             </strong>
           </p>
           <Progress
@@ -91,7 +91,7 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
             value={(100 * doneRuns.length) / runCount}
             aria-label={words.title}
           />
-          {waitingRuns.length > 0 && (!reported || isRunning) && (
+          {waitingRuns.length > 0 && (!reportedRecords || isRunning) && (
             <QueueTime runs={waitingRuns.map(({ config }) => config)} simulated={simulated} />
           )}
           {!isRunning && missingCount > 0 && (
@@ -113,11 +113,13 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
             comparison={comparison}
             name={plan.name}
             curves={curves}
-            shown={showsReported ? [...reported.values()] : doneRuns}
-            own={doneRuns}
+            shownRuns={showsReported ? [...reportedRecords.values()] : doneRuns}
+            localRuns={doneRuns}
           />
           {!isRunning && (
-            <CloseButton firstConfig={reported && plan.rows[0].candidates[0].runs[0].config} />
+            <CloseButton
+              firstConfig={reportedRecords && plan.rows[0].candidates[0].runs[0].config}
+            />
           )}
         </Group>
         {problem && (
@@ -125,11 +127,11 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
             {problem}
           </p>
         )}
-        {reported && (
-          <p className={agreementFlags.includes(false) ? 'note warn' : 'note'} role="status">
+        {reportedRecords && (
+          <p className={matchesByRun.includes(false) ? 'note warn' : 'note'} role="status">
             {showsReported ? words.reported : words.repeated}{' '}
-            {agreementFlags.length > 0 &&
-              words.agreed(agreementFlags.filter(Boolean).length, agreementFlags.length)}
+            {matchesByRun.length > 0 &&
+              words.agreement(matchesByRun.filter(Boolean).length, matchesByRun.length)}
           </p>
         )}
         {!simulated &&
@@ -155,11 +157,11 @@ function PlannedComparison({ comparison, plan }: { comparison: Comparison; plan:
 }
 
 function readReported(
-  code: string | undefined,
+  linkCode: string | undefined,
   plan: SweepPlan,
 ): { reported?: Records; problem?: string } {
   try {
-    return code === undefined ? {} : { reported: parseReportedResults(code, plan) }
+    return linkCode === undefined ? {} : { reported: parseReportedResults(linkCode, plan) }
   } catch (error) {
     return { problem: getErrorMessage(error) }
   }

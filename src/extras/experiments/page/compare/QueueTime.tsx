@@ -14,6 +14,7 @@ interface Props {
   /** at least one */
   runs: readonly RunConfig[]
   simulated: boolean
+  /** the time for the runs of the models that have already been estimated */
   secondsBefore?: number
 }
 
@@ -23,13 +24,13 @@ interface Props {
  */
 export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
   const { pace, estimateSeconds, hasOtherDevices } = useDurationEstimate(runs[0], simulated)
-  const { spent, perStep } = useCurrentRunPace()
+  const { elapsedSeconds, secondsPerStep } = useCurrentRunPace()
   const otherModelRuns = runs.filter((run) => getSpeedKey(run) !== getSpeedKey(runs[0]))
   const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
-  // No speed is measured while a run trains, so a queue that was started at once uses the pace of
-  // that run.
+  // `pace` is an object once the model's speed has been measured. That cannot happen while a run
+  // trains, so until then the estimate uses the speed of the current run.
   const estimateRunSeconds = (run: RunConfig) =>
-    (typeof pace === 'object' ? estimateSeconds(run, pace) : run.steps * perStep) +
+    (typeof pace === 'object' ? estimateSeconds(run, pace) : run.steps * secondsPerStep) +
     tabs * BETWEEN_RUNS_SECONDS
   const seconds = runs
     .filter((run) => !otherModelRuns.includes(run))
@@ -40,24 +41,24 @@ export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
     <span className="dim">
       {Number.isNaN(seconds)
         ? 'Estimating the time…'
-        : `${formatRoughDuration(seconds - spent)} to go`}
+        : `${formatRoughDuration(seconds - elapsedSeconds)} to go`}
     </span>
   )
 }
 
 /**
- * Returns the seconds that the queue's current run has taken, and the seconds per step: NaN before
- * the first.
+ * Returns the seconds that the comparison's current run has taken, and its seconds per step, which
+ * are NaN before the first step.
  */
-function useCurrentRunPace(): { spent: number; perStep: number } {
+function useCurrentRunPace(): { elapsedSeconds: number; secondsPerStep: number } {
   const isRunning = useComparison(({ comparison }) => comparison?.isRunning)
-  const spent = useLab(({ run, metrics }) =>
+  const elapsedSeconds = useLab(({ run, metrics }) =>
     isRunning && isActive(run) ? Math.ceil(metrics.seconds) : 0,
   )
-  const [perStep, setPerStep] = useState(Number.NaN)
+  const [secondsPerStep, setSecondsPerStep] = useState(Number.NaN)
   useEffect(() => {
     const { seconds, maxStep } = useLab.getState().metrics
-    if (spent > 0 && maxStep > 0) setPerStep(seconds / maxStep)
-  }, [spent])
-  return { spent, perStep }
+    if (elapsedSeconds > 0 && maxStep > 0) setSecondsPerStep(seconds / maxStep)
+  }, [elapsedSeconds])
+  return { elapsedSeconds, secondsPerStep }
 }

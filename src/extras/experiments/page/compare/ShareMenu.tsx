@@ -36,9 +36,9 @@ interface Props {
   name: string
   curves: readonly SweepCurve[]
   /** the runs of these curves, which may come from a link */
-  shown: readonly RunRecord[]
+  shownRuns: readonly RunRecord[]
   /** the runs that this browser has computed */
-  own: readonly StoredRecord[]
+  localRuns: readonly StoredRecord[]
 }
 
 export function ShareMenu(props: Props) {
@@ -56,45 +56,51 @@ export function ShareMenu(props: Props) {
   )
 }
 
-function ShareItems({ comparison, name, curves, shown, own }: Props) {
-  const file = buildRunFileName(name, Date.now())
-  const link = buildResultsLink(comparison, shown)
-  const fits = link.length <= MAX_LINK_LENGTH
+function ShareItems({ comparison, name, curves, shownRuns, localRuns }: Props) {
+  const fileName = buildRunFileName(name, Date.now())
+  const link = buildResultsLink(comparison, shownRuns)
+  const isLinkShortEnough = link.length <= MAX_LINK_LENGTH
   const saveEvents = () => {
-    const runs = own.map(({ run, settings }) => ({
+    const runs = localRuns.map(({ run, settings }) => ({
       name: nameMethod(settings),
       endedAtMs: run.endedAtMs,
       read: () => loadMetrics(run),
     }))
-    saveTensorBoard(file, runs).catch((error: unknown) => addToLog('error', getErrorMessage(error)))
+    saveTensorBoard(fileName, runs).catch((error: unknown) =>
+      addToLog('error', getErrorMessage(error)),
+    )
   }
   return (
     <>
-      {!fits && <Menu.Label>{words.tooLong}</Menu.Label>}
-      {fits && link.length > MAX_CHAT_LINK_LENGTH && <Menu.Label>{words.longForChats}</Menu.Label>}
-      <CopyButton value={fits ? link : buildComparisonLink({ text: comparison.text })}>
+      {!isLinkShortEnough && <Menu.Label>{words.tooLong}</Menu.Label>}
+      {isLinkShortEnough && link.length > MAX_CHAT_LINK_LENGTH && (
+        <Menu.Label>{words.longForChats}</Menu.Label>
+      )}
+      <CopyButton value={isLinkShortEnough ? link : buildComparisonLink({ text: comparison.text })}>
         {({ copied, copy }) => (
           <Menu.Item closeMenuOnClick={false} onClick={copy}>
-            {copied ? words.copied : fits ? words.copyLink : words.copySettings}
+            {copied ? words.copied : isLinkShortEnough ? words.copyLink : words.copySettings}
           </Menu.Item>
         )}
       </CopyButton>
       <Menu.Item
-        disabled={shown.length === 0}
-        onClick={() => downloadFile(`${file}.html`, new Blob([buildSharePage(name, curves, link)]))}
+        disabled={shownRuns.length === 0}
+        onClick={() =>
+          downloadFile(`${fileName}.html`, new Blob([buildSharePage(name, curves, link)]))
+        }
       >
         {words.savePage}
       </Menu.Item>
       <Menu.Item
-        disabled={shown.length === 0}
-        onClick={() => saveCsvTable(file, buildCsvRows(curves))}
+        disabled={shownRuns.length === 0}
+        onClick={() => saveCsvTable(fileName, buildCsvRows(curves))}
       >
         {words.saveTable}
       </Menu.Item>
-      <Menu.Item onClick={() => downloadFile(`${file}.yaml`, new Blob([comparison.text]))}>
+      <Menu.Item onClick={() => downloadFile(`${fileName}.yaml`, new Blob([comparison.text]))}>
         {words.saveFile}
       </Menu.Item>
-      <Menu.Item disabled={own.length === 0} onClick={saveEvents}>
+      <Menu.Item disabled={localRuns.length === 0} onClick={saveEvents}>
         {exportTexts.tensorBoard}
       </Menu.Item>
     </>
@@ -149,7 +155,7 @@ function buildSharePage(name: string, curves: readonly SweepCurve[], link: strin
   ]
   const parts = [
     ...sentences.map((text) => `<p>${escapeText(text ?? '')}</p>`),
-    `<p><a href="${escapeText(link)}">${words.again}</a></p>`,
+    `<p><a href="${escapeText(link)}">${words.runAgain}</a></p>`,
     `<div class="charts">${figures.join('')}</div>`,
     renderTextTable(
       columns.map(({ title }) => title),

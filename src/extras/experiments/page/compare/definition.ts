@@ -31,7 +31,7 @@ import { readSweep } from '../../sweep/read-sweep.ts'
 import { attachImportedModel } from '../../sweep/sweep-file.ts'
 import { comparisonTexts } from './texts.ts'
 
-/** The browser keeps all of their results. */
+/** The limit on a comparison's runs, because the browser stores the results of all of them. */
 export const MAX_COMPARED_RUNS = 200
 /** With more test images, evaluating the averaged model every time would slow the runs down. */
 const FEW_TEST_IMAGES = 2_000
@@ -56,23 +56,27 @@ export function writeComparisonSweep(
     config.testImages <= FEW_TEST_IMAGES && config.evaluateEvery > 0
       ? { ...config, evaluateAveraged: 'always' }
       : config
+  // Steps and epochs exclude each other, so varying one removes the other.
+  const conflictingPaths = { steps: ['epochs'], epochs: ['steps'] }[path] ?? []
   const chosenDraft = removeDraftFields(
     findMinimalDraft(withFullCurves, { frontEnd: 'sweep' }),
     'seed',
-    ...({ steps: ['epochs'], epochs: ['steps'] }[path] ?? []),
+    ...conflictingPaths,
   )
-  // A control repeats the run's own value, even if that is a default or is not ticked.
+  // Control runs (IID, centralized, no communication) use the run's own value of the varied
+  // setting, even if that is a default or is not among the compared values.
   const base = {
     ...chosenDraft,
     ...(controls.length > 0 && path !== 'epochs' && { [path]: toDraft(config)[path] }),
   }
   const resolved = values.map((value) => resolveDraft({ ...base, [path]: value }))
   // Hyperparameters that apply to none of the values would be refused.
+  const isHyperparameter = (settingPath: string) => /\.(?!id$)/.test(settingPath)
   const unusedPaths = Object.keys(base).filter(
-    (other) =>
-      /\.(?!id$)/.test(other) &&
+    (basePath) =>
+      isHyperparameter(basePath) &&
       !controls.includes('iid') &&
-      !resolved.some((resolution) => isSettingKept(resolution, other)),
+      !resolved.some((resolution) => isSettingKept(resolution, basePath)),
   )
   return formatSweepFile(
     replaceGraphWithOnnxFile(removeDraftFields(base, ...unusedPaths), { config }),
@@ -119,7 +123,10 @@ export const countPlanTabs = ({ rows }: SweepPlan): number =>
 
 /** The settings that can be varied, the usual ones first. */
 export function listVariableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
-  const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
+  const order = ({ path }: FieldSpec) => {
+    if (path === 'algorithm.id') return 0
+    return isBasicField(path) ? 1 : 2
+  }
   return listShownFields(toDraft(config), simulated)
     .filter(
       ({ path, kind }) =>
@@ -129,7 +136,7 @@ export function listVariableFields(config: RunConfig, simulated: boolean): Field
     .sort((a, b) => order(a) - order(b))
 }
 
-/** The values to tick, the run's own among them. */
+/** Lists the values that the form offers for a setting, including the run's own. */
 export function listOfferedValues(field: FieldSpec, config: RunConfig): string[] {
   if (field.path === 'algorithm.id')
     return algorithmChoices.flatMap(({ items }) => items.map(({ value }) => value))
@@ -137,8 +144,9 @@ export function listOfferedValues(field: FieldSpec, config: RunConfig): string[]
     return field.options.filter((dataset) => field.path !== 'dataset' || !findUserData({ dataset }))
   if (field.kind !== 'number') return ['false', 'true']
   const currentValue = Number(toDraft(config)[field.path])
+  const replacementForZero = field.integer ? 4 : 0.2
   const nearbyValues = [0.25, 0.5, 2, 4].map(
-    (factor) => factor * (currentValue || (field.integer ? 4 : 0.2)),
+    (factor) => factor * (currentValue || replacementForZero),
   )
   const validValues = (field.path === 'alpha' ? [0.05, 0.1, 0.5, 1, 100] : nearbyValues).filter(
     (value) => readNumberInRange(String(value), field).value !== null,

@@ -1,6 +1,7 @@
 /*
- * Trains the missing runs of this tab's comparison, one after the other. They are ordinary runs,
- * which the page shows and keeps.
+ * The queue that trains the missing runs of this tab's comparison, one after the other. They are
+ * ordinary runs, which the page shows and stores. They train either with simulated workers or in
+ * the tabs of the room (the group of connected tabs).
  */
 
 import { isActive, takeLock } from '../../../../app/api/base.ts'
@@ -55,50 +56,55 @@ export async function runComparison(
   if (!comparison || activeQueue) return
   const thisQueue = new AbortController()
   activeQueue = thisQueue
-  const { draft, simulated } = useLab.getState()
+  const { draft: formSettings, simulated } = useLab.getState()
   setComparison({ ...comparison, isRunning: true })
-  // A duplicated tab has the storage of the first, and would train the same runs beside it.
-  const release = await takeLock(`tabswarm-comparison ${comparison.simulated} ${comparison.text}`)
+  // A duplicated tab inherits this tab's session storage. The lock keeps it from training the same
+  // runs at the same time.
+  const releaseLock = await takeLock(
+    `tabswarm-comparison ${comparison.simulated} ${comparison.text}`,
+  )
   try {
-    if (!release) return addToLog('warning', comparisonTexts.elsewhere)
+    if (!releaseLock) return addToLog('warning', comparisonTexts.runningInOtherTab)
     const { plan } = planComparison(comparison.text)
     if (plan && afterReload && !comparison.simulated)
       await stopInterruptedRun(plan, actions, thisQueue.signal)
-    if (plan) await trainMissing(plan, comparison.simulated, actions, thisQueue.signal)
+    if (plan) await trainMissingRuns(plan, comparison.simulated, actions, thisQueue.signal)
   } catch (error) {
     // A refusal is in the log already.
     if (!(error instanceof RunRefused)) addToLog('error', getErrorMessage(error))
   } finally {
-    release?.()
+    releaseLock?.()
     if (activeQueue === thisQueue) cancelComparison()
-    // Each run has put its settings into the form.
-    if (!activeQueue) useLab.setState({ draft, simulated })
+    // The runs have overwritten the settings in the form, so the user's are restored.
+    if (!activeQueue) useLab.setState({ draft: formSettings, simulated })
   }
 }
 
-async function trainMissing(
+async function trainMissingRuns(
   plan: SweepPlan,
   simulated: boolean,
   actions: RunActions,
   signal: AbortSignal,
 ): Promise<void> {
-  const tried = new Set<string>()
+  const attemptedKeys = new Set<string>()
   for (;;) {
     await waitUntilRunsStored()
     const records = await findStoredRecords(plan, simulated, await loadStoredRuns())
     if (!useLab.getState().lesson)
       await compareOnlyRuns([...records.values()].map(({ run }) => run))
-    const missing = listNeededRuns(plan, records).filter(({ key }) => !records.has(key))
-    const [next] = missing.filter(({ key }) => !tried.has(key)).sort((a, b) => a.turn - b.turn)
-    if (!next)
-      return missing.length > 0 ? addToLog('warning', comparisonTexts.uncounted) : undefined
-    tried.add(next.key)
-    const isSimulated = isSimulatedIn(plan, simulated, next.config)
+    const missingRuns = listNeededRuns(plan, records).filter(({ key }) => !records.has(key))
+    const [nextRun] = missingRuns
+      .filter(({ key }) => !attemptedKeys.has(key))
+      .sort((a, b) => a.turn - b.turn)
+    if (!nextRun)
+      return missingRuns.length > 0 ? addToLog('warning', comparisonTexts.disturbedRuns) : undefined
+    attemptedKeys.add(nextRun.key)
+    const isSimulated = isSimulatedIn(plan, simulated, nextRun.config)
     await waitForState(
       (state) => !isActive(state.run) && (isSimulated || hasTabsFor(plan, state)),
       signal,
     )
-    if (signal.aborted || !(await trainRun(next, isSimulated, actions, signal))) return
+    if (signal.aborted || !(await trainRun(nextRun, isSimulated, actions, signal))) return
   }
 }
 
@@ -136,8 +142,8 @@ async function trainRun(
 }
 
 /**
- * After a reload, stops the run that the other tabs have continued without this one. It would not
- * count, so it is started again.
+ * After a reload, stops the run that the other tabs have continued without this one. A run that
+ * lost a worker does not count for the comparison, so the queue starts it again.
  */
 async function stopInterruptedRun(
   plan: SweepPlan,
@@ -145,7 +151,7 @@ async function stopInterruptedRun(
   signal: AbortSignal,
 ): Promise<void> {
   await waitForState((state) => hasTabsFor(plan, state), signal)
-  // The room reports its run only after its tabs.
+  // The room reports its current run just after its list of tabs, so wait for one more turn.
   await sleep(0)
   const { run } = useLab.getState()
   const keys = listPossibleCandidates(plan).flatMap(({ trial, runs }) =>

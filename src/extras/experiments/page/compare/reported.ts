@@ -1,6 +1,6 @@
 /*
- * The results that a link to a comparison carries. Table and verdict are computed from them, so a
- * link has no text of its own besides its sweep.
+ * Encodes and decodes the results that a link to a comparison carries. The link has only numbers
+ * and the text of its sweep file; the receiving page computes the table and the verdict from them.
  */
 
 import { z } from 'zod'
@@ -12,11 +12,11 @@ import { listPossibleCandidates, type Records, type RunRecord } from '../../swee
 import { MAX_COMPARED_RUNS } from './definition.ts'
 import { buildComparisonLink, type Comparison } from './store.ts'
 
-/** Some chat programs take no longer messages. */
+/** Some chat programs refuse messages that are longer than this. */
 export const MAX_CHAT_LINK_LENGTH = 2_000
 /** Mail programs cut longer links. */
 export const MAX_LINK_LENGTH = 8_000
-/** A link has as many points of each curve as fit. */
+/** How many points of each curve a link may carry. The largest number that fits is used. */
 const POINT_COUNTS = [40, 20, 10]
 const CODE_LIMITS = { characters: 250_000, bytes: 2_000_000 }
 /** No run has so many bytes, epochs or seconds. */
@@ -32,8 +32,8 @@ const reportSchema = z.object({
 
 const roundToFourDigits = (value: number) => Number(value.toPrecision(4))
 
-function compactRecord(record: RunRecord, points: number) {
-  const stride = Math.ceil(record.curve.length / points)
+function compactRecord(record: RunRecord, maxPoints: number) {
+  const stride = Math.ceil(record.curve.length / maxPoints)
   const curve = record.curve
     .filter((_, i, curvePoints) => (curvePoints.length - 1 - i) % stride === 0)
     .map(({ step, epoch, accuracy, loss, sentBytes, seconds }) => ({
@@ -59,12 +59,12 @@ export function buildResultsLink(
   records: readonly RunRecord[],
 ): string {
   if (records.length === 0) return buildComparisonLink({ text })
-  const links = POINT_COUNTS.map((points) =>
+  const links = POINT_COUNTS.map((maxPoints) =>
     buildComparisonLink({
       text,
       reported: encodeLinkCode({
         version: 1,
-        runs: records.map((run) => compactRecord(run, points)),
+        runs: records.map((run) => compactRecord(run, maxPoints)),
       }),
     }),
   )
@@ -86,10 +86,10 @@ export function parseReportedResults(code: string, plan: SweepPlan): Records {
     throw createLinkError(
       `${quoteValue(error.issues[0].input)} for ${error.issues[0].path.join('.')}`,
     )
-  const planned = indexPlannedRuns(plan)
+  const plannedRunsByKey = indexPlannedRuns(plan)
   return new Map(
     data.runs.map((run) => {
-      const plannedRun = planned.get(run.key)
+      const plannedRun = plannedRunsByKey.get(run.key)
       if (!plannedRun)
         throw createLinkError(
           `the run ${quoteValue(run.key)}, which has other settings than the link`,
@@ -107,13 +107,15 @@ export function parseReportedResults(code: string, plan: SweepPlan): Records {
 export function indexPlannedRuns(
   plan: SweepPlan,
 ): Map<string, Pick<RunRecord, 'key' | 'settings' | 'purpose' | 'machine'>> {
-  const choices = listPossibleCandidates(plan)
-  const curvePoints = [
-    ...choices.map(({ trial }) => ({ ...trial, purpose: 'trial' as const })),
-    ...choices.flatMap(({ runs }) => runs.map((run) => ({ ...run, purpose: 'result' as const }))),
+  const candidates = listPossibleCandidates(plan)
+  const plannedRuns = [
+    ...candidates.map(({ trial }) => ({ ...trial, purpose: 'trial' as const })),
+    ...candidates.flatMap(({ runs }) =>
+      runs.map((run) => ({ ...run, purpose: 'result' as const })),
+    ),
   ]
   return new Map(
-    curvePoints.map(({ key, settings, purpose }) => [
+    plannedRuns.map(({ key, settings, purpose }) => [
       key,
       { key, settings, purpose, machine: null },
     ]),

@@ -64,8 +64,16 @@ async function readOutcome(run: ArchivedRun): Promise<Outcome> {
   }
 }
 
+/**
+ * A run that began from a trained model (`from`) is not determined by its settings, so it does not
+ * count.
+ */
 const hasResult = (run: ArchivedRun) => (run.end === 'finished' || hasDiverged(run)) && !run.from
 
+/**
+ * Tells whether a run of the plan is simulated. Even in a comparison in tabs, runs with another
+ * number of workers are.
+ */
 export const isSimulatedIn = (
   plan: SweepPlan,
   simulated: boolean,
@@ -83,13 +91,13 @@ export async function findStoredRecords(
   simulated: boolean,
   storedRuns: readonly ArchivedRun[],
 ): Promise<Map<string, StoredRecord>> {
-  const planned = indexPlannedRuns(plan)
+  const plannedRunsByKey = indexPlannedRuns(plan)
   const records = new Map<string, StoredRecord>()
   for (const run of storedRuns.filter(
     (run) => hasResult(run) && run.simulated === isSimulatedIn(plan, simulated, run.config),
   )) {
     const key = computeRunKey(run.config)
-    const plannedRun = planned.get(key)
+    const plannedRun = plannedRunsByKey.get(key)
     const outcome = plannedRun && !records.has(key) && (await loadOutcome(run))
     if (outcome && !outcome.isDisturbed)
       records.set(key, { ...outcome.results, ...plannedRun, run })
@@ -105,12 +113,17 @@ export function buildPlanCurves(
     table: buildSweepTable(plan, records),
     runs: listNeededRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []),
   })
-  const varied = plan.rows.filter(({ settings }) => !settings.control)
-  const names = nameByDifferences(varied.map(({ candidates }) => candidates[0].runs[0].config))
+  const nonControlRows = plan.rows.filter(({ settings }) => !settings.control)
+  const names = nameByDifferences(
+    nonControlRows.map(({ candidates }) => candidates[0].runs[0].config),
+  )
   return toBytesPerWorker(
     curves.map((curve, i) => ({
       ...curve,
-      method: { ...curve.method, name: names[varied.indexOf(plan.rows[i])] ?? curve.method.name },
+      method: {
+        ...curve.method,
+        name: names[nonControlRows.indexOf(plan.rows[i])] ?? curve.method.name,
+      },
     })),
   )
 }
@@ -121,14 +134,14 @@ export function buildPlanCurves(
  */
 function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
   if (curves.some(({ method: { config } }) => config && hasClients(config))) return curves
-  return curves.map(({ rank, row, method }) => {
+  return curves.map(({ rank: rowIndex, row, method }) => {
     const workers = method.config?.workers ?? 1
     const runs = method.runs.map((run) => ({
       ...run,
       curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / workers })),
     }))
     return {
-      rank,
+      rank: rowIndex,
       row: { ...row, sentBytes: row.sentBytes && row.sentBytes / workers },
       method: { ...method, runs, isPerWorker: true },
       points: averageOverSeeds(runs),
@@ -137,7 +150,8 @@ function toBytesPerWorker(curves: SweepCurve[]): SweepCurve[] {
 }
 
 /**
- * Gives each row the color that its runs have in the charts, as long as there are enough of those.
+ * Gives each row the color that its runs have in the dashboard's charts, unless there are more rows
+ * than colors.
  */
 export function useChartColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
   const earlierRuns = useLab((state) => state.earlierRuns)
@@ -197,11 +211,11 @@ export async function buildManualRunCurves(
   const fields = listDifferingFields(configs).filter(
     ({ values }) => new Set(values.filter(Boolean)).size > 1,
   )
-  const curves = rows.map((records, rank) => {
+  const curves = rows.map((records, rowIndex) => {
     const [{ run }] = records
     const runs = records.map((record) => ({ ...record, config: record.run.config }))
     const settings = Object.fromEntries(
-      fields.map(({ label, values }) => [label, values[rank] ?? '–']),
+      fields.map(({ label, values }) => [label, values[rowIndex] ?? '–']),
     )
     const [row] = buildSweepTable(
       { rows: [{ settings, candidates: [{ tuned: {}, trial: runs[0], runs }] }] },
@@ -209,9 +223,9 @@ export async function buildManualRunCurves(
     )
     const finished = records.filter(({ status }) => status === 'finished')
     return {
-      rank,
+      rank: rowIndex,
       row,
-      method: { name: names[rank], config: run.config, runs: finished },
+      method: { name: names[rowIndex], config: run.config, runs: finished },
       points: averageOverSeeds(finished),
     }
   })

@@ -1,6 +1,6 @@
 /*
- * The comparison of this tab is the file of a sweep. Its results are not stored with it: they are
- * among the runs that the browser keeps.
+ * The state of this tab's comparison. A comparison is defined by the text of a sweep file. Its
+ * results are not stored here, but among the browser's stored runs.
  */
 
 import { z } from 'zod'
@@ -39,8 +39,8 @@ export const useComparison = create<{ comparison: Comparison | null }>()(() => (
 }))
 
 /**
- * A page that closes leaves its room, which ends its run and so its queue. That must not be stored,
- * or the reloaded page would treat it as a cancellation.
+ * Closing the page ends its run, which cancels the comparison. That change must not be stored, so
+ * that a reloaded page continues the comparison.
  */
 let isClosing = false
 
@@ -62,6 +62,7 @@ export function closeComparison(): void {
   )
 }
 
+/** Opens the form for a new comparison, with the settings of a stored run. */
 export function varyRun(run: StoredRun): void {
   if (useComparison.getState().comparison?.isRunning)
     return void addToLog('warning', comparisonTexts.busy)
@@ -122,7 +123,8 @@ export function watchComparison(): void {
     if (text === null) return
     // Punctuation after a link often becomes part of it. The code itself is base64url.
     const reported = fragment.get(RESULTS_PARAMETER)?.replace(/[^\w-]{1,10}$/, '')
-    // A reload must not replace what has been begun since.
+    // The link's parameters are removed, so that a reload does not replace a comparison that was
+    // begun later.
     for (const name of [SWEEP_PARAMETER, RESULTS_PARAMETER]) fragment.delete(name)
     url.hash = fragment.toString()
     history.replaceState(history.state, '', url)

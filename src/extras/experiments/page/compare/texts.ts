@@ -2,11 +2,11 @@ export const comparisonTexts = {
   create: 'New comparison',
   createHelp:
     'Trains the settings of the form with other values of one setting, and with several seeds. Runs that this browser has already are not trained again.',
-  of: (run: string) => `of ${run}`,
+  ofRun: (run: string) => `of ${run}`,
   setting: 'Setting to vary',
   values: 'Values',
-  all: (count: number) => `Show all ${count}`,
-  fewer: 'Show fewer',
+  showAll: (count: number) => `Show all ${count}`,
+  showFewer: 'Show fewer',
   otherValues: 'Other values, with spaces between',
   seeds: 'Seeds',
   controls: 'Controls',
@@ -18,11 +18,11 @@ export const comparisonTexts = {
   needsModel: (file: string) =>
     `These runs begin from the weights in ${file}. Drop that file onto this page.`,
   title: 'Comparison',
-  done: (done: number, all: number) => `${done} of ${all} runs done`,
+  runsDone: (done: number, all: number) => `${done} of ${all} runs done`,
   needsTabs: (wanted: number, free: number) =>
     `Its runs need ${wanted} tabs, and the room has ${free} that can train. Open or close tabs, or simulate the workers.`,
   busy: 'A comparison is under way. Cancel it before you begin another.',
-  elsewhere: 'Another tab of this browser is training this comparison.',
+  runningInOtherTab: 'Another tab of this browser is training this comparison.',
   cancel: 'Cancel',
   notes: (count: number) => `${count} ${count === 1 ? 'note' : 'notes'} on the settings`,
   closed: 'The comparison is closed. Its runs stay under “Runs”.',
@@ -36,15 +36,15 @@ export const comparisonTexts = {
   saveTable: 'Save the table (.csv)',
   reported: 'These are results that somebody has reported. They were not computed here.',
   repeated: 'These are this browser’s own results.',
-  here: ' here',
-  again: 'Run it again',
-  agreed: (same: number, all: number) =>
+  doneHereSuffix: ' here',
+  runAgain: 'Run it again',
+  agreement: (same: number, all: number) =>
     `${same} of ${all} repeated runs have the reported hash and accuracy.${same < all ? ' Another backend, such as a GPU, rounds differently.' : ''}`,
   copied: 'Link copied',
-  uncounted:
+  disturbedRuns:
     'Some runs of the comparison do not count, because a worker came or left. Start them again.',
   scope: 'Runs to compare',
   scopes: { charts: 'Runs in the charts', all: 'All runs of this browser' },
-  none: 'Finished runs appear here, with their seeds in one row.',
+  noRuns: 'Finished runs appear here, with their seeds in one row.',
   reading: 'Reading the runs…',
 } as const

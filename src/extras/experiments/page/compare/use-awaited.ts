@@ -1,6 +1,9 @@
 import { useEffect, useState } from 'react'
 
-/** The value of a promise, and until it has one, that of the promise before. */
+/**
+ * Returns the value of a promise. While it is pending, returns the previous promise's value, or
+ * null at first.
+ */
 export function useAwaited<Value>(promise: Promise<Value>): Value | null {
   const [value, setValue] = useState<Value | null>(null)
   useEffect(() => {

@@ -1,4 +1,7 @@
-/* Saves and checks the record that the dashboard shows. */
+/*
+ * Saves and checks the record that the dashboard shows. A record is an entry of the leaderboard: a
+ * run's settings and results, with which anybody can repeat it.
+ */
 
 import { downloadFile, isActive } from '../../../../app/api/base.ts'
 import type { LabActions } from '../../../../app/api/lab.ts'
@@ -40,16 +43,17 @@ export async function checkRecord(
     const { shown } = useRecord.getState()
     return shown?.kind === 'opened' && shown.record === record
   }
-  const show = (check: OpenedRecord['check']) =>
+  const showCheckState = (check: OpenedRecord['check']) =>
     isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
-  show('running')
+  showCheckState('running')
   try {
     const dataSha256 = await hashDatasetInThread(record.config.dataset)
     if (!isShown()) return
-    await start({ ...record.config, backend }, true)
+    const isSimulated = true
+    await start({ ...record.config, backend }, isSimulated)
     showView('charts')
     const summary = await waitForRunSummary()
-    show(
+    showCheckState(
       summary
         ? compareWithRecord(record, {
             dataSha256,
@@ -60,7 +64,7 @@ export async function checkRecord(
     )
   } catch (error) {
     addToLog('error', getErrorMessage(error))
-    show('waiting')
+    showCheckState('waiting')
   }
 }
 
@@ -69,7 +73,7 @@ function waitForRunSummary(): Promise<RunSummary | null> {
   const id = useLab.getState().run?.id
   return new Promise((resolve) => {
     const unsubscribe = useLab.subscribe((state) => {
-      // A recording may be on screen in its place.
+      // While a recording is replayed on screen, the live run is kept in `previousView`.
       const { run, metrics } = state.replay?.previousView ?? state
       const isUnderWay: boolean = isActive(run)
       if (run?.id === id && isUnderWay) return

@@ -19,10 +19,10 @@ export interface OpenedRecord {
   check: 'waiting' | 'running' | 'stopped' | Verdict
 }
 
-/** A run of which somebody wants a record. */
+/** A finished run that the user is about to save as a record. */
 export interface RecordInProgress extends FinishedRun {
   kind: 'wanted'
-  /** of the file, without its ending */
+  /** the name of the file to save, without its extension */
   name: string
 }
 
@@ -30,7 +30,9 @@ export const useRecord = create<{ shown: OpenedRecord | RecordInProgress | null 
   shown: null,
 }))
 
-useRecord.subscribe(({ shown }, before) => shown && shown !== before.shown && revealViews())
+useRecord.subscribe(
+  ({ shown }, previousState) => shown && shown !== previousState.shown && revealViews(),
+)
 
 export const closeRecord = (): void => useRecord.setState({ shown: null })
 

@@ -1,3 +1,8 @@
+/*
+ * The HTML report of a run: its results, settings, charts and shards. A seat is one worker of the
+ * run, with its name.
+ */
+
 import {
   buildRunFileName,
   formatBytes,
@@ -63,8 +68,8 @@ export function renderRunReport(
   metrics: MetricsStore,
   charts: readonly DrawnChart[],
 ): string {
-  const lines = formatMetricLines(toMetricHeader(run), metrics.sortedEvents())
-  const changed = listFormattedSettings(run.config).filter(
+  const metricsJsonl = formatMetricLines(toMetricHeader(run), metrics.sortedEvents())
+  const changedSettings = listFormattedSettings(run.config).filter(
     ({ value, defaultValue }) => value !== defaultValue,
   )
   const subtitle = reportTexts.subtitle(
@@ -77,12 +82,12 @@ export function renderRunReport(
     `<p class="dim">${escapeText(subtitle)}</p>
 ${run.message ? `<p class="message">${escapeText(run.message)}</p>` : ''}
 ${renderSection(reportTexts.result, renderFactsTable(listResultFacts(run, metrics)))}
-${renderSection(reportTexts.changed, changed.length > 0 ? renderSettingsTable(changed) : `<p>${escapeText(reportTexts.nothingChanged)}</p>`)}
+${renderSection(reportTexts.changed, changedSettings.length > 0 ? renderSettingsTable(changedSettings) : `<p>${escapeText(reportTexts.nothingChanged)}</p>`)}
 ${renderSection(reportTexts.charts, `<div class="charts">${charts.map(({ title, svg }) => renderFigure(title, svg)).join('')}</div>`)}
 ${renderClassSection(run.config, metrics, run.seats)}
 ${renderShardSection(run)}
 ${renderSection(reportTexts.settings, renderSettingsTable(listFormattedSettings(run.config)))}
-${renderSection(reportTexts.metrics, `<p><a download="${escapeText(`${buildRunFileName(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${encodeBase64(lines)}">${escapeText(reportTexts.download(formatBytes(lines.length)))}</a></p>`)}`,
+${renderSection(reportTexts.metrics, `<p><a download="${escapeText(`${buildRunFileName(run.name, run.endedAtMs)}.jsonl`)}" href="data:application/jsonl;base64,${encodeBase64(metricsJsonl)}">${escapeText(reportTexts.download(formatBytes(metricsJsonl.length)))}</a></p>`)}`,
   )
 }
 
@@ -117,21 +122,21 @@ function listResultFacts(
     classification,
   } = summarizeRun({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const labels = reportTexts.facts
-  const results = chartTexts.results[getTask(config)]
+  const scoreLabels = chartTexts.results[getTask(config)]
   const gap = findPartnerKind(config) === 'neighbors' ? computeSpectralGap(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
-  const kinds = payloadKinds
+  const bytesByKind = payloadKinds
     .filter((kind) => sentBytes.byKind[kind] > 0)
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
   const isWithClients = hasClients(config)
   const facts: (readonly [string, string | null])[] = [
-    [results.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
+    [scoreLabels.averaged, formatRunScore(config, { accuracy, loss, regression }, 'averaged')],
     [
-      results.mean,
+      scoreLabels.mean,
       isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'mean'),
     ],
     [
-      results.worst,
+      scoreLabels.worst,
       isWithClients ? null : formatRunScore(config, { accuracy, loss, regression }, 'worst'),
     ],
     ['Averaged model tested on', describeTestSets(tested, config).averaged],
@@ -143,7 +148,10 @@ function listResultFacts(
     ],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [labels.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
-    [labels.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
+    [
+      labels.sentByAll,
+      [formatBytes(sentBytes.payload + sentBytes.framing), ...bytesByKind].join(', '),
+    ],
     [
       labels.rcc,
       relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost),
@@ -180,15 +188,13 @@ function renderClassSection(
   if (!latest || latest.workers[0].accuracies.length === 0 || getTask(config) !== 'classification')
     return ''
   const { step, workers, averaged } = latest
-  const columns = [
-    ...(averaged && hasClients(config)
-      ? []
-      : workers.map(({ rank, accuracies }) => ({
-          name: seats[rank]?.name ?? String(rank),
-          values: accuracies,
-        }))),
-    ...(averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []),
-  ]
+  const workerColumns = workers.map(({ rank, accuracies }) => ({
+    name: seats[rank]?.name ?? String(rank),
+    values: accuracies,
+  }))
+  const averagedColumns = averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []
+  const showsOnlyAveraged = averaged && hasClients(config)
+  const columns = showsOnlyAveraged ? averagedColumns : [...workerColumns, ...averagedColumns]
   const table = renderHeatTable(
     listClassNames(config, workers[0].accuracies.length),
     columns,
@@ -225,7 +231,8 @@ function renderShardSection({ shards, seats, config }: StoredRun): string {
 function encodeBase64(text: string): string {
   const bytes = new TextEncoder().encode(text)
   const parts: string[] = []
-  for (let from = 0; from < bytes.length; from += 0x8000)
-    parts.push(String.fromCharCode(...bytes.subarray(from, from + 0x8000)))
+  const CHUNK_BYTES = 0x8000
+  for (let start = 0; start < bytes.length; start += CHUNK_BYTES)
+    parts.push(String.fromCharCode(...bytes.subarray(start, start + CHUNK_BYTES)))
   return btoa(parts.join(''))
 }

@@ -60,8 +60,8 @@ function CommandHint({ config, start: labCommand }: { config: RunConfig; start?:
 let commandRequest: Promise<string | undefined> | undefined
 
 /**
- * Returns the command that starts the lab which serves this page, from the server's settings;
- * undefined for a checkout.
+ * Returns the shell command that starts the lab, as the server of this page reports it. It is
+ * undefined if the lab runs from a Git checkout, where the default command applies.
  */
 export function useLabCommand(): string | undefined {
   const [command, setCommand] = useState<string>()

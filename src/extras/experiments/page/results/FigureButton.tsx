@@ -21,7 +21,7 @@ import { renderPdf } from '../../figures/pdf.ts'
 const texts = {
   open: 'Figure…',
   title: 'Figure for a paper',
-  nothing: 'There are no results to draw yet.',
+  noResults: 'There are no results to draw yet.',
   axis: 'Horizontal axis',
   axes: {
     steps: 'Steps',
@@ -34,9 +34,10 @@ const texts = {
     keyof typeof figureWidths,
     string
   >,
-  first: (drawnMethods: number, all: number) =>
+  onlyFirstLines: (drawnMethods: number, all: number) =>
     `The first ${drawnMethods} of ${all} lines, because more could not be told apart.`,
-  lacking: 'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
+  missingGlyphs:
+    'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
   caption: 'Caption',
   copy: 'Copy caption',
   copied: 'Copied',
@@ -48,7 +49,7 @@ interface Props {
   name: string
   /** Returns what to draw, a line for each algorithm. It is called when the button is pressed. */
   getMethods(): readonly Method[]
-  /** default: that of all buttons */
+  /** the button's size, if it differs from the theme's */
   size?: ButtonProps['size']
 }
 
@@ -73,7 +74,7 @@ export function FigureButton({ name, getMethods, size }: Props) {
         centered
       >
         {methods.length === 0 ? (
-          <p className="empty">{texts.nothing}</p>
+          <p className="empty">{texts.noResults}</p>
         ) : (
           <Figure name={name} methods={methods} />
         )}
@@ -137,11 +138,11 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
       <p>{caption}</p>
       {note && <p className="dim small">{note}</p>}
       {drawnMethods.length < methods.length && (
-        <p className="dim small">{texts.first(drawnMethods.length, methods.length)}</p>
+        <p className="dim small">{texts.onlyFirstLines(drawnMethods.length, methods.length)}</p>
       )}
       {drawnMethods.some(
         (method) => toPrintableText(method.name).includes('?') && !method.name.includes('?'),
-      ) && <p className="dim small">{texts.lacking}</p>}
+      ) && <p className="dim small">{texts.missingGlyphs}</p>}
       {problem && (
         <p className="problem" role="alert">
           {problem}

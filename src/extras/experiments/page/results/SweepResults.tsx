@@ -26,21 +26,22 @@ export function SweepResults({
 }: {
   name: string
   curves: readonly SweepCurve[]
+  /** whether the fields to filter and sort are shown from the start */
   hasTools?: boolean
 }) {
   const [showsTools, setShowsTools] = useState(hasTools)
-  const [order, setOrder] = useState({ column: 'row', descending: false })
+  const [sortOrder, setSortOrder] = useState({ column: 'row', descending: false })
   const [filter, setFilter] = useState('')
   const [targetText, setTargetText] = useState('')
-  const { value: target } = readNumberInRange(targetText, { min: 0, max: 100 })
+  const { value: targetAccuracy } = readNumberInRange(targetText, { min: 0, max: 100 })
   const defaultTarget = chooseDefaultTarget(curves)
-  const columns = listColumns(curves, target ?? defaultTarget)
+  const columns = listColumns(curves, targetAccuracy ?? defaultTarget)
   // Other results may not have the column by which the table was sorted.
-  const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
+  const { sortBy } = columns.find(({ key }) => key === sortOrder.column) ?? columns[0]
   const matchingCurves = curves.filter(({ method, row }) =>
     matchesSearch(`${method.name} ${Object.values(row.settings).join(' ')}`, filter),
   )
-  const sortedCurves = sortItems(matchingCurves, sortBy, order.descending)
+  const sortedCurves = sortItems(matchingCurves, sortBy, sortOrder.descending)
   const verdict = [describeWinner(matchingCurves), warnOfUnequalConditions(matchingCurves)]
     .filter(Boolean)
     .join(' ')
@@ -66,7 +67,7 @@ export function SweepResults({
         aria-label={texts.target}
         placeholder={`${texts.target}: ${defaultTarget}`}
         value={targetText}
-        error={targetText !== '' && target === null && texts.wrongTarget(targetText)}
+        error={targetText !== '' && targetAccuracy === null && texts.wrongTarget(targetText)}
         onChange={({ currentTarget }) => setTargetText(currentTarget.value)}
       />
     </Group>
@@ -91,8 +92,8 @@ export function SweepResults({
         <SweepTable
           columns={columns}
           curves={sortedCurves}
-          order={order}
-          onOrder={showsTools ? setOrder : null}
+          order={sortOrder}
+          onOrder={showsTools ? setSortOrder : null}
         />
       </Card>
     </>

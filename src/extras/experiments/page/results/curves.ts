@@ -31,7 +31,7 @@ export interface SweepCurve {
   row: SweepRow
   method: Method<RunRecord>
   points: SeedsPoint[]
-  /** without one, that of its rank */
+  /** default: the color for its rank */
   color?: string
 }
 
@@ -60,7 +60,7 @@ export function buildSweepChart(
   for (const { rank, points } of curves)
     for (const point of points) {
       const { step, mean, low, high } = point
-      const x = figureAxes[axis].of(point)
+      const x = figureAxes[axis].getValue(point)
       // A logarithmic axis cannot show runs that send nothing.
       if (axis === 'megabytes' && x === 0) continue
       const row = rows.get(x) ?? { x, step }
@@ -97,18 +97,21 @@ function findFreezeMark(curve: PlottedCurve, axis: FigureAxisName): FreezeMark |
   const step = method.config && findFreezeStep(method.config)
   const last = points.at(-1)
   if (!step || !last || points.length < 2) return null
-  const x = (figureAxes[axis].of(last) * step) / last.step
+  const x = (figureAxes[axis].getValue(last) * step) / last.step
   return x > 0 ? { x, color } : null
 }
 
 export const getRowScore = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
 
-/** Rows with results, without the controls, the best first. */
+/**
+ * Sorts the rows that have results, the best first. Control rows (IID, centralized, no
+ * communication) are left out.
+ */
 const rankCurves = (curves: readonly SweepCurve[]) =>
   sortItems(
     curves.filter(({ row }) => getRowScore(row) && !row.settings.control),
     ({ row }) => getRowScore(row)?.mean,
-    true,
+    /* descending */ true,
   )
 
 /**
@@ -125,24 +128,24 @@ export function chooseDefaultTarget(curves: readonly SweepCurve[]): number {
  * they have learned different data.
  */
 export function describeWinner(curves: readonly SweepCurve[]): string | null {
-  const [best, next] = rankCurves(curves)
+  const [best, runnerUp] = rankCurves(curves)
   if (
-    !next ||
-    [best, next].some(({ row }) => row.finished < row.planned) ||
-    best.method.config?.dataset !== next.method.config?.dataset
+    !runnerUp ||
+    [best, runnerUp].some(({ row }) => row.finished < row.planned) ||
+    best.method.config?.dataset !== runnerUp.method.config?.dataset
   )
     return null
-  const [first, second] = [best, next].map(({ method }) => `“${method.name}”`)
-  const difference = estimatePairedDifference(best.method.runs, next.method.runs)
+  const [bestName, runnerUpName] = [best, runnerUp].map(({ method }) => `“${method.name}”`)
+  const difference = estimatePairedDifference(best.method.runs, runnerUp.method.runs)
   if (!difference?.interval)
-    return `To tell ${first} and ${second} apart, run both with several seeds.`
+    return `To tell ${bestName} and ${runnerUpName} apart, run both with several seeds.`
   const [mean, low, high] = [difference.mean, ...difference.interval].map((value) =>
     (100 * value).toFixed(1),
   )
-  const figures = `${mean} points, with a 95 % interval of ${low} to ${high} over ${difference.seeds} paired seeds`
+  const differenceText = `${mean} points, with a 95 % interval of ${low} to ${high} over ${difference.seeds} paired seeds`
   return difference.interval[0] > 0
-    ? `${first} is ahead of ${second} by ${figures}.`
-    : `The seeds do not decide between ${first} and ${second}: the difference is ${figures}.`
+    ? `${bestName} is ahead of ${runnerUpName} by ${differenceText}.`
+    : `The seeds do not decide between ${bestName} and ${runnerUpName}: the difference is ${differenceText}.`
 }
 
 const listVariedConfigs = (curves: readonly SweepCurve[]) =>

@@ -40,9 +40,11 @@ function restoreSweep(): OpenedSweep | null {
  * the last file was rejected.
  */
 export function useSweepFile() {
-  const [opened, setOpened] = useState(isFollowing ? null : restoreSweep)
+  const [openedSweep, setOpenedSweep] = useState(isFollowing ? null : restoreSweep)
   const [problem, setProblem] = useState<string | null>(null)
-  const [{ open, drop, follow: pollServer }] = useState(() => {
+  // The initializer of `useState` creates these functions once, so that the effects below do not
+  // run again.
+  const [{ open, drop: handleDrop, pollServer }] = useState(() => {
     let shownVersion: string | null = null
     /** Loads the sweep that `lab sweep show` serves, if it has changed. */
     const pollServer = async () => {
@@ -51,7 +53,7 @@ export function useSweepFile() {
         const version = response.headers.get('etag')
         if (response.ok && version === shownVersion) return
         if (!response.ok) throw new Error(texts.notYet)
-        setOpened(
+        setOpenedSweep(
           parseSweep(
             await response.text(),
             Date.parse(response.headers.get('last-modified') ?? ''),
@@ -67,14 +69,14 @@ export function useSweepFile() {
       try {
         const text = decodeText(new Uint8Array(await file.arrayBuffer()))
         const writtenMs = file.lastModified
-        setOpened(parseSweep(text, writtenMs))
+        setOpenedSweep(parseSweep(text, writtenMs))
         setProblem(null)
         tabStorage.setItem(STORAGE_KEY, JSON.stringify({ text, writtenMs }))
       } catch (error) {
         setProblem(texts.refused(file.name, getErrorMessage(error)))
       }
     }
-    const drop = (event: DragEvent) => {
+    const handleDrop = (event: DragEvent) => {
       event.preventDefault()
       const entry = event.dataTransfer?.items[0]?.webkitGetAsEntry()
       const [file] = event.dataTransfer?.files ?? []
@@ -87,20 +89,20 @@ export function useSweepFile() {
         )
       else if (file) void open(file)
     }
-    return { open, drop, follow: pollServer }
+    return { open, drop: handleDrop, pollServer }
   })
   useEffect(() => {
     const listening = new AbortController()
     const { signal } = listening
     window.addEventListener('dragover', (event) => event.preventDefault(), { signal })
-    window.addEventListener('drop', drop, { signal })
+    window.addEventListener('drop', handleDrop, { signal })
     return () => listening.abort()
-  }, [drop])
+  }, [handleDrop])
   useEffect(() => {
     if (!isFollowing) return
     void pollServer()
     const timer = setInterval(() => void pollServer(), POLL_INTERVAL_MS)
     return () => clearInterval(timer)
   }, [pollServer])
-  return { opened, problem, open }
+  return { opened: openedSweep, problem, open }
 }

@@ -17,20 +17,20 @@ export interface GmcMethod {
 }
 
 /**
- * Describes a method with top-k compression. `iid` and `skewed` are each a published accuracy and
- * its RCC.
+ * Describes a method with top-k compression, with its published results on IID and on skewed
+ * shards.
  */
 const describeTopKMethod = (
   title: string,
   row: RowSelector,
-  iid: number[],
-  skewed: number[],
+  [iidAccuracy, iidRcc]: number[],
+  [skewedAccuracy, skewedRcc]: number[],
 ): GmcMethod => ({
   title,
   row: { ...row, 'compressor.perTensor': undefined },
   published: {
-    iid: { accuracy: iid[0], rcc: iid[1], place: 'Table 1' },
-    dirichlet: { accuracy: skewed[0], rcc: skewed[1], place: 'Table 2' },
+    iid: { accuracy: iidAccuracy, rcc: iidRcc, place: 'Table 1' },
+    dirichlet: { accuracy: skewedAccuracy, rcc: skewedRcc, place: 'Table 2' },
   },
 })
 
@@ -61,12 +61,12 @@ export const gmcMethods = {
 } satisfies Record<string, GmcMethod>
 
 const { gmc, dgc, maskedDgc, cser, defA, gmcPlus, blockDefA } = gmcMethods
-const shardNames = { iid: 'IID data', dirichlet: 'skewed data' }
+const partitionTitles = { iid: 'IID data', dirichlet: 'skewed data' }
 
 function expectAhead(partition: Partition, method: GmcMethod, rival: GmcMethod): Comparison {
   const { accuracy, place } = method.published[partition]
   return {
-    statement: `${method.title} is ahead of ${rival.title} on ${shardNames[partition]}`,
+    statement: `${method.title} is ahead of ${rival.title} on ${partitionTitles[partition]}`,
     plus: [{ ...method.row, partition }],
     minus: [{ ...rival.row, partition }],
     minPoints: 0,
@@ -75,7 +75,7 @@ function expectAhead(partition: Partition, method: GmcMethod, rival: GmcMethod):
 }
 
 /** Table 1 has all methods within a point, so GMC is only expected to keep up there. */
-const expectEqual = (rival: GmcMethod): Comparison => ({
+const expectKeepingUp = (rival: GmcMethod): Comparison => ({
   ...expectAhead('iid', gmc, rival),
   statement: `GMC is at most 2 points behind ${rival.title} on IID data`,
   minPoints: -2,
@@ -128,7 +128,7 @@ export const gmcTables: Claim = {
     // The ratios give all methods about the same RCC.
     night: [
       buildNightSweep({ 'compressor.ratio': 0.01 }, { algorithm: [...gmcAndDgc, 'def-a'] }),
-      // CSER sends as much again in its error resets.
+      // CSER gets half the ratio, because its error resets double what it sends.
       buildNightSweep({ 'compressor.ratio': 0.005 }, { algorithm: 'cser' }),
       // Blocks need no indices, and all workers send the same one.
       buildNightSweep(
@@ -142,7 +142,7 @@ export const gmcTables: Claim = {
   comparisons: [
     ...[dgc, maskedDgc, cser, defA].map((rival) => expectAhead('dirichlet', gmc, rival)),
     expectAhead('dirichlet', dgc, maskedDgc),
-    ...[dgc, maskedDgc, cser, defA].map(expectEqual),
+    ...[dgc, maskedDgc, cser, defA].map(expectKeepingUp),
     expectAhead('dirichlet', gmcPlus, blockDefA),
     expectAhead('iid', gmcPlus, blockDefA),
   ],

@@ -9,29 +9,35 @@ const sharedSettings = {
   evaluateAveraged: 'always',
 }
 /** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
-const resnet = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
+const resnetSettings = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
 
 /**
- * Each family of algorithms begins with a grid of three rates around these, which the tuner
- * extends.
+ * The middle learning rate of each family of algorithms. Tuning tries half, once and twice this
+ * rate, and extends the grid if the best one is at its edge.
  */
 const resnetRates = { momentum: 0.08, compressed: 0.04, quasiGlobal: 0.04, sgd: 0.3, muon: 0.015 }
 const vitRates = { momentum: 0.05, compressed: 0.1, quasiGlobal: 0.025, sgd: 0.2, muon: 0.003 }
 
 const tasks = [
-  { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: 3, rates: resnetRates },
+  {
+    model: 'resnet20-bn',
+    partition: 'dirichlet',
+    base: resnetSettings,
+    maxSeeds: 3,
+    rates: resnetRates,
+  },
   {
     model: 'resnet20-bn',
     partition: 'iid',
-    base: resnet,
+    base: resnetSettings,
     maxSeeds: 1,
     rates: { ...resnetRates, compressed: 0.32, muon: 0.03 },
   },
   { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: vitRates },
 ]
 
-/** Evaluations come once an epoch, which has fewer steps with Muon's batches. */
-const evaluateEvery = (family: string) => (family === 'muon' ? 195 : 784)
+/** Returns the steps of one epoch, which are fewer with Muon's larger batches. */
+const countStepsPerEpoch = (family: string) => (family === 'muon' ? 195 : 784)
 
 const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
   { family: 'momentum', axes: { algorithm: 'gt-dsum', 'algorithm.trackingStrength': [1, 0] } },
@@ -47,18 +53,18 @@ const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' |
     base: { 'optimizer.matrixBeta': 0.8 },
   },
   { family: 'momentum', axes: { algorithm: 'centralized' }, base: { workers: 1, batchSize: 64 } },
-  // Its result is that of the workers' local models.
+  // Workers that train alone are measured by their local models, on all test images.
   { family: 'momentum', axes: { algorithm: 'local' }, base: { ownModelTests: 0 } },
 ]
 
-const skewed = { model: 'resnet20-bn', partition: 'dirichlet' }
+const skewedResnetRow = { model: 'resnet20-bn', partition: 'dirichlet' }
 const expectAhead = (statement: string, plus: RowSelector, minus: RowSelector): Comparison => ({
   statement,
-  plus: [{ ...skewed, ...plus }],
-  minus: [{ ...skewed, ...minus }],
+  plus: [{ ...skewedResnetRow, ...plus }],
+  minus: [{ ...skewedResnetRow, ...minus }],
   minPoints: 0,
 })
-const gtDsum = (strength: number) => ({
+const selectGtDsumRow = (strength: number) => ({
   algorithm: 'gt-dsum',
   'algorithm.trackingStrength': strength,
 })
@@ -76,7 +82,12 @@ export const mainModels: Claim = {
     full: tasks.flatMap(({ model, partition, base, maxSeeds, rates }) =>
       rows.map((row) => ({
         defaults: 7,
-        base: { ...sharedSettings, ...base, evaluateEvery: evaluateEvery(row.family), ...row.base },
+        base: {
+          ...sharedSettings,
+          ...base,
+          evaluateEvery: countStepsPerEpoch(row.family),
+          ...row.base,
+        },
         axes: { model, partition, ...row.axes },
         tune: { learningRate: [0.5, 1, 2].map((factor) => factor * rates[row.family]) },
         trialLength: 0.125,
@@ -85,8 +96,12 @@ export const mainModels: Claim = {
     ),
   },
   comparisons: [
-    expectAhead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
-    expectAhead('GT-DSUM is ahead of its control without tracking', gtDsum(1), gtDsum(0)),
+    expectAhead('GT-DSUM is ahead of D-SUM', selectGtDsumRow(1), { algorithm: 'd-sum' }),
+    expectAhead(
+      'GT-DSUM is ahead of its control without tracking',
+      selectGtDsumRow(1),
+      selectGtDsumRow(0),
+    ),
     expectAhead(
       'GT-Muon is ahead of Muon with gossip alone',
       { algorithm: 'gt-muon' },

@@ -22,7 +22,10 @@ const base: Sweep['base'] = {
 
 const withMomentum: Sweep['base'] = { ...base, learningRate: 0.01 }
 const momentum = { optimizer: { id: 'momentum', beta1: 0.9 } }
-/** These have no momentum here. Without one, steps of the same length need ten times the rate. */
+/**
+ * SCAFFOLD and FedNova have no momentum here, so they need ten times the learning rate for steps of
+ * the same length.
+ */
 const withoutMomentum: Sweep['base'] = { ...base, learningRate: 0.1 }
 
 const partitionAxes: Sweep['axes'][] = [

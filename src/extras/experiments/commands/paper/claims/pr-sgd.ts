@@ -6,9 +6,9 @@
 
 import type { Claim, SpeedupTest, Sweep } from '../claim.ts'
 
-const EVALUATIONS = 32
+const EVALUATIONS_PER_RUN = 32
 /** Algorithm 1 averages after this many steps, unless a row says otherwise. */
-const INTERVAL = 4
+const DEFAULT_INTERVAL = 4
 
 /** What all runs with one model have in common. */
 interface Task {
@@ -16,7 +16,10 @@ interface Task {
   model: string
   targetLoss: number
   batchSize: number
-  /** on how many images the loss is measured: held-out ones in trials, and test images after */
+  /**
+   * on how many images the loss is measured: held-out images during tuning, and test images in the
+   * final runs
+   */
   evaluatedImages: number
   /** the middle of a single worker's grid of learning rates */
   learningRate: number
@@ -47,8 +50,8 @@ const tinyCnn: Task = {
   evaluatedImages: 1_000,
   learningRate: 0.002,
 }
-/** It needs no download, and the page "Papers" runs it where CIFAR-10 is missing. */
-const onShapes: Task = {
+/** Shapes-10 needs no download, so the page "Papers" runs this task where CIFAR-10 is missing. */
+const shapesTask: Task = {
   ...tinyCnn,
   dataset: 'shapes10',
   targetLoss: 0.25,
@@ -77,17 +80,17 @@ const iid: Series = { title: 'Algorithm 1, IID', algorithm: 'pr-sgd-m', partitio
 const skewed: Series = { ...iid, title: 'Algorithm 1, α 0.1', partition: 'dirichlet' }
 const ring: Series = { title: 'Algorithm 2, ring, IID', algorithm: 'gossip-msgd', partition: 'iid' }
 
-/** @param lengths the steps of a run, for each number of workers */
-const varyWorkers = (task: Task, series: Series, lengths: Record<number, number>): Row[] =>
-  Object.entries(lengths).map(([workers, steps]) => ({
+/** @param stepCounts the steps of a run, for each number of workers */
+const varyWorkers = (task: Task, series: Series, stepCounts: Record<number, number>): Row[] =>
+  Object.entries(stepCounts).map(([workers, steps]) => ({
     task,
     series,
     workers: Number(workers),
     steps,
   }))
 
-const varyInterval = (series: Series, lengths: Record<number, number>): Row[] =>
-  Object.entries(lengths).map(([interval, steps]) => ({
+const varyInterval = (series: Series, stepCounts: Record<number, number>): Row[] =>
+  Object.entries(stepCounts).map(([interval, steps]) => ({
     task: tinyCnn,
     series,
     workers: 8,
@@ -95,14 +98,14 @@ const varyInterval = (series: Series, lengths: Record<number, number>): Row[] =>
     interval: Number(interval),
   }))
 
-const iidLengths = { 2: 3_840, 4: 2_048, 8: 1_280, 16: 768 }
+const iidStepsByWorkers = { 2: 3_840, 4: 2_048, 8: 1_280, 16: 768 }
 
 const rowsByScale = {
-  minutes: varyWorkers(onShapes, iid, { 1: 3_072, 2: 1_792, 4: 1_024, 8: 640 }),
+  minutes: varyWorkers(shapesTask, iid, { 1: 3_072, 2: 1_792, 4: 1_024, 8: 640 }),
   night: [
-    ...varyWorkers(tinyCnn, iid, { 1: 6_400, ...iidLengths }),
+    ...varyWorkers(tinyCnn, iid, { 1: 6_400, ...iidStepsByWorkers }),
     ...varyWorkers(tinyCnn, skewed, { 2: 4_608, 4: 3_072, 8: 2_048, 16: 1_280 }),
-    ...varyWorkers(tinyCnn, ring, iidLengths),
+    ...varyWorkers(tinyCnn, ring, iidStepsByWorkers),
     ...varyInterval(iid, { 1: 1_280, 16: 1_536, 64: 2_048 }),
     ...varyInterval(skewed, { 1: 1_536, 16: 2_560, 64: 2_560 }),
     ...varyWorkers(resnet56, iid, { 1: 1_792, 2: 1_024, 4: 512, 8: 384 }),
@@ -110,7 +113,7 @@ const rowsByScale = {
   full: varyWorkers(resnet56InFull, iid, { 1: 65_536, 2: 32_768, 4: 16_384, 8: 12_288 }),
 }
 
-const getInterval = ({ series, interval = INTERVAL }: Row) =>
+const getInterval = ({ series, interval = DEFAULT_INTERVAL }: Row) =>
   series.algorithm === 'pr-sgd-m' ? interval : 1
 
 function identifyRow(row: Row) {
@@ -143,7 +146,7 @@ function toSweep(row: Row): Sweep {
       backend: 'int16',
       schedule: 'constant',
       steps,
-      evaluateEvery: steps / EVALUATIONS,
+      evaluateEvery: steps / EVALUATIONS_PER_RUN,
       evaluateAveraged: 'always',
       ownModelTests: 1,
     },

@@ -1,3 +1,9 @@
+/*
+ * The claim of "Adaptive Federated Optimization" (Reddi et al. 2021) that optimizers on the server
+ * beat FedAvg. A comparison expects the accuracy of the `plus` row minus that of the `minus` row to
+ * be at least `minPoints`.
+ */
+
 import type { Claim, Sweep } from '../claim.ts'
 
 /**
@@ -19,17 +25,19 @@ const base: Sweep['base'] = {
   evaluateEvery: 0,
 }
 
-const published = (accuracy: number) => ({
+const PUBLISHED_FEDAVG_ACCURACY = 72.8
+
+const comparePublishedWithFedAvg = (accuracy: number) => ({
   plus: [accuracy],
-  minus: [72.8],
+  minus: [PUBLISHED_FEDAVG_ACCURACY],
   place: 'Reddi et al. 2021, CIFAR-10',
 })
-const aheadOfFedAvg = (algorithm: string, title: string, accuracy: number) => ({
+const expectAheadOfFedAvg = (algorithm: string, title: string, accuracy: number) => ({
   statement: `${title} is ahead of FedAvg`,
   plus: [{ algorithm }],
   minus: [{ algorithm: 'fedavg' }],
   minPoints: 0,
-  published: published(accuracy),
+  published: comparePublishedWithFedAvg(accuracy),
 })
 
 export const serverSteps: Claim = {
@@ -58,8 +66,8 @@ export const serverSteps: Claim = {
     ],
   },
   comparisons: [
-    aheadOfFedAvg('fedavgm', 'FedAvgM', 77.4),
-    aheadOfFedAvg('fedadam', 'FedAdam', 77.4),
-    aheadOfFedAvg('fedyogi', 'FedYogi', 78),
+    expectAheadOfFedAvg('fedavgm', 'FedAvgM', 77.4),
+    expectAheadOfFedAvg('fedadam', 'FedAdam', 77.4),
+    expectAheadOfFedAvg('fedyogi', 'FedYogi', 78),
   ],
 }
