@@ -40,8 +40,8 @@ const races = []
 for (const alpha of RACE_ALPHAS) {
   races.push({
     alpha,
-    alone: await record(createRaceConfig(alpha, false)),
-    together: await record(createRaceConfig(alpha, true)),
+    alone: await record(createRaceConfig(alpha, 'alone')),
+    together: await record(createRaceConfig(alpha, 'together')),
   })
   process.stdout.write(
     `alpha ${alpha}: alone ${races.at(-1)?.alone.at(-1)?.accuracy}, together ${races.at(-1)?.together.at(-1)?.accuracy}\n`,

@@ -8,6 +8,7 @@ export {
   getLessonStep,
   toShownLesson,
 } from '../lab/lessons/position.ts'
+export { findStepRuns, type LessonTrial } from '../lab/lessons/progress.ts'
 export {
   type ControlName,
   controlNames,
@@ -22,5 +23,4 @@ export {
   parseLesson,
 } from '../lab/lessons/schema.ts'
 export { lessonTexts } from '../lab/lessons/texts.ts'
-export { findStepRuns, type LessonTrial } from '../lab/lessons/variants.ts'
 export { chooseTrial, enterStep, openLesson } from '../lab/lessons/visit.ts'

@@ -48,7 +48,7 @@ export function abortTransactionsOnPageHide(): void {
       try {
         transaction.abort()
       } catch {
-        // It has ended already, and its event is on the way.
+        // The transaction has already ended, but its event has not fired yet.
       }
   })
 }
@@ -66,10 +66,11 @@ export async function awaitTransaction(
 }
 
 /**
- * Returns a function for the connection to a database of IndexedDB, which is opened when it is
- * first needed. Browsers close it when site data is deleted, and some when the page was in the
+ * Returns a getter for the connection to an IndexedDB database, which is opened on first use.
+ * Browsers close the connection when site data is deleted, and some do after the page was in the
  * background. The next call then opens a new one.
- * @param open passes its argument on to idb as `terminated`
+ * @param open opens the database, and must pass `onTerminated` to the library idb as its
+ * `terminated` option
  */
 export function createLazyConnection<Tables>(
   open: (onTerminated: () => void) => Promise<IDBPDatabase<Tables>>,

@@ -21,6 +21,9 @@ export function buildRunFileName(runName: string, atMs: number): string {
   return ['tabswarm', shortName, day].filter((part) => part !== '').join(' ')
 }
 
+/** The browser gets this long to begin a download before its URL is revoked. */
+const REVOKE_DELAY_MS = 10_000
+
 /** Downloads a file to the user's device. */
 export function downloadFile(name: string, file: Blob): void {
   const url = URL.createObjectURL(file)
@@ -28,5 +31,5 @@ export function downloadFile(name: string, file: Blob): void {
   anchor.href = url
   anchor.download = name
   anchor.click()
-  setTimeout(() => URL.revokeObjectURL(url), 10_000)
+  setTimeout(() => URL.revokeObjectURL(url), REVOKE_DELAY_MS)
 }

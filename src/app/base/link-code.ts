@@ -6,9 +6,15 @@
 import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate'
 import { formatCount } from './format.ts'
 
+/** Makes fflate's string conversions map each byte to one character, as `btoa` and `atob` need. */
+const AS_LATIN1 = true
+
 export function encodeLinkCode(value: unknown): string {
   const bytes = deflateSync(strToU8(JSON.stringify(value)), { level: 9 })
-  return btoa(strFromU8(bytes, true)).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '')
+  return btoa(strFromU8(bytes, AS_LATIN1))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replace(/=+$/, '')
 }
 
 /**
@@ -23,8 +29,9 @@ export function decodeLinkCode(
 ): unknown {
   if (code.length > limits.characters) throw createError(`${formatCount(code.length)} characters`)
   try {
-    const compressed = strToU8(atob(code.replaceAll('-', '+').replaceAll('_', '/')), true)
-    // Whatever exceeds this array is dropped during unpacking.
+    const compressed = strToU8(atob(code.replaceAll('-', '+').replaceAll('_', '/')), AS_LATIN1)
+    // Inflating stops at the end of this buffer. Its one spare byte shows whether the limit was
+    // exceeded.
     const jsonBytes = inflateSync(compressed, { out: new Uint8Array(limits.bytes + 1) })
     if (jsonBytes.length <= limits.bytes) return JSON.parse(strFromU8(jsonBytes))
   } catch {

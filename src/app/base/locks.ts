@@ -32,8 +32,8 @@ export async function takeLock(
 ): Promise<(() => void) | null> {
   const locks = await getLockManager()
   if (!locks) return () => {}
-  // A request with a time limit would not do. On a busy page it can be granted and aborted at once,
-  // so that a free lock seems taken.
+  // This polls instead of making one request with a timeout. On a busy page, such a request can be
+  // granted and aborted at the same time, so that a free lock seems taken.
   const deadlineMs = performance.now() + RELOAD_GRACE_MS
   for (;;) {
     const isLastTry = performance.now() >= deadlineMs
@@ -72,16 +72,16 @@ export const takeRunLock = (runId: string): Promise<(() => void) | null> =>
  * thus held as long as any of them is in the run. Returns the function that leaves the queue.
  */
 export function queueForRunLock(runId: string): () => void {
-  let leave = () => {}
+  let leaveQueue = () => {}
   const untilLeft = new Promise<void>((resolve) => {
-    leave = resolve
+    leaveQueue = resolve
   })
   void getLockManager().then((locks) =>
     locks
       ?.request(toRunLockName(runId), () => untilLeft)
       .catch(logIgnored('page', 'holding the lock of a run')),
   )
-  return leave
+  return leaveQueue
 }
 
 /** Whether no tab of this browser trains this run. */

@@ -93,7 +93,8 @@ export function diagnoseConnection(device: DeviceFacts, peer?: PeerFacts): Conne
   if (localNetworkDenied && server !== 'connected') return 'local-network-denied'
   if (server === 'lost' || reason === UNREACHABLE_REASONS.noServer) return 'no-server'
   if (peer && reason === null) return 'trying'
-  // Connections that work without a relay do not need one.
+  // A missing relay candidate is a problem for the device as a whole, but for a single peer only if
+  // no direct route was found.
   if (
     hasRelay &&
     addresses &&
@@ -102,8 +103,8 @@ export function diagnoseConnection(device: DeviceFacts, peer?: PeerFacts): Conne
   )
     return addresses.isRelayLoginRefused ? 'relay-refused' : 'relay-out-of-reach'
   if (reason === UNREACHABLE_REASONS.noRoute && hasRelay) return 'blocked'
-  // In a network, a browser always has a local address, but extensions and policies can forbid it
-  // to reveal that.
+  // A browser in a network always has a local address. If there is no such candidate, an extension
+  // or a policy is hiding it.
   if (reason === UNREACHABLE_REASONS.noRoute)
     return addresses && !addresses.hasLocal ? 'hides-addresses' : 'needs-relay'
   if (reason !== null) return 'no-answer'

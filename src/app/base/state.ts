@@ -9,7 +9,10 @@ import type { BackendChoice } from '../../engine/index.ts'
 import type { ByteCount, PeerId, TabInRoom } from '../../p2p/index.ts'
 import type { DeviceFacts, PeerFacts } from './reach.ts'
 
-/** `removed`: the host has removed this tab */
+/**
+ * 'offline': the signaling server is lost, but the tabs are still connected. 'removed': the host
+ * has removed this tab.
+ */
 export type RoomPhase = 'connecting' | 'open' | 'offline' | 'failed' | 'removed'
 
 /** A tab in the room, as this page knows it. */
@@ -72,7 +75,7 @@ export interface ShownRoom extends ExtraPlan {
   /** why the room is not open, or what happened last */
   message: string
   locked: boolean
-  /** tabs that enter during a run join it */
+  /** whether tabs that enter the room during a run join that run */
   latecomers: boolean
   /** the host's position in a lesson that it presents to all tabs */
   lesson: ShownLesson | null

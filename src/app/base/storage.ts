@@ -57,19 +57,16 @@ const LAST_PERSIST_REQUEST_KEY = 'tabswarm-asked-to-keep'
 const PERSIST_REQUEST_INTERVAL_MS = 30 * 24 * 3_600_000
 
 /**
- * Asks the browser not to delete what this page has stored when the disk gets full. Firefox asks
- * the user; Chrome decides by how often the page is visited, so a later question may succeed.
+ * Asks the browser not to delete this page's data when the disk gets full. Firefox prompts the
+ * user, so this asks at most once a month. Chrome decides by how often the page is visited, so a
+ * later request may succeed.
  */
 export async function requestPersistentStorage(): Promise<void> {
   const { storage } = navigator
-  if (
-    isEmbedded ||
-    !storage?.persist ||
-    Date.now() - Number(browserStorage.getItem(LAST_PERSIST_REQUEST_KEY)) <
-      PERSIST_REQUEST_INTERVAL_MS ||
-    (await storage.persisted())
-  )
-    return
+  if (isEmbedded || !storage?.persist) return
+  const lastRequestAtMs = Number(browserStorage.getItem(LAST_PERSIST_REQUEST_KEY))
+  if (Date.now() - lastRequestAtMs < PERSIST_REQUEST_INTERVAL_MS) return
+  if (await storage.persisted()) return
   browserStorage.setItem(LAST_PERSIST_REQUEST_KEY, String(Date.now()))
   await storage.persist()
 }
@@ -131,6 +128,6 @@ async function describeFullStorage(bytes: number | undefined): Promise<string> {
   if (bytes !== undefined) sizes.push(`${formatBytes(bytes)} needed`)
   // Without an estimate, the free space is NaN and is left out.
   if (freeBytes < (bytes ?? Number.POSITIVE_INFINITY)) sizes.push(`${formatBytes(freeBytes)} free`)
-  const figures = sizes.join(', ')
-  return `the browser has no more room for this page${figures && ` (${figures})`}. Delete runs in the “Runs” view, or free space on the disk`
+  const sizesText = sizes.join(', ')
+  return `the browser has no more room for this page${sizesText && ` (${sizesText})`}. Delete runs in the “Runs” view, or free space on the disk`
 }

@@ -32,13 +32,14 @@ export function getWebGpuAdvice({
   userAgent,
   maxTouchPoints,
 }: GpuFacts): GpuAdvice | null {
-  if (backend.hardware) return null
+  const { hardware: hasHardwareGpu } = backend
+  if (hasHardwareGpu) return null
   if (!isSecureContext)
     return {
       reason:
         'This page came by plain http, and browsers give WebGPU only to https pages and localhost.',
-      // iPhones and iPads reject the certificate of `--lan` for signaling, so by https they would
-      // not find the other tabs.
+      // iPhones and iPads reject the server's self-signed certificate for signaling, so over https
+      // they would not find the other tabs.
       steps: isAppleMobile({ userAgent, maxTouchPoints })
         ? [
             'An iPhone or iPad needs an https address with a certificate that it trusts; it does not trust the one that the lab makes itself.',

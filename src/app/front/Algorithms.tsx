@@ -1,6 +1,7 @@
 /*
  * The start page's list of algorithms, each with the accuracy and the upload per worker that we
- * have measured for it.
+ * have measured for it. The `job` is the run that the start page offers, and α is the Dirichlet
+ * parameter of its label skew.
  */
 
 import { findAlgorithm } from '../../engine/index.ts'
@@ -21,12 +22,12 @@ const algorithms = Object.keys(texts.algorithms) as MainJobChoice['algorithm'][]
 export function Algorithms({ job: { choice, choose } }: { job: MainJobState }) {
   // Another α changes the accuracy, but not what an algorithm sends.
   const hasAccuracy = choice.alpha === MEASURED_ALPHA
-  const runs = algorithms.map((algorithm) =>
+  const measuredRuns = algorithms.map((algorithm) =>
     findMeasuredRun({ ...choice, algorithm, alpha: MEASURED_ALPHA }, DEFAULT_WORKERS),
   )
-  const maxUploadBytes = Math.max(...runs.map((run) => run?.uploadBytes ?? 0))
+  const maxUploadBytes = Math.max(...measuredRuns.map((run) => run?.uploadBytes ?? 0))
   const options = algorithms.map((algorithm, index) => {
-    const run = runs[index]
+    const run = measuredRuns[index]
     return {
       value: algorithm,
       title: findAlgorithm(algorithm)?.title ?? algorithm,

@@ -10,9 +10,12 @@ import { startPageTexts as texts } from './texts.ts'
 
 const WIDTH = 300
 const HEIGHT = 130
+const AXIS_Y = HEIGHT - 4
+/** The height of 100 % accuracy above the axis. */
+const PLOT_HEIGHT = HEIGHT - 12
 /** room for the names at the ends of the lines */
 const LABEL_WIDTH = 104
-/** Names closer than this would lie over each other. */
+/** The height of a line of text. Labels that are closer than this are moved apart. */
 const LINE_HEIGHT = 16
 
 interface Props extends Race {
@@ -21,7 +24,7 @@ interface Props extends Race {
 
 export function RaceCurves({ alone, together, steps }: Props) {
   const toPoint = ({ step, accuracy }: RaceEvaluation) =>
-    [(step / steps) * (WIDTH - LABEL_WIDTH), HEIGHT - 4 - accuracy * (HEIGHT - 12)] as const
+    [(step / steps) * (WIDTH - LABEL_WIDTH), AXIS_Y - accuracy * PLOT_HEIGHT] as const
   const lines = [
     { name: texts.together, evaluations: together },
     { name: texts.alone, evaluations: alone },
@@ -38,7 +41,8 @@ export function RaceCurves({ alone, together, steps }: Props) {
         ]
       : []
   })
-  const doLabelsOverlap = lines.length === 2 && lines[1].end[1] - lines[0].end[1] < LINE_HEIGHT
+  const [togetherEndY, aloneEndY] = lines.map(({ end: [, y] }) => y)
+  const doLabelsOverlap = lines.length === 2 && aloneEndY - togetherEndY < LINE_HEIGHT
   const labelShift = doLabelsOverlap ? LINE_HEIGHT / 2 : 0
   const formatLastAccuracy = (evaluations: readonly RaceEvaluation[]) =>
     formatPercent(evaluations.at(-1)?.accuracy ?? 0)
@@ -49,7 +53,7 @@ export function RaceCurves({ alone, together, steps }: Props) {
       role="img"
       aria-label={texts.result(formatLastAccuracy(together), formatLastAccuracy(alone))}
     >
-      <path className="front-axis" d={`M0 0V${HEIGHT - 4}H${WIDTH - LABEL_WIDTH}`} />
+      <path className="front-axis" d={`M0 0V${AXIS_Y}H${WIDTH - LABEL_WIDTH}`} />
       <text className="front-unit" x={8} y={8}>
         {texts.accuracyAxis}
       </text>

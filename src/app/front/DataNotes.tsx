@@ -18,11 +18,11 @@ export function DataNotes({ job }: { job: MainJobState }) {
   const cifarStatus = useLab(({ datasets }) => datasets.cifar10)
   const { backboneStatus, canHaveCifar } = job
   const isOnCifar = job.choice.dataset === 'cifar10'
-  const canSwitch = isOnCifar ? cifarStatus?.state === 'preparing' : canHaveCifar
+  const canSwitchDataset = isOnCifar ? cifarStatus?.state === 'preparing' : canHaveCifar
   return (
     <div className="data-notes">
       {cifarStatus?.state === 'preparing' && <DownloadProgress status={cifarStatus} />}
-      {canSwitch && (
+      {canSwitchDataset && (
         <Button
           size="compact-sm"
           variant="default"

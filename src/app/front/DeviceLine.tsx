@@ -7,7 +7,8 @@ import { deviceTexts as texts } from './texts.ts'
 /** What this tab will compute on and why, and what the user can do to get the GPU. */
 export function DeviceLine({ pace }: Pick<DurationEstimate, 'pace'>) {
   const backend = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.backend)
-  // The measurement takes the backend of the run, so it shows whether the GPU can train this model.
+  // `pace` is the result of a benchmark, or a string while there is none. The benchmark uses the
+  // backend that the run would use, so it shows whether the GPU can train this model.
   const wasMeasuredOnCpu = typeof pace === 'object' && !pace.speed.isOnGpu
   return (
     <div className="device-line small">
@@ -17,8 +18,12 @@ export function DeviceLine({ pace }: Pick<DurationEstimate, 'pace'>) {
   )
 }
 
-function describeDevice({ adapter, hardware }: BackendChoice, wasMeasuredOnCpu: boolean): string {
-  if (adapter && hardware) return wasMeasuredOnCpu ? texts.ruledOut(adapter) : texts.gpu(adapter)
+function describeDevice(
+  { adapter, hardware: isHardwareGpu }: BackendChoice,
+  wasMeasuredOnCpu: boolean,
+): string {
+  if (adapter && isHardwareGpu)
+    return wasMeasuredOnCpu ? texts.ruledOut(adapter) : texts.gpu(adapter)
   if (adapter) return texts.software
   if (!isSecureContext) return texts.insecure
   return 'gpu' in navigator ? texts.noAdapter : texts.noWebGpu

@@ -36,7 +36,7 @@ export default function StartPage() {
       </hgroup>
       <MainJob />
       <div className="front-more">
-        <ToyLink />
+        <ToyRaceButton />
         <nav className="front-doors">
           <Slot name="doors" />
         </nav>
@@ -53,7 +53,7 @@ function isRacing(): boolean {
 /**
  * A button that opens the toy race in a dialog. A user who comes back during a race finds it open.
  */
-function ToyLink() {
+function ToyRaceButton() {
   const [isOpen, setIsOpen] = useState(isRacing)
   return (
     <>

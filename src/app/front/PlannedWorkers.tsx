@@ -21,7 +21,7 @@ import { useLab } from '../lab/store.ts'
 import { mainJobTexts as texts } from './texts.ts'
 import type { MainJobState } from './use-main-job.ts'
 
-/** More would push the button off the screen. */
+/** More workers would push the start button off the screen. */
 const MAX_SHOWN_WORKERS = 8
 const IMAGES_PER_WORKER = 3
 
@@ -122,8 +122,10 @@ function OfflineNote() {
 /** A small histogram of a shard's classes. An empty class still gets a thin bar. */
 function ClassBars({ counts, color }: { counts: number[]; color: string }) {
   const largestCount = Math.max(...counts)
+  // In the view box, each class is 1 wide, and the largest bar is 1 high.
+  const minBarHeight = 0.04
   const bars = counts.map(
-    (count, label) => `M${label} 1v${-Math.max(0.04, count / largestCount)}h0.85V1z`,
+    (count, label) => `M${label} 1v${-Math.max(minBarHeight, count / largestCount)}h0.85V1z`,
   )
   return (
     <svg

@@ -20,7 +20,7 @@ const IMAGE_SIZE = 29
 interface Props {
   shards: RaceShards
   bubble: SpeechBubble | null
-  /** Sparks run along the links. */
+  /** whether to animate messages along the links */
   isExchanging: boolean
 }
 

@@ -25,24 +25,27 @@ import { RaceSwarm } from './Swarm.tsx'
 import { startPageTexts as texts } from './texts.ts'
 import './toy.css'
 
-const { steps } = createRaceConfig(1, true)
+const { steps } = createRaceConfig(RACE_ALPHAS[0], 'together')
 const DEFAULT_SLIDER_POSITION = 3
 
-function describeSliderPosition(position: number): string {
-  if (position === 0) return texts.even
-  if (position === RACE_ALPHAS.length - 1) return texts.uneven
-  return `${position + 1} / ${RACE_ALPHAS.length}`
+function describeSliderPosition(sliderPosition: number): string {
+  if (sliderPosition === 0) return texts.even
+  if (sliderPosition === RACE_ALPHAS.length - 1) return texts.uneven
+  return `${sliderPosition + 1} / ${RACE_ALPHAS.length}`
 }
 
-/** Returns the position of the race that is under way, if the user has come back to one. */
+/**
+ * Returns the slider position of the race on screen if the user has come back to one, and otherwise
+ * the default.
+ */
 function getInitialSliderPosition(): number {
   const { run, replay } = useLab.getState()
   return (run && !replay ? findSliderPosition(run.config) : null) ?? DEFAULT_SLIDER_POSITION
 }
 
 export default function ToyRace() {
-  const [position, setPosition] = useState(getInitialSliderPosition)
-  const alpha = RACE_ALPHAS[position]
+  const [sliderPosition, setPosition] = useState(getInitialSliderPosition)
+  const alpha = RACE_ALPHAS[sliderPosition]
   const shards = useRaceShards(alpha)
   const testImages = useTestImages()
   const liveRace = useLiveRace(alpha)
@@ -68,11 +71,11 @@ export default function ToyRace() {
           label={null}
           min={0}
           max={RACE_ALPHAS.length - 1}
-          value={position}
+          value={sliderPosition}
           onChange={setPosition}
           disabled={liveRace.isActive}
           thumbLabel={texts.slider}
-          thumbValueText={describeSliderPosition(position)}
+          thumbValueText={describeSliderPosition(sliderPosition)}
         />
         <p className="front-ends" aria-hidden="true">
           <span>{texts.even}</span>

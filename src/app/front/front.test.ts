@@ -18,7 +18,7 @@ describe('the recorded races', () => {
     const takes: string[] = []
     await simulate({
       run: 'race',
-      config: { ...createRaceConfig(alpha, true), steps: first.step },
+      config: { ...createRaceConfig(alpha, 'together'), steps: first.step },
       backend: await openBackend(await chooseBackend('simd')),
       onInsight(insight) {
         if (insight.type === 'predictions') takes[insight.rank] = insight.strip.classes.join('')
@@ -37,7 +37,7 @@ describe('the recorded races', () => {
 describe('the speech bubble', () => {
   it('shows a class that the worker lacks, and recognizes in the end', async () => {
     const { alpha, together } = races[3]
-    const { counts } = await getRunPartition(shapes10, createRaceConfig(alpha, true))
+    const { counts } = await getRunPartition(shapes10, createRaceConfig(alpha, 'together'))
     const asked = await loadRaceTestImages()
     const before = chooseSpeechBubble(together, together[0], { counts }, asked)
     const after = chooseSpeechBubble(together, together.at(-1), { counts }, asked)

@@ -43,29 +43,30 @@ export function useLiveRace(alpha: number): LiveRace {
   const { metrics, revision } = useLiveMetrics()
   const insight = useInsight((state) => state.insight)
   const [aloneController, setAloneController] = useState<AbortController | null>(null)
-  const [alone, setAlone] = useState<readonly RaceEvaluation[]>([])
+  const [aloneCurve, setAloneCurve] = useState<readonly RaceEvaluation[]>([])
   useEffect(() => () => aloneController?.abort(), [aloneController])
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const together = useMemo(
+  const togetherCurve = useMemo(
     () => listRaceEvaluations(metrics, insight),
     [metrics, revision, insight],
   )
   const config = run?.config
-  const position = useMemo(() => (config ? findSliderPosition(config) : null), [config])
+  const sliderPosition = useMemo(() => (config ? findSliderPosition(config) : null), [config])
   const getRecordedAloneCurve = () =>
-    findRecordedRace(alpha).alone.filter(({ step }) => step <= (together.at(-1)?.step ?? 0))
+    findRecordedRace(alpha).alone.filter(({ step }) => step <= (togetherCurve.at(-1)?.step ?? 0))
   return {
     race:
-      position !== null && RACE_ALPHAS[position] === alpha
-        ? { alone: aloneController ? alone : getRecordedAloneCurve(), together }
+      sliderPosition !== null && RACE_ALPHAS[sliderPosition] === alpha
+        ? { alone: aloneController ? aloneCurve : getRecordedAloneCurve(), together: togetherCurve }
         : null,
-    isActive: position !== null && isActive(run),
+    isActive: sliderPosition !== null && isActive(run),
     start() {
-      setAlone([])
-      const started = actions.start(createRaceConfig(alpha, true), true)
-      // A refusal is already on the screen.
+      setAloneCurve([])
+      const isSimulated = true
+      const started = actions.start(createRaceConfig(alpha, 'together'), isSimulated)
+      // If the run cannot start, the action has already shown the reason to the user.
       started.then(
-        () => setAloneController(startTrainingAlone(alpha, setAlone)),
+        () => setAloneController(startTrainingAlone(alpha, setAloneCurve)),
         logIgnored('run', 'starting a run'),
       )
     },
@@ -86,10 +87,10 @@ function startTrainingAlone(
 ): AbortController {
   const abortController = new AbortController()
   const metrics = new MetricsStore()
-  const config = createRaceConfig(alpha, false)
+  const config = createRaceConfig(alpha, 'alone')
   let finishedWorkerCount = 0
   const onEvent = (event: WorkerEvent) => {
-    if (event.type === 'ready') worker.post({ type: 'go' })
+    if (event.type === 'ready') thread.post({ type: 'go' })
     if (event.type === 'failed') abortController.abort()
     if (event.type !== 'metrics') return
     const evaluations = event.events.filter(({ type }) => type === 'evaluation')
@@ -100,9 +101,9 @@ function startTrainingAlone(
   }
   // The thread takes one core, and leaves the others to the run on the dashboard. If it fails, its
   // curve just ends.
-  const worker = new PageWorker({ onEvent, onDeath: () => abortController.abort() })
-  abortController.signal.addEventListener('abort', () => worker.close())
-  worker.post({ type: 'simulate', run: 'race-alone', config, datasetsUrl: '' })
+  const thread = new PageWorker({ onEvent, onDeath: () => abortController.abort() })
+  abortController.signal.addEventListener('abort', () => thread.close())
+  thread.post({ type: 'simulate', run: 'race-alone', config, datasetsUrl: '' })
   return abortController
 }
 
@@ -116,19 +117,23 @@ export function listRaceEvaluations(
   if (!Number.isFinite(count)) return []
   return Array.from({ length: count }, (_, row) => {
     const step = tables[0].at(row, 'step')
-    const predictions = insight?.evaluations.find((evaluation) => evaluation.step === step)?.said
+    const predictionsByWorker = insight?.evaluations.find(
+      (evaluation) => evaluation.step === step,
+    )?.said
     return {
       step,
       accuracy: tables.reduce((sum, table) => sum + table.at(row, 'accuracy'), 0) / tables.length,
-      ...(predictions && {
+      ...(predictionsByWorker && {
         /** For each worker, the classes that its local model predicts for the shown test images. */
-        takes: tables.map((_, worker) => predictions.get(worker)?.own.strip.classes.join('') ?? ''),
+        takes: tables.map(
+          (_, worker) => predictionsByWorker.get(worker)?.own.strip.classes.join('') ?? '',
+        ),
       }),
     }
   })
 }
 
-/** The whole recording takes less than five seconds, after which nothing moves by itself. */
+/** The playback speed of a recorded race. The whole of it takes less than five seconds. */
 const MS_PER_EVALUATION = 280
 
 const recordedRaces: readonly ({ alpha: number } & Race)[] = recorded
@@ -148,24 +153,24 @@ export function useRecordedRace(alpha: number): {
   isPlaying: boolean
 } {
   const fullRace = findRecordedRace(alpha)
-  const length = fullRace.together.length
+  const evaluationCount = fullRace.together.length
   const [playback, setPlayback] = useState({
     alpha,
-    count: reducedMotionQuery.matches ? length : 1,
+    count: reducedMotionQuery.matches ? evaluationCount : 1,
   })
   const count = playback.alpha === alpha ? playback.count : 1
   useEffect(() => {
-    if (count >= length || reducedMotionQuery.matches) return
+    if (count >= evaluationCount || reducedMotionQuery.matches) return
     const timer = setTimeout(() => setPlayback({ alpha, count: count + 1 }), MS_PER_EVALUATION)
     return () => clearTimeout(timer)
-  }, [alpha, count, length])
-  const visibleCount = reducedMotionQuery.matches ? length : count
+  }, [alpha, count, evaluationCount])
+  const visibleCount = reducedMotionQuery.matches ? evaluationCount : count
   return {
     race: {
       alone: fullRace.alone.slice(0, visibleCount),
       together: fullRace.together.slice(0, visibleCount),
     },
     allTogetherEvaluations: fullRace.together,
-    isPlaying: visibleCount < length,
+    isPlaying: visibleCount < evaluationCount,
   }
 }

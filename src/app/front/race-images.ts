@@ -29,7 +29,8 @@ export interface RaceShards {
 }
 
 /**
- * A test image that all workers classify. Its index is that of its digit in `RaceEvaluation.takes`.
+ * A test image that all workers classify. `RaceEvaluation.takes` holds each worker's predictions as
+ * a string with one digit per test image, in the order of these images.
  */
 export interface RaceTestImage {
   url: string
@@ -56,7 +57,7 @@ export function useRaceShards(alpha: number): RaceShards | null {
 }
 
 async function loadRaceShards(alpha: number): Promise<RaceShards> {
-  const partition = await getRunPartition(shapes10, createRaceConfig(alpha, true))
+  const partition = await getRunPartition(shapes10, createRaceConfig(alpha, 'together'))
   const samples = await Promise.all(
     partition.counts.map(async (counts, worker) => {
       const sampleCounts = apportionSamples(counts, IMAGES_PER_WORKER)
@@ -76,7 +77,7 @@ async function loadRaceShards(alpha: number): Promise<RaceShards> {
 
 /** Loads the test images whose predictions a race records. They do not depend on α. */
 export async function loadRaceTestImages(): Promise<RaceTestImage[]> {
-  const config = createRaceConfig(1, true)
+  const config = createRaceConfig(1, 'together')
   const testSet = await loadEvaluationSet(shapes10, config)
   const { images, labels }: Examples = selectExamples(
     testSet,
@@ -105,9 +106,9 @@ const isPredictedCorrectly = (
 
 /**
  * Chooses a worker that lacks a class, misclassifies an image of it at first, and later learns it
- * from the others for good. Of several, it takes the one that learns last, so that users have time
- * to read.
- * @param recordedEvaluations a whole race with the same shards, which tells how this one will go
+ * from the others for good. Of several such workers, it takes the one that learns last, so that
+ * users have time to read the bubble.
+ * @param recordedEvaluations a whole race with the same shards, which predicts how this one will go
  * @param currentEvaluation the latest evaluation on screen
  */
 export function chooseSpeechBubble(
@@ -116,7 +117,7 @@ export function chooseSpeechBubble(
   { counts }: Pick<RaceShards, 'counts'>,
   testImages: readonly RaceTestImage[],
 ): SpeechBubble | null {
-  let best: { worker: number; imageIndex: number; learnedAt: number } | null = null
+  let latestLearner: { worker: number; imageIndex: number; learnedAt: number } | null = null
   for (const [worker, classCounts] of counts.entries())
     for (const [imageIndex, testImage] of testImages.entries()) {
       if (classCounts[testImage.label] > 0) continue
@@ -125,20 +126,25 @@ export function chooseSpeechBubble(
         recordedEvaluations.findLastIndex(
           (evaluation) => !isPredictedCorrectly(evaluation, worker, imageIndex, testImage),
         ) + 1
-      if (learnedAt < recordedEvaluations.length && learnedAt > (best?.learnedAt ?? 0))
-        best = { worker, imageIndex, learnedAt }
+      if (learnedAt < recordedEvaluations.length && learnedAt > (latestLearner?.learnedAt ?? 0))
+        latestLearner = { worker, imageIndex, learnedAt }
     }
-  if (!best) return null
-  const testImage = testImages[best.imageIndex]
+  if (!latestLearner) return null
+  const testImage = testImages[latestLearner.imageIndex]
   // A lucky guess at an earlier step does not count, because the bubble would have to take it back.
   const hasLearned =
     currentEvaluation !== undefined &&
-    currentEvaluation.step >= recordedEvaluations[best.learnedAt].step
+    currentEvaluation.step >= recordedEvaluations[latestLearner.learnedAt].step
   return {
-    worker: best.worker,
+    worker: latestLearner.worker,
     testImage,
     isRecognized:
       hasLearned &&
-      isPredictedCorrectly(currentEvaluation, best.worker, best.imageIndex, testImage),
+      isPredictedCorrectly(
+        currentEvaluation,
+        latestLearner.worker,
+        latestLearner.imageIndex,
+        testImage,
+      ),
   }
 }

@@ -1,6 +1,7 @@
 /*
- * What is chosen on the start page. The tabs of one browser and one room keep it equal, so that each
- * shows the same shards, and the button of each trains the same run.
+ * Holds what the user has chosen on the start page. Tabs of the same browser that are in the same
+ * room (a group of tabs that train together) synchronize it, so that they all preview and start the
+ * same run.
  */
 
 import { create } from 'zustand'

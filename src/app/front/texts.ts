@@ -5,7 +5,7 @@
 
 import { formatCount } from '../base/format.ts'
 
-/** More would not fit under a shard. */
+/** More class names would not fit under the preview of a shard. */
 const MAX_NAMED_CLASSES = 3
 
 const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} %`
@@ -13,7 +13,7 @@ const formatWholePercent = (fraction: number) => `${Math.round(100 * fraction)} 
 /** Two shapes of Shapes-10 are named in the plural. */
 const isPluralName = (shape: string) => shape === 'rows' || shape === 'columns'
 
-/** The start page should stay readable in a few seconds. */
+/** These texts are kept short, so that the start page can be read in a few seconds. */
 export const startPageTexts = {
   claim: ['Many tabs learn together.', 'Nobody shows their pictures.'] as const,
   heading: 'Federated learning in your browser tabs',
@@ -30,7 +30,7 @@ export const startPageTexts = {
   recognized: (shape: string) => `${shape.charAt(0).toUpperCase()}${shape.slice(1)}!`,
   swarm: (workers: number) =>
     `${workers} workers that learn together, each with pictures of its own`,
-  worker: (number: number, shapes: string) => `Worker ${number} has ${shapes}`,
+  worker: (workerNumber: number, shapes: string) => `Worker ${workerNumber} has ${shapes}`,
   result: (together: string, alone: string) =>
     `Pictures named right: together ${together}, alone ${alone}`,
   again: 'Move the slider and race again.',

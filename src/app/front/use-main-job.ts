@@ -17,7 +17,10 @@ import { createMainJobDraft, type MainJobChoice, MEASURED_ALPHA } from './main-j
 import { changeSharedChoice, followSharedChoice, useSharedChoice } from './shared-choice.ts'
 import { mainJobTexts as texts } from './texts.ts'
 
-/** A click on the button is valid only for the data set that the page named at that moment. */
+/**
+ * The state of a click on the start button, which may have to wait for a download. The click is
+ * valid only for the data set that the page named at that moment.
+ */
 type StartRequest =
   | { kind: 'none' }
   | { kind: 'waiting'; dataset: MainJobChoice['dataset'] }
@@ -52,6 +55,7 @@ export function useMainJob() {
   const isDownloading = [datasets[choice.dataset], backboneStatus].some(
     (status) => status?.state === 'preparing',
   )
+  // A room that has a message is failing to connect, and is not waited for.
   const isConnecting = room.phase === 'connecting' && !room.message
   const backboneState = backboneStatus?.state
   useEffect(() => {
@@ -63,7 +67,8 @@ export function useMainJob() {
     if (isDownloading || isConnecting) return
     setRequest({ kind: 'none' })
     showDashboardWithDraft(drafts[choice.length], canHaveCifar ? [] : [texts.noCifar])
-    // A refusal is already on the screen.
+    // If the run cannot start, the action has already shown the reason to the user.
+    // A tab that is alone simulates the workers.
     actions.trainTogether(isAlone).catch(logIgnored('run', 'starting a run'))
   }, [
     request,

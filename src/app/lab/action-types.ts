@@ -22,8 +22,8 @@ import type { ArchivedRun } from '../record/past-runs/archive.ts'
 export interface LabActions extends RunActions, RoomActions {
   readonly tab: Tab
   /**
-   * Resolves with whether anybody is in a room, or with null if that cannot be found out. Without a
-   * secret, the room is one of this server.
+   * Resolves with whether anybody is in a room, or with null if that cannot be found out. An empty
+   * `secret` means a room on the server that serves this page.
    */
   isRoomOccupied(room: string, secret: string): Promise<boolean | null>
   /** Prepares the official files of a data set in this browser. */
@@ -37,7 +37,10 @@ export interface RunActions {
    * Asks the host to start a run in the tabs of the room, or starts simulated workers in this tab.
    */
   start(config: RunConfigInput, simulated?: boolean): Promise<void>
-  /** Starts any run, after the extras have added what it needs. It leaves logging to its caller. */
+  /**
+   * Starts a new or continued run, after the extras have added what it needs. Unlike the other
+   * actions, it does not log its errors.
+   */
   launch(request: LaunchRequest): Promise<void>
   /** Stops the simulations in this browser's tabs, and starts the run that the form describes. */
   trainTogether(simulated?: boolean): Promise<void>
@@ -65,8 +68,8 @@ export interface RoomActions {
   /** For the host. In a locked room, only the host controls runs. */
   setLocked(locked: boolean): void
   /**
-   * For the host: decides who trains in the next run, or which lesson all see. A lesson also locks
-   * the room.
+   * For the host: changes the room's plan, which says who trains in the next run and which lesson
+   * all tabs show. Showing a lesson also locks the room.
    */
   changePlan(changes: Parameters<Tab['coordinator']['changePlan']>[0]): void
   /** For the host: removes a tab from the room for good. */
@@ -82,8 +85,8 @@ export interface LaunchRequest {
   config: RunConfigInput
   simulated: boolean
   /**
-   * `agreed`: the tabs have already agreed on the run's data. `continued`: the run resumes from
-   * `savedWorkers`.
+   * `new`: an ordinary start. `agreed`: the tabs have already agreed on which user data to train
+   * on. `continued`: the run resumes from the checkpoint in `savedWorkers`.
    */
   kind: 'new' | 'agreed' | 'continued'
   savedWorkers?: SimulatedWorkerState[]
@@ -108,14 +111,20 @@ export interface InterruptedRun {
 /** A run of simulated workers in this tab, as extras see it. run/simulated-run.ts implements it. */
 export interface SimulationControls extends Run {
   readonly active: boolean
-  start(config: RunConfig, saved?: SimulatedWorkerState[], examplesByWorker?: Examples[]): void
+  start(
+    config: RunConfig,
+    savedWorkers?: SimulatedWorkerState[],
+    examplesByWorker?: Examples[],
+  ): void
   getState(): RunState | null
   listen(listener: SimulationListener): void
+  /** Discards the run. */
   forget(): void
 }
 
 export interface SimulationListener {
   onState(state: RunState | null): void
   onMetrics(events: MetricEvent[]): void
-  onInsight(run: string, insight: Insight): void
+  /** Receives an *insight*: a diagnostic of a worker that the dashboard visualizes. */
+  onInsight(runId: string, insight: Insight): void
 }

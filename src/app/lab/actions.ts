@@ -41,7 +41,8 @@ export function createActions(
       await applyExtras(request)
     // The pretrained backbone may still be downloading.
     if (usesBackbone(config)) await waitForBackbone()
-    // A lesson's curves begin at step 0. Its settings stay as its links and stored runs have them.
+    // A lesson's curves begin at step 0. This is an option instead of a setting, so that the
+    // configuration still equals the ones in the lesson's links and stored runs.
     const { lesson } = useLab.getState()
     const evaluatesAtStart = lesson !== null && !isAssignment(lesson.lesson)
     if (simulated)
@@ -66,7 +67,7 @@ export function createActions(
   }
 
   async function trainTogether(simulated = false): Promise<void> {
-    // A tab of this browser that runs a simulation would be left out.
+    // Other tabs of this browser cannot join the run while they are busy with a simulation.
     await stopSiblingSimulations()
     setSimulated(simulated)
     const { draft: formValues, room } = useLab.getState()
@@ -93,8 +94,8 @@ export function createActions(
       logAndRethrow(() => continueInterrupted(interrupted, simulation, applyExtras)),
     reset: () => resetScreen(tab.coordinator, simulation),
     injectFaults(faults) {
-      // The thread comes first: in a locked room, `forbidFaultsInLockedRoom` answers the change of
-      // the store by clearing the faults, and that must be the last command.
+      // Tell the thread before changing the store. In a locked room, the store's change makes
+      // `forbidFaultsInLockedRoom` send a command that clears the faults, which must arrive last.
       trainingThread.post({ type: 'faults', faults })
       useLab.setState({ faults })
     },

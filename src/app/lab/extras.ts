@@ -22,8 +22,9 @@ export interface PageExtra {
   parts?: { [Name in keyof SlotProps]?: ExtraPart<SlotProps[Name]> }
   fileTypes?: readonly FileType[]
   /**
-   * Called once, before the page chooses its screen and enters its room. An embedded page does
-   * neither.
+   * Called once, before the page chooses its screen and enters its room (the group of tabs that
+   * train together).
+   * A page that is embedded in another site does not take these steps.
    */
   beforeRoom?(): void
   /** Called once, when the page has created its `Tab`, which connects it to the room. */
@@ -39,8 +40,8 @@ export interface PageExtra {
    */
   isOccupied?(state: PageState): boolean
   /**
-   * Whether the room has begun an activity of this extra. The page then offers nothing else
-   * unasked.
+   * Whether the room has begun an activity of this extra. If so, the page does not suggest other
+   * activities.
    */
   hasActivityBegun?(state: PageState): boolean
 }
@@ -58,8 +59,8 @@ export interface ExtraScreen {
   title: string
   Content: ComponentType
   /**
-   * Set if users work with their own data on this screen, so that other runs must not take it over.
-   * The tab announces this value to its room.
+   * The name of the activity, if users work with their own data on this screen. The tab announces
+   * the name to its room, so that other people's runs do not take over the screen.
    */
   protectedActivity?: string
   /** Whether this screen, instead of the dashboard, shows a run with this configuration. */
@@ -107,7 +108,9 @@ export interface SlotProps {
   lessonStep: { position: LessonPosition }
   /** in place of the button that ends a lesson */
   lessonEnd: { position: LessonPosition; variant: string }
-  /** `model` is null where this page does not have it. */
+  /**
+   * buttons that export the trained model; `model` is null if this page does not have its weights
+   */
   modelExports: { config: RunConfig; model: { name: string; trained: TrainedModel } | null }
   dataExports: RunExports
   reportExports: RunExports

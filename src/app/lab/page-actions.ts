@@ -22,45 +22,48 @@ import type { StoredRun } from '../record/past-runs/stored-run.ts'
 import type { ScreenName } from './page-state.ts'
 import { addToLog, isUserDataScreen, useLab } from './store.ts'
 
-const set = useLab.setState
+const setPageState = useLab.setState
 
-export const showScreen = (screen: ScreenName): void => set({ screen })
-export const showPaper = (paper: PaperId): void => set({ screen: 'papers', paper })
+export const showScreen = (screen: ScreenName): void => setPageState({ screen })
+export const showPaper = (paper: PaperId): void => setPageState({ screen: 'papers', paper })
 /**
  * Switches to the dashboard, unless the user is working with their own data on the current screen.
  */
 export const leaveStartPage = (): void =>
-  set(({ screen }) => (isUserDataScreen(screen) ? {} : { screen: 'dashboard' }))
-export const showView = (view: ViewName): void => set({ view })
-export const showArea = (area: 'run' | 'views'): void => set({ area })
+  setPageState(({ screen }) => (isUserDataScreen(screen) ? {} : { screen: 'dashboard' }))
+export const showView = (view: ViewName): void => setPageState({ view })
+/** Chooses which half of the dashboard a narrow screen shows: the run's form, or the views. */
+export const showArea = (area: 'run' | 'views'): void => setPageState({ area })
 /** On a phone, which shows one area at a time, brings the views to the screen. */
-export const revealViews = (): void => set(isNarrowScreen() ? { area: 'views' } : {})
-export const showAllControls = (showsAllControls: boolean): void => set({ showsAllControls })
-export const setSearch = (search: string | null): void => set({ search })
+export const revealViews = (): void => setPageState(isNarrowScreen() ? { area: 'views' } : {})
+export const showAllControls = (showsAllControls: boolean): void =>
+  setPageState({ showsAllControls })
+export const setSearch = (search: string | null): void => setPageState({ search })
 export const openSearch = (): void =>
-  set(({ search }) => ({ screen: 'dashboard', area: 'run', search: search ?? '' }))
+  setPageState(({ search }) => ({ screen: 'dashboard', area: 'run', search: search ?? '' }))
 export const showConnectionHelp = (isConnectionHelpOpen: boolean): void =>
-  set({ isConnectionHelpOpen })
-export const dismissNotice = (): void => set({ notice: null })
-export const dismissUrlProblems = (): void => set({ urlProblems: [] })
+  setPageState({ isConnectionHelpOpen })
+export const dismissNotice = (): void => setPageState({ notice: null })
+export const dismissUrlProblems = (): void => setPageState({ urlProblems: [] })
 
-export const setDraft = (draft: Draft): void => set({ draft, settingsNotes: [] })
+export const setDraft = (draft: Draft): void => setPageState({ draft, settingsNotes: [] })
 export const showDashboardWithDraft = (draft: Draft, settingsNotes: string[]): void =>
-  set({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
+  setPageState({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
 export const setField = (path: string, value: string | boolean): void =>
   setDraft(setDraftField(useLab.getState().draft, path, value))
 /**
- * Removes the user's choice, so that the field has the value of its recipe or its default again.
+ * Removes the user's choice, so that the field has the value of the chosen recipe (a preset of
+ * settings) or its default again.
  */
 export const resetField = (path: string): void =>
   setDraft(removeDraftFields(useLab.getState().draft, path))
-export const setSimulated = (simulated: boolean): void => set({ simulated })
-export const setCores = (cores: number): void => set({ cores })
-export const setAxis = (xAxis: XAxis): void => set({ xAxis })
-export const setSmoothing = (smoothing: Smoothing): void => set({ smoothing })
+export const setSimulated = (simulated: boolean): void => setPageState({ simulated })
+export const setCores = (cores: number): void => setPageState({ cores })
+export const setAxis = (xAxis: XAxis): void => setPageState({ xAxis })
+export const setSmoothing = (smoothing: Smoothing): void => setPageState({ smoothing })
 /** Remembers the built-in algorithm that the user has copied to edit it as a custom update rule. */
 export const rememberBaseAlgorithm = (baseAlgorithm: AlgorithmConfig): void =>
-  set({ baseAlgorithm })
+  setPageState({ baseAlgorithm })
 
 /** Puts the settings of an earlier run into the form. */
 export function copySettingsToForm({
@@ -68,7 +71,7 @@ export function copySettingsToForm({
   simulated,
 }: Pick<StoredRun, 'config' | 'simulated'>): void {
   // In a room, the number of workers is the number of tabs.
-  set({
+  setPageState({
     draft: simulated
       ? findMinimalDraft(config)
       : removeDraftFields(findMinimalDraft(resetMeasuredBatchSizes(config)), 'workers'),

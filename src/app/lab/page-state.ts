@@ -43,11 +43,11 @@ export type ScreenName = keyof Screens
  */
 export interface PageState {
   room: ShownRoom
-  /** bytes over this tab's own links, refreshed once a second */
+  /** the bytes sent and received over each connection to another tab, refreshed once a second */
   links: LinkBytes[]
   /** how this tab reaches others, refreshed every few seconds */
   connectivity: ConnectivityView
-  /** “Why can’t we connect?” is on screen */
+  /** whether the dialog “Why can’t we connect?” is open */
   isConnectionHelpOpen: boolean
   run: ShownRun | null
   /**
@@ -67,11 +67,11 @@ export interface PageState {
   baseAlgorithm: AlgorithmConfig | null
   /** id of the run that was on screen when the form changed last; null if there was none */
   runIdAtLastEdit: string | null
-  /** Start trains simulated workers in this tab instead of the room's tabs */
+  /** whether the Start button trains simulated workers in this tab instead of the room's tabs */
   simulated: boolean
   /** number of cores that this tab may compute on */
   cores: number
-  /** number of cores that its run computes on; null before the first run */
+  /** number of cores that this tab's run computes on; null before the first run */
   coresInUse: number | null
   /** how other tabs and devices can reach this room */
   signaling: SignalingInfo
@@ -115,6 +115,9 @@ export interface PageState {
   metricsVersion: number
   /** time of the last metric or change of phase, in milliseconds since the Unix epoch */
   lastActivityAtMs: number
-  /** the current time, refreshed once a second during a run, for what depends on it */
+  /**
+   * the current time, refreshed once a second during a run, so that components which show durations
+   * re-render
+   */
   nowMs: number
 }

@@ -62,8 +62,10 @@ export function describeSituation({
     const invalidFields = Object.keys(issues)
     if (!simulated && invalidFields.length === 1 && invalidFields[0] === 'workers')
       return 'This algorithm does not work with as many workers as there are tabs in this room. Choose another algorithm, or “Simulated here” with fewer workers.'
-    if (invalidFields.length > 0)
-      return `Fix before starting: ${invalidFields.map(getFieldLabel).join(', ')}.${invalidFields.length === 1 ? ` ${adviseOnField(invalidFields[0], issues)}` : ''}`
+    if (invalidFields.length > 0) {
+      const advice = invalidFields.length === 1 ? ` ${adviseOnField(invalidFields[0], issues)}` : ''
+      return `Fix before starting: ${invalidFields.map(getFieldLabel).join(', ')}.${advice}`
+    }
   }
   if (!run) return describeBeforeRun(room, draft, countSimulatedWorkers({ draft, simulated }))
   const ownTab = room.tabs.find((tab) => tab.self)
@@ -103,8 +105,8 @@ function explainWatching(sitsOut: boolean, { latecomers }: LabState['room']): st
 }
 
 /**
- * Returns the first sentence of the advice for an invalid field, which may be out of sight. The
- * rest stands beside the field.
+ * Returns the first sentence of the advice for an invalid field. The full advice is shown beside
+ * the field, which may be scrolled out of sight.
  */
 const adviseOnField = (path: string, issues: Record<string, string>) =>
   formatFieldAdvice(path, issues[path]).replace(/(?<=[.?!]) .*/s, '')
@@ -151,6 +153,14 @@ export function summarizeNextRun({
   return `Start: ${participants}, ${getShortOptionLabel(model)}${getModality(config).needsBackbone ? ' with a good start' : ''} on ${getShortOptionLabel(dataset)}, ${formatStepCount(config, steps)}`
 }
 
+/** Smaller differences in accuracy are not pointed out. */
+const MIN_NOTABLE_AVERAGING_GAIN = 0.05
+const MIN_NOTABLE_WORST_WORKER_GAP = 0.08
+
+/** The highest test losses, in bits per character, at which a model writes words or syllables. */
+const MAX_BITS_FOR_WORDS = 2.7
+const MAX_BITS_FOR_SYLLABLES = 3.8
+
 const exchangePhrases = {
   neighbors: 'gossips with its neighbors',
   everybody: 'averages with all the others',
@@ -173,7 +183,7 @@ function describeProgress(
     return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${getDataNouns(config.dataset).data}. Then their updates are aggregated into the global model.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${suggestMoreWorkers(simulation)} and start again to see gossip.` : ''}`
-  // At step 0, all have the same untrained model, about which there is nothing to say.
+  // At step 0, all workers have the same untrained model, so there is no result to report.
   if (!result || result.step === 0)
     return `Each worker trains on its own ${getDataNouns(config.dataset).data} and ${exchangePhrases[partners]}.`
   const task = getTask(config)
@@ -181,17 +191,18 @@ function describeProgress(
   if (task === 'regression')
     return `After an upload of ${formatBytes(result.sentBytes)} per worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${describeDistance(result, config)}.`
   const { mean, worst, averaged } = result.accuracy
-  const samplingNoise = computeAccuracyNoise(
-    mean,
-    result.tested?.fewest ?? countLocalTestImages(config),
-  )
+  const minTestImageCount = result.tested?.fewest ?? countLocalTestImages(config)
+  const samplingNoise = computeAccuracyNoise(mean, minTestImageCount)
   if (
     averaged !== null &&
     result.averagedStep === result.step &&
-    averaged - mean > Math.max(0.05, samplingNoise)
+    averaged - mean > Math.max(MIN_NOTABLE_AVERAGING_GAIN, samplingNoise)
   )
     return `The averaged model reaches ${formatPercent(averaged)} test accuracy, the workers’ local models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
-  if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, samplingNoise))
+  if (
+    config.partition === 'dirichlet' &&
+    mean - worst > Math.max(MIN_NOTABLE_WORST_WORKER_GAP, samplingNoise)
+  )
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.accuracyTitle}” shows which classes it misses.`
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${describeDistance(result, config)}.`
@@ -199,15 +210,12 @@ function describeProgress(
   return `After an upload of ${formatBytes(result.sentBytes)} per worker, test accuracy is ${formatPercent(latestAccuracy)}. ${describeDistance(result, config)}.`
 }
 
-/**
- * Describes the quality of a language model. At 3.5 bits per character the lab's models write
- * syllables, at 3 about every third word exists, and below that most do.
- */
+/** Describes the quality of a language model by its test loss in bits per character. */
 function describeTextProgress({ loss }: RunResult): string {
   const bits = bitsPerCharacter(loss.averaged ?? loss.mean)
   let ability = 'write words'
-  if (bits > 2.7) ability = 'write syllables and short words'
-  if (bits > 3.8) ability = 'still babble'
+  if (bits > MAX_BITS_FOR_WORDS) ability = 'write syllables and short words'
+  if (bits > MAX_BITS_FOR_SYLLABLES) ability = 'still babble'
   return `The models ${ability}: their test loss is ${formatBits(bits)} bits per character. “${pageTexts.views.writing}” shows what they write.`
 }
 

@@ -15,7 +15,7 @@ export interface ParticipantStatus {
  * @param waitingText names the worker that it is waiting for, if any
  */
 export function describeParticipant(
-  { rank, tab, lost, coming: isJoining, simulated }: Participant,
+  { rank, tab, lost, isJoining, simulated }: Participant,
   run: ShownRun | null,
   waitingText: string | null,
 ): ParticipantStatus {
@@ -24,7 +24,7 @@ export function describeParticipant(
     if (!tab) return { text: pageTexts.status.lost, tone: 'lost' }
     if (lost && !isJoining) return { text: pageTexts.status.out, tone: 'lost' }
     if (tab.preparing) return createPlainStatus(getStageLabel(tab.preparing.stage))
-    if (isJoining) return createPlainStatus(pageTexts.status.coming)
+    if (isJoining) return createPlainStatus(pageTexts.status.joining)
     if (tab.busy) return createPlainStatus(pageTexts.status.busy)
     if (rank === null && tab.isOccupied) return createPlainStatus(pageTexts.status.occupied)
     if (rank === null && tab.sitsOut) return createPlainStatus(pageTexts.status.sitsOut)

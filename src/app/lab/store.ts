@@ -10,7 +10,10 @@ import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { ExtraScreen, PageExtra } from './extras.ts'
 import type { PageState, ScreenName } from './page-state.ts'
 
-/** The store also holds the list of extras, whose own types need the rest of the state. */
+/**
+ * The page's state with the list of extras. That list is not in `PageState`, because the extras'
+ * types refer to `PageState`.
+ */
 export interface LabState extends PageState {
   extras: readonly PageExtra[]
 }
@@ -51,7 +54,8 @@ const isolateListeners =
 
 const createInitialState = (): LabState => ({
   extras: [],
-  // The extras' fields come with `addExtras`.
+  // The cast is needed because extras declare further fields of the room, which `addExtras` fills
+  // in.
   room: {
     phase: 'connecting',
     name: '',
@@ -121,11 +125,11 @@ const store = createStore<LabState>()(isolateListeners(createInitialState))
  */
 const storeForRendering = {
   ...store,
-  subscribe(render: (state: LabState, before: LabState) => void) {
+  subscribe(render: (state: LabState, previousState: LabState) => void) {
     const renderNow = () => render(store.getState(), store.getState())
-    const unsubscribe = store.subscribe((state, before) => {
-      const isTraining = state.run?.phase === 'running' && before.run?.phase === 'running'
-      if (!isTraining || !document.hidden) render(state, before)
+    const unsubscribe = store.subscribe((state, previousState) => {
+      const isTraining = state.run?.phase === 'running' && previousState.run?.phase === 'running'
+      if (!isTraining || !document.hidden) render(state, previousState)
     })
     document.addEventListener('visibilitychange', renderNow)
     return () => {
@@ -139,14 +143,15 @@ const useSelection = <T>(select: (state: LabState) => T): T => useStore(storeFor
 
 export const useLab = Object.assign(useSelection, store)
 
-useLab.subscribe(({ draft, run }, before) => {
-  if (draft !== before.draft && run?.id === before.run?.id)
+/** Remembers which run was on screen when the form's values (`draft`) were last edited. */
+useLab.subscribe(({ draft, run }, previousState) => {
+  if (draft !== previousState.draft && run?.id === previousState.run?.id)
     useLab.setState({ runIdAtLastEdit: run?.id ?? null })
 })
 
 /**
- * Called once, before the page starts. The room shows the initial values of the extras' fields
- * until it is open.
+ * Registers the extras, and adds the initial values of the fields that they declare on the room.
+ * Called once, before the page starts.
  */
 export function addExtras(extras: readonly PageExtra[], roomExtras: readonly RoomExtra[]): void {
   useLab.setState(({ room }) => ({

@@ -16,16 +16,16 @@ import {
   toShownLesson,
 } from '../lab/lessons/position.ts'
 import {
+  computeLessonProgress,
+  type LessonProgress,
+  type LessonTrial,
+} from '../lab/lessons/progress.ts'
+import {
   estimateLessonMinutes,
   type LessonPosition,
   listTrialConfigs,
 } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import {
-  computeLessonProgress,
-  type LessonProgress,
-  type LessonTrial,
-} from '../lab/lessons/variants.ts'
 import {
   chooseTrial,
   enterStep,
@@ -47,7 +47,10 @@ import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
 import { type ReactNode, type RefObject, useEffect, useMemo, useRef } from 'react'
 
-/** Shows the open lesson, or a button back to the class's lesson if the user has left that. */
+/**
+ * Shows the open lesson. If the user has left the lesson that the host presents, shows a button
+ * that leads back to it.
+ */
 export function LessonPanel() {
   const position = useLab((state) => state.lesson)
   const heading = useHeadingFocus(position)
@@ -59,9 +62,9 @@ function BackToClassLesson() {
   return (
     hostLesson && (
       <section className="card lesson">
-        <p>{presentTexts.left}</p>
+        <p>{presentationTexts.leftLesson}</p>
         <Button variant="light" onClick={() => goToHostLesson(hostLesson)}>
-          {presentTexts.back}
+          {presentationTexts.back}
         </Button>
       </section>
     )
@@ -83,7 +86,8 @@ function LessonCard({
   const stepCount = lesson.steps.length
   const hasPanels = useLab((state) => !isEmbedded && getShownPanels(state) !== null)
   const isIdle = useLab(({ run }) => !isActive(run))
-  const isDone = isIdle && progress.tried[chosenTrial] === true && progress.next === null
+  const isDone =
+    isIdle && progress.isTriedByTrial[chosenTrial] === true && progress.nextTrial === null
   return (
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
@@ -126,8 +130,10 @@ function LessonCard({
         </a>
       ))}
       {step.tabs && <OpenTabButton />}
-      <TrialButtons position={position} chosenTrial={chosenTrial} tried={progress.tried} />
-      {progress.missing && <SkippedTrialNote position={position} variant={progress.missing} />}
+      <TrialButtons position={position} chosenTrial={chosenTrial} tried={progress.isTriedByTrial} />
+      {progress.skippedTrial && (
+        <SkippedTrialNote position={position} skippedTrial={progress.skippedTrial} />
+      )}
       <PresentToRoom position={position} />
       {step.seen && (
         <details key={stepIndex} onToggle={({ currentTarget }) => scrollIntoView(currentTarget)}>
@@ -159,9 +165,11 @@ function useProgress(position: LessonPosition): LessonProgress {
   const isFollowing = useLab(isFollowingHostLesson)
   return useMemo(() => {
     const progress = computeLessonProgress(position, simulated, run, storedRuns ?? [])
-    // A follower cannot start the missing runs, and may have joined after them. And until the
-    // stored runs have been read, it is unknown which are missing.
-    return isFollowing || !storedRuns ? { ...progress, next: null, missing: null } : progress
+    // No run is reported as missing to a follower, who cannot start runs and may have joined late.
+    // Nor is any reported before the stored runs have been read.
+    return isFollowing || !storedRuns
+      ? { ...progress, nextTrial: null, skippedTrial: null }
+      : progress
   }, [position, simulated, run, storedRuns, isFollowing])
 }
 
@@ -180,16 +188,13 @@ function useChosenTrial(position: LessonPosition): number {
   )
 }
 
-/**
- * Leads back to a run that was skipped. Without it, the comparisons of later steps would show
- * something else.
- */
+/** Leads back to a run that was skipped, and with which later steps compare their results. */
 function SkippedTrialNote({
   position,
-  variant: { step, trial, label },
+  skippedTrial: { step, trial, label },
 }: {
   position: LessonPosition
-  variant: LessonTrial
+  skippedTrial: LessonTrial
 }) {
   const skippedPosition = { ...position, step }
   const goToTrial = () => {
@@ -200,7 +205,7 @@ function SkippedTrialNote({
     <p className="note warn small">
       {lessonTexts.lessons.missing(label)}{' '}
       <button type="button" className="plain" onClick={goToTrial}>
-        {lessonTexts.lessons.toMissing(step + 1)}
+        {lessonTexts.lessons.goToMissingRun(step + 1)}
       </button>
     </p>
   )
@@ -209,13 +214,13 @@ function SkippedTrialNote({
 /** The conclusion from all runs of the lesson. While a run is missing, it is collapsed. */
 function LessonConclusion({
   text,
-  progress: { next, missing },
+  progress: { nextTrial: upcomingTrial, skippedTrial },
 }: {
   text: string
   progress: LessonProgress
 }) {
-  const { conclusion, conclusionAnyway, missing: runFirst } = lessonTexts.lessons
-  const firstMissingTrial = missing ?? next
+  const { conclusion, conclusionAnyway, missing: describeMissingRun } = lessonTexts.lessons
+  const firstMissingTrial = skippedTrial ?? upcomingTrial
   const isRunning = useLab(({ run }) => isActive(run))
   const isReady = !firstMissingTrial && !isRunning
   const note = useRef<HTMLDivElement>(null)
@@ -236,7 +241,7 @@ function LessonConclusion({
   return (
     <div className="note">
       <strong>{conclusion}</strong>
-      <p>{runFirst(firstMissingTrial.label)}</p>
+      <p>{describeMissingRun(firstMissingTrial.label)}</p>
       <details>
         <summary>{conclusionAnyway}</summary>
         <p dir="auto">{text}</p>
@@ -318,7 +323,7 @@ function useHeadingFocus(position: LessonPosition | null) {
 function TrialButtons({
   position,
   chosenTrial,
-  tried,
+  tried: isTriedByTrial,
 }: {
   position: LessonPosition
   chosenTrial: number
@@ -340,7 +345,7 @@ function TrialButtons({
               onClick={() => chooseTrial(position, i)}
             >
               <bdi>{label}</bdi>
-              {tried[i] && (
+              {isTriedByTrial[i] && (
                 <span className="tried">
                   <CheckIcon size={13} />
                   <span className="visually-hidden">({lessonTexts.lessons.tried})</span>
@@ -363,7 +368,7 @@ function TrialButtons({
 function StartButton({
   position,
   chosenTrial,
-  progress: { tried, next },
+  progress: { isTriedByTrial, nextTrial: upcomingTrial },
 }: {
   position: LessonPosition
   chosenTrial: number
@@ -371,17 +376,17 @@ function StartButton({
 }) {
   const { start, hint } = useStart()
   const isRunning = useLab(({ run }) => isActive(run))
-  const nextTrial = !isRunning && tried[chosenTrial] ? next : null
+  const nextTrial = !isRunning && isTriedByTrial[chosenTrial] ? upcomingTrial : null
   return (
     <Stack className="lesson-start" gap={5}>
       {nextTrial && (
         <Button fullWidth onClick={() => chooseTrial(position, nextTrial.trial)}>
-          {lessonTexts.lessons.goOn(nextTrial.label)}
+          {lessonTexts.lessons.nextRun(nextTrial.label)}
         </Button>
       )}
       <Button
         fullWidth
-        variant={!isRunning && tried[chosenTrial] ? 'default' : 'filled'}
+        variant={!isRunning && isTriedByTrial[chosenTrial] ? 'default' : 'filled'}
         leftSection={<PlayIcon />}
         disabled={!start}
         onClick={() => start?.()}
@@ -413,7 +418,7 @@ function OpenTabButton() {
   )
 }
 
-const { forAll: presentTexts } = lessonTexts
+const { presentation: presentationTexts } = lessonTexts
 
 /** Lets the host of a room show its lesson in every tab, and tells the others who leads. */
 function PresentToRoom({ position }: { position: LessonPosition }) {
@@ -433,23 +438,21 @@ function PresentToRoom({ position }: { position: LessonPosition }) {
             })
           }
         >
-          {presentTexts.show}
+          {presentationTexts.show}
         </Button>
       )
     )
   const { workers } = listTrialConfigs(position.lesson, getLessonStep(position))[0]
-  const workerCountNote =
-    position.lesson.simulated &&
-    tabCount !== workers &&
-    (canLead && tabCount < workers
-      ? presentTexts.fewTabs(tabCount, workers)
-      : presentTexts.otherFigures(tabCount, workers))
+  const hasOtherWorkerCount = position.lesson.simulated && tabCount !== workers
+  const describeWorkerCount =
+    canLead && tabCount < workers ? presentationTexts.fewTabs : presentationTexts.figuresDiffer
+  const workerCountNote = hasOtherWorkerCount && describeWorkerCount(tabCount, workers)
   return (
     <p className="note good small" role={canLead ? 'status' : undefined}>
-      {canLead ? presentTexts.leads(tabCount) : presentTexts.follows}{' '}
+      {canLead ? presentationTexts.leads(tabCount) : presentationTexts.follows}{' '}
       {canLead && (
         <button type="button" className="plain" onClick={() => changePlan({ lesson: null })}>
-          {presentTexts.stop}
+          {presentationTexts.stop}
         </button>
       )}{' '}
       {workerCountNote}

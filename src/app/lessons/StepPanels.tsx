@@ -38,7 +38,7 @@ const cards = new Map<string, ComponentType>(
 
 /**
  * @param names the names of the charts and cards to show
- * @param children the step's view, unless that is the view of the charts
+ * @param children another view that the step shows beside them, if any
  */
 export default function StepPanels({
   names,

@@ -14,19 +14,21 @@ import { findProtectedActivity } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /**
- * On the host, publishes its position. On other tabs, goes to that position, and leaves the lesson
- * when the host does. Returns a function that stops this.
+ * On the host, publishes the host's position. Other tabs go to that position, unless their user is
+ * busy with something else, and leave the lesson when the host does. Returns a function that stops
+ * this.
  */
 export function syncClassLesson(
   publishLesson: (hostLesson: ShownLesson | null) => void,
 ): () => void {
-  return useLab.subscribe((state, before) => {
+  return useLab.subscribe((state, previousState) => {
     const { room, lesson } = state
-    if (isOwnTabHost(room)) publishHostPosition(publishLesson, state, before)
-    else if (room.lesson !== before.room.lesson && !findProtectedActivity(state))
-      followHostPosition(room.lesson, before)
-    // A lesson for all trains the room's tabs.
-    if (isShownToRoom(lesson, room) && !isShownToRoom(before.lesson, before.room))
+    if (isOwnTabHost(room)) publishHostPosition(publishLesson, state, previousState)
+    else if (room.lesson !== previousState.room.lesson && !findProtectedActivity(state))
+      followHostPosition(room.lesson, previousState)
+    // A lesson that is presented to the whole room trains in the room's tabs instead of simulating
+    // workers.
+    if (isShownToRoom(lesson, room) && !isShownToRoom(previousState.lesson, previousState.room))
       setSimulated(false)
   })
 }
@@ -34,10 +36,10 @@ export function syncClassLesson(
 function publishHostPosition(
   publishLesson: (hostLesson: ShownLesson | null) => void,
   state: LabState,
-  before: LabState,
+  previousState: LabState,
 ): void {
   const { room, lesson, draft } = state
-  if (!room.lesson || (lesson === before.lesson && draft === before.draft)) return
+  if (!room.lesson || (lesson === previousState.lesson && draft === previousState.draft)) return
   if (!lesson) return publishLesson(null)
   const trial = findChosenTrial(lesson, state)
   // If the host has edited the form so that it matches no trial, the published trial stays.
@@ -48,9 +50,9 @@ function publishHostPosition(
   if (JSON.stringify(hostLesson) !== JSON.stringify(room.lesson)) publishLesson(hostLesson)
 }
 
-function followHostPosition(hostLesson: LabState['room']['lesson'], before: LabState): void {
+function followHostPosition(hostLesson: LabState['room']['lesson'], previousState: LabState): void {
   if (!hostLesson) {
-    if (isShownToRoom(before.lesson, before.room)) leaveLesson()
+    if (isShownToRoom(previousState.lesson, previousState.room)) leaveLesson()
     return
   }
   goToHostLesson(hostLesson)
@@ -60,7 +62,7 @@ function followHostPosition(hostLesson: LabState['room']['lesson'], before: LabS
 export function goToHostLesson(hostLesson: ShownLesson): void {
   try {
     const position = findShownPosition(hostLesson)
-    if (!position) throw new Error(lessonTexts.forAll.unknown)
+    if (!position) throw new Error(lessonTexts.presentation.unknown)
     const { lesson, room } = useLab.getState()
     if (!isShownToRoom(lesson, { ...room, lesson: hostLesson }) || lesson?.step !== hostLesson.step)
       enterStep(position)

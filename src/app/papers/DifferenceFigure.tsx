@@ -7,7 +7,9 @@ import { chooseAxisTicks, toAxisFraction } from '../../library/index.ts'
 import type { Difference, Experiment } from './findings.ts'
 import { formatDifference, formatSigned, paperTexts as texts } from './texts.ts'
 
-/** Returns the distance of a difference from the left end of the axis, in per cent. */
+/**
+ * Maps a difference in percentage points to its x position, as a percentage of the axis's width.
+ */
 type Scale = (points: number) => string
 
 export function DifferenceFigure({ experiments }: { experiments: readonly Experiment[] }) {
@@ -18,8 +20,9 @@ export function DifferenceFigure({ experiments }: { experiments: readonly Experi
     ...(interval ?? []),
   ])
   const range = { min: Math.min(0, ...values), max: Math.max(0, ...values) }
-  const { domain, ticks } = chooseAxisTicks(range, { log: false, count: 4 })
-  const scale: Scale = (points) => `${100 * toAxisFraction(domain, false, points)}%`
+  const isLogAxis = false
+  const { domain, ticks } = chooseAxisTicks(range, { log: isLogAxis, count: 4 })
+  const scale: Scale = (points) => `${100 * toAxisFraction(domain, isLogAxis, points)}%`
   const hasPublished = allDifferences.some(({ published }) => published !== undefined)
   return (
     <table className="differences">

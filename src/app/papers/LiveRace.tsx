@@ -68,7 +68,7 @@ function useRace(races: RacesByDataset) {
 
   function endRace(phase: Phase) {
     abortController.current?.abort()
-    setStartedRace((before) => before && { ...before, phase })
+    setStartedRace((previous) => previous && { ...previous, phase })
   }
 
   function start(dataset: keyof RacesByDataset) {
@@ -76,11 +76,17 @@ function useRace(races: RacesByDataset) {
     abortController.current = new AbortController()
     const { signal } = abortController.current
     setStartedRace({ dataset, curves: race.runs.map(() => []), phase: { kind: 'training' } })
-    const showCurve = (run: number, curve: RaceCurves[number]) =>
-      setStartedRace((before) => before && { ...before, curves: before.curves.with(run, curve) })
+    const showCurve = (runIndex: number, curve: RaceCurves[number]) =>
+      setStartedRace(
+        (previous) => previous && { ...previous, curves: previous.curves.with(runIndex, curve) },
+      )
     trainRace(race, showCurve, signal).then(
-      () => signal.aborted || endRace({ kind: 'finished' }),
-      (error) => signal.aborted || endRace({ kind: 'failed', message: getErrorMessage(error) }),
+      () => {
+        if (!signal.aborted) endRace({ kind: 'finished' })
+      },
+      (error) => {
+        if (!signal.aborted) endRace({ kind: 'failed', message: getErrorMessage(error) })
+      },
     )
   }
 
@@ -105,11 +111,11 @@ const targetLine: ChartLine = {
 function RaceChart({ race, curves }: { race: Race; curves: RaceCurves }) {
   const hasTarget = race.targetLoss !== undefined
   const lines = race.runs.map(
-    ({ name }, run): ChartLine => ({
-      key: String(run),
+    ({ name }, runIndex): ChartLine => ({
+      key: String(runIndex),
       name,
       rank: null,
-      color: getWorkerColor(run),
+      color: getWorkerColor(runIndex),
       width: 2.5,
       sparse: true,
     }),

@@ -1,4 +1,8 @@
-/* Measured speedups on logarithmic axes: against the workers, and against the averaging interval. */
+/*
+ * Plots measured speedups on logarithmic axes: against the number of workers, and against the
+ * `period`, which is the number of steps between two averages. A point's `interval` is its
+ * confidence interval.
+ */
 
 import {
   CartesianGrid,
@@ -16,6 +20,7 @@ import { formatSpeedup, paperTexts } from './texts.ts'
 
 const texts = paperTexts.speedups
 const SPEEDUP_TICKS = [1, 2, 4, 8, 16]
+const MAX_SPEEDUP = 18
 /** These tell the series apart without color. */
 const DASHES = [undefined, '7 4', '2 3', '9 3 2 3']
 const axisProps = {
@@ -62,7 +67,8 @@ function SpeedupPlot({ xVariable, series, allSeriesTitles }: PlotProps) {
   const ticks = [...new Set([1, ...points.map((point) => point[xVariable])])].sort((a, b) => a - b)
   const maxX = ticks[ticks.length - 1]
   const minSpeedup = Math.min(1, ...points.map(({ mean, interval }) => interval?.[0] ?? mean))
-  // Linear speedup is the diagonal over the workers, and a constant for a fixed number of them.
+  // The reference line shows linear speedup, which equals the number of workers. Against the
+  // period, that number is fixed, so the line is horizontal.
   const linearSpeedup = [1, maxX].map((x) => ({
     x,
     y: xVariable === 'workers' ? x : points[0].workers,
@@ -80,7 +86,12 @@ function SpeedupPlot({ xVariable, series, allSeriesTitles }: PlotProps) {
         <XAxis {...axisProps} dataKey="x" domain={[0.9, 1.1 * maxX]} ticks={ticks}>
           <Label value={texts.axes[xVariable]} position="bottom" offset={0} fill="var(--dim)" />
         </XAxis>
-        <YAxis {...axisProps} domain={[0.9 * minSpeedup, 18]} ticks={SPEEDUP_TICKS} width={48}>
+        <YAxis
+          {...axisProps}
+          domain={[0.9 * minSpeedup, MAX_SPEEDUP]}
+          ticks={SPEEDUP_TICKS}
+          width={48}
+        >
           <Label value={texts.speedup} angle={-90} position="insideLeft" fill="var(--dim)" />
         </YAxis>
         <Line
@@ -171,7 +182,10 @@ function SpeedupTable({
   )
 }
 
-/** The plot draws the interval, so only screen readers get it in words. */
+/**
+ * The plot shows the confidence interval, so the cell spells it out only for screen readers and on
+ * hover.
+ */
 function SpeedupCell({ point }: { point: SpeedupPoint }) {
   return (
     <>

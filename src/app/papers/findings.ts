@@ -16,14 +16,17 @@ export interface SpeedupPoint extends SeedStatistics {
   workers: number
   /** the steps between two exchanges */
   period: number
-  /** Some seeds did not reach the target loss. */
+  /** Some seeds did not reach the target loss, so the true speedup is below `mean`. */
   isUpperBound: boolean
 }
 
 export interface SpeedupSeries {
   title: string
   points: SpeedupPoint[]
-  /** for a series over intervals: the longest one that the theorem covers, with a constant of 1 */
+  /**
+   * for a series over `period`: the longest period that the paper's theorem covers, taking its
+   * unspecified constant as 1
+   */
   theoremBound?: number
 }
 
@@ -45,7 +48,10 @@ export interface Experiment {
  */
 export interface Race {
   runs: { name: string; config: StoredConfig }[]
-  /** With it, the runs are compared by their steps to this loss, and otherwise by accuracy. */
+  /**
+   * If set, the runs are compared by the steps that they need to reach this loss, and otherwise by
+   * accuracy.
+   */
   targetLoss?: number
 }
 

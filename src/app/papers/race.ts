@@ -9,7 +9,7 @@ import { type RunConfig, resolveStored } from '../../engine/index.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import type { Race } from './findings.ts'
 
-/** Each run needs its own copy of the training images. */
+/** Few runs train at once, because each needs its own copy of the training images. */
 const MAX_PARALLEL_RUNS = 2
 
 /** An evaluation of the averaged model. */
@@ -26,7 +26,7 @@ export interface RacePoint {
  */
 export async function trainRace(
   { runs, targetLoss }: Race,
-  onCurve: (run: number, curve: readonly RacePoint[]) => void,
+  onCurve: (runIndex: number, curve: readonly RacePoint[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const queue = [...runs.entries()]

@@ -30,7 +30,7 @@ export interface Participant {
   /** the worker has left the run */
   lost: boolean
   /** the worker is getting ready to join the current run */
-  coming: boolean
+  isJoining: boolean
   /** a simulated worker, which has no tab of its own */
   simulated: boolean
   /** null when the tab has left the room, and for a simulated worker */
@@ -59,9 +59,9 @@ export function listParticipants(
   const runWorkers = run?.workers ?? listNextWorkers(room, plannedSimulatedCount)
   const simulated = run ? run.simulation !== null : plannedSimulatedCount !== null
   const workers = runWorkers.map(
-    ({ id, name, lost, coming = false }: WorkerOfRun, rank): Participant => {
+    ({ id, name, lost, coming: isJoining = false }: WorkerOfRun, rank): Participant => {
       const tab = tabs.find((candidate) => candidate.id === id) ?? null
-      return { id, rank, name: tab?.name ?? name, lost, coming, simulated, tab }
+      return { id, rank, name: tab?.name ?? name, lost, isJoining, simulated, tab }
     },
   )
   const watchers = tabs
@@ -72,7 +72,7 @@ export function listParticipants(
         rank: null,
         name: tab.name,
         lost: false,
-        coming: false,
+        isJoining: false,
         simulated: false,
         tab,
       }),
@@ -86,11 +86,14 @@ function listNextWorkers(room: ShownRoom, plannedSimulatedCount: number | null):
   return listFreeTabs(room).map(({ id, name }) => ({ id, name, lost: false }))
 }
 
+const MAX_LISTED_NAMES = 4
 const listFormat = new Intl.ListFormat('en-GB')
 
 /** Names a few workers, and counts many: "Tab 2 and Tab 3", "31 workers". */
 export const summarizeNames = (names: readonly string[]): string =>
-  names.length > 4 ? `${names.length} workers` : listFormat.format(names.map(isolateBidi))
+  names.length > MAX_LISTED_NAMES
+    ? `${names.length} workers`
+    : listFormat.format(names.map(isolateBidi))
 
 /** Lists the tabs that would become workers if a run started now, in the order of their ranks. */
 export const listFreeTabs = (room: ShownRoom): ShownTab[] =>
@@ -111,9 +114,10 @@ export function findOwnRank({
   run: ShownRun | null
   simulated: boolean
 }): number | null {
-  const self = room.tabs.find((tab) => tab.self)
-  if (!self || (run ? run.simulation !== null : simulated)) return null
-  const rank = (run?.workers ?? listFreeTabs(room)).findIndex(({ id }) => id === self.id)
+  const ownTab = room.tabs.find((tab) => tab.self)
+  const usesSimulatedWorkers = run ? run.simulation !== null : simulated
+  if (!ownTab || usesSimulatedWorkers) return null
+  const rank = (run?.workers ?? listFreeTabs(room)).findIndex(({ id }) => id === ownTab.id)
   return rank < 0 ? null : rank
 }
 
@@ -137,8 +141,8 @@ export function isNextRunDifferent(
   const isUnderWay: boolean = isActive(run)
   if (!run || isUnderWay || run.phase === 'replay') return false
   if (findExchangeGraph(nextConfig) !== findExchangeGraph(run.config)) return true
-  if (run.simulation || plannedSimulatedCount !== null)
-    return !run.simulation || plannedSimulatedCount !== run.workers.length
+  if (run.simulation) return plannedSimulatedCount !== run.workers.length
+  if (plannedSimulatedCount !== null) return true
   const availableTabs = listFreeTabs(room)
   return (
     availableTabs.length !== run.workers.length ||
@@ -156,9 +160,9 @@ export const getGossipRoundAfter = (
 })
 
 /**
- * Lists the links between the remaining workers as pairs of ranks: those of `gossipRound`, or
- * without it, all that are ever used. `problem` says why the topology does not exist for this
- * number of workers.
+ * Lists the links between the workers that have not left, as pairs of ranks. With `gossipRound`,
+ * these are the links of that round, and otherwise those of all rounds. `problem` says why the
+ * topology does not exist for this number of workers.
  */
 export function listEdges(
   graph: ExchangeGraph,
@@ -229,6 +233,7 @@ export function findAwaitedNeighbor(
     return null
   const { step } = worker
   const stepsInRound = stepsPerRound(run.config)
+  // Workers wait for each other only at the end of a round.
   if (step === 0 || step % stepsInRound !== 0) return null
   const neighbors = listNeighborWorkers(
     rank,
@@ -256,8 +261,8 @@ function listNeighborWorkers(
 }
 
 /**
- * Returns whether the run on screen trains on text, or, if no run is active or replayed, the next
- * run will.
+ * Returns whether the dashboard is about text: either the run on screen trains on text, or no run
+ * is active or replayed and the form (`draft`) has a text data set.
  */
 export function isShowingTextRun({ run, draft }: { run: ShownRun | null; draft: Draft }): boolean {
   if (run && isText(run.config.dataset)) return true

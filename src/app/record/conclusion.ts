@@ -55,7 +55,10 @@ export interface EndedRun {
   metrics: MetricsStore
 }
 
-/** The parts of a stored run that a comparison needs. */
+/**
+ * The parts of a stored run that a comparison needs. `seats` are its workers, and `figures` its
+ * final results.
+ */
 export type EarlierResult = Pick<StoredRun, 'id' | 'config' | 'end' | 'seats' | 'figures'>
 
 /**
@@ -88,7 +91,10 @@ export function describeConclusion(
     ])
   const { personalizedAccuracy, accuracy } = evaluation
   if (personalizedAccuracy && isPersonalized(config))
-    return `The personalized models reach ${formatWholePercent(personalizedAccuracy.mean)} test accuracy on their workers’ own distributions, and ${formatWholePercent(accuracy.mean)} on all test images. ${describePrivacyLoss(run) ?? ''}`.trim()
+    return joinSentences([
+      `The personalized models reach ${formatWholePercent(personalizedAccuracy.mean)} test accuracy on their workers’ own distributions, and ${formatWholePercent(accuracy.mean)} on all test images.`,
+      describePrivacyLoss(run),
+    ])
   const comparisonText = compareAccuracy(run, evaluation, earlierRuns)
   return joinSentences([
     comparisonText ?? describeAccuracy(run, evaluation),
@@ -121,14 +127,16 @@ const countTestImages = ({ heldOutImages, testImages }: RunConfig) => heldOutIma
  */
 export function countLocalTestImages(config: RunConfig): number {
   const testImageCount = countTestImages(config)
+  // With `splitLocalTests`, the workers divide the test images among themselves. `ownModelTests` is
+  // the number of test images for a local model, where 0 means all.
   const splitTotal = Math.min(testImageCount, getMaxSplitExamples(config))
   const splitImageCount = config.splitLocalTests ? Math.floor(splitTotal / config.workers) : 0
   return Math.min(testImageCount, Math.max(splitImageCount, config.ownModelTests || testImageCount))
 }
 
 /**
- * Returns the difference that the accuracies of two equally good models stay below in 95 % of
- * cases, given the sizes of their test sets. It is two standard errors of the difference.
+ * Returns the sampling noise of the difference between two test accuracies, as two standard errors.
+ * Two equally good models differ by less in 95 % of cases.
  */
 export const computeAccuracyNoise = (
   accuracy: number,
@@ -152,7 +160,8 @@ function describeAccuracy(
   { config, metrics }: EndedRun,
   { accuracy: { mean, worst, averaged }, sentBytes }: RunResult,
 ): string {
-  const chanceAccuracy = 1 / (findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1)
+  const classCount = findLatestClassAccuracies(metrics)?.workers[0].accuracies.length || 1
+  const chanceAccuracy = 1 / classCount
   const bestAccuracy = Math.max(mean, averaged ?? 0)
   if (bestAccuracy < chanceAccuracy + computeAccuracyNoise(chanceAccuracy, countTestImages(config)))
     return `Hardly anything has been learned yet: test accuracy is ${formatWholePercent(bestAccuracy)}, and guessing gives ${formatWholePercent(chanceAccuracy)}.`
@@ -286,7 +295,9 @@ function compareAccuracy(
     percentagePoints < MIN_CLEAR_DIFFERENCE_POINTS && seedDifferences.length === 0
       ? ', though some of that may be chance'
       : ''
-  return `${describeChange(change)}, you ${currentAccuracy < earlierAccuracy ? 'lost' : 'gained'} ${percentagePoints} ${percentagePoints === 1 ? 'point' : 'points'}${bytesClause}: ${subjectAndVerb} ${formatWholePercent(currentAccuracy)} test accuracy, not ${formatWholePercent(earlierAccuracy)}${caveat}.`
+  const verb = currentAccuracy < earlierAccuracy ? 'lost' : 'gained'
+  const pointsText = `${percentagePoints} ${percentagePoints === 1 ? 'point' : 'points'}`
+  return `${describeChange(change)}, you ${verb} ${pointsText}${bytesClause}: ${subjectAndVerb} ${formatWholePercent(currentAccuracy)} test accuracy, not ${formatWholePercent(earlierAccuracy)}${caveat}.`
 }
 
 const formatLossInBits = (loss: number) => formatBits(bitsPerCharacter(loss))
@@ -427,7 +438,9 @@ function describeClientAccuracy({ clientAccuracy }: RunResult): string | null {
   return `On the clients’ own images, the median accuracy is ${formatWholePercent(clientAccuracy.median)}, and the 10th percentile is ${formatWholePercent(clientAccuracy.low)}.`
 }
 
-/** With fewer test images, chance moves the accuracy of one class by more than 14 points. */
+/**
+ * With fewer test images, the sampling noise of one class's accuracy exceeds 14 percentage points.
+ */
 const MIN_TEST_IMAGES_PER_CLASS = 50
 /** From this accuracy on, a worker counts as having learned a class. */
 const MIN_LEARNED_ACCURACY = 0.5
@@ -480,7 +493,8 @@ function describeAveragingGain(
   { config }: EndedRun,
   { accuracy: { mean, averaged } }: RunResult,
 ): string | null {
-  // With the user's own data, local models and the averaged model have different test sets.
+  // With the user's own data, local models and the averaged model have different test sets, and
+  // cannot be compared.
   if (averaged === null || !hasCommonModel(config) || !getDataTraits(config).hasCommonTestSet)
     return null
   if (

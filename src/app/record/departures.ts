@@ -36,12 +36,12 @@ export function listDepartures(
           remainingCounts[label] < MIN_CLASS_SHARE * totalCounts[label] &&
           countsBefore[label] >= MIN_CLASS_SHARE * totalCounts[label],
       )
-      const subject = lostLabels.every((label) => remainingCounts[label] === 0)
+      const remainingOwners = lostLabels.every((label) => remainingCounts[label] === 0)
         ? 'nobody'
         : 'hardly anybody'
       const lostClassesClause =
         lostLabels.length > 0
-          ? `: ${subject} has ${formatNameList(lostLabels.map((label) => `“${classNames[label]}”`))} now`
+          ? `: ${remainingOwners} has ${formatNameList(lostLabels.map((label) => `“${classNames[label]}”`))} now`
           : ''
       return { step, text: `${isolateBidi(workers[rank].name)} left${lostClassesClause}` }
     })

@@ -1,7 +1,7 @@
 /*
- * Some systems give hidden tabs a low priority, efficiency cores or less of the GPU. Every round
- * then waits for them. The tabs of one browser share their hardware, so a visible one shows how
- * fast the others could be.
+ * Detects that hidden browser tabs slow a run down. Some systems give hidden tabs a low priority,
+ * efficiency cores or less of the GPU, and every round then waits for those tabs. The tabs of one
+ * browser share their hardware, so a visible tab shows how fast the hidden ones could be.
  */
 
 import { getWorkerBatchSize } from '../../engine/index.ts'
@@ -10,7 +10,7 @@ import type { MetricsStore } from './metrics/metrics-store.ts'
 import { averageStepTimes } from './metrics/step-times.ts'
 
 const COMPARED_STEPS = 20
-/** Tabs that compete for the same cores differ by less. */
+/** Smaller ratios also occur between tabs that merely compete for the same cores. */
 const MIN_SLOWDOWN = 1.8
 /** A person would not notice a smaller delay of each step. */
 const MIN_DELAY_MS = 50
@@ -24,14 +24,16 @@ export function findHiddenSlowdown(
   tabs: readonly Pick<ShownTab, 'id' | 'self' | 'browser' | 'hidden' | 'backend'>[],
   metrics: MetricsStore,
 ): number | null {
-  const backend = tabs.find(({ self }) => self)?.backend?.name
+  const ownBackendName = tabs.find(({ self }) => self)?.backend?.name
   const hiddenMs: number[] = []
   const visibleMs: number[] = []
   for (const worker of metrics.listWorkers()) {
     const tab = tabs.find(({ id }) => id === workers[worker.rank]?.id)
-    const isComparable = (tab?.self || tab?.browser === 'this') && tab.backend?.name === backend
+    const isComparable =
+      (tab?.self || tab?.browser === 'this') && tab.backend?.name === ownBackendName
     const times = averageStepTimes(worker, COMPARED_STEPS)
     if (!isComparable || times?.stepCount !== COMPARED_STEPS) continue
+    // Workers may have different batch sizes, so the times are scaled to the run's batch size.
     const fullBatchMs =
       (times.parts.compute * config.batchSize) / getWorkerBatchSize(config, worker.rank)
     if (tab.hidden) hiddenMs.push(fullBatchMs)

@@ -49,7 +49,7 @@ export const shardTexts = {
     averaged: 'averaged model',
   },
   empty: 'When a run starts, you can see here who has which images.',
-  emptyOver: 'This run ended before the images were handed out.',
+  emptyAfterEnd: 'This run ended before the images were handed out.',
 } as const
 
 /** The overrides for runs on text. */
@@ -65,7 +65,7 @@ export const passageTexts = {
   cell: (name: string, count: number) => `${name}: ${formatCount(count)} passages`,
   more: (count: string) => `and ${count} more`,
   empty: 'When a run starts, you can see here who has which texts.',
-  emptyOver: 'This run ended before the texts were handed out.',
+  emptyAfterEnd: 'This run ended before the texts were handed out.',
 } as const
 
 const tabularTexts = {
@@ -76,7 +76,7 @@ const tabularTexts = {
   accuracyUnit: (stepText: string) => `% of test rows, after ${stepText}`,
   label: 'Rows by class and worker',
   empty: 'When a run starts, you can see here who has which rows.',
-  emptyOver: 'This run ended before the rows were handed out.',
+  emptyAfterEnd: 'This run ended before the rows were handed out.',
 }
 
 const overridesByModality = {

@@ -38,8 +38,8 @@ interface HistoryEntryState {
 }
 
 /**
- * Returns the invalid values that were in the form before the page was reloaded. They go back into
- * it, so that the user can correct them.
+ * Returns the invalid values that were in the form before the page was reloaded, so that they can
+ * be put back for the user to correct.
  */
 export const readInvalidFields = (): Draft =>
   (history.state as HistoryEntryState | null)?.typed ?? {}
@@ -58,70 +58,81 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
   }
   let writtenSettings: Settings = useLab.getState()
   let lastUrl = location.href
-  let lastChange = { change: '', atMs: 0 }
-  const unsubscribe = useLab.subscribe(({ draft, simulated, lesson, screen, paper }, before) => {
-    if (
-      draft === before.draft &&
-      simulated === before.simulated &&
-      lesson === before.lesson &&
-      screen === before.screen
-    )
-      return
-    // Changes that are not written yet belong to the previous step or screen.
-    if (toPositionKey(lesson) !== toPositionKey(before.lesson) || screen !== before.screen)
-      flushPendingWrite()
-    clearTimeout(timer)
-    pendingWrite = () => {
-      const settings = { draft, simulated, lesson, screen }
-      const { validFields, invalidFields } = separateInvalidFields(draft)
-      // Settings that the user has not chosen stay out of the URL, so that opening a copy of it
-      // just adds a worker to the room.
-      const hasInitialSettings = isInitialDraft(draft) && simulated
-      const userChoices = hasInitialSettings
-        ? { draft: {}, simulated: false }
-        : { draft: validFields }
-      const currentUrl = new URL(location.href)
-      const hasForm = screen !== 'front' && screen !== 'papers'
-      const urlWithSettings = hasForm
-        ? writeUrl(currentUrl, { ...settings, ...userChoices, room, secret })
-        : currentUrl
-      const url = setUrlPaper(urlWithSettings, screen === 'papers' ? paper : null)
-      const state: HistoryEntryState = { typed: invalidFields, screen, greets: hasInitialSettings }
-      const change = listChangedFields(writtenSettings, settings)
-      const continuesLastChange =
-        change === lastChange.change && Date.now() - lastChange.atMs < MERGE_CHANGES_MS
-      // Other tabs also change the form, when they start a run or lead a lesson. Going back should
-      // not undo what they did.
-      const isUserAction = navigator.userActivation?.isActive ?? true
-      const isNavigation =
-        toPositionKey(lesson) !== toPositionKey(writtenSettings.lesson) ||
-        screen !== writtenSettings.screen
-      const needsNewEntry =
-        isNavigation ||
-        (!lesson && change !== '' && !continuesLastChange && url.href !== location.href)
-      if (needsNewEntry && isUserAction) history.pushState(state, '', url)
-      else history.replaceState(state, '', url)
-      lastChange = { change, atMs: Date.now() }
-      lastUrl = url.href
-      writtenSettings = settings
-    }
-    // A change of the screen is written at once, so that Back works from the moment that the new
-    // screen is there.
-    timer = setTimeout(flushPendingWrite, screen === before.screen ? WRITE_DEBOUNCE_MS : 0)
-  })
+  let lastChange = { changedFields: '', atMs: 0 }
+  const unsubscribe = useLab.subscribe(
+    ({ draft, simulated, lesson, screen, paper }, previousState) => {
+      if (
+        draft === previousState.draft &&
+        simulated === previousState.simulated &&
+        lesson === previousState.lesson &&
+        screen === previousState.screen
+      )
+        return
+      // Changes that are not written yet belong to the previous step or screen.
+      if (
+        toPositionKey(lesson) !== toPositionKey(previousState.lesson) ||
+        screen !== previousState.screen
+      )
+        flushPendingWrite()
+      clearTimeout(timer)
+      pendingWrite = () => {
+        const settings = { draft, simulated, lesson, screen }
+        const { validFields, invalidFields } = separateInvalidFields(draft)
+        // Settings that the user has not chosen stay out of the URL, so that opening a copy of it
+        // just adds a worker to the room.
+        const hasInitialSettings = isInitialDraft(draft) && simulated
+        const userChoices = hasInitialSettings
+          ? { draft: {}, simulated: false }
+          : { draft: validFields }
+        const currentUrl = new URL(location.href)
+        const hasForm = screen !== 'front' && screen !== 'papers'
+        const urlWithSettings = hasForm
+          ? writeUrl(currentUrl, { ...settings, ...userChoices, room, secret })
+          : currentUrl
+        const url = setUrlPaper(urlWithSettings, screen === 'papers' ? paper : null)
+        const state: HistoryEntryState = {
+          typed: invalidFields,
+          screen,
+          greets: hasInitialSettings,
+        }
+        const changedFields = joinChangedFieldNames(writtenSettings, settings)
+        const continuesLastChange =
+          changedFields === lastChange.changedFields &&
+          Date.now() - lastChange.atMs < MERGE_CHANGES_MS
+        // Other tabs also change the form, when they start a run or lead a lesson. Going back should
+        // not undo what they did.
+        const isUserAction = navigator.userActivation?.isActive ?? true
+        const isNavigation =
+          toPositionKey(lesson) !== toPositionKey(writtenSettings.lesson) ||
+          screen !== writtenSettings.screen
+        const needsNewEntry =
+          isNavigation ||
+          (!lesson && changedFields !== '' && !continuesLastChange && url.href !== location.href)
+        if (needsNewEntry && isUserAction) history.pushState(state, '', url)
+        else history.replaceState(state, '', url)
+        lastChange = { changedFields, atMs: Date.now() }
+        lastUrl = url.href
+        writtenSettings = settings
+      }
+      // A change of the screen is written at once, so that Back works from the moment that the new
+      // screen is there.
+      timer = setTimeout(flushPendingWrite, screen === previousState.screen ? WRITE_DEBOUNCE_MS : 0)
+    },
+  )
   const restoreFromHistory = () => {
     pendingWrite = null
     const address = new URL(location.href)
     const { draft, simulated, lesson, ...requestedRoom } = parseUrl(address)
     const { room: currentRoom, signaling } = useLab.getState()
     const entryRoom = resolveRoom(repairLink(address), requestedRoom, signaling.serverHost === null)
-    // Browsers load nothing if only the fragment has changed, as with a link to another room.
+    // Another room needs a reload, which the browser does not do by itself if only the fragment has
+    // changed.
     if (entryRoom.room !== currentRoom.name || entryRoom.secret !== currentRoom.secret)
       return location.reload()
     const entryScreen = (history.state as HistoryEntryState | null)?.screen ?? 'dashboard'
     const screen = isPaperUrl(address) ? 'papers' : entryScreen
-    // If only the screen differs, the form stays as it is, also where nobody has chosen its
-    // settings.
+    // If only the screen differs, the form is left alone. Restoring it from the URL would lose the
+    // initial settings, which are not written there.
     const isSameAddress =
       setUrlPaper(address, null).href === setUrlPaper(new URL(lastUrl), null).href
     const onlyScreenDiffers =
@@ -129,13 +140,13 @@ export function syncUrlWithStore({ room, secret }: Pick<UrlState, 'room' | 'secr
     writtenSettings = onlyScreenDiffers
       ? { ...writtenSettings, screen }
       : { draft: { ...draft, ...readInvalidFields() }, simulated, lesson, screen }
-    lastChange = { change: '', atMs: 0 }
+    lastChange = { changedFields: '', atMs: 0 }
     lastUrl = location.href
     if (lesson && !onlyScreenDiffers) enterStep(lesson)
     useLab.setState(onlyScreenDiffers ? { screen } : writtenSettings)
     showLinkedPaper(address)
-    if (!onlyScreenDiffers && (history.state as HistoryEntryState | null)?.greets)
-      simulateWhileAlone()
+    const hadInitialSettings = (history.state as HistoryEntryState | null)?.greets
+    if (!onlyScreenDiffers && hadInitialSettings) simulateWhileAlone()
   }
   window.addEventListener('popstate', restoreFromHistory)
   return () => {
@@ -149,7 +160,7 @@ const toPositionKey = (position: LessonPosition | null) =>
   position && `${position.code ?? position.lesson.id} ${position.step}`
 
 /** Returns the names of the settings that differ, joined by spaces. */
-function listChangedFields(a: Settings, b: Settings): string {
+function joinChangedFieldNames(a: Settings, b: Settings): string {
   const paths = [...new Set([...Object.keys(a.draft), ...Object.keys(b.draft)])].filter(
     (path) => a.draft[path] !== b.draft[path],
   )

@@ -28,14 +28,14 @@ export function logPageEvents(): () => void {
 
 /** The last tick that this page has received from its training thread. */
 interface Heartbeat {
-  run: string
+  runId: string
   atMs: number
   hidden: boolean
 }
 
 /**
- * The training thread ticks every second, even in a hidden page, unless the browser has suspended
- * both.
+ * A longer gap between ticks means that the browser has suspended the page. Otherwise the training
+ * thread ticks every second, even in a hidden page.
  */
 const SUSPENDED_AFTER_MS = 60_000
 
@@ -50,7 +50,7 @@ function warnIfSuspended(
 ): Heartbeat | null {
   if (run?.phase !== 'running') return null
   const silentMs =
-    lastHeartbeat?.run === run.id && lastHeartbeat.hidden ? nowMs - lastHeartbeat.atMs : 0
+    lastHeartbeat?.runId === run.id && lastHeartbeat.hidden ? nowMs - lastHeartbeat.atMs : 0
   if (silentMs > SUSPENDED_AFTER_MS) {
     const isAlone = run.simulation !== null || run.workers.length === 1
     addToLog(
@@ -61,7 +61,7 @@ function warnIfSuspended(
       ),
     )
   }
-  return { run: run.id, atMs: nowMs, hidden: document.hidden }
+  return { runId: run.id, atMs: nowMs, hidden: document.hidden }
 }
 
 /** Returns whether it has logged a warning. */
@@ -77,15 +77,16 @@ function logRoomChanges(
   previous: LabState['room'],
   screen: ScreenName,
 ): void {
-  // Signaling problems are no warning for a user on the start page, who has not invited anybody.
-  const level =
+  // Signaling problems do not deserve a warning while the user is alone on the start page.
+  const problemLevel =
     screen === 'front' && current.isHome && current.tabs.length <= 1 ? 'info' : 'warning'
   if (current.phase !== previous.phase)
     addToLog(
-      current.phase === 'offline' ? level : 'info',
+      current.phase === 'offline' ? problemLevel : 'info',
       `Room ${current.name}: ${headerTexts.roomPhase[current.phase]}.`,
     )
-  if (current.message && current.message !== previous.message) addToLog(level, current.message)
+  if (current.message && current.message !== previous.message)
+    addToLog(problemLevel, current.message)
   if (current.locked !== previous.locked)
     addToLog('info', current.locked ? 'The host has locked the room.' : 'The room is unlocked.')
   if (previous.phase !== 'open' || current.phase === 'removed') return
@@ -99,7 +100,8 @@ function logRoomChanges(
 }
 
 function logRunChanges(current: ShownRun | null, previous: ShownRun | null): void {
-  // Opening a recording is no news, and neither is returning from it to an earlier run.
+  // Nothing is logged when a recording is opened, or when closing it brings back a run that has
+  // ended.
   if (
     !current ||
     current.phase === 'replay' ||
@@ -111,8 +113,8 @@ function logRunChanges(current: ShownRun | null, previous: ShownRun | null): voi
   if (current.phase !== previous?.phase && current.phase !== 'preparing')
     addToLog('info', `${headerTexts.runPhase[current.phase]}.`)
   if (!current.message || current.message === previous?.message) return
-  // A tab that joins a run also receives its last message, which is no reason for a warning
-  // anymore.
+  // A tab that joins a run also receives the run's last message. That message is old, so it is not
+  // logged as a warning.
   const isStaleMessage = current.id !== previous?.id && isActive(current)
   const hasGainedWorkers =
     previous !== null && countActiveWorkers(current) > countActiveWorkers(previous)

@@ -32,9 +32,9 @@ const MAX_AUTO_REPLAY_STEPS = 20_000
 let isLaterVisit = false
 
 /**
- * Whether a script's run uses simulated workers if the script does not say. On later visits the
- * form simulates by default, but scripts still get this tab as their only worker, as in every
- * release, unless the user has changed the form.
+ * Whether a run that a script starts uses simulated workers, if the script does not say. It follows
+ * the form, with one exception. On a later visit, the untouched form simulates by default, but
+ * scripts rely on getting this tab as their only worker.
  */
 export const shouldScriptSimulate = ({
   simulated,
@@ -46,10 +46,9 @@ export const shouldScriptSimulate = ({
  * Chooses the first thing to show:
  * - A reloaded tab shows the run that it showed before.
  * - With a plain URL, a returning user sees their last run.
- * - A user who has never trained sees the start page, and an example on the dashboard.
- * While the tab is alone, Start trains simulated workers. If the browser takes long to list its
- * runs, the page begins without them, and shows the last one later unless something has begun by
- * then.
+ * - A user who has never trained sees the start page ('front'), and an example on the dashboard.
+ * If the browser is slow to list its stored runs, the page opens without them. It shows the last
+ * run once they are listed, unless the user has started something by then.
  */
 export async function showInitialScreen(address: URL): Promise<void> {
   if (isStartPageUrl(address)) showScreen('front')
@@ -59,13 +58,14 @@ export async function showInitialScreen(address: URL): Promise<void> {
   })
   const hasTrained = browserStorage.getItem(HAS_TRAINED_KEY) !== null
   if (!hasTrained)
-    useLab.subscribe(({ run }, before) => {
-      if (run !== before.run && isActive(run)) browserStorage.setItem(HAS_TRAINED_KEY, 'true')
+    useLab.subscribe(({ run }, previousState) => {
+      if (run !== previousState.run && isActive(run))
+        browserStorage.setItem(HAS_TRAINED_KEY, 'true')
     })
   const lastShownId = tabStorage.getItem(LAST_SHOWN_RUN_KEY)
   const storedRuns = await loadStoredRuns()
-  useLab.subscribe(({ run }, before) => {
-    if (run?.id === before.run?.id) return
+  useLab.subscribe(({ run }, previousState) => {
+    if (run?.id === previousState.run?.id) return
     if (run) tabStorage.setItem(LAST_SHOWN_RUN_KEY, run.id)
     else tabStorage.removeItem(LAST_SHOWN_RUN_KEY)
   })
@@ -76,7 +76,7 @@ export async function showInitialScreen(address: URL): Promise<void> {
     const lastShownRun = storedRuns.find(({ id }) => id === lastShownId)
     // A run with user data is not reopened, because its room opens a screen of its own for that.
     if (lastShownRun && getDataTraits(lastShownRun.config).isLoadable)
-      reopenRecording(lastShownRun, isPlainUrl)
+      reopenRecording(lastShownRun, { onlyIfAlone: isPlainUrl })
     if (isPlainUrl && storedRuns.length > 0)
       startFromLastRun(storedRuns[0], lastShownRun !== undefined)
     return lastShownRun
@@ -130,21 +130,22 @@ function onRunsListedLate(onRuns: (runs: readonly ArchivedRun[]) => void): void 
 }
 
 /**
- * Puts the settings of the last run into the form, and the run on screen unless there is one
- * already.
+ * Puts the settings of the last run into the form, and opens its recording unless a run is already
+ * shown.
  */
 function startFromLastRun(storedRun: ArchivedRun, isRunAlreadyShown: boolean): void {
   // User data does not outlive its page, so such a run cannot be repeated.
   if (!getDataTraits(storedRun.config).isLoadable) return
+  // The start page's demo (the race) does not count as the user's own settings.
   if (!isRaceConfig(storedRun.config)) setInitialSettings(storedRun.config)
-  if (!isRunAlreadyShown) reopenRecording(storedRun, true)
+  if (!isRunAlreadyShown) reopenRecording(storedRun, { onlyIfAlone: true })
 }
 
 /**
  * Opens the recording of a run, unless something else has begun.
  * @param onlyIfAlone shows it only while no other tab is in the room
  */
-function reopenRecording(storedRun: ArchivedRun, onlyIfAlone: boolean): void {
+function reopenRecording(storedRun: ArchivedRun, { onlyIfAlone }: { onlyIfAlone: boolean }): void {
   if (storedRun.figures.steps * storedRun.config.workers > MAX_AUTO_REPLAY_STEPS) return
   whenInRoom(() =>
     loadRecording(storedRun).then(
@@ -159,7 +160,7 @@ function reopenRecording(storedRun: ArchivedRun, onlyIfAlone: boolean): void {
         useLab.setState({ view, runIdAtLastEdit: storedRun.id })
         if (onlyIfAlone) closeRecordingWhenTabJoins()
       },
-      // The list of runs says what cannot be read.
+      // A run that cannot be read is reported in the list of runs, not here.
       logIgnored('storage', 'listing stored runs'),
     ),
   )
@@ -177,8 +178,8 @@ function whenInRoom(callback: () => void): void {
 }
 
 /**
- * Closes the recording with which the page began when another tab comes, because the screen should
- * show who is really there.
+ * Closes the automatically opened recording as soon as another tab joins, so that the screen shows
+ * the real tabs.
  */
 function closeRecordingWhenTabJoins(): void {
   const unsubscribe = useLab.subscribe(({ room, replay }) => {

@@ -3,7 +3,10 @@ import { headerTexts } from '../base/texts/header.ts'
 import { throttle } from '../base/throttle.ts'
 import { type LabState, useLab } from '../lab/store.ts'
 
-/** The browser redraws its tab bar for every new title. */
+/**
+ * The title changes at most this often, because the browser redraws its tab bar for every new
+ * title.
+ */
 const TITLE_INTERVAL_MS = 1_000
 
 export function syncPageTitle(): void {

@@ -1,4 +1,7 @@
-/* The page “Papers” in the address: `#paper=gmc`. */
+/*
+ * Reads and writes the part of the URL that opens the page “Papers” at one paper, as in
+ * `#paper=gmc`.
+ */
 
 import { describeAllowedNames } from '../../engine/index.ts'
 import { type PaperId, paperIds } from '../base/papers.ts'

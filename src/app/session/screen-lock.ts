@@ -31,16 +31,20 @@ export function keepScreenOn(): () => void {
     void wakeLock?.then((sentinel) => sentinel?.release())
     wakeLock = null
   }
-  const unsubscribe = useLab.subscribe(({ run, room, hasBackgroundRun }, before) => {
-    if (run !== before.run || room !== before.room || hasBackgroundRun !== before.hasBackgroundRun)
+  const unsubscribe = useLab.subscribe(({ run, room, hasBackgroundRun }, previousState) => {
+    if (
+      run !== previousState.run ||
+      room !== previousState.room ||
+      hasBackgroundRun !== previousState.hasBackgroundRun
+    )
       updateWakeLock()
   })
   document.addEventListener('visibilitychange', updateWakeLock)
-  // Safari sends no click for a tap beside buttons.
-  document.addEventListener(
-    'touchend',
-    () =>
-      wakeLock && useScreenSleep.getState().mayGoDark === 'until tapped' && requestWakeLock('yes'),
-  )
+  // This listens for `touchend`, because Safari fires no `click` for a tap outside of a button.
+  document.addEventListener('touchend', () => {
+    const isWaitingForTap = useScreenSleep.getState().mayGoDark === 'until tapped'
+    // If even a request after a tap is refused, the screen may go dark for good.
+    if (wakeLock && isWaitingForTap) requestWakeLock('yes')
+  })
   return unsubscribe
 }

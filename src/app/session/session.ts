@@ -247,7 +247,7 @@ function startTrainingThread(getTab: () => Tab): PageWorker {
 /** Tells the user once when a small value, such as the name of this tab, is not stored. */
 function warnOnceIfStorageIsFull(): void {
   watchFullStorage(async (error) => {
-    /** {}) => XX */
+    // Replacing this listener ensures that the warning appears only once.
     watchFullStorage(() => {})
     addToLog(
       'warning',

@@ -4,8 +4,8 @@ import { LAB_SETTINGS_FILE, type LabSettings } from '../../p2p/index.ts'
 import { addToLog } from '../lab/store.ts'
 
 /**
- * The page waits this long for its settings. Without the secret in them, it would enter another
- * room than the others.
+ * The page waits this long for the server's settings. The wait is long because they contain the
+ * room's secret, without which this tab would not find the others.
  */
 const SETTINGS_TIMEOUT_MS = 15_000
 

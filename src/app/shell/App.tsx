@@ -120,8 +120,8 @@ function Screen({ actions }: { actions: LabActions }) {
 }
 
 /**
- * Opens the search with Ctrl+K, and with a slash unless somebody is typing. Many keyboards need
- * Shift for the slash.
+ * Opens the search with Ctrl+K, or with a slash unless the user is typing. Shift is not checked,
+ * because many keyboards need it for the slash.
  */
 function useSearchKeys(): void {
   useWindowEvent('keydown', (event) => {
@@ -140,8 +140,8 @@ function useSearchKeys(): void {
 }
 
 /**
- * For the keyboard: leads past the form, which has some fifty controls. Hidden until it has the
- * focus.
+ * A skip link for keyboard users, which leads past the form and its some fifty controls. It is
+ * hidden until it has the focus.
  */
 function SkipButton() {
   const skip = () =>
@@ -211,8 +211,8 @@ function Dashboard({ area, onAreaChange }: { area: Area; onAreaChange(area: Area
  * open first, and again when a run or the example starts, unless the user is typing.
  */
 function useArea(): Area {
-  const startedRunId = useLab(({ run: startedRunId, replay }) =>
-    isActive(startedRunId) || replay?.isExample ? startedRunId?.id : null,
+  const startedRunId = useLab(({ run, replay }) =>
+    isActive(run) || replay?.isExample ? run?.id : null,
   )
   useEffect(() => {
     if (

@@ -48,8 +48,8 @@ const noMetrics = new MetricsStore()
 
 function StatusSentence() {
   const currentSentence = useLab(describeSituation)
-  // The topic is the sentence without the metrics. A change of it, unlike one of the numbers, is
-  // shown at once.
+  // The topic is the sentence as it would be without any metrics. A new topic is shown at once,
+  // while new numbers must wait.
   const topic = useLab(
     (state) => `${state.run?.id} ${describeSituation({ ...state, metrics: noMetrics })}`,
   )
@@ -82,7 +82,7 @@ function TrainInTabsButton() {
   const tabCount = useLab(({ room }) => 1 + listSiblingTabs(room).length)
   if (!isOffered) return null
   return (
-    // A refusal is already in the log and on the screen.
+    // If the run cannot start, the action has already shown the reason to the user.
     <Button
       variant="light"
       leftSection={<NetworkIcon />}

@@ -29,7 +29,7 @@ interface SearchEntry {
   /** is searched, but not shown */
   keywords?: string
   href?: string
-  /** void) | null => null hides an action that is not available now */
+  /** null hides an action that is not available now */
   onSelect?: (() => void) | null
 }
 

@@ -29,8 +29,8 @@ export function Header() {
   const screen = useLab((state) => state.screen)
   const heading = useRef<HTMLHeadingElement>(null)
   const previousScreen = useRef(screen)
-  // The button that opened another screen is gone, and the focus with it. The heading takes the
-  // focus, so that the keyboard starts at the top.
+  // After a change of screen, the pressed button is gone and the focus is lost. The heading takes
+  // it, so that keyboard navigation starts at the top.
   useEffect(() => {
     if (previousScreen.current !== screen && document.activeElement === document.body)
       heading.current?.focus()
@@ -117,7 +117,7 @@ function HomeButton() {
 /** Connecting always takes a moment, so it counts as failing only after this time. */
 const FAILING_AFTER_MS = 3_000
 
-function useHasPersisted(condition: boolean): boolean {
+function useHasLasted(condition: boolean): boolean {
   const [hasLasted, setHasLasted] = useDebouncedState(false, FAILING_AFTER_MS)
   useEffect(() => setHasLasted(condition), [condition, setHasLasted])
   return condition && hasLasted
@@ -128,28 +128,28 @@ function RoomLine() {
   const ownTab = room.tabs.find((tab) => tab.self)
   const tabCount = room.tabs.length
   const isTrying = room.phase === 'connecting' || room.phase === 'offline'
-  const isFailing = useHasPersisted(isTrying)
+  const isFailing = useHasLasted(isTrying)
   if (!hasWebRtc)
     return (
       <p className="room-line">
         {headerTexts.alone} <ConnectionHelpButton isInline />
       </p>
     )
+  const isOpen = room.phase === 'open'
+  const canLeave = isOpen && !room.isHome
+  const facts: string[] = [headerTexts.inRoom(room.name)]
+  if (isOpen) {
+    facts.push(headerTexts.tabCount(tabCount))
+    if (ownTab) facts.push(headerTexts.youAre(ownTab.name))
+    if (isLockedByOtherTab(room)) facts.push(headerTexts.teacherInControl)
+  } else facts.push(headerTexts.roomPhase[room.phase])
+  // The empty item adds a separator before the button that leaves the room.
+  if (canLeave) facts.push('')
   return (
     <p className="room-line" data-phase={room.phase}>
       <span className="dot" aria-hidden="true" />
-      {room.phase === 'open'
-        ? [
-            headerTexts.inRoom(room.name),
-            headerTexts.tabCount(tabCount),
-            ...(ownTab ? [headerTexts.youAre(ownTab.name)] : []),
-            ...(isLockedByOtherTab(room) ? [headerTexts.teacherInControl] : []),
-            /** The empty item adds a separator before the button that leaves the room. */
-            ...(room.isHome ? [] : ['']),
-          ].join(' · ')
-        : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}
-      {isFailing && <ConnectionHelpButton isInline />}
-      {room.phase === 'open' && !room.isHome && (
+      {facts.join(' · ')} {isFailing && <ConnectionHelpButton isInline />}
+      {canLeave && (
         <button type="button" className="plain" onClick={() => enterRoom('')}>
           {swarmTexts.room.leave}
         </button>

@@ -29,13 +29,14 @@ export function Notices() {
 /** The last warning or error, or an offer to undo something. Its text also stays in the log. */
 function Notice() {
   const notice = useLab((state) => state.notice)
-  // A new run dismisses the notice, which says nothing about it. Opening a recording, such as the
-  // initial example, does not.
+  // Starting a run dismisses the notice, because it is about something earlier. Opening a recording
+  // does not.
   useEffect(
     () =>
-      useLab.subscribe(
-        ({ run }, before) => void (run?.id !== before.run?.id && isActive(run) && dismissNotice()),
-      ),
+      useLab.subscribe(({ run }, previousState) => {
+        const hasNewRunBegun = run?.id !== previousState.run?.id && isActive(run)
+        if (hasNewRunBegun) dismissNotice()
+      }),
     [],
   )
   useEffect(() => {

@@ -35,8 +35,8 @@ export function Views() {
   const lessonRunKey = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
   const panels = useLab(getShownPanels)
   const root = useRef<HTMLDivElement>(null)
-  // Recordings are opened from far down a list, but the new view should start at its top, and so
-  // should each run of a lesson.
+  // Scroll to the top when the view changes, and at each step or run of a lesson. The user may have
+  // scrolled far down, for example in the list of runs.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run when the view changes
   useLayoutEffect(() => {
     root.current?.parentElement?.scrollTo({ top: 0 })

@@ -5,9 +5,10 @@ import { importRun, isCheckpointFile, isMetricsFile } from '../lab/past-runs/run
 import { useLab } from '../lab/store.ts'
 
 /**
- * Opens what somebody has dropped or chosen: a checkpoint, the metrics of a run, or a file type of
- * an extra. Errors appear in the log.
- * @param openOtherFiles takes files of another kind
+ * Opens files that the user has dropped or chosen: a checkpoint, the metrics of a run, or a type
+ * that an optional feature (an *extra*) handles. The handler with the highest priority that accepts
+ * them wins. Errors appear in the log.
+ * @param openOtherFiles gets data set files, and files that no handler accepts
  */
 export async function openFiles(
   files: File[],
@@ -23,7 +24,8 @@ export async function openFiles(
       accepts: ([file]) => isCheckpointFile(file),
       open: ([file]) => openRun(file).catch(logIgnored('storage', 'opening a checkpoint')),
     },
-    // The folder of CIFAR-10 has a readme.html, which other types would take.
+    // The folder of CIFAR-10 has a readme.html. This entry keeps handlers with a lower priority
+    // from taking the folder for an HTML file.
     {
       priority: 50,
       accepts: (candidates) => selectCifarFiles(candidates).length > 1,

@@ -60,7 +60,7 @@ export const pageTexts = {
     lost: 'gone',
     out: 'no longer in this run',
     /** the tab is joining a run that has already started */
-    coming: 'joining',
+    joining: 'joining',
     training: 'training',
     paused: 'paused',
     preparing: 'getting ready',

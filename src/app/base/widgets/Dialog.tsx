@@ -7,6 +7,7 @@ export function Dialog({ opened, ...props }: ModalProps) {
   useEffect(() => {
     if (opened) setWasOpened(true)
   }, [opened])
-  // Modal remembers where the focus was when `opened` changes, so it must first be rendered closed.
+  // Modal notes where to return the focus when `opened` changes to true. So on first opening, it is
+  // rendered closed once, and opened by the effect above.
   return opened || wasOpened ? <Modal {...props} opened={opened && wasOpened} /> : null
 }

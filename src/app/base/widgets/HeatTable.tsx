@@ -108,7 +108,7 @@ function Cell({
   return showsNumbers ? text : <span className="visually-hidden">{text}</span>
 }
 
-/** Colors a cell by its value. */
+/** Colors a cell by its value. The square root makes small values visible. */
 function getCellStyle(fraction: number) {
   const strength = Math.round(100 * Math.sqrt(fraction))
   return {

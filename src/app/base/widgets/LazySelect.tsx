@@ -2,17 +2,17 @@ import { Select, type SelectProps } from '@mantine/core'
 import { useEffect, useState } from 'react'
 
 /**
- * Mantine's Select, but its options are only rendered once it has the focus. They would be half of
- * the dashboard's elements.
+ * Mantine's Select, but its options are rendered only after it has first had the focus. Otherwise,
+ * options would make up half of the dashboard's elements.
  */
 export function LazySelect({ comboboxProps, onFocus, ...props }: SelectProps) {
   const [wasFocused, setWasFocused] = useState(false)
-  const [, setHasList] = useState(false)
-  // Forces one more render. The input tells screen readers which list it controls and that the list
-  // is open, but the list gets its id only in a second render, so the input must render after that.
+  const [, forceRender] = useState(false)
+  // Forces one more render after the first focus. The input's ARIA attributes refer to the list's
+  // id, which exists only after the list has been rendered.
   useEffect(() => {
     if (!wasFocused) return
-    const timer = setTimeout(() => setHasList(true))
+    const timer = setTimeout(() => forceRender(true))
     return () => clearTimeout(timer)
   }, [wasFocused])
   return (

@@ -5,15 +5,15 @@ import { MoonIcon, SunIcon } from 'lucide-react'
 export function SchemeButton() {
   const { setColorScheme } = useMantineColorScheme()
   const scheme = useComputedColorScheme('light')
-  const other = scheme === 'dark' ? 'light' : 'dark'
+  const otherScheme = scheme === 'dark' ? 'light' : 'dark'
   return (
     <ActionIcon
       className="scheme"
       variant="subtle"
       color="gray"
       size="lg"
-      aria-label={`Use the ${other} color scheme`}
-      onClick={() => setColorScheme(other)}
+      aria-label={`Use the ${otherScheme} color scheme`}
+      onClick={() => setColorScheme(otherScheme)}
     >
       {scheme === 'dark' ? <SunIcon size={18} /> : <MoonIcon size={18} />}
     </ActionIcon>

@@ -36,16 +36,17 @@ import { Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
 /**
- * The names of the charts that come first: accuracy and communication. A run has only some of them.
+ * The charts that come first: test results and communication. Each run has only those that suit its
+ * task.
  */
 const MAIN_CHART_NAMES = ['accuracy', 'personalized', 'testBits', 'bytes']
 
 /**
- * The first two charts stand above the swarm. They are the main charts, or those that the current
- * step of a lesson asks for.
- * @param only the names of the only charts to show, where there is little room
+ * Lays out the charts. The leading ones are the main charts, or those that the current step of a
+ * lesson asks for.
+ * @param only for small views: shows just the charts with these names, without the other cards
  */
-export function Charts({ only }: { only?: readonly string[] }) {
+export function Charts({ only: onlyChartNames }: { only?: readonly string[] }) {
   const workerLines = useWorkerLines()
   const task = useLab((state) => getTask(getChartedSettings(state)))
   const comparedRuns = useComparedRuns(task)
@@ -58,13 +59,13 @@ export function Charts({ only }: { only?: readonly string[] }) {
     const defaultCharts = listCharts(task, isCrossDevice, hasPersonalizedRun && !isCrossDevice)
     const embeddableCharts = listEmbeddableCharts(task, isCrossDevice)
     const lessonChartNames = lessonStep && (lessonStep.panels ?? lessonStep.charts ?? [])
-    const requestedNames = only ?? lessonChartNames
+    const requestedNames = onlyChartNames ?? lessonChartNames
     const leadingCharts = requestedNames
       ? requestedNames.flatMap((name) => embeddableCharts.filter((chart) => chart.name === name))
       : defaultCharts.filter(({ name }) => MAIN_CHART_NAMES.includes(name))
-    if (only && leadingCharts.length > 0) return leadingCharts
+    if (onlyChartNames && leadingCharts.length > 0) return leadingCharts
     return [...new Set([...leadingCharts, ...defaultCharts])]
-  }, [task, isCrossDevice, hasPersonalizedRun, lessonStep, only])
+  }, [task, isCrossDevice, hasPersonalizedRun, lessonStep, onlyChartNames])
   const runId = useLab(({ run }) => run?.id)
   // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
   useEffect(() => resetAxes, [runId])
@@ -75,10 +76,10 @@ export function Charts({ only }: { only?: readonly string[] }) {
       chart={chart}
       workerLines={workerLines}
       earlierRuns={comparedRuns.earlier}
-      intro={i === 0 && !only ? intro : undefined}
+      intro={i === 0 && !onlyChartNames ? intro : undefined}
     />
   ))
-  if (only)
+  if (onlyChartNames)
     return (
       <Stack className="charts" gap={10}>
         <div className="chart-grid">{chartElements.slice(0, 2)}</div>

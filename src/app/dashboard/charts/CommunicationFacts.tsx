@@ -25,6 +25,7 @@ interface Props {
 }
 
 export function CommunicationFacts({ run, metrics, lastRow }: Props) {
+  // The chart has one stacked layer for each kind of message, and needs no lines of single workers.
   const layers = communicationChart
     .listLines([])
     .filter(({ key, isLayer }) => isLayer && lastRow[key] !== undefined)

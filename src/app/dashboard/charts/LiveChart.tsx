@@ -96,6 +96,7 @@ export const LiveChart = memo(function LiveChart({
       })),
     [run, metrics, axis],
   )
+  // A freeze is the step from which BatchNorm uses fixed statistics.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const freezes = useMemo(
     () => config && listFreezeMarks(chart, config, metrics, axis),
@@ -129,8 +130,8 @@ export const LiveChart = memo(function LiveChart({
 })
 
 /**
- * Lists the lines of the run on screen. Beside earlier runs, which show only their averaged model,
- * it shows only that line too.
+ * Lists the lines of the run on screen. Earlier runs show only their averaged model, so while any
+ * is drawn, the run on screen is reduced to that line too.
  */
 function listCurrentLines(
   chart: Chart,

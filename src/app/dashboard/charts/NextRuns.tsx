@@ -18,9 +18,9 @@ import { findOriginalRun, type NextRun, suggestNextRuns } from '../../lab/run/ne
 import { listAvailableTabs } from '../../lab/run/sibling-tabs.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { useAnnounceSuggestion, useNextStep } from '../run/use-next-step.ts'
+import { useAnnounceSuggestion, useExpectedAction } from '../run/use-expected-action.ts'
 
-/** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
+/** Each button starts a run. The finished run stays in the charts for comparison. */
 export function NextRuns({ run }: { run: ShownRun }) {
   const { trainTogether } = useActions()
   const storedRuns = useStoredRuns(({ runs }) => runs)
@@ -29,7 +29,7 @@ export function NextRuns({ run }: { run: ShownRun }) {
   const config = originalRun?.config ?? run.config
   const nextRuns = useMemo(() => suggestNextRuns(config, run.config), [config, run.config])
   useAnnounceSuggestion(nextRuns.length > 0)
-  const primaryRun = useNextStep() === 'suggested-run' ? nextRuns[0] : null
+  const primaryRun = useExpectedAction() === 'suggested-run' ? nextRuns[0] : null
   if (nextRuns.length === 0) return null
 
   const wasSimulated = originalRun?.simulated ?? run.simulation !== null
@@ -37,17 +37,19 @@ export function NextRuns({ run }: { run: ShownRun }) {
   // so it is simulated instead.
   const hasOtherTabCount = !wasSimulated && tabCount !== config.workers
   const startRun = ({ kind, draft }: NextRun) => {
-    const simulated = wasSimulated || (kind === 'full' ? tabCount <= 1 : hasOtherTabCount)
+    const lacksTabs = kind === 'full' ? tabCount <= 1 : hasOtherTabCount
+    const simulated = wasSimulated || lacksTabs
     const { replay, metrics } = useLab.getState()
+    // A live run is kept for comparison automatically, but a replayed one is not.
     if (replay) compareWithNext(run, metrics)
     setDraft(simulated ? draft : removeDraftFields(draft, 'workers'))
-    // A refusal is already on the screen.
+    // If the run cannot start, the action has already shown the reason to the user.
     trainTogether(simulated).catch(logIgnored('run', 'starting a run'))
   }
-  const hasControls = nextRuns.some(({ kind }) => kind !== 'full')
+  const hasControlRuns = nextRuns.some(({ kind }) => kind !== 'full')
   const notes = [
-    originalRun && runTexts.next.ofOriginal(originalRun.name),
-    hasControls && hasOtherTabCount && runTexts.next.simulatedControls(config.workers, tabCount),
+    originalRun && runTexts.next.basedOn(originalRun.name),
+    hasControlRuns && hasOtherTabCount && runTexts.next.simulatedControls(config.workers, tabCount),
   ].filter(Boolean)
   return (
     <Group role="group" className="next-runs" gap="2px 8px" aria-label={runTexts.next.label}>

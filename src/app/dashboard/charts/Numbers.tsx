@@ -72,7 +72,7 @@ function CommaList({ parts }: { parts: string[] }) {
 
 interface Fact {
   name: string
-  /** a list is a breakdown of the preceding fact */
+  /** a single value, or a list that breaks down the preceding fact */
   value: string | string[]
   /** a remark, such as the test set on which the value was measured */
   note?: string | null
@@ -103,7 +103,8 @@ function listFacts(run: ShownRun, metrics: MetricsStore): Fact[] {
   )
   if (neverPredictedClasses.length > 0 && step === run.config.steps)
     facts.push({ name: 'Never found', value: [formatNameList(neverPredictedClasses)] })
-  // All workers have the same model before the first step, and always if they simulate clients.
+  // The mean and the worst worker are left out where all workers have the same model: before the
+  // first step, and in cross-device runs.
   if (step > 0 && !isCrossDevice)
     facts.push(
       { name: labels.mean, value: formatScore('mean') },

@@ -21,12 +21,14 @@ import { NextRuns } from './NextRuns.tsx'
 
 export function Outcome() {
   const run = useLab((state) => state.run)
-  // Lessons and comparisons choose their next run themselves.
+  // Lessons and queued comparisons choose their next run themselves. In a room that another tab has
+  // locked, only that tab starts runs.
   const mayChooseNext = useLab(
     ({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isLockedByOtherTab(room),
   )
   const isFinished = useLab((state) => getShownOutcome(state) === 'finished')
-  // The example and the start page's recordings are not among the user's runs.
+  // The built-in example and the start page's recordings are not stored runs of the user, and get
+  // no suggestions.
   const isStored = useStoredRuns(({ runs }) => runs?.some(({ id }) => id === run?.id))
   const hasNextRuns = mayChooseNext && isFinished && (run?.phase !== 'replay' || isStored)
   return (

@@ -17,15 +17,15 @@ const STORAGE_KEY = 'tabswarm-spreadsheets'
  * region, which a page cannot read, so the browser's language gives only the default.
  */
 export const useCsvDialect = create<{
-  form: SpreadsheetFormat
-  choose(form: SpreadsheetFormat): void
+  dialect: SpreadsheetFormat
+  choose(dialect: SpreadsheetFormat): void
 }>()((set) => ({
-  form:
-    spreadsheetFormats.find((form) => form === browserStorage.getItem(STORAGE_KEY)) ??
+  dialect:
+    spreadsheetFormats.find((dialect) => dialect === browserStorage.getItem(STORAGE_KEY)) ??
     guessSpreadsheetFormat(),
-  choose(form) {
-    browserStorage.setItem(STORAGE_KEY, form)
-    set({ form })
+  choose(dialect) {
+    browserStorage.setItem(STORAGE_KEY, dialect)
+    set({ dialect })
   },
 }))
 
@@ -36,18 +36,21 @@ export function saveCsvTable(
 ): void {
   downloadFile(
     `${name}.csv`,
-    new Blob([formatSpreadsheetCsv(table, useCsvDialect.getState().form)], { type: 'text/csv' }),
+    new Blob([formatSpreadsheetCsv(table, useCsvDialect.getState().dialect)], { type: 'text/csv' }),
   )
 }
 
 /** Menu items to choose how tables write numbers. */
 export function CsvDialectItems() {
-  const { form: chosenForm, choose } = useCsvDialect()
+  const { dialect: chosenDialect, choose } = useCsvDialect()
   return (
-    <Menu.RadioGroup value={chosenForm} onChange={(form) => choose(form as SpreadsheetFormat)}>
-      {spreadsheetFormats.map((form) => (
-        <Menu.RadioItem key={form} value={form}>
-          {exportTexts.sheetForms[form]}
+    <Menu.RadioGroup
+      value={chosenDialect}
+      onChange={(dialect) => choose(dialect as SpreadsheetFormat)}
+    >
+      {spreadsheetFormats.map((dialect) => (
+        <Menu.RadioItem key={dialect} value={dialect}>
+          {exportTexts.csvDialects[dialect]}
         </Menu.RadioItem>
       ))}
     </Menu.RadioGroup>

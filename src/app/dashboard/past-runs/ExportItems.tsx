@@ -45,7 +45,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
   const [{ config }] = useState(getRun)
   const [showsMore, setShowsMore] = useState(false)
   const chartTitles = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
-    ({ title }) => title,
+    ({ title: chartTitle }) => chartTitle,
   )
   const save: RunExports['save'] = async (write) => {
     try {
@@ -57,11 +57,11 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
   }
   const saveAs = (
     writerName: Exclude<keyof typeof import('./export-files.ts'), 'saveZip'>,
-    title: string | null = null,
+    chartTitle: string | null = null,
   ) =>
     save(async (exportable, name) => {
       const writers = await import('./export-files.ts')
-      return writers[writerName](exportable, name, title)
+      return writers[writerName](exportable, name, chartTitle)
     })
   const saveEverything = () =>
     save(async (exportable, name) => {
@@ -101,7 +101,7 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
           </Menu.Item>
           <Menu.Sub floatingStrategy="fixed">
             <Menu.Sub.Target>
-              <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
+              <Menu.Sub.Item>{exportTexts.csvDialect}</Menu.Sub.Item>
             </Menu.Sub.Target>
             <Menu.Sub.Dropdown>
               <CsvDialectItems />
@@ -119,12 +119,12 @@ export function ExportItems({ getRun, loadRun, model = null, owner, children }: 
           <ChartImageMenu
             chartTitles={chartTitles}
             label={exportTexts.svg}
-            save={(title) => void saveAs('saveSvg', title)}
+            save={(chartTitle) => void saveAs('saveSvg', chartTitle)}
           />
           <ChartImageMenu
             chartTitles={chartTitles}
             label={exportTexts.png}
-            save={(title) => void saveAs('savePng', title)}
+            save={(chartTitle) => void saveAs('savePng', chartTitle)}
           />
           <Slot name="reportExports" slotProps={{ save }} />
         </div>
@@ -141,8 +141,8 @@ interface ChartImageMenuProps {
 }
 
 /**
- * A submenu that saves one chart, whose title `save` gets, or all charts in one image, for which it
- * gets null.
+ * A submenu that saves charts as an image. `save` gets the title of the chosen chart, or null for
+ * all charts in one image.
  */
 function ChartImageMenu({ chartTitles, label, save }: ChartImageMenuProps) {
   return (

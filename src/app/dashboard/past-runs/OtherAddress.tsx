@@ -9,8 +9,8 @@ const otherHostnames: Partial<Record<string, string>> = {
 
 /**
  * Links to the same page under its other host name. A local server answers to both localhost and
- * 127.0.0.1, for which browsers keep separate storage. A page cannot see the runs stored under the
- * other name, and a redirect would hide them for good.
+ * 127.0.0.1, and browsers keep separate storage for each, so a page cannot see the runs stored
+ * under the other name. Always redirecting to one name would make the other's runs unreachable.
  */
 export function OtherAddress() {
   const isServedByLab = useLab(({ signaling }) => signaling.serverHost === null)

@@ -114,7 +114,8 @@ function ReplaySlider({
   useEffect(() => {
     if (!isAutoOpened) slider.current?.focus({ preventScroll: true })
   }, [cursor])
-  // Screen readers get this text only during a pause, because they would read every new position.
+  // Screen readers get this text only during a pause, because during playback they would read out
+  // every new position.
   const positionText = pastRunTexts.replay.place(
     formatDuration(seconds),
     formatDuration(duration),

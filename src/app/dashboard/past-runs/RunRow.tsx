@@ -35,14 +35,14 @@ import { ExportItems } from './ExportItems.tsx'
 
 /** @param difference what sets the run's settings apart from those of the other listed runs */
 export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
-  const { name, endedAtMs, end, config, simulated, figures } = run
+  const { name, endedAtMs, end, config, simulated, figures, seats: workers } = run
   const facts = [
     difference,
     headerTexts.runPhase[end].toLowerCase(),
     formatStepCount(config, figures.steps),
   ]
   if (simulated) facts.push(pageTexts.simulated)
-  if (figures.workersChanged || run.seats.some(({ lost }) => lost))
+  if (figures.workersChanged || workers.some(({ lost }) => lost))
     facts.push(chartTexts.runs.workersChanged)
   const hasModel = useRunsWithModel(({ ids }) => ids.includes(run.id))
   if (hasModel) facts.push(pastRunTexts.storedRuns.hasModel)
@@ -76,7 +76,7 @@ export function RunRow({ run, difference }: { run: ArchivedRun; difference?: str
   )
 }
 
-/** Formats bytes as a number of megabytes, with one decimal below 100. */
+/** Formats bytes as a number of megabytes, with one decimal below 100 MB. */
 const formatMegabytes = (bytes: number) =>
   bytes < 1e8 ? (bytes / 1e6).toFixed(1) : formatCount(bytes / 1e6)
 
@@ -95,7 +95,7 @@ function RunName({ run: { id, name } }: { run: ArchivedRun }) {
     <input
       className="run-name"
       dir="auto"
-      aria-label={pastRunTexts.storedRuns.nameOf(name)}
+      aria-label={pastRunTexts.storedRuns.nameInputLabel(name)}
       title={name}
       maxLength={120}
       value={typedName}

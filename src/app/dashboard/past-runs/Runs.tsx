@@ -50,7 +50,7 @@ export function Runs({ onOpen }: OpenFileProps) {
       >
         {storageError && <p className="problem">{pastRunTexts.storedRuns.refused(storageError)}</p>}
         {!storageError && runs && runs.length > 0 && isStorageEvictedAfterAWeek() && (
-          <p className="dim">{pastRunTexts.storedRuns.forgotten}</p>
+          <p className="dim">{pastRunTexts.storedRuns.mayBeEvicted}</p>
         )}
         <UndoDelete />
         {runs && runs.length > 0 ? (

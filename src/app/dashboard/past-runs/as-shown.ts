@@ -18,13 +18,10 @@ export const toStableFileName = (run: Exportable['run']) =>
  */
 export function buildChartsAsShown({ run, metrics }: Exportable) {
   const { xAxis: axis, smoothing, earlierRuns, run: shownRun } = useLab.getState()
-  return buildExportedCharts(run, metrics, {
-    axis,
-    smoothing,
-    earlier:
-      shownRun?.id === run.id
-        ? nameComparedRuns(earlierRuns, run, getTask(run.config), useStoredRuns.getState().runs)
-            .earlier
-        : [],
-  })
+  const storedRuns = useStoredRuns.getState().runs
+  const isOnScreen = shownRun?.id === run.id
+  const comparedRuns = isOnScreen
+    ? nameComparedRuns(earlierRuns, run, getTask(run.config), storedRuns).earlier
+    : []
+  return buildExportedCharts(run, metrics, { axis, smoothing, earlier: comparedRuns })
 }

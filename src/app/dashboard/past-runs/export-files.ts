@@ -1,4 +1,7 @@
-/* Writes a run in each format of the export menu. The menu loads this when one is chosen. */
+/*
+ * Writes a run in each format of the export menu, which loads this module on first use. In all
+ * functions, `name` is the file's name without its extension.
+ */
 
 import { strToU8, zipSync } from 'fflate'
 import { formatMetricLines, writeSafetensors } from '../../../cluster/index.ts'
@@ -30,15 +33,15 @@ export const saveTensorBoardEvents = ({ run, metrics }: Exportable, name: string
 export async function saveZip(
   { run, metrics }: Exportable,
   name: string,
-  trained?: TrainedModel,
+  trainedModel?: TrainedModel,
 ): Promise<void> {
   const events = metrics.sortedEvents()
   const contentsByName = {
     'config.json': JSON.stringify(toStoredConfig(run.config), null, 2),
     'metrics.jsonl': formatMetricLines(toMetricHeader(run), events),
-    'table.csv': formatSpreadsheetCsv(buildEventTable(events), useCsvDialect.getState().form),
+    'table.csv': formatSpreadsheetCsv(buildEventTable(events), useCsvDialect.getState().dialect),
     'figure.svg': (await renderSvg({ run, metrics }, null)).svg,
-    ...(trained && { 'model.safetensors': writeSafetensors(trained) }),
+    ...(trainedModel && { 'model.safetensors': writeSafetensors(trainedModel) }),
   }
   const files = Object.entries(contentsByName).map(([file, content]) => [
     file,
@@ -83,35 +86,36 @@ export function saveWorkerTable({ run, metrics }: Exportable, name: string): voi
 export async function saveSvg(
   exportable: Exportable,
   name: string,
-  title: string | null,
+  chartTitle: string | null,
 ): Promise<void> {
-  const { svg } = await renderSvg(exportable, title)
-  downloadFile(`${name}${toFileSuffix(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
+  const { svg } = await renderSvg(exportable, chartTitle)
+  downloadFile(`${name}${toFileSuffix(chartTitle)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
 }
 
 export async function savePng(
   exportable: Exportable,
   name: string,
-  title: string | null,
+  chartTitle: string | null,
 ): Promise<void> {
   downloadFile(
-    `${name}${toFileSuffix(title)}.png`,
-    await convertToPng(await renderSvg(exportable, title)),
+    `${name}${toFileSuffix(chartTitle)}.png`,
+    await convertToPng(await renderSvg(exportable, chartTitle)),
   )
 }
 
-const toFileSuffix = (title: string | null) => (title === null ? '' : ` ${title}`)
+const toFileSuffix = (chartTitle: string | null) => (chartTitle === null ? '' : ` ${chartTitle}`)
 
 /**
  * Draws the chart with this title, or all charts if `title` is null.
  * @throws Error if there is nothing to draw
  */
-async function renderSvg(exportable: Exportable, title: string | null): Promise<SvgFile> {
+async function renderSvg(exportable: Exportable, chartTitle: string | null): Promise<SvgFile> {
   const charts = buildChartsAsShown(exportable)
-  const selectedCharts = title === null ? charts : charts.filter((chart) => chart.title === title)
+  const selectedCharts =
+    chartTitle === null ? charts : charts.filter((chart) => chart.title === chartTitle)
   if (selectedCharts.length === 0) throw new Error(exportTexts.empty)
   const { renderChartsToSvg } = await loadChartDrawing()
-  return renderChartsToSvg(selectedCharts, title === null ? exportable.run.name : undefined)
+  return renderChartsToSvg(selectedCharts, chartTitle === null ? exportable.run.name : undefined)
 }
 
 /** Pixels per unit of the SVG, for a sharp image on paper and on high-density screens. */

@@ -11,8 +11,8 @@ export const exportTexts = {
   lines: 'JSON Lines (.jsonl)',
   spreadsheet: 'Table (.csv)',
   /** for people whose spreadsheet shows a table in a single column, or dates instead of numbers */
-  sheetForm: 'Numbers in tables',
-  sheetForms: { '0.5,1.5': '0.5, 1.5', '0,5;1,5': '0,5; 1,5', '0.5;1.5': '0.5; 1.5' },
+  csvDialect: 'Numbers in tables',
+  csvDialects: { '0.5,1.5': '0.5, 1.5', '0,5;1,5': '0,5; 1,5', '0.5;1.5': '0.5; 1.5' },
   csv: 'CSV with settings in line 1 (.csv)',
   tensorBoard: 'TensorBoard (.zip)',
   trace: 'Timeline for Perfetto',

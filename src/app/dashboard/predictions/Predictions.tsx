@@ -38,7 +38,7 @@ export function Predictions() {
   // Undefined for a live run, and null for a recording that has no insight.
   const replayInsight = useLab(({ replay }) => replay?.insight)
   const isLive = replayInsight === undefined
-  const liveImagesByRank = useInsight(({ run: runId, insight }) =>
+  const liveImagesByRank = useInsight(({ runId, insight }) =>
     runId === run?.id ? insight.pictures : NO_IMAGES,
   )
   const imagesByRank = isLive ? liveImagesByRank : (replayInsight?.pictures ?? NO_IMAGES)
@@ -49,7 +49,7 @@ export function Predictions() {
   const shownStep = useLab(({ replay, metrics }) =>
     replay ? findLastEvaluatedStep(metrics, rank) : Number.POSITIVE_INFINITY,
   )
-  const livePredictions = useInsight(({ run: runId, insight }) =>
+  const livePredictions = useInsight(({ runId, insight }) =>
     runId === run?.id ? findPredictionsAt(insight, rank, Number.POSITIVE_INFINITY) : undefined,
   )
   const packedPredictions = isLive
@@ -73,6 +73,7 @@ export function Predictions() {
         empty={replayInsight === null ? texts.emptyRecording : explainMissingPredictions(run)}
       />
     )
+  const { strip: testImages, own: shardImages } = images
   const getWorkerName = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
   const commonProps = {
     name: getWorkerName(rank),
@@ -82,9 +83,11 @@ export function Predictions() {
     ),
     shape: resolveRawDataFormat(run.config).imageShape,
   }
+  // Whether the examples of this run may be displayed as images.
   const canShowImages = findUserData(run.config)?.isShown ?? true
   // Workers that simulate clients all have the same model.
   const hasSingleModel = run.workers.length === 1 || hasClients(run.config)
+  // Without a separate averaged model, only the worker's own predictions are shown.
   const isOnlyModel = hasSingleModel || predictions?.averagedConfusion === null
   return (
     <div className="view">
@@ -106,7 +109,7 @@ export function Predictions() {
       </Group>
       {canShowImages && (
         <TestImageStrip
-          images={images.strip}
+          images={testImages}
           predictions={predictions ?? undefined}
           rank={rank}
           isOnlyModel={isOnlyModel}
@@ -117,7 +120,7 @@ export function Predictions() {
         <ConfusionCard predictions={predictions} isOnlyModel={isOnlyModel} {...commonProps} />
       )}
       {canShowImages && (
-        <ShardImages images={images.own} shard={run.shards?.[rank]} {...commonProps} />
+        <ShardImages images={shardImages} shard={run.shards?.[rank]} {...commonProps} />
       )}
     </div>
   )

@@ -11,6 +11,7 @@ interface Props {
   images: Examples
   shape: ImageShape
   classes: string[]
+  /** the worker's name */
   name: string
   /** number of images of each class that the worker has */
   shard: number[] | undefined

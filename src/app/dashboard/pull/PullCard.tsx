@@ -36,11 +36,11 @@ export function PullCard() {
   })
   const mayStart = useLab(({ run, room }) => !isActive(run) && !isLockedByOtherTab(room))
   const sketchedSteps = listCompleteSketchedSteps(useLiveMetrics(countSketches).metrics)
-  const lastStep = run && sketchedSteps.at(-1)
+  const latestSketch = run && sketchedSteps.at(-1)
   return (
     <Card
       title={PULL_TITLE}
-      unit={lastStep && formatStep(run.config, lastStep.step)}
+      unit={latestSketch && formatStep(run.config, latestSketch.step)}
       help={HELP}
       legend={
         !isEmbedded && (
@@ -50,22 +50,22 @@ export function PullCard() {
           />
         )
       }
-      empty={!lastStep && emptyReason}
+      empty={!latestSketch && emptyReason}
     >
-      {lastStep && (
+      {latestSketch && (
         <>
           <Pull
-            frame={projectPullFrame(lastStep, run.workers.length)}
+            frame={projectPullFrame(latestSketch, run.workers.length)}
             maxDistance={Math.max(...sketchedSteps.map((step) => step.sketchedDistance))}
           />
-          <p className="takeaway">{`${describeGradients(lastStep, run)} ${describeDirections(lastStep, run)}`}</p>
+          <p className="takeaway">{`${describeGradients(latestSketch, run)} ${describeDirections(latestSketch, run)}`}</p>
         </>
       )}
     </Card>
   )
 }
 
-/** Below this angle, what two vectors have in common is larger than what sets them apart. */
+/** Below this angle (a cosine of 0.5), two vectors count as pointing the same way. */
 const MAX_ALIGNED_DEGREES = 60
 /** The update directions count as closer than the gradients if their angle is this much smaller. */
 const MIN_NOTABLE_DEGREES = 15

@@ -53,12 +53,14 @@ export default function Recording({ algorithm, onRun }: Props) {
   const largestDistance = Math.max(...allFrames.map(({ sketchedDistance }) => sketchedDistance))
   const allEvaluations = chosenIds.flatMap((id) => recordings[id].evaluations)
   const lines = playedRuns.map((run) => ({ ...run, rank: null, width: 3, sparse: true }))
+  // A freeze is the point from which a run's BatchNorm layers use fixed statistics.
   const listFreezes = (axis: 'epochs' | 'megabytes') =>
     playedRuns.flatMap(({ id, color }) => {
       const freeze = locateFreeze(recordings[id])
       return freeze ? { x: freeze[axis], color } : []
     })
-  const algorithmName = recordedRuns[recordedPairs[algorithm][1]].name
+  const [_comparisonRunId, algorithmRunId] = recordedPairs[algorithm]
+  const algorithmName = recordedRuns[algorithmRunId].name
   return (
     <>
       <Group gap={14}>

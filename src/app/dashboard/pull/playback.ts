@@ -10,7 +10,10 @@ export const RECORDED_EPOCHS = 7
 
 const countSteps = ({ evaluations }: RecordedRun) => evaluations[evaluations.length - 1].step
 
-/** Returns a run's latest frame of the drawing, and all its evaluations, up to an epoch. */
+/**
+ * Returns a run as it was at an epoch: its latest snapshot of the workers' gradients (`frame`), and
+ * its evaluations so far.
+ */
 export function cutRunAt(run: RecordedRun, epoch: number) {
   const totalSteps = countSteps(run)
   const step = (totalSteps * epoch) / RECORDED_EPOCHS

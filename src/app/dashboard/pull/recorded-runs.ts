@@ -8,7 +8,9 @@ import type { PullFrame } from '../../record/pull/plane.ts'
 export interface RecordedRun {
   command: string
   parametersSha256: string
+  /** the step from which BatchNorm uses fixed statistics; null if it never does */
   freezeStep: number | null
+  /** snapshots of the workers' gradients and update directions */
   frames: PullFrame[]
   /** The evaluations of the averaged model. `megabytes` is the upload of one worker so far. */
   evaluations: { step: number; accuracy: number; megabytes: number }[]

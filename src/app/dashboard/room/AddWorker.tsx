@@ -28,9 +28,9 @@ export const AddWorker = memo(function AddWorker({
 }: {
   invitesToRoom?: boolean
 }) {
-  const roomLink = useRoomLink(false)
+  const roomLink = useRoomLink({ simulated: false })
   const isSimulated = useLab(shouldLinkToSimulation) && !invitesToRoom
-  const linkToCopy = useRoomLink(isSimulated)
+  const linkToCopy = useRoomLink({ simulated: isSimulated })
   const address = useLab((state) => state.signaling.address)
   const signalingHost = useLab((state) => state.signaling.serverHost)
   const [showsDevices, setShowsDevices] = useState(false)
@@ -76,7 +76,7 @@ export const AddWorker = memo(function AddWorker({
           )}
         </CopyButton>
       </Group>
-      {/* The note for other devices says the same. */}
+      {/* Hidden while the panel for other devices is open, which has the same note. */}
       {hasWebRtc && signalingHost !== null && !showsDevices && (
         <Box component="p" className="dim small" mt={6}>
           {swarmTexts.add.through(signalingHost)}
@@ -100,7 +100,7 @@ const shouldLinkToSimulation = ({ simulated, draft, run }: LabState) =>
  * Returns a link with the form's settings: either into this room, or to a simulated run that needs
  * no other tab.
  */
-function useRoomLink(simulated: boolean): string {
+function useRoomLink({ simulated }: { simulated: boolean }): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
   const roomParameters = simulated ? omitHomeRoom(room) : { room: room.name, secret: room.secret }
@@ -124,18 +124,19 @@ function DeviceCode({ roomLink }: { roomLink: string }) {
 /** What people with other devices need to know about an invitation, or why there is none. */
 export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
   const { serverHost: signalingHost, address, command } = useLab((state) => state.signaling)
-  const { add } = swarmTexts
+  const texts = swarmTexts.add
   if (!invitation)
     return (
       <p className="small">
-        {add.onlyHere(location.host)} {add.startLan}{' '}
+        {texts.onlyHere(location.host)} {texts.startLan}{' '}
         <code>{command ?? 'node scripts/start.mjs'} --lan</code>
       </p>
     )
   // The server names its address only if it has made its own certificate.
-  const certificateNote = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
-  let note = invitation.secure ? certificateNote : add.plainHttp
-  if (signalingHost !== null) note = `${add.anyone} ${add.through(signalingHost)}`
+  const certificateNote =
+    address === undefined ? null : texts.ownCertificate(invitation.url.hostname)
+  let note = invitation.secure ? certificateNote : texts.plainHttp
+  if (signalingHost !== null) note = `${texts.anyone} ${texts.through(signalingHost)}`
   return note && <p className="small">{note}</p>
 }
 

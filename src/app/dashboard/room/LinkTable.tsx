@@ -111,16 +111,14 @@ function describeDirectLinks(
   if (sameBrowserCount === 0) return null
   if (run.config.links === 'direct')
     return swarmTexts.transport.areDirect(sameBrowserCount, runLinks.length)
-  // The worker that waits least is the slowest one. The others wait longer only for it to compute,
-  // which direct links would not change.
-  const waits = metrics.listWorkers().map(
-    (worker) =>
-      averageStepTimes(worker, RECENT_STEP_COUNT)?.parts ?? {
-        send: 0,
-        wait: Number.POSITIVE_INFINITY,
-      },
-  )
-  const minWaitMs = Math.min(...waits.map(({ send, wait }) => send + wait))
+  // The saving is estimated by the shortest wait of any worker. That worker is the slowest, so it
+  // waits only for the network. The others also wait for it to compute, which direct links would
+  // not change.
+  const waitsMs = metrics.listWorkers().flatMap((worker) => {
+    const times = averageStepTimes(worker, RECENT_STEP_COUNT)
+    return times ? [times.parts.send + times.parts.wait] : []
+  })
+  const minWaitMs = Math.min(...waitsMs)
   return Number.isFinite(minWaitMs) && minWaitMs >= MIN_SAVING_MS
     ? swarmTexts.transport.couldBeDirect(sameBrowserCount, runLinks.length, formatNumber(minWaitMs))
     : null

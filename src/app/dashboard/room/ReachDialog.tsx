@@ -84,9 +84,13 @@ function Advice({ finding }: { finding: ConnectionDiagnosis }) {
   )
 }
 
+const MIN_ACTIVE_BYTES_PER_SECOND = 1_000
+
 function formatLinkSpeed({ route, bytesPerSecond }: PeerView): string {
   const rate =
-    bytesPerSecond < 1_000 ? reachTexts.idle : reachTexts.rate(formatBytes(bytesPerSecond))
+    bytesPerSecond < MIN_ACTIVE_BYTES_PER_SECOND
+      ? reachTexts.idle
+      : reachTexts.rate(formatBytes(bytesPerSecond))
   return route?.roundTripMs == null
     ? rate
     : `${reachTexts.roundTrip(formatNumber(route.roundTripMs))} · ${rate}`

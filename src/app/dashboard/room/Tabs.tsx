@@ -67,6 +67,7 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const workers = participants.filter(({ rank }) => rank !== null)
   const notableParticipants = participants
     .filter(({ rank, tab }) => {
+      // A tab that does not train is worth listing only if it is not the only one.
       if (rank === null || tab?.busy) return room.tabs.length > 1
       return metrics.findLastRefusal(rank) !== undefined
     })
@@ -117,7 +118,7 @@ function SimulationNote({
   simulation: SimulationState
   isReplay: boolean
 }) {
-  // A GPU does the work of all cores.
+  // On a GPU, the number of CPU cores does not matter.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
     <Stack gap={2} className="small">

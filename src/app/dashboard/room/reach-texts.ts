@@ -12,7 +12,7 @@ export interface FindingText {
   command?: string
 }
 
-// With `npm start`, PowerShell would lose the flags.
+// The command is not `npm start`, because PowerShell would not pass the flag on to it.
 const START_RELAY_COMMAND = 'node scripts/start.mjs --relay'
 
 export const reachTexts = {

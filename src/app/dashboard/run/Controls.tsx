@@ -12,7 +12,7 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions-context.ts'
 import { isFollowingHostLesson } from '../../lab/lessons/position.ts'
 import { useLab } from '../../lab/store.ts'
-import { useNextStep } from './use-next-step.ts'
+import { useExpectedAction } from './use-expected-action.ts'
 import { useStart } from './use-start.ts'
 
 const texts = headerTexts.controls
@@ -25,7 +25,7 @@ export function Controls() {
   const { hasPermission, start, hint: startHint } = useStart()
   const canControlRun = hasPermission && isRunActive
   const pauseControl = usePauseControl()
-  const nextStep = useNextStep()
+  const expectedAction = useExpectedAction()
   const { startButton, pauseButton, toolbar } = useFocusHandover(isRunActive)
 
   return (
@@ -39,7 +39,7 @@ export function Controls() {
       <Tooltip label={startHint} disabled={!startHint}>
         <Button
           ref={startButton}
-          variant={nextStep === 'start' ? 'filled' : 'default'}
+          variant={expectedAction === 'start' ? 'filled' : 'default'}
           leftSection={<PlayIcon />}
           disabled={!start}
           onClick={() => start?.()}
@@ -50,7 +50,7 @@ export function Controls() {
       <Tooltip label={texts.pausingHint} disabled={!pauseControl.isPending}>
         <Button
           ref={pauseButton}
-          variant={nextStep === 'resume' ? 'filled' : 'default'}
+          variant={expectedAction === 'resume' ? 'filled' : 'default'}
           leftSection={isPaused ? <PlayIcon /> : <PauseIcon />}
           disabled={!canControlRun}
           {...createClickProps(pauseControl.onClick)}
@@ -94,8 +94,8 @@ export function Controls() {
 }
 
 /**
- * Without a handler, a button looks disabled but keeps the keyboard's focus, since it is soon
- * needed again.
+ * Returns the props for a button's click. Without a handler, the button looks disabled but is not,
+ * so that it keeps the keyboard focus until it can be used again.
  */
 function createClickProps(onClick?: () => void) {
   return onClick ? { onClick } : { 'aria-disabled': true, 'data-disabled': true }
@@ -130,7 +130,8 @@ function usePauseControl(): { label: string; isPending?: boolean; onClick?(): vo
   const phase = useLab(({ run }) => run?.phase)
   const notice = useLab((state) => state.notice)
   const [isPending, setIsPending] = useState(false)
-  // A refusal appears as a notice, after which the user can ask again.
+  // The wait ends when the phase changes, or when a notice appears, since that may say that the
+  // pause was refused.
   // biome-ignore lint/correctness/useExhaustiveDependencies: any change of these ends the wait
   useEffect(() => setIsPending(false), [phase, notice])
 

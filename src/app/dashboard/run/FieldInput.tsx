@@ -63,8 +63,9 @@ interface Props {
 const NARROW_CHOICE_PATHS = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
 
 /**
- * Returns a prefix with the compressor's name for the options of `valueBits`. That is the form's
- * only basic control for compression, while the compressor is among the advanced settings.
+ * Returns the compressor's name as a prefix for the options of `valueBits`. Among the basic
+ * settings, `valueBits` is the only one for compression, so an active compressor would otherwise go
+ * unnoticed.
  */
 const getCompressorPrefix = (config: RunConfig) =>
   usesCompressor(config) && config.compressor.id !== 'identity'
@@ -199,7 +200,10 @@ function chooseInputMode(field: FieldSpec) {
   return field.integer ? 'numeric' : 'decimal'
 }
 
-/** Returns the width in pixels of the unit inside an input. That of alpha is a number of classes. */
+/**
+ * Returns the width in pixels of the unit inside an input. The Dirichlet alpha needs more room,
+ * because it shows the resulting number of classes per worker there.
+ */
 function chooseUnitWidth(path: string, unitText: string): number | undefined {
   if (path === 'alpha') return 84
   return unitText ? 56 : undefined
@@ -221,7 +225,7 @@ function AlgorithmSelect(
       filter={filterAlgorithms}
       nothingFoundMessage={runTexts.algorithms.none}
       renderOption={({ option, checked }) => <AlgorithmOption {...option} checked={checked} />}
-      // What is typed then replaces the name of the chosen algorithm.
+      // Select the text, so that typing replaces the name of the chosen algorithm.
       onClick={(event) => event.currentTarget.select()}
       onFocus={(event) => event.currentTarget.select()}
     />

@@ -17,7 +17,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { hasWebRtc } from '../../lab/room/room-on-screen.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { listFreeTabs } from '../../record/cluster-view.ts'
-import { useNextStep } from './use-next-step.ts'
+import { useExpectedAction } from './use-expected-action.ts'
 
 /**
  * The element is always rendered, because screen readers announce only changes inside an existing
@@ -42,13 +42,13 @@ function ContinueOffer({ interruptedRun }: { interruptedRun: InterruptedRun }) {
   const missingTabCount = run.config.workers - tabCount
   const canContinueInTabs = wasInTabs && missingTabCount === 0
   const canOpenTabs = wasInTabs && missingTabCount > 0 && isInRoom
-  const primaryVariant = useNextStep() === 'continue' ? 'filled' : 'default'
+  const primaryVariant = useExpectedAction() === 'continue' ? 'filled' : 'default'
   const bar = useRef<HTMLElement>(null)
-  // The button that was pressed goes away, and the focus would go with it.
+  // When this bar disappears with the focus in it, move the focus to the selected tab of the views.
   useLayoutEffect(() => {
-    const { current } = bar
+    const barElement = bar.current
     return () => {
-      if (current?.contains(document.activeElement))
+      if (barElement?.contains(document.activeElement))
         document.querySelector<HTMLElement>('.views [role=tab][aria-selected=true]')?.focus()
     }
   }, [])

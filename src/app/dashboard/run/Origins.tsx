@@ -41,6 +41,7 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
   const origin = resolveDraft(draftWithoutField).origins[path]
   const fallbackValue = getFieldValue(draftWithoutField, field)
   const isChanged = fallbackValue !== getFieldValue(draft, field)
+  // The origin 'schema' is the plain default.
   if (!origin || (!isChanged && origin === 'schema')) return null
   if (!isChanged) return <p className="origin dim">{runTexts.origins[origin]}</p>
   const formatLabel = shortLabelFormatters[path] ?? getOptionLabel
@@ -49,7 +50,7 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
     typeof fallbackValue === 'boolean' ? switchText : truncateText(formatLabel(fallbackValue, path))
   const hint = `${getFieldLabel(path)}: ${fallbackText}, ${runTexts.origins[origin]}`
   const restoreFallback = ({ currentTarget }: MouseEvent) => {
-    // The button vanishes, and must not take the focus with it.
+    // This button is about to disappear, so move the focus to the field's input.
     currentTarget.closest('.field')?.querySelector<HTMLElement>('input, textarea')?.focus()
     resetField(path)
   }
@@ -78,7 +79,7 @@ export function SettingsNotes() {
       isSimulated,
       formatName: (path) => `“${getFieldLabel(path)}”`,
     })
-    // What a lesson has set is not the pupil's choice.
+    // Settings that a lesson has made are not the user's choice, and get no notes.
     return notes.filter(
       ({ field }) =>
         !lesson ||

@@ -3,8 +3,8 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * Tells the user of a phone that is training what happens if it is locked, and how to keep the
- * screen on.
+ * On a phone that is training, tells the user what happens if the screen locks, and how to keep it
+ * on.
  */
 export function PhoneNote() {
   // Null while this tab is not training.

@@ -108,7 +108,9 @@ export function RunForm() {
           aria-keyshortcuts="/ Control+K"
           value={search ?? ''}
           onKeyDown={(event) => getTypedKey(event) === 'Escape' && setSearch(null)}
-          onBlur={() => search || setSearch(null)}
+          onBlur={() => {
+            if (!search) setSearch(null)
+          }}
           onChange={({ currentTarget }) => setSearch(currentTarget.value)}
         />
       )}
@@ -173,7 +175,10 @@ function searchFields(query: string, shownFields: readonly FieldSpec[]) {
   }
 }
 
-/** Returns a field's group. Users expect an algorithm's momentum beside the learning rate. */
+/**
+ * Returns a field's group. An algorithm's momentum settings (`beta`, `s`, `nesterov`) go under
+ * “Training”, because users expect them beside the learning rate.
+ */
 const getFieldGroup = (path: string) =>
   /^algorithm\.(beta|s|nesterov)$/.test(path)
     ? 'Training'

@@ -33,7 +33,7 @@ export function RunLength() {
 function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
   const draft = useLab((state) => state.draft)
   const hasLesson = useLab(({ lesson }) => lesson !== null)
-  // Lessons set the lengths of their runs themselves.
+  // Lessons set the lengths of their runs themselves, and quick kinds of runs need no estimate.
   if (hasLesson || !getModality(config).isSlow) return null
   const canChooseLength =
     getDataTraits(config).hasPartition && getModality(config).countsEpochs && !hasClients(config)
@@ -59,10 +59,12 @@ function LengthChoice({ config, isSimulated }: { config: RunConfig; isSimulated:
 }
 
 function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
+  // For the default model, the benchmark's code is not downloaded until the user interacts.
+  const waitsForInteraction = config.model === 'cnn-tiny'
   const { pace, estimateSeconds, isPacedByWebRtc, hasOtherDevices } = useDurationEstimate(
     config,
     isSimulated,
-    config.model === 'cnn-tiny',
+    waitsForInteraction,
   )
   const measuredPace = typeof pace === 'object' ? pace : null
   const durationText = measuredPace
@@ -77,7 +79,7 @@ function DurationEstimate({ config, isSimulated }: { config: RunConfig; isSimula
   const offersDirectLinks = measuredPace && !trafficWarning && isPacedByWebRtc(measuredPace)
   const container = useRef<HTMLDivElement>(null)
   const applySuggestion = (field: string, value: string) => {
-    // The button vanishes, and must not take the focus with it.
+    // The pressed button is about to disappear, so move the focus to the container.
     container.current?.focus()
     setField(field, value)
   }

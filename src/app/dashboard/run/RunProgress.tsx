@@ -24,8 +24,8 @@ export function RunProgress() {
   const silentSeconds = useStaleSeconds()
   const evaluatingSeconds = useLab(countFinalEvaluationSeconds)
   const nextRunSummary = useLab(summarizeNextRun)
-  const clients = useInsight(({ runId, clients }) =>
-    runId === run?.id ? clients : NO_CLIENT_REPORTS,
+  const clientReports = useInsight(({ runId, clients: clientReports }) =>
+    runId === run?.id ? clientReports : NO_CLIENT_REPORTS,
   )
   const finalAccuracy = useInsight((state) =>
     state.runId === run?.id ? state.finalAccuracy : null,
@@ -44,7 +44,7 @@ export function RunProgress() {
     return <div className="progress idle">{nextRunSummary ?? headerTexts.idle}</div>
   const step = metrics.maxStep
   const { steps } = run.config
-  const clientProgress = findClientProgress(run, clients, step)
+  const clientProgress = findClientProgress(run, clientReports, step)
   const finalEvaluation =
     evaluatingSeconds === null
       ? null
@@ -55,20 +55,22 @@ export function RunProgress() {
   // The final evaluation reports nothing until it ends, which must not look like a stalled run.
   const staleSeconds = finalEvaluation?.secondsLeft ? null : silentSeconds
   const phaseText = finalEvaluation ? headerTexts.evaluating : headerTexts.runPhase[run.phase]
-  const trainedFraction =
-    (step + (clientProgress ? clientProgress.includingUnfinished / clientProgress.of : 0)) / steps
+  const roundFraction = clientProgress?.roundFraction ?? 0
+  const trainedFraction = (step + roundFraction) / steps
   const weightsProgress =
     receivedFraction < 1 ? { stage: 'weights', fraction: receivedFraction } : null
   const preparation = run.simulation ? run.simulation.preparing : weightsProgress
-  const preparing = run.phase === 'preparing' ? preparation : null
-  const facts = preparing
-    ? [`${getStageLabel(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
+  const currentPreparation = run.phase === 'preparing' ? preparation : null
+  const facts = currentPreparation
+    ? [
+        `${getStageLabel(currentPreparation.stage)} ${Math.floor(100 * currentPreparation.fraction)} %`,
+      ]
     : [`${formatCount(step)} of ${formatStepCount(run.config, steps)}`]
   if (clientProgress)
     facts.push(
       headerTexts.clients(
-        formatCount(clientProgress.learned),
-        formatCount(clientProgress.of),
+        formatCount(clientProgress.trainedCount),
+        formatCount(clientProgress.totalCount),
         run.simulation === null,
       ),
     )
@@ -88,8 +90,8 @@ export function RunProgress() {
       </div>
       <Progress
         size={5}
-        value={100 * (preparing?.fraction ?? finalEvaluation?.fraction ?? trainedFraction)}
-        color={preparing ? 'gray' : chooseBarColor(run)}
+        value={100 * (currentPreparation?.fraction ?? finalEvaluation?.fraction ?? trainedFraction)}
+        color={currentPreparation ? 'gray' : chooseBarColor(run)}
         aria-label={facts.join(', ')}
       />
       <PhoneNote />
@@ -121,13 +123,15 @@ const NO_CLIENT_REPORTS: ClientReports = new Map()
  */
 function findClientProgress(
   { phase, simulation, config }: ShownRun,
-  clients: ClientReports,
+  clientReports: ClientReports,
   step: number,
 ) {
-  const clientProgress = phase === 'running' ? countTrainedClients(step, clients.values()) : null
-  return clientProgress && simulation
-    ? { ...clientProgress, of: config.clientsPerRound }
-    : clientProgress
+  const clientProgress =
+    phase === 'running' ? countTrainedClients(step, clientReports.values()) : null
+  if (!clientProgress) return null
+  const { learned: trainedCount, includingUnfinished, of: reportedCount } = clientProgress
+  const totalCount = simulation ? config.clientsPerRound : reportedCount
+  return { trainedCount, totalCount, roundFraction: includingUnfinished / totalCount }
 }
 
 function chooseBarColor({ phase }: ShownRun): string {

@@ -20,7 +20,7 @@ interface StartControl {
 export function useStart(): StartControl {
   const actions = useActions()
   const isRunActive = useLab(({ run }) => isActive(run))
-  const refusal = useLab(explainRefusal)
+  const denialReason = useLab(explainWhyNotPermitted)
   const formValues = useLab(({ draft }) => draft)
   const simulated = useLab((state) => state.simulated)
   const workerCount = useLab(countTabWorkers)
@@ -29,7 +29,7 @@ export function useStart(): StartControl {
     [formValues, workerCount],
   )
 
-  if (refusal) return { hasPermission: false, start: null, hint: refusal }
+  if (denialReason) return { hasPermission: false, start: null, hint: denialReason }
   if (!config) return { hasPermission: true, start: null, hint: headerTexts.controls.invalidHint }
   // If the host refuses, the action has already shown its reason.
   const start = () =>
@@ -38,11 +38,12 @@ export function useStart(): StartControl {
 }
 
 /** Says why this tab may not control runs. Returns null if it may. */
-function explainRefusal({ run, room, simulated }: LabState): string | null {
+function explainWhyNotPermitted({ run, room, simulated }: LabState): string | null {
   // A simulation concerns only this tab, so the room cannot forbid it.
   const isSimulation = isActive(run) ? run.simulation !== null : simulated
   if (isSimulation) return null
   if (room.phase === 'removed') return pageTexts.removed.hint
+  // 'offline' means that only the signaling server is lost. The tabs are still connected.
   const isInRoom = room.phase === 'open' || room.phase === 'offline'
   if (!isInRoom) return headerTexts.controls.closedHint
   return isLockedByOtherTab(room) ? headerTexts.controls.lockedHint : null

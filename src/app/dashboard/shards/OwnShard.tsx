@@ -23,7 +23,8 @@ const countEvaluations = ({ evaluationCount }: MetricsStore) => evaluationCount
 export default function OwnShard() {
   const shardView = useShardView()
   const { run, config, shards, ownRank, workerNames } = shardView
-  // Outside a lesson, only the host knows the settings of the next run.
+  // A student's tab knows the settings only if a run is on screen, or if it follows the teacher's
+  // lesson.
   const areSettingsKnown = useLab(isFollowingHostLesson) || run !== null
   const { metrics } = useLiveMetrics(countEvaluations)
   const samples = useSamples(shardView, areSettingsKnown)

@@ -34,6 +34,7 @@ export function OwnWorkerCard() {
   const shard = shownRun?.shards?.[rank]
   if (!shownRun || !shard) return null
   const classAccuracies = findLatestClassAccuracies(metrics)
+  // The first row has the counts, with sample images. The others have accuracies, once there are any.
   const rows = [
     {
       name: texts.counts,

@@ -27,7 +27,10 @@ interface Props {
   share: number
 }
 
-/** Shows sample images of one class of a worker's shard. The more it has, the more are shown. */
+/**
+ * Shows sample images of one class of a worker's shard. The more images of that class the worker
+ * has, the more are shown.
+ */
 export function Samples({ urls, rank, label, share }: Props) {
   const shownUrls = urls[rank]?.[label]?.slice(0, countSamples(share)) ?? []
   return (
@@ -71,7 +74,7 @@ export function useSamples(
     const fetchSamples = () =>
       sampleShards(partition, imagesPerWorker).then(
         (images) => show(toSampleUrls(images, resolveRawDataFormat(partition).imageShape)),
-        // The table reports missing data itself, and then has no images.
+        // A failure is reported elsewhere in the card, so only the images are left out here.
         () => show(NO_SAMPLES),
       )
     // Generating Shapes-10, or fetching a few images for each worker, is fast enough to follow a
@@ -96,7 +99,7 @@ export function useOwnSamples(
   config: PlannedPartition | null,
 ): SampleUrls {
   const replayImages = useLab(({ replay }) => replay?.insight?.pictures)
-  const liveImages = useInsight(({ run: insightRunId, insight }) =>
+  const liveImages = useInsight(({ runId: insightRunId, insight }) =>
     insightRunId === runId ? insight.pictures : NO_IMAGES,
   )
   const examplesByRank = replayImages ?? liveImages

@@ -71,7 +71,7 @@ function ShardsCard({
   const { shards, run, config, problem, setAlpha } = shardView
   const isTextRunShown = useLab(isShowingTextRun)
   const hasText = config ? isText(config.dataset) : isTextRunShown
-  const { title, help, perWorker, wholeOwners, empty, emptyOver, accuracyUnit } = getShardTexts(
+  const { title, help, perWorker, wholeOwners, empty, emptyAfterEnd, accuracyUnit } = getShardTexts(
     config ?? { dataset: formDataset },
   )
   // The tag names the next run's data set, because a finished run with another one may be on
@@ -88,7 +88,7 @@ function ShardsCard({
         title={title}
         unit={nextRunTag}
         help={help}
-        empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)}
+        empty={problem ?? (run && run.phase !== 'preparing' ? emptyAfterEnd : empty)}
       />
     )
   if (hasClients(config))
@@ -307,7 +307,7 @@ function useSnippets(config: PlannedPartition | null): string[] {
     if (!partition) return setSnippets(NO_SNIPPETS)
     let isCurrent = true
     const show = (newSnippets: string[]) => isCurrent && setSnippets(newSnippets)
-    // The card reports missing data itself, and then has no snippets.
+    // A failure is reported elsewhere in the card, so only the snippets are left out here.
     const timer = setTimeout(
       () => sampleTexts(partition).then(show, () => show(NO_SNIPPETS)),
       DEBOUNCE_MS,

@@ -13,13 +13,14 @@ export function toBitmapUrl(bytes: Uint8Array, [height, width, channels]: ImageS
   const file = new Uint8Array(HEADER_BYTES + rowBytes * height)
   const header = new DataView(file.buffer)
   header.setUint16(0, 0x424d) // "BM"
-  header.setUint32(2, file.length, true)
-  header.setUint32(10, HEADER_BYTES, true)
-  header.setUint32(14, HEADER_BYTES - 14, true)
-  header.setUint32(18, width, true)
-  header.setUint32(22, height, true)
-  header.setUint16(26, 1, true) // one plane
-  header.setUint16(28, 24, true) // bits of a pixel
+  const littleEndian = true
+  header.setUint32(2, file.length, littleEndian)
+  header.setUint32(10, HEADER_BYTES, littleEndian) // offset of the pixels
+  header.setUint32(14, HEADER_BYTES - 14, littleEndian) // size of the BITMAPINFOHEADER
+  header.setUint32(18, width, littleEndian)
+  header.setUint32(22, height, littleEndian)
+  header.setUint16(26, 1, littleEndian) // one color plane
+  header.setUint16(28, 24, littleEndian) // bits per pixel
   for (let row = 0; row < height; row++) {
     // The file begins with the lowest row, and each pixel with blue.
     let targetOffset = HEADER_BYTES + (height - 1 - row) * rowBytes

@@ -56,13 +56,14 @@ export function useShardView(): ShardView {
   const isOutdated =
     run?.phase === 'replay'
       ? supersededRunId === run.id
-      : plannedPartition !== null && !hasPartition(run, plannedPartition)
+      : plannedPartition !== null && !usesPartition(run, plannedPartition)
   const shownRun = run && (isRunActive || !isOutdated) ? run : null
   const config = shownRun ? pickPartitionSettings(shownRun.config) : plannedPartition
   const isCrossDevice = config !== null && hasClients(config)
-  // The shards are derived from the settings unless an active run reports them. Recordings may lack
-  // them, and a cross-device run does not report those of its clients. After a run, deriving them
-  // before the slider first moves keeps the table from jumping.
+  // The shards are computed from the settings unless an active run reports them. That is needed
+  // because recordings may lack them, and a cross-device run does not report those of its clients.
+  // They are also computed after a run has ended, so that the table does not jump when the α slider
+  // first moves.
   const derivedPartition = usePlannedShards(
     isRunActive && shownRun?.shards && !isCrossDevice ? null : config,
   )
@@ -89,6 +90,6 @@ export function useShardView(): ShardView {
   }
 }
 
-const hasPartition = (run: ShownRun | null, plannedPartition: PlannedPartition) =>
+const usesPartition = (run: ShownRun | null, plannedPartition: PlannedPartition) =>
   run !== null &&
   JSON.stringify(pickPartitionSettings(run.config)) === JSON.stringify(plannedPartition)

@@ -32,14 +32,21 @@ import { type GraphPoint, placeTiles } from './layout.ts'
 import { computeLinkWidth, LINK_LABEL_SIZE, placeLinkLabels } from './link-marks.ts'
 import type { TileSize } from './Tile.tsx'
 
-/** The tiles are designed for this area. The view box keeps it, whatever its aspect ratio. */
+/**
+ * The area for which the tiles are designed. The view box changes its aspect ratio, but keeps this
+ * area.
+ */
 const AREA = 560 * 290
 /** Two of the largest tiles fit side by side, with a link's label between them. */
 const MIN_WIDTH = 466
 const DEFAULT_WIDTH = 560
 const MAX_WIDTH = 640
-/** How far the dashes on a link move in one frame, which is a third of the distance between two. */
+/**
+ * How far the dashes on a link move in one frame. After `FRAMES_PER_DASH` frames, the pattern
+ * repeats.
+ */
 const DASH_OFFSET_STEP = 7
+const FRAMES_PER_DASH = 3
 
 /**
  * With more links than this, the Tab key skips them, because it would take too long to get past
@@ -89,6 +96,8 @@ export function Graph({ config, run, workers, tiles, tileSize, label, caption }:
   const links = edges.map(([i, j]) =>
     describeLink(workers, [i, j], ownLinks, run, metrics, bytesByLink),
   )
+  // A fixed topology has no `currentRound`, and uses all its links in every round.
+  const isInCurrentRound = ({ key }: DescribedLink) => currentRound?.links.has(key) ?? true
   const hasManyLinks = links.length > MAX_FOCUSABLE_LINKS
   const busiestBytes = links.reduce((maxBytes, { bytes }) => Math.max(maxBytes, bytes), 0)
   const labelPositions =
@@ -112,16 +121,13 @@ export function Graph({ config, run, workers, tiles, tileSize, label, caption }:
               link={link}
               from={positions[link.ranks[0]]}
               to={positions[link.ranks[1]]}
-              isActive={
-                link.ranks.every((rank) => activeRanks.has(rank)) &&
-                currentRound?.links.has(link.key) !== false
-              }
-              isFaint={currentRound?.links.has(link.key) === false}
+              isActive={link.ranks.every((rank) => activeRanks.has(rank)) && isInCurrentRound(link)}
+              isFaint={!isInCurrentRound(link)}
               width={
                 computeLinkWidth(link.bytes, busiestBytes) * (hasManyLinks ? MANY_LINKS_SCALE : 1)
               }
               canFocus={!hasManyLinks}
-              dashOffset={-DASH_OFFSET_STEP * (animationFrame % 3)}
+              dashOffset={-DASH_OFFSET_STEP * (animationFrame % FRAMES_PER_DASH)}
               onHover={setHoveredLinkKey}
             />
           ))}
@@ -239,7 +245,7 @@ function Link({
   )
 }
 
-/** Screen readers get the amount from the link itself. */
+/** The label is hidden from screen readers, which get the bytes from the link itself. */
 function LinkLabel({ x, y, bytes }: GraphPoint & { bytes: number }) {
   return (
     // biome-ignore lint/a11y/noAriaHiddenOnFocusable: a group of a drawing takes no focus

@@ -53,7 +53,7 @@ export function Swarm() {
   const hasClassShards = getTask(config) === 'classification' && !hasClients(config)
   const shards = hasClassShards ? (shardView.shards ?? []) : []
   const classes = shards.length > 0 ? listClassNames(config, shards[0].length) : []
-  const shownLabel = useShownClass(classes, shards, run !== null)
+  const shownClassIndex = useShownClass(classes, shards, run !== null)
   const tileSize = chooseTileSize(workers.length)
   const samples = useSamples(
     shardView,
@@ -62,7 +62,7 @@ export function Swarm() {
   )
   const [isDetailed, setIsDetailed] = useState(false)
   const accuracies = workers.map((_, rank) =>
-    run ? findClassAccuracy(metrics.workers.get(rank), shownLabel) : undefined,
+    run ? findClassAccuracy(metrics.workers.get(rank), shownClassIndex) : undefined,
   )
   const tiles = workers.map((worker, rank) => {
     const { text, tone } = describeParticipant(
@@ -75,21 +75,21 @@ export function Swarm() {
     const defaultStatus = isAttacker(config, rank) ? swarmTexts.attacks : hardware
     let shortStatus: string | null | undefined = defaultStatus
     if (tone) shortStatus = pageTexts.shortStatus[tone]
-    else if (worker.coming) shortStatus = pageTexts.status.coming
+    else if (worker.isJoining) shortStatus = pageTexts.status.joining
     return (
       <Tile
         key={worker.id}
         rank={rank}
         size={tileSize}
-        label={shownLabel}
+        chosenClass={shownClassIndex}
         name={worker.name}
         isSelf={worker.tab?.self}
         isLost={worker.lost}
-        status={tone || worker.coming ? text : defaultStatus}
+        status={tone || worker.isJoining ? text : defaultStatus}
         shortStatus={shortStatus}
         counts={shards[rank]}
         images={samples[rank]}
-        labelName={classes[shownLabel]}
+        chosenClassName={classes[shownClassIndex]}
         accuracy={accuracies[rank]}
       />
     )
@@ -97,10 +97,11 @@ export function Swarm() {
   const departure = run && listDepartures(run, metrics).at(-1)
   const hasAccuracies = accuracies.some((accuracy) => accuracy !== undefined)
   const accuracyNote = hasAccuracies
-    ? swarmTexts.figures(classes[shownLabel])
+    ? swarmTexts.figures(classes[shownClassIndex])
     : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
   const legend =
-    classes.length > 0 && `${swarmTexts.legend(classes[shownLabel])} ${run ? accuracyNote : ''}`
+    classes.length > 0 &&
+    `${swarmTexts.legend(classes[shownClassIndex])} ${run ? accuracyNote : ''}`
   return (
     <Card
       title={swarmTexts.title}
@@ -113,7 +114,7 @@ export function Swarm() {
             <select
               className="small-select"
               aria-label={swarmTexts.chosenClass}
-              value={classes[shownLabel]}
+              value={classes[shownClassIndex]}
               onChange={(event) => chooseClass(event.currentTarget.value)}
             >
               {classes.map((name) => (

@@ -47,12 +47,15 @@ interface Props {
   /** the URLs of sample images, by class */
   images?: string[][]
   /** the index of the chosen class */
-  label: number
+  chosenClass: number
   /** the name of the chosen class */
-  labelName?: string
+  chosenClassName?: string
   /** the worker's accuracy on the chosen class, from 0 to 1 */
   accuracy?: number
 }
+
+const MAX_WORKER_NAME_LENGTH = 13
+const MAX_CLASS_NAME_LENGTH = 11
 
 const truncate = (text: string, maxLength: number) =>
   isolateBidi(
@@ -70,8 +73,8 @@ export const Tile = memo(function Tile({
   shortStatus,
   counts = [],
   images = [],
-  label,
-  labelName,
+  chosenClass,
+  chosenClassName,
   accuracy,
 }: Props) {
   const { width, height, headerHeight, imageSize, fontSize } = size
@@ -79,16 +82,16 @@ export const Tile = memo(function Tile({
   const padding = Math.min(6, width / 12)
   const imageTop = headerHeight || padding
   const shownAccuracy =
-    labelName !== undefined && accuracy !== undefined && accuracy >= 0
+    chosenClassName !== undefined && accuracy !== undefined && accuracy >= 0
       ? Math.min(1, accuracy)
       : null
   const percentText = shownAccuracy === null ? '' : `${Math.round(100 * shownAccuracy)}`
-  const countText = counts[label] ? `has ${formatCount(counts[label])}` : 'has none'
+  const countText = counts[chosenClass] ? `has ${formatCount(counts[chosenClass])}` : 'has none'
   const displayName = isSelf ? `${name} (you)` : name
   const description = [
     displayName,
     status,
-    labelName && `${countText} of ${labelName}`,
+    chosenClassName && `${countText} of ${chosenClassName}`,
     percentText && `${percentText} % accuracy on that class`,
   ]
     .filter(Boolean)
@@ -98,10 +101,10 @@ export const Tile = memo(function Tile({
     height: Math.max(0, height - imageTop - imageSize - padding - 1),
   }
   const maxCount = Math.max(1, ...counts)
-  const buildBarPath = (barLabel: number) => {
+  const buildBarPath = (classIndex: number) => {
     const slotWidth = barArea.width / counts.length
-    const barHeight = Math.max(0.7, (barArea.height * counts[barLabel]) / maxCount)
-    return `M${padding + barLabel * slotWidth} ${height - padding}v${-barHeight}h${0.85 * slotWidth}V${height - padding}z`
+    const barHeight = Math.max(0.7, (barArea.height * counts[classIndex]) / maxCount)
+    return `M${padding + classIndex * slotWidth} ${height - padding}v${-barHeight}h${0.85 * slotWidth}V${height - padding}z`
   }
   return (
     // biome-ignore lint/a11y/noInteractiveElementToNoninteractiveRole: a group of shapes is not interactive
@@ -131,14 +134,18 @@ export const Tile = memo(function Tile({
       />
       {headerHeight > 0 && (
         <text x={padding} y={headerHeight - 5} fontSize={isLarge ? 13 : 11} fontWeight={600}>
-          {truncate(displayName, 13)}
+          {truncate(displayName, MAX_WORKER_NAME_LENGTH)}
         </text>
       )}
       {isLarge && (
         <g textAnchor="end" fontSize={12} transform={`translate(${width - padding} 0)`}>
           <text y={headerHeight - 5}>{shortStatus}</text>
-          {labelName && <text y={height - padding - 16}>{truncate(labelName, 11)}</text>}
-          {labelName && <text y={height - padding - 1}>{countText}</text>}
+          {chosenClassName && (
+            <text y={height - padding - 16}>
+              {truncate(chosenClassName, MAX_CLASS_NAME_LENGTH)}
+            </text>
+          )}
+          {chosenClassName && <text y={height - padding - 1}>{countText}</text>}
         </g>
       )}
       {images
@@ -156,7 +163,7 @@ export const Tile = memo(function Tile({
           />
         ))}
       <path d={[...counts.keys()].map(buildBarPath).join('')} fill="var(--dim)" />
-      {label in counts && <path d={buildBarPath(label)} fill="var(--bad)" />}
+      {chosenClass in counts && <path d={buildBarPath(chosenClass)} fill="var(--bad)" />}
       <text
         x={width - padding}
         y={imageTop + imageSize / 2}

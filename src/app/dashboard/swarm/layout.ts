@@ -14,6 +14,9 @@ type Size = { width: number; height: number }
 /** The space between the outermost tiles and the edge of the drawing. */
 const MARGIN = 3
 
+/** Up to this many tiles are placed at equal angles, with none in the middle. */
+const MAX_SIMPLE_LAYOUT_TILES = 4
+
 /**
  * Returns the centers of the tiles, clockwise along an ellipse. A single worker, or the hub of a
  * star with more than four workers, is in the middle.
@@ -24,7 +27,8 @@ export function placeTiles(
   { width, height }: Size,
   tileSize: Size,
 ): GraphPoint[] {
-  const hubCount = workerCount === 1 || (graph === 'star' && workerCount > 4) ? 1 : 0
+  const hubCount =
+    workerCount === 1 || (graph === 'star' && workerCount > MAX_SIMPLE_LAYOUT_TILES) ? 1 : 0
   const ringCount = workerCount - hubCount
   // The semi-axes of the ellipse.
   const a = (width - tileSize.width) / 2 - MARGIN
@@ -37,10 +41,12 @@ export function placeTiles(
   )
   // With equal angles, many tiles would touch at the narrow ends of the ellipse.
   const angles = turnFractions.map((fraction) =>
-    ringCount > 4
+    ringCount > MAX_SIMPLE_LAYOUT_TILES
       ? findAngleAtArcFraction(fraction, a / tileSize.width, b / tileSize.height)
       : 2 * Math.PI * fraction,
   )
+  // Stretch the positions so that the outermost tiles reach the edges. A hub has no entry, and so
+  // gets the offset 0.
   const xs = rescaleToUnitRange(angles.map(Math.sin))
   const ys = rescaleToUnitRange(angles.map(Math.cos))
   return Array.from({ length: workerCount }, (_, rank) => ({

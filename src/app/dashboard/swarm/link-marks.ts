@@ -10,6 +10,9 @@ type Size = { width: number; height: number }
 export const LINK_LABEL_SIZE: Size = { width: 62, height: 18 }
 const MIN_WIDTH = 1.4
 const MAX_WIDTH = 14
+/** The busiest link has `BASE_WIDTH` up to `BASE_BYTES`, and widens with each factor of ten. */
+const BASE_BYTES = 100_000
+const BASE_WIDTH = 3
 const WIDTH_PER_DECADE = 2.5
 
 /**
@@ -19,8 +22,8 @@ const WIDTH_PER_DECADE = 2.5
  */
 export function computeLinkWidth(bytes: number, busiestBytes: number): number {
   if (bytes === 0) return MIN_WIDTH
-  const decades = Math.max(0, Math.log10(busiestBytes / 1e5))
-  const busiestWidth = Math.min(MAX_WIDTH, 3 + WIDTH_PER_DECADE * decades)
+  const decades = Math.max(0, Math.log10(busiestBytes / BASE_BYTES))
+  const busiestWidth = Math.min(MAX_WIDTH, BASE_WIDTH + WIDTH_PER_DECADE * decades)
   return Math.max(MIN_WIDTH, (busiestWidth * bytes) / busiestBytes)
 }
 

@@ -9,9 +9,10 @@ const useClassNames = create(() => ({ userClass: '', lastRunClass: '' }))
 export const chooseClass = (userClass: string): void => useClassNames.setState({ userClass })
 
 /**
- * Returns the label of the class whose accuracy the workers' tiles show. Unless the user chooses
- * one, compared runs keep the class of the first, because a change of class would look like an
- * effect.
+ * Returns the index of the class whose accuracy the workers' tiles show. Unless the user chooses a
+ * class, runs that are compared all use the same one, because a different class would look like a
+ * difference between the runs.
+ * @param shards the number of examples, as `[worker][class]`
  * @param isRunOnScreen the shards are those of the run on screen, and not of the next one
  */
 export function useShownClass(

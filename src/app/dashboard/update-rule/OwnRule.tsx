@@ -32,12 +32,12 @@ export function OwnRule({ text }: { text: string }) {
       <Card title={updateRuleTexts.ownRule} help={updateRuleTexts.ownRuleHelp}>
         <RuleEditor label={updateRuleTexts.eachWorker} text={text} />
       </Card>
-      <TrialCard text={text} />
+      <ConvergenceCard text={text} />
     </div>
   )
 }
 
-function TrialCard({ text }: { text: string }) {
+function ConvergenceCard({ text }: { text: string }) {
   const rememberedAlgorithm = useLab((state) => state.baseAlgorithm)
   const formTopology = useLab((state) => resolveDraftConfig(state.draft).topology)
   const topology: TopologyName = topologyNames.find((name) => name === formTopology) ?? 'ring'
@@ -100,20 +100,26 @@ function buildChartData(
     return {
       x: step + 1,
       step: step + 1,
-      ...(ruleDistances[step] !== undefined && { own: ruleDistances[step] }),
-      ...(baseDistances[step] !== undefined && { before: baseDistances[step] }),
+      ...(ruleDistances[step] !== undefined && { userRule: ruleDistances[step] }),
+      ...(baseDistances[step] !== undefined && { baseAlgorithm: baseDistances[step] }),
     }
   })
   const lines: ChartLine[] = [
     {
-      key: 'before',
+      key: 'baseAlgorithm',
       name: findAlgorithm(baseAlgorithm)?.title ?? baseAlgorithm.id,
       rank: null,
       color: 'var(--dim)',
       width: 1.5,
       dash: '4 3',
     },
-    { key: 'own', name: updateRuleTexts.ownRule, rank: null, color: getWorkerColor(0), width: 2.5 },
+    {
+      key: 'userRule',
+      name: updateRuleTexts.ownRule,
+      rank: null,
+      color: getWorkerColor(0),
+      width: 2.5,
+    },
   ]
   return { rows, lines }
 }

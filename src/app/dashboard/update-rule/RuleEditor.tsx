@@ -1,6 +1,6 @@
 /*
- * The editor for an update rule that the user types as text. Each number that the rule defines also
- * gets an input field, and errors are reported while the user types.
+ * The editor for an update rule that the user types as text. Each numeric constant that the rule
+ * defines also gets an input field, and errors are reported while the user types.
  */
 
 import { Group, Textarea, TextInput } from '@mantine/core'
@@ -23,12 +23,12 @@ export const setRule = (rule: string): void =>
 export function RuleEditor({ label, text }: { label: string; text: string }) {
   const parseResult = compileRule(text)
   const problems = 'problems' in parseResult ? parseResult.problems : []
-  // A number keeps its input field while the user has emptied it for a moment.
+  // A constant keeps its input field while the user has emptied it for a moment.
   const shownNames = useRef(new Set<string>())
-  const numbers = listRuleNumbers(text).filter(
+  const constants = listRuleNumbers(text).filter(
     ({ name, typed: typedValue }) => typedValue !== '' || shownNames.current.has(name),
   )
-  shownNames.current = new Set(numbers.map(({ name }) => name))
+  shownNames.current = new Set(constants.map(({ name }) => name))
   return (
     <div className="rule-editor">
       <Textarea
@@ -52,7 +52,7 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
         onChange={(event) => setRule(event.currentTarget.value)}
       />
       <Group gap={8} align="end">
-        {numbers.map(({ name, typed: typedValue }) => (
+        {constants.map(({ name, typed: typedValue }) => (
           <TextInput
             key={name}
             className="rule-number"

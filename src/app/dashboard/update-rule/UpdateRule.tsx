@@ -180,15 +180,15 @@ function AlgorithmEquations({
     step,
     round = [],
   } = buildEquations(definition, algorithm, optimizer, choosePull(config))
-  // Typed rules cannot have clients.
+  // Cross-device runs cannot use an editable rule.
   const editableRuleText =
     isEdited || hasClients(config) ? null : toRuleText(algorithm, choosePull(config))
   // `point` is where the algorithm takes its gradient. Weight decay is added to the gradient,
   // unless the optimizer applies it separately.
-  const weightDecayTerm = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
-  const gradient: Equation = {
-    tex: String.raw`g_i = \nabla F_i(${point})${optimizers[getEffectiveOptimizer(config).id].decaysModel ? '' : weightDecayTerm}`,
-  }
+  const hasDecoupledDecay = optimizers[getEffectiveOptimizer(config).id].decaysModel
+  const bracketedPoint = point.includes('-') ? `(${point})` : point
+  const weightDecayTerm = hasDecoupledDecay ? '' : String.raw` + \weightDecay\, ${bracketedPoint}`
+  const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${weightDecayTerm}` }
   return (
     <>
       <Card
@@ -260,8 +260,8 @@ function AlgorithmEquations({
 }
 
 /**
- * Returns the number of steps between two runs of a round's equations. For CSER, these are its
- * resets.
+ * Returns the number of steps after which a round's equations are applied. For the algorithm CSER,
+ * that is its `resetInterval`.
  */
 function countStepsBetweenRounds(config: RunConfig): number {
   const { rule, resetInterval } = config.algorithm

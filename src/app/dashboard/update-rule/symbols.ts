@@ -120,7 +120,7 @@ export function getSymbolValues(
     ? otherHyperparameters
     : { ...otherHyperparameters, localSteps }
   const workers = hasClients(config) ? config.clientsPerRound : config.workers
-  const numbers = Object.fromEntries(
+  const numericHyperparameters = Object.fromEntries(
     Object.entries(hyperparameters).filter(
       (entry): entry is [string, number] => typeof entry[1] === 'number',
     ),
@@ -132,13 +132,14 @@ export function getSymbolValues(
     learningRate: currentLearningRate ?? learningRate,
     weightDecay,
     workers,
-    ...numbers,
+    ...numericHyperparameters,
     ...ruleConstants,
   }
   if (optimizer.id === 'sgd') return values
   // The optimizer takes the place of the algorithm's own momentum.
   const { beta: _unused, ...valuesWithoutBeta } = values as Record<string, number>
   // TeX macros cannot contain digits, so `beta1` and `beta2` get other names.
+  // Not every optimizer has a `beta2`.
   const { id: _id, beta1, beta2, ...optimizerValues } = { beta2: undefined, ...optimizer }
   return {
     ...valuesWithoutBeta,

@@ -17,6 +17,7 @@ const WORKER_COUNT = 6
 const DIMENSION = 6
 export const TRIAL_STEPS = 200
 const LEARNING_RATE = 0.05
+const INITIAL_COORDINATE = 4
 /** The compressor is top-k with this k. */
 const TOP_K = 2
 /** Smaller distances are raised to this, because a logarithmic axis cannot show zero. */
@@ -26,8 +27,9 @@ const MAX_DISTANCE = 1e6
 
 /**
  * Creates a fixed pseudo-random matrix with a row for each worker and values from `min` to `max`.
+ * The constants of its hash are arbitrary.
  */
-const createRandomMatrix = (min: number, max: number, salt: number) =>
+const createRandomMatrix = ({ min, max, salt }: { min: number; max: number; salt: number }) =>
   Array.from({ length: WORKER_COUNT }, (_, i) =>
     Array.from(
       { length: DIMENSION },
@@ -36,8 +38,8 @@ const createRandomMatrix = (min: number, max: number, salt: number) =>
   )
 
 const problem = {
-  curvature: createRandomMatrix(0.5, 2, 1),
-  minimizer: createRandomMatrix(-3, 3, 2),
+  curvature: createRandomMatrix({ min: 0.5, max: 2, salt: 1 }),
+  minimizer: createRandomMatrix({ min: -3, max: 3, salt: 2 }),
 }
 /**
  * The minimizer of the sum of all losses: the mean of the workers' minimizers, weighted by
@@ -65,7 +67,7 @@ export async function computeRuleDistances(
   const states = await tryRule(parseResult.rule, {
     steps: TRIAL_STEPS,
     problem,
-    initial: new Array<number>(DIMENSION).fill(4),
+    initial: new Array<number>(DIMENSION).fill(INITIAL_COORDINATE),
     matrices: Array.from({ length: TRIAL_STEPS }, (_, round) => getMixingMatrix(topology, round)),
     learningRate: new Array<number>(TRIAL_STEPS).fill(LEARNING_RATE),
     weightDecay: 0,
@@ -101,12 +103,16 @@ function getMixingMatrix(topology: TopologyName, round: number): number[][] {
 /**
  * Writes an algorithm as the text of an editable rule. Returns null if the notation of rules cannot
  * express it.
+ * @param pull for quasi-global momentum, the share of gossip's change to the model that is added to
+ * the momentum
  */
 export function toRuleText(algorithm: AlgorithmConfig, pull: number): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
+  // An algorithm with hand-written equations is one that the notation cannot express.
   if (!definition || definition.equations) return null
   const text = formatBoxAsRule(definition, hyperparameters, pull)
-  // The mixing matrix of such an algorithm is (I + W) / 2.
+  // A lazily mixing algorithm uses the matrix (I + W) / 2, so each `mix(v)` becomes `(v + mix(v)) /
+  // 2`.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
 }

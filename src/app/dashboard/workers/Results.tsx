@@ -113,7 +113,7 @@ export function Results() {
           ),
         ]),
       ],
-      useCsvDialect.getState().form,
+      useCsvDialect.getState().dialect,
     )
   return (
     <Card
@@ -147,10 +147,10 @@ export function Results() {
         rows={steps.map(formatCount)}
         renderRowHeader={(row) => <span className="number">{formatCount(steps[row])}</span>}
         showsNumbers
-        columns={columns.map(({ key, name, header, apart }, column) => ({
+        columns={columns.map(({ key, name, header, hasGapBefore }, column) => ({
           key,
           header,
-          hasGapBefore: apart,
+          hasGapBefore,
           fractions: values[column].map(toShade),
           text: (row) => formatCell(values[column][row], resultFormat),
           title: (row) =>
@@ -173,7 +173,9 @@ export function Results() {
 function createShadeScale(values: readonly number[]): (value: number) => number {
   const lowest = Math.min(...values)
   const highest = Math.max(...values)
-  const range = Math.max(highest - lowest, 0.2 * highest) || 1
+  const minRange = 0.2 * highest
+  const range = Math.max(highest - lowest, minRange) || 1
+  // The lowest value gets a faint shade, to distinguish it from a missing one.
   return (value) => (Number.isFinite(value) ? 0.05 + (0.95 * (value - lowest)) / range : 0)
 }
 
@@ -212,7 +214,7 @@ interface Column {
   name: string
   header: ReactNode
   /** the column is set apart from the others */
-  apart?: boolean
+  hasGapBefore?: boolean
   /** returns the value after a step, or NaN if there is none */
   readValue(step: number): number
 }

@@ -185,7 +185,7 @@ function BottleneckNote() {
   const completedSteps = Math.min(...metrics.listWorkers().map(({ step }) => step))
   const doublings =
     completedSteps < MIN_STEPS_FOR_ESTIMATE ? 0 : Math.floor(Math.log2(completedSteps))
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the limit is not updated at every step
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the bottleneck is not updated at every step
   useEffect(() => {
     if (!run || doublings === 0) return
     const abortController = new AbortController()
@@ -202,9 +202,8 @@ function BottleneckNote() {
 /** Collects the measured times from which the bottleneck is found. */
 function measurePace(run: ShownRun, metrics: MetricsStore): RunPace {
   const { links, room } = useLab.getState()
-  const otherWorkers = run.workers.filter(
-    ({ id, lost }) => !lost && room.tabs.every((tab) => !tab.self || tab.id !== id),
-  )
+  const ownTabId = room.tabs.find((tab) => tab.self)?.id
+  const otherWorkers = run.workers.filter(({ id, lost }) => !lost && id !== ownTabId)
   const isOneBrowser = otherWorkers.every(({ id }) =>
     links.some(({ peer, isInSameBrowserRun }) => peer === id && isInSameBrowserRun),
   )

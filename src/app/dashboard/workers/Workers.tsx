@@ -1,6 +1,6 @@
 /*
- * The view of the single workers: their results, where their time goes, who waits for whom, and
- * whether the invariants of the algorithm hold.
+ * The view that compares the individual workers: their results, where their time goes, who waits
+ * for whom, and whether the invariants of the algorithm hold.
  */
 
 import { createMixingSchedule } from '../../../cluster/index.ts'
@@ -44,8 +44,8 @@ export default function Workers() {
 }
 
 /**
- * Shows how long each worker has waited, and has kept others waiting. Simulated workers take turns
- * on one CPU, so for them it would show only their order, and is left out.
+ * Shows how long each worker has waited, and has kept others waiting. The table is left out for
+ * simulated workers: they take turns on one CPU, so their waiting times reflect only that order.
  */
 function WaitingTable() {
   const run = useLab((state) => state.run)
@@ -110,7 +110,8 @@ const countEvaluations = (metrics: MetricsStore) => metrics.evaluationCount
 function Invariants() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics(countEvaluations)
-  // Every worker reports the same two numbers when the averaged model is evaluated.
+  // All workers report the same consensus distance and tracker error, so any worker that has them
+  // will do.
   const evaluations = metrics
     .listWorkers()
     .find(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)?.evaluations

@@ -1,5 +1,7 @@
 /*
  * Reads and writes the part of a URL that names a lesson (a guided sequence of runs) and its step.
+ * A built-in lesson is named by its id. Any other lesson is in the URL's fragment as `code`: the
+ * whole lesson, encoded as text. Steps count from 1 in the URL, and from 0 in the program.
  */
 
 import { type ConfigIssue, describeAllowedNames } from '../../../engine/index.ts'

@@ -13,14 +13,15 @@ const expectsOtherDevices = (screen: ScreenName) =>
   listExtraScreens().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
 
 /**
- * Whether every tab that may train can get CIFAR-10. A copy that exists only in this browser is of
- * no use to other devices.
+ * Whether every tab that may train can get CIFAR-10: either the server offers it, or all those tabs
+ * are in this browser, which has its own copy.
  */
-export const isCifarAvailable = ({ datasets, room, screen }: LabState): boolean =>
-  datasets.cifar10?.state === 'ready' &&
-  (isDatasetServed('cifar10') ||
-    (!expectsOtherDevices(screen) &&
-      room.tabs.every(({ self, browser }) => self || browser === 'this')))
+export function isCifarAvailable({ datasets, room, screen }: LabState): boolean {
+  if (datasets.cifar10?.state !== 'ready') return false
+  if (isDatasetServed('cifar10')) return true
+  if (expectsOtherDevices(screen)) return false
+  return room.tabs.every(({ self: isOwnTab, browser }) => isOwnTab || browser === 'this')
+}
 
 /**
  * Switches the open lesson to its CIFAR-10 edition as soon as that data set is ready, unless the
@@ -28,18 +29,20 @@ export const isCifarAvailable = ({ datasets, room, screen }: LabState): boolean 
  * that the page writes name a step, and keep their data set.
  */
 export function switchToCifarWhenReady({ searchParams }: URL): void {
-  const { lesson: position, draft } = useLab.getState()
-  if (!position || position.code !== null || searchParams.size > 1) return
-  const lesson = selectEdition(position.lesson, true)
-  if (lesson === position.lesson) return
+  const { lesson: position, draft: initialFormValues } = useLab.getState()
+  const isBuiltInLesson = position !== null && position.code === null
+  if (!isBuiltInLesson || searchParams.size > 1) return
+  const hasCifar = true
+  const cifarEdition = selectEdition(position.lesson, hasCifar)
+  if (cifarEdition === position.lesson) return
   const unsubscribe = useLab.subscribe((state) => {
     const hasUserBegun =
       state.lesson !== position ||
-      state.draft !== draft ||
+      state.draft !== initialFormValues ||
       state.run !== null ||
       state.room.lesson !== null
     if (!hasUserBegun && !isCifarAvailable(state)) return
     unsubscribe()
-    if (!hasUserBegun) enterStep({ ...position, lesson })
+    if (!hasUserBegun) enterStep({ ...position, lesson: cifarEdition })
   })
 }

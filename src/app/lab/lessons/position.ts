@@ -1,7 +1,8 @@
 /*
- * A *position* is a lesson together with the index of its current step. Each step has one or more
- * *trials*: sets of settings that a button puts into the form. The host of a room can present its
- * position to all tabs, as a `ShownLesson`.
+ * A *position* is a lesson together with the index of its current step. Its `code` is the lesson as
+ * encoded in a link, or null for a built-in lesson. Each step has one or more *trials*: sets of
+ * settings that a button puts into the form. The host of a room (a group of tabs that train
+ * together) can present its position to all tabs, as a `ShownLesson`.
  */
 
 import type { ShownLesson } from '../../../cluster/index.ts'
@@ -25,19 +26,18 @@ export function listTrialDrafts(position: LessonPosition): Draft[] {
 /**
  * Whether the whole room sees this lesson. Then its runs train the room's tabs, and the host leads.
  */
-export const isShownToRoom = (
+export function isShownToRoom(
   position: LessonPosition | null,
-  { lesson }: LabState['room'],
-): boolean =>
-  position !== null &&
-  lesson !== null &&
-  (position.code === null
-    ? lesson.code === null && lesson.id === position.lesson.id
-    : lesson.code === position.code)
+  { lesson: roomLesson }: LabState['room'],
+): boolean {
+  if (position === null || roomLesson === null) return false
+  if (position.code !== null) return roomLesson.code === position.code
+  return roomLesson.code === null && roomLesson.id === position.lesson.id
+}
 
 /**
- * Whether this tab only follows the lesson that its host shows. If the host unlocks the room,
- * others can use its buttons too.
+ * Whether this tab only follows the lesson that the host shows. In an unlocked room, every tab may
+ * control the lesson, so none is a mere follower.
  */
 export const isFollowingHostLesson = ({
   lesson,
@@ -49,7 +49,10 @@ export const isFollowingHostLesson = ({
 export const canLeadLesson = ({ room }: Pick<LabState, 'room'>): boolean =>
   isOwnTabHost(room) && room.tabs.length > 1
 
-/** Returns what the host tells the other tabs about its position in a lesson. */
+/**
+ * Returns what the host tells the other tabs about its position in a lesson.
+ * @param trial the index of the chosen trial, or -1 if the form matches none
+ */
 export const toShownLesson = (
   { lesson, step, code }: LessonPosition,
   trial: number,

@@ -114,7 +114,7 @@ const stepSchema = z.strictObject({
    * configuration if it has none
    */
   trials: z.array(trialSchema).max(6).default([]),
-  /** shows a button that opens more tabs of the room */
+  /** whether the step shows a button that opens more browser tabs as workers */
   tabs: z.boolean().default(false),
   /** links to other pages of the lab */
   links: z
@@ -189,6 +189,7 @@ export const lessonSchema = z
             code: 'custom',
             path: [...path, ...field.split('.')],
             message: formatFieldIssue(field, message),
+            /** `complete` tells `describeIssue` that the message needs no "got …" before it. */
             params: { complete: true },
           })
       }
@@ -201,8 +202,9 @@ export type LessonStep = Lesson['steps'][number]
 
 const WORDS_PER_MINUTE = 120
 const MINUTES_PER_RUN = 1
-const MINUTES_PER_TEXT_RUN = 3
+const MINUTES_PER_LANGUAGE_MODEL_RUN = 3
 const MINUTES_PER_QUESTION = 3
+const ROUNDING_MINUTES = 5
 
 export const listQuestions = ({ steps }: Pick<Lesson, 'steps'>): string[] =>
   steps.flatMap(({ questions }) => questions)
@@ -219,12 +221,16 @@ export function estimateLessonMinutes(lesson: Lesson): number {
   ).length
   const minutes =
     wordCount / WORDS_PER_MINUTE +
-    sum(runs.map(({ dataset }) => (isText(dataset) ? MINUTES_PER_TEXT_RUN : MINUTES_PER_RUN))) +
+    sum(
+      runs.map(({ dataset }) =>
+        isText(dataset) ? MINUTES_PER_LANGUAGE_MODEL_RUN : MINUTES_PER_RUN,
+      ),
+    ) +
     MINUTES_PER_QUESTION * listQuestions(lesson).length
-  return 5 * Math.ceil(minutes / 5)
+  return ROUNDING_MINUTES * Math.ceil(minutes / ROUNDING_MINUTES)
 }
 
-/** The limit on the issues in one error, because nobody reads more. */
+/** The most issues that one error lists. Nobody would read more. */
 const MAX_ISSUES = 20
 
 /** Thrown for an invalid lesson. The message has one line per issue. */
@@ -265,11 +271,11 @@ function mergeTrialSettings(
 
 function* iterateTrialSettings(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
   for (const [i, step] of lesson.steps.entries())
-    for (const [j, config] of mergeTrialSettings(lesson, step).entries())
-      yield {
-        path: ['steps', i, ...(step.trials.length === 0 ? [] : ['trials', j]), 'config'],
-        config,
-      }
+    for (const [j, config] of mergeTrialSettings(lesson, step).entries()) {
+      const hasTrials = step.trials.length > 0
+      const path = hasTrials ? ['steps', i, 'trials', j, 'config'] : ['steps', i, 'config']
+      yield { path, config }
+    }
 }
 
 function describeIssue(issue: z.core.$ZodIssue): ConfigIssue {

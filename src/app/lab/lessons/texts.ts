@@ -21,9 +21,9 @@ export const lessonTexts = {
     running: 'Running…',
     otherSettings: 'The form no longer matches any of these buttons. Start uses the form.',
     seen: 'What we saw',
-    goOn: (label: string) => `Then: ${label}`,
+    nextRun: (label: string) => `Then: ${label}`,
     missing: (label: string) => `Run “${label}” first: it is what this lesson compares.`,
-    toMissing: (step: number) => `Go to step ${step}`,
+    goToMissingRun: (step: number) => `Go to step ${step}`,
     conclusion: 'What this lesson has shown',
     trackingRound:
       'One round of gossip with tracking. Each worker steps along its gradient plus its correction. Neighbors exchange models and trackers. Each averages both, and its correction grows by the difference between the averaged tracker and its own.',
@@ -35,16 +35,16 @@ export const lessonTexts = {
     fewControls: 'Show only the controls of this lesson',
   },
   /** for a lesson that the host presents to all tabs of the room */
-  forAll: {
+  presentation: {
     show: 'Show this lesson in every tab',
     leads: (tabs: number) => `All ${tabs} tabs show this lesson and train together. You lead.`,
     fewTabs: (tabs: number, workers: number) =>
       `The lesson was written for ${workers} workers. With ${tabs}, each may average with all the others, so that all end up knowing the same. Let more tabs join.`,
-    otherFigures: (tabs: number, workers: number) =>
+    figuresDiffer: (tabs: number, workers: number) =>
       `The figures in its texts are from ${workers} workers; with ${tabs} tabs, yours will differ.`,
     stop: 'Stop showing it',
     follows: 'The host of this room leads the lesson. Steps and runs begin here by themselves.',
-    left: 'Your class is in a lesson.',
+    leftLesson: 'Your class is in a lesson.',
     back: 'Back to the lesson',
     unknown:
       'The host shows a lesson that this version of the lab does not know. Reload this page.',

@@ -65,10 +65,11 @@ export function findChosenTrial(
   { draft, simulated }: Pick<LabState, 'draft' | 'simulated'>,
 ): number {
   if (simulated !== isLessonSimulated(position)) return -1
-  // In a room, the tabs decide the number of workers, so both sides get the same arbitrary one.
-  const workers = simulated ? null : 1
+  // In a room, the number of workers is the number of tabs and must not affect the comparison. So
+  // the form and the trials are all checked with one worker.
+  const tabWorkerCount = simulated ? null : 1
   const serializeConfig = (formValues: typeof draft) =>
-    JSON.stringify(checkRunDraft(formValues, workers).config)
+    JSON.stringify(checkRunDraft(formValues, tabWorkerCount).config)
   const formConfigJson = serializeConfig(draft)
   return listTrialDrafts(position).findIndex((trial) => serializeConfig(trial) === formConfigJson)
 }

@@ -11,14 +11,14 @@ import { findCoveredStep, listLastSteps } from '../../record/past-runs/put-run.t
 import { type StoredRun, toStoredRun } from '../../record/past-runs/stored-run.ts'
 import { findInsight, useInsight } from '../predictions/insight-store.ts'
 import { type LabState, useLab, waitForState } from '../store.ts'
-import { deleteCheckpoints, hasResult } from './retention.ts'
+import { deleteCheckpoints, hasFinalResult } from './retention.ts'
 import { stashRun } from './stashed-run.ts'
 import { storeFinalModels } from './stored-models.ts'
 import { refreshStoredRuns, storeRun, wasStorageRefused } from './stored-runs.ts'
 
 /**
- * The metrics of other workers arrive late, through the host, and those of a crashed worker never
- * arrive.
+ * How long to wait for the metrics of other tabs. They arrive late, because the room's host relays
+ * them, and those of a crashed worker never arrive.
  */
 const LATE_METRICS_TIMEOUT_MS = 3_000
 
@@ -28,15 +28,15 @@ let lastWrite: Promise<void> = Promise.resolve()
 export const waitUntilRunsStored = (): Promise<void> => lastWrite
 
 /**
- * Stores the metrics of the room's run. Called when all its workers have stored their checkpoint of
- * this step.
+ * Stores the metrics of a run that is still training in several tabs. Called when all its workers
+ * have stored their checkpoint of this step.
  */
 export async function storeRunUnderWay(id: string, step: number): Promise<void> {
-  const hasAllMetrics = ({ run, metrics }: LabState) =>
+  const isDoneWaiting = ({ run, metrics }: LabState) =>
     run?.id !== id || findCoveredStep(listLastSteps(metrics), run.config) >= step
   const timeout = new AbortController()
   setTimeout(() => timeout.abort(), LATE_METRICS_TIMEOUT_MS)
-  await waitForState(hasAllMetrics, timeout.signal)
+  await waitForState(isDoneWaiting, timeout.signal)
   const { run, metrics, room } = useLab.getState()
   if (run?.id !== id || !isActive(run)) return
   const record = { ...toStoredRun(run, metrics, room, Date.now()), wasUnderWay: true }
@@ -47,8 +47,9 @@ export async function storeRunUnderWay(id: string, step: number): Promise<void> 
 
 /** Deletes the checkpoints of a run that has ended, once its metrics and its model are stored. */
 async function deleteCheckpointsOnceStored(run: ShownRun, record: StoredRun): Promise<void> {
-  await Promise.all([lastWrite, run.phase === 'finished' && storeFinalModels(run)])
-  if (hasResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
+  const modelWrite = run.phase === 'finished' ? storeFinalModels(run) : undefined
+  await Promise.all([lastWrite, modelWrite])
+  if (hasFinalResult(record) && !wasStorageRefused(run.id) && !isEmbedded)
     await deleteCheckpoints(run.id)
 }
 
@@ -68,13 +69,11 @@ export function storeRunsAutomatically(): () => void {
     const isUnderWay: boolean = isActive(run)
     if (isUnderWay && run.simulation?.storedStep === undefined) return
     const insight = findInsight(run.id)
-    // The run is stored again only if this has changed.
-    const version = JSON.stringify([
-      run.id,
-      isUnderWay
-        ? run.simulation?.storedStep
-        : [metrics.receivedEventCount, insight?.texts?.length],
-    ])
+    // A run under way is stored again at each new checkpoint, and an ended run when more metrics
+    // or generated texts have arrived.
+    const checkpointStep = run.simulation?.storedStep
+    const resultCounts = [metrics.receivedEventCount, insight?.texts?.length]
+    const version = JSON.stringify([run.id, isUnderWay ? checkpointStep : resultCounts])
     if (version === storedVersion) return
     storedVersion = version
     const record = toStoredRun(run, metrics, room, Date.now())
@@ -89,12 +88,13 @@ export function storeRunsAutomatically(): () => void {
     deleteCheckpointsOnceStored(run, record).catch(
       logIgnored('storage', 'replacing checkpoints by the stored run'),
     )
-    // The browser may prompt the user, which would disturb during a run. The next run does not wait
-    // for the answer.
+    // Persistent storage is requested only after a run, because the browser may show a prompt. The
+    // request is not chained into `lastWrite`, so later writes do not wait for the user's answer.
     lastWrite
       .then(requestPersistentStorage)
       .catch(logIgnored('storage', 'asking for persistent storage'))
   }
+  // If the page closes before the write has finished, the run goes into localStorage instead.
   const stashUnstoredRun = () => {
     if (unstoredRun) stashRun(unstoredRun.record, unstoredRun.metrics)
   }

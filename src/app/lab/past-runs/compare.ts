@@ -31,7 +31,9 @@ export async function toggleComparison(run: ArchivedRun): Promise<void> {
     useLab.setState(({ earlierRuns }) => ({ earlierRuns: addPinnedRun(earlierRuns, run, metrics) }))
 }
 
-/** Makes the charts draw these runs, or as many of the first as fit, and no others. */
+/**
+ * Makes the charts draw only these runs. Runs beyond the first `MAX_COMPARED_RUNS` are left out.
+ */
 export async function compareOnlyRuns(runs: readonly ArchivedRun[]): Promise<void> {
   const selectedRuns = runs.slice(0, MAX_COMPARED_RUNS)
   useLab.setState(({ earlierRuns }) => ({
@@ -63,19 +65,19 @@ export const endComparisons = (): void =>
  */
 export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
   const { earlierRuns, runIdBeforeLesson } = useLab.getState()
+  // A lesson compares only its own runs.
   if (run.id === runIdBeforeLesson) return
   const updatedRuns = addPreviousRun(earlierRuns, run, metrics)
   useLab.setState({ earlierRuns: updatedRuns })
   const evictedRun = earlierRuns.find((other) => !updatedRuns.includes(other))
+  const hadNoRoom =
+    updatedRuns === earlierRuns &&
+    metrics.evaluationCount > 0 &&
+    !updatedRuns.some(({ id }) => id === run.id)
   if (evictedRun)
     addToLog(
       'info',
       chartTexts.runs.evicted(evictedRun.lineStyle.letter, formatRunTitle(evictedRun.config)),
     )
-  else if (
-    updatedRuns === earlierRuns &&
-    metrics.evaluationCount > 0 &&
-    updatedRuns.every(({ id }) => id !== run.id)
-  )
-    addToLog('warning', chartTexts.runs.notAdded(formatRunTitle(run.config)))
+  else if (hadNoRoom) addToLog('warning', chartTexts.runs.notAdded(formatRunTitle(run.config)))
 }

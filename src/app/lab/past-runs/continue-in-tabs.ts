@@ -1,7 +1,8 @@
 /*
- * Resumes a run from its *common checkpoint*, which holds the states that the tabs of one browser
- * stored at the same step. Only the room's host can start saved workers, so the other tabs pass the
- * request to it over a BroadcastChannel. The host waits for tabs that are still opening.
+ * Resumes an interrupted run from its *common checkpoint*, which holds the worker states that the
+ * tabs of one browser stored at the same step. Only the *host*, the tab that coordinates the room
+ * of tabs, can start a run from saved states. The other tabs therefore pass the request to the host
+ * over a BroadcastChannel, and the host waits until there is a tab for each worker.
  */
 
 import { estimateBytes, RunRefused, streamCheckpoint } from '../../../cluster/index.ts'
@@ -27,7 +28,10 @@ import {
 import { pastRunTexts } from './texts.ts'
 
 const CHANNEL_NAME = 'tabswarm-continue'
-/** A tab that opens later than this after a request may be meant for something else. */
+/**
+ * How long the host waits for the missing tabs. A tab that opens later may be meant for something
+ * else.
+ */
 const WAIT_FOR_TABS_MS = 120_000
 
 type Message =
@@ -53,8 +57,9 @@ export function requestContinuation(interrupted: InterruptedRun): void {
 }
 
 /**
- * Most browsers open only one tab for each click, unless the user allows pop-ups, and a page cannot
- * tell which ones they have blocked. The tab that does open offers the rest.
+ * Requests the continuation, and tries to open the missing tabs. Most browsers open only one tab
+ * for each click unless pop-ups are allowed, and a page cannot tell which were blocked. The tab
+ * that does open then offers to open the remaining ones.
  */
 export function openTabsAndContinue(interrupted: InterruptedRun, missingTabs: number): void {
   requestContinuation(interrupted)
@@ -63,13 +68,13 @@ export function openTabsAndContinue(interrupted: InterruptedRun, missingTabs: nu
 
 export function listenForContinuations(actions: LabActions): void {
   let latestRequest = new AbortController()
-  const continueWhenComplete = async (interrupted: InterruptedRun) => {
+  const continueWhenTabsAreReady = async (interrupted: InterruptedRun) => {
     latestRequest.abort()
     const request = new AbortController()
     latestRequest = request
     const timer = setTimeout(() => request.abort(), WAIT_FOR_TABS_MS)
-    const isComplete = (state: LabState) => hasReadyTabs(state, interrupted.run.config.workers)
-    await waitForState((state) => isComplete(state) || isActive(state.run), request.signal)
+    const hasAllTabs = (state: LabState) => hasReadyTabs(state, interrupted.run.config.workers)
+    await waitForState((state) => hasAllTabs(state) || isActive(state.run), request.signal)
     clearTimeout(timer)
     if (request.signal.aborted || isActive(useLab.getState().run)) return
     await continueAsHost(interrupted, actions)
@@ -81,7 +86,7 @@ export function listenForContinuations(actions: LabActions): void {
       addToLog('info', message.notice)
     }
     if (message.type === 'request' && message.hostId === actions.tab.room.selfId)
-      continueWhenComplete(message.interrupted).catch((error) =>
+      continueWhenTabsAreReady(message.interrupted).catch((error) =>
         broadcast({ type: 'refused', reason: getErrorMessage(error) }),
       )
   }
@@ -98,7 +103,7 @@ export async function continueAsHost(
 ): Promise<void> {
   const { run, step } = interrupted
   const releaseLock = await takeRunLock(run.id)
-  if (!releaseLock) throw new RunRefused(pastRunTexts.interrupted.elsewhere)
+  if (!releaseLock) throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   try {
     const savedWorkers = await loadWorkers(interrupted)
     const recording = await loadRecording(run)
@@ -115,7 +120,9 @@ export async function continueAsHost(
     if (!runId) return
     const notice = pastRunTexts.checkpoint.opened(run.name, formatStep(run.config, step))
     broadcast({ type: 'continued', notice })
-    // In this order, a crash at any moment leaves a checkpoint together with its run.
+    // The continued run has a new id. Store its record first, then move the checkpoint to it, and
+    // delete the old run last. That way, a crash at any moment leaves the checkpoint with a stored
+    // run.
     const record = { ...run, id: runId, wasUnderWay: true, figures: computeRunFigures(metrics) }
     await storeRun(record, metrics, recording.insight)
     if (wasStorageRefused(runId)) return
@@ -129,17 +136,25 @@ export async function continueAsHost(
 
 /** Turns a common checkpoint into that of a simulation, which a single tab can continue. */
 export async function convertToSimulation(interrupted: InterruptedRun): Promise<void> {
-  const { id: run, config } = interrupted.run
+  const { id: runId, config } = interrupted.run
   const workers = await loadWorkers(interrupted)
-  const pieces = streamCheckpoint({ run, simulated: true, config, workers, events: [], metrics: 0 })
-  const file = { run, step: interrupted.step, bytes: estimateBytes(workers) }
+  // The checkpoint holds no metrics, because they are stored with the run's record.
+  const pieces = streamCheckpoint({
+    run: runId,
+    simulated: true,
+    config,
+    workers,
+    events: [],
+    metrics: 0,
+  })
+  const file = { run: runId, step: interrupted.step, bytes: estimateBytes(workers) }
   await simulationCheckpoints.write(file, pieces)
-  await commonCheckpoints.delete(run)
+  await commonCheckpoints.delete(runId)
 }
 
 async function loadWorkers({ run, step }: InterruptedRun) {
   const workers = await commonCheckpoints.load(run.id, step)
   if (workers?.length !== run.config.workers)
-    throw new RunRefused(pastRunTexts.interrupted.elsewhere)
+    throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   return workers
 }

@@ -1,4 +1,8 @@
-/* Continues a run from a checkpoint, and puts its earlier metrics back into the charts. */
+/*
+ * Continues a run from a checkpoint, and puts its earlier metrics back into the charts. *Extras*
+ * are optional features that may supply a run's user data, and a run's *insight* is its sample
+ * predictions and generated texts.
+ */
 
 import { RunRefused } from '../../../cluster/index.ts'
 import { takeRunLock } from '../../base/locks.ts'
@@ -48,7 +52,7 @@ export async function continueInterrupted(
   const releaseLock = await takeRunLock(run.id)
   if (!releaseLock) {
     useInterruptedRun.setState({ interrupted: null })
-    throw new RunRefused(pastRunTexts.interrupted.elsewhere)
+    throw new RunRefused(pastRunTexts.interrupted.alreadyContinued)
   }
   try {
     if (interrupted.wasInTabs) await convertToSimulation(interrupted)
@@ -61,7 +65,7 @@ export async function continueInterrupted(
   // The steps after the checkpoint will be measured again.
   showMetrics(truncateMetrics(metrics, step))
   useInsight.setState({
-    run: run.id,
+    runId: run.id,
     insight: insight ?? EMPTY_INSIGHT,
     models: new Map(),
     clients: new Map(),

@@ -1,6 +1,7 @@
 /*
- * A run ends with its pages: when they are closed or crash, or when the browser needs their memory.
- * Its workers and its metrics were stored until then, so the next page offers to continue it.
+ * Finds interrupted runs. A run is interrupted when its pages are closed, crash, or are discarded
+ * by the browser to free memory. Its checkpoints and metrics up to that moment are in the browser's
+ * storage, so the next page offers to continue it. A tab that trains a run holds a Web Lock for it.
  */
 
 import { create } from 'zustand'
@@ -16,7 +17,7 @@ import {
   deleteCheckpoints,
   expireOrphans,
   hasExpired,
-  hasResult,
+  hasFinalResult,
 } from './retention.ts'
 import { refreshStoredRuns, useStoredRuns, wasStorageRefused } from './stored-runs.ts'
 
@@ -28,12 +29,12 @@ export const useInterruptedRun = create<{ interrupted: InterruptedRun | null }>(
 const ASSUME_IDLE_AFTER_MS = 60_000
 
 /**
- * Looks for interrupted runs now, after a simulation has failed, and when the user returns to this
- * tab, because another one may have continued them.
+ * Looks for interrupted runs at three moments: now, whenever a simulation has failed, and whenever
+ * the user returns to this tab, since another tab may have continued a run meanwhile.
  */
 export function watchInterruptedRuns(): void {
-  useLab.subscribe(({ run }, before) => {
-    if (run?.simulation && run.phase === 'failed' && before.run?.phase !== 'failed')
+  useLab.subscribe(({ run }, previousState) => {
+    if (run?.simulation && run.phase === 'failed' && previousState.run?.phase !== 'failed')
       refreshInterruptedOffer()
   })
   document.addEventListener('visibilitychange', () => !document.hidden && refreshInterruptedOffer())
@@ -44,7 +45,7 @@ export function refreshInterruptedOffer(): void {
   offerNewestInterruptedRun().catch(() => useInterruptedRun.setState({ interrupted: null }))
 }
 
-/** Offers the newest interrupted run. Rejects if the browser stores nothing. */
+/** Offers the newest interrupted run. Rejects if the browser blocks storage. */
 export async function offerNewestInterruptedRun(): Promise<void> {
   const [newest = null] = await listInterruptedRuns()
   useInterruptedRun.setState({ interrupted: newest })
@@ -61,13 +62,17 @@ export async function listInterruptedRuns(): Promise<InterruptedRun[]> {
   for (const store of checkpointStores)
     for (const id of await store.listRuns()) {
       if (hasJustEnded(id) || !(await isRunIdle(id))) continue
-      // The run may have changed until its lock was free.
+      // Another tab may have updated the run's record just before it released the lock, so read it
+      // anew.
       await refreshStoredRuns()
       const run = useStoredRuns.getState().runs?.find((storedRun) => storedRun.id === id)
-      if (!run) orphanIds.push(id)
-      if (!run || !(hasLocks || isProbablyIdle(run))) continue
+      if (!run) {
+        orphanIds.push(id)
+        continue
+      }
+      if (!hasLocks && !isProbablyIdle(run)) continue
       const step = chooseCheckpointStep(await store.listWholeSteps(id, run.config.workers), run)
-      if (step !== null && !hasResult(run) && !hasExpired(run.endedAtMs))
+      if (step !== null && !hasFinalResult(run) && !hasExpired(run.endedAtMs))
         interruptedRuns.push({ run, step, wasInTabs: store === commonCheckpoints })
       else if (!wasStorageRefused(id)) await store.delete(id)
     }
@@ -87,22 +92,23 @@ function hasJustEnded(id: string): boolean {
 
 /**
  * Returns the newest checkpoint step that the stored metrics have reached, which avoids a gap in
- * the curves. Metrics are stored a moment after the workers, so that may not be the newest
- * checkpoint.
+ * the curves. Metrics are stored a moment after the checkpoints, so they may not have reached the
+ * newest one. If they have reached none, returns the newest checkpoint step.
  */
 function chooseCheckpointStep(
   checkpointSteps: number[],
   { config, coverage, figures }: StoredRun,
 ): number | null {
   if (checkpointSteps.length === 0) return null
-  const coveredStep = coverage ? findCoveredStep(coverage.lastSteps, config) : figures.steps
-  const coveredSteps = checkpointSteps.filter((step) => step <= coveredStep)
-  return Math.max(...(coveredSteps.length > 0 ? coveredSteps : checkpointSteps))
+  const lastStepWithMetrics = coverage ? findCoveredStep(coverage.lastSteps, config) : figures.steps
+  const stepsWithMetrics = checkpointSteps.filter((step) => step <= lastStepWithMetrics)
+  return Math.max(...(stepsWithMetrics.length > 0 ? stepsWithMetrics : checkpointSteps))
 }
 
 /**
- * Guesses whether no other tab still trains a run, for browsers without Web Locks. A tab that
- * trains a run stores it at least once a minute.
+ * Guesses whether no other tab still trains a run, for browsers without Web Locks. That is assumed
+ * after a reload of this page, or if the run was last stored over a minute ago: a tab that trains a
+ * run stores it at least once a minute.
  */
 function isProbablyIdle({ endedAtMs: storedAtMs }: StoredRun): boolean {
   const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]

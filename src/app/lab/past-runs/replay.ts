@@ -63,8 +63,8 @@ async function addStoredModels(runId: string): Promise<void> {
 const MAX_PLAYBACK_SECONDS = 30
 
 /**
- * Opens a recording and plays it from its beginning. For people who want less motion, it stands
- * still at its end instead.
+ * Opens a recording and plays it from its beginning. If the user prefers reduced motion, it only
+ * shows the end of the recording.
  * @throws Error during a run
  */
 export function openAndPlayReplay(...replayArguments: Parameters<typeof openReplay>): void {

@@ -17,6 +17,7 @@ export const checkpointStores: readonly CheckpointStore[] = [
 ]
 
 const RETENTION_MS = 30 * 24 * 3_600_000
+const EARLIEST_PLAUSIBLE_TIME_MS = Date.UTC(2026, 0)
 const ORPHANS_KEY = 'tabswarm-orphaned-checkpoints'
 
 /** Deletes all checkpoints of a run. Rejects if the browser blocks storage. */
@@ -25,19 +26,21 @@ export async function deleteCheckpoints(runId: string): Promise<void> {
 }
 
 /** Whether there is no point in continuing a run. One that has diverged would diverge again. */
-export const hasResult = (run: StoredRun): boolean => run.end === 'finished' || hasDiverged(run)
+export const hasFinalResult = (run: StoredRun): boolean =>
+  run.end === 'finished' || hasDiverged(run)
 
 /**
- * Whether the retention period is over. A time from before the lab existed never expires, because
- * it comes from a wrong clock, as tablets have until the network sets it.
+ * Whether the retention period is over. A timestamp from before this app existed never expires,
+ * because it comes from a wrong clock, such as that of a tablet that has not yet been online.
  */
 export const hasExpired = (storedAtMs: number): boolean =>
-  storedAtMs > Date.UTC(2026, 0) && Date.now() - storedAtMs > RETENTION_MS
+  storedAtMs > EARLIEST_PLAUSIBLE_TIME_MS && Date.now() - storedAtMs > RETENTION_MS
 
 /**
- * Deletes the checkpoints of expired orphans. An *orphan* has checkpoints, but no record that this
- * page can read. A newer release may have written the record, or a page may be about to. So its 30
- * days count from when it was first noticed.
+ * Deletes the checkpoints of expired orphans. An *orphan* is a run that has checkpoints, but no
+ * record that this page can read. It is not deleted at once, because a newer release may have
+ * written its record, or another tab may be about to. Its 30 days count from when it was first
+ * noticed.
  */
 export async function expireOrphans(orphanIds: readonly string[]): Promise<void> {
   const noticedAtMs = readOrphans()

@@ -1,6 +1,8 @@
 /*
- * Manages the checkpoints of a run that trains in the tabs of a room: holds the run's lock while it
- * trains, tells the user if it gets no checkpoints, and deletes them if the user gives it up.
+ * Manages the checkpoints of a run that trains in the tabs of a room: holds the run's Web Lock
+ * while it trains, tells the user if it gets no checkpoints, and deletes them if the user gives it
+ * up. In a `RunStatus`, `run` is the run's id, and `roster.members` are the ids of the tabs that
+ * currently train.
  */
 
 import {
@@ -20,8 +22,9 @@ import { deleteCheckpoints } from './retention.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
- * Each worker's tab holds this lock from the start of a run for as long as its worker is intact. A
- * crashed tab loses it at once, long before the room notices that it is gone.
+ * Returns the name of the lock that shows that a tab's worker is still intact. The tab holds it
+ * from the start of the run until its worker crashes or is removed. A crashed tab loses the lock at
+ * once, long before the room notices that the tab is gone.
  */
 const getIntactLockName = (runId: string, tabId: string) => `tabswarm-intact ${runId} ${tabId}`
 let intactLock: Promise<(() => void) | null> | null = null
@@ -33,9 +36,10 @@ export function releaseIntactLock(): void {
 }
 
 /**
- * Whether the user has stopped the run for good. That is not so if the run has lost a worker,
- * because the user may want to go back to the checkpoint that has them all. Nor is it so if a
- * resumed run is stopped before its first new checkpoint, which only cancels the resumption.
+ * Whether the user has stopped the run for good, so that its checkpoints can be deleted. Two kinds
+ * of stopped run keep them. One has lost a worker, and the user may want to go back to a checkpoint
+ * with all workers. The other was resumed and has no new checkpoint yet, so stopping it only
+ * cancels the resumption.
  */
 async function wasGivenUp(status: RunStatus): Promise<boolean> {
   const hasOwnCheckpoint = status.checkpointAt !== undefined
@@ -46,9 +50,15 @@ async function wasGivenUp(status: RunStatus): Promise<boolean> {
 }
 
 export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
-  let activeRun: { id: string; leaveLockQueue(): void; lastReason: string | null } | null = null
+  let activeRun: { id: string; leaveLockQueue(): void; lastLoggedReason: string | null } | null =
+    null
 
-  /** @param status null if this tab has lost the room, where the run may go on */
+  /**
+   * Cleans up after a run.
+   * @param status null if this tab has lost its connection to the room; the run may still go on
+   * there
+   * @param leaveLockQueue releases the run's lock, or stops waiting for it
+   */
   async function endRun(status: RunStatus | null, leaveLockQueue: () => void): Promise<void> {
     if (status && (await wasGivenUp(status)))
       await deleteCheckpoints(status.run).catch(logIgnored('storage', 'deleting checkpoints'))
@@ -75,7 +85,11 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
     }
     if (!status || activeId === null) return
     if (!activeRun) {
-      activeRun = { id: activeId, leaveLockQueue: queueForRunLock(activeId), lastReason: null }
+      activeRun = {
+        id: activeId,
+        leaveLockQueue: queueForRunLock(activeId),
+        lastLoggedReason: null,
+      }
       releaseIntactLock()
       intactLock = takeLock(getIntactLockName(activeId, room.selfId))
     }
@@ -83,7 +97,7 @@ export function watchRoomCheckpoints({ room, coordinator }: Tab): void {
     const areAllPresent = status.roster.members.every((id) => coordinator.getState().tabs.has(id))
     if (status.phase === 'preparing' || !areAllPresent) return
     const reason = explainIfNotStored(status)
-    if (reason && reason !== activeRun.lastReason) addToLog('info', reason)
-    activeRun.lastReason = reason
+    if (reason && reason !== activeRun.lastLoggedReason) addToLog('info', reason)
+    activeRun.lastLoggedReason = reason
   })
 }

@@ -58,10 +58,8 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
     events: [...metrics.notes, ...metrics.lastEvents()],
     metrics: packedMetrics,
   })
-  downloadFile(
-    `${buildRunFileName(formatRunTitle(config), Date.now())} ${getProgressUnit(config)} ${metrics.maxStep}.npz`,
-    new Blob(pieces),
-  )
+  const baseName = buildRunFileName(formatRunTitle(config), Date.now())
+  downloadFile(`${baseName} ${getProgressUnit(config)} ${metrics.maxStep}.npz`, new Blob(pieces))
 }
 
 /**
@@ -73,6 +71,8 @@ export async function readRunFile(
 ): Promise<{ checkpoint: Checkpoint; metrics: MetricsStore }> {
   try {
     const checkpoint = await readCheckpoint(file)
+    // `metrics` holds the packed history of a browser's checkpoint. In one without that history, it
+    // is a number, and `events` has the latest metrics.
     if (typeof checkpoint.metrics !== 'number')
       return { checkpoint, metrics: (await readMetrics(new Blob([checkpoint.metrics]))).metrics }
     const metrics = new MetricsStore()
@@ -125,16 +125,17 @@ export async function importRun(file: File): Promise<void> {
  * @returns false if it is something else
  * @throws ConfigError for settings that cannot be read; Error for the results of a sweep
  */
-export function importSettings(name: string, json: unknown): boolean {
-  const file: { schema?: unknown; config?: unknown } =
+export function importSettings(fileName: string, json: unknown): boolean {
+  const content: { schema?: unknown; config?: unknown } =
     typeof json === 'object' && json !== null ? json : {}
-  if (String(file.schema).startsWith('tabswarm/sweep'))
+  if (String(content.schema).startsWith('tabswarm/sweep'))
     throw new Error(pastRunTexts.storedRuns.isSweep)
-  const isSummary = String(file.schema).startsWith('tabswarm/summary/')
-  const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
+  const isSummary = String(content.schema).startsWith('tabswarm/summary/')
+  const isConfig = ['dataset', 'algorithm', 'recipe'].some((key) => key in content)
   if (!isSummary && !isConfig) return false
-  const settings = isSummary ? file.config : file
+  const settings = isSummary ? content.config : content
   if (!settings) return false
+  // A complete configuration is taken as it is. A partial one gets its defaults filled in.
   const { config, notes } = isCompleteConfig(parseChoices(settings))
     ? { config: readPastConfig(settings), notes: [] }
     : resolveStored(settings, { frontEnd: 'file' })
@@ -142,7 +143,7 @@ export function importSettings(name: string, json: unknown): boolean {
   changeWithUndo(
     useLab,
     { draft: findMinimalDraft(config), simulated: true, settingsNotes: listNoteTexts(notes) },
-    pastRunTexts.storedRuns.tookSettings(name),
+    pastRunTexts.storedRuns.tookSettings(fileName),
   )
   return true
 }

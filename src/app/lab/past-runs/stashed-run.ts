@@ -17,33 +17,41 @@ import { type StoredRun, toMetricHeader } from '../../record/past-runs/stored-ru
 const STASH_KEY = 'tabswarm-left-run'
 /** More metric events would not fit into `localStorage`. */
 const MAX_EVENTS = 50_000
+/** Makes fflate's string conversions map each byte to one character, instead of using UTF-8. */
+const AS_LATIN1 = true
 
 /** Stashes a run that has ended, without its sample predictions. */
 export function stashRun(run: StoredRun, metrics: MetricsStore): void {
   if (metrics.eventCount > MAX_EVENTS) return
-  const file = gzipSync(strToU8(formatMetricLines(toMetricHeader(run), metrics.events())), {
-    level: 1,
-  })
+  const gzippedMetrics = gzipSync(
+    strToU8(formatMetricLines(toMetricHeader(run), metrics.events())),
+    {
+      level: 1,
+    },
+  )
   browserStorage.setItem(
     STASH_KEY,
     JSON.stringify({
       run: { ...run, config: toStoredConfig(run.config) },
-      file: strFromU8(file, true),
+      file: strFromU8(gzippedMetrics, AS_LATIN1),
     }),
   )
 }
 
-/** Moves the stashed run into the archive, unless it has arrived there after all. */
+/**
+ * Moves the stashed run into the archive, unless the closing page's own write has succeeded after
+ * all.
+ */
 export async function archiveStashedRun(archive: RunArchive): Promise<void> {
   const stashedJson = browserStorage.getItem(STASH_KEY)
   if (stashedJson === null) return
   const { run, file } = JSON.parse(stashedJson)
   const [stashedRun] = readArchivedRun(run)
-  // A newer release has stashed the run. It stays for that release, which can read it.
+  // The run cannot be read, so a newer release must have stashed it. Leave it for that release.
   if (!stashedRun) return
   const archivedRun = (await archive.list()).find(({ id }) => id === stashedRun.id)
   if (!archivedRun || archivedRun.endedAtMs < stashedRun.endedAtMs) {
-    const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, true))]))
+    const { metrics } = await readMetrics(new Blob([new Uint8Array(strToU8(file, AS_LATIN1))]))
     await putRun(archive, stashedRun, metrics, null)
   }
   browserStorage.removeItem(STASH_KEY)

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { listBeyondBudget } from './stored-models.ts'
+import { listKeysBeyondBudget } from './stored-models.ts'
 
 it('evicts the oldest models first', () => {
-  const dropped = listBeyondBudget(
+  const dropped = listKeysBeyondBudget(
     [
       ['middle', 2, 40],
       ['newest', 3, 60],

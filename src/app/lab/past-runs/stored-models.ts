@@ -1,4 +1,8 @@
-/* The models of finished runs, in IndexedDB. The newest ones stay, within a budget. */
+/*
+ * Stores the models of finished runs in IndexedDB, and deletes the oldest ones to stay within a
+ * size budget. Each run has two: the local model of this tab's worker (`own`), and the average of
+ * all workers' models.
+ */
 
 import { type DBSchema, openDB } from 'idb'
 import { create } from 'zustand'
@@ -13,7 +17,7 @@ import { pastRunTexts } from './texts.ts'
 
 const BUDGET_BYTES = 200_000_000
 
-/** The keys alone say which models are the oldest, and how large they are. */
+/** A key includes the time and the size, so that old models can be pruned without loading any. */
 type Key = [run: string, storedAtMs: number, bytes: number]
 
 interface Tables extends DBSchema {
@@ -27,6 +31,7 @@ const getDatabase = createLazyConnection((terminated) =>
   }),
 )
 
+/** Returns the range of all keys of a run. In IndexedDB, an array sorts after all numbers. */
 const createKeyRange = (runId: string) => IDBKeyRange.bound([runId], [runId, []])
 
 /** The ids of the runs whose models are stored. */
@@ -39,6 +44,7 @@ let lastStoredRunId = ''
  * because it would outlive that data.
  */
 export async function storeFinalModels({ id, config }: ShownRun): Promise<void> {
+  // Only the models of the last step are stored, and only once.
   const models = findModels(id)
   if (
     models?.step !== config.steps ||
@@ -69,7 +75,7 @@ export async function storeModels(runId: string, models: ShownModels): Promise<v
     const putAndPrune = async () => {
       const keys = await store.getAllKeys()
       if (keys.some(([id]) => id === runId)) return
-      for (const key of listBeyondBudget(keys, BUDGET_BYTES - bytes)) await store.delete(key)
+      for (const key of listKeysBeyondBudget(keys, BUDGET_BYTES - bytes)) await store.delete(key)
       await store.put(models, [runId, Date.now(), bytes])
     }
     await awaitTransaction(transaction, [putAndPrune()])
@@ -79,7 +85,11 @@ export async function storeModels(runId: string, models: ShownModels): Promise<v
   }
 }
 
-export function listBeyondBudget(keys: readonly Key[], budgetBytes: number): Key[] {
+/**
+ * Returns the keys of the oldest models, which must be deleted for the others to fit into the
+ * budget.
+ */
+export function listKeysBeyondBudget(keys: readonly Key[], budgetBytes: number): Key[] {
   const newestFirst = keys.toSorted(([, aMs], [, bMs]) => bMs - aMs)
   let totalBytes = 0
   return newestFirst.filter(([, , bytes]) => {

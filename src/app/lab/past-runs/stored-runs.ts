@@ -66,8 +66,8 @@ function getArchive(): Promise<RunArchive> {
 }
 
 /**
- * Runs that could not be stored. A run under way is stored again and again, but its user needs to
- * hear of this only once.
+ * The runs that could not be stored. A run is written many times while it trains, and this set
+ * ensures that the user is warned only once.
  */
 const unstoredRunIds = new Set<string>()
 
@@ -90,10 +90,13 @@ export async function refreshStoredRuns(): Promise<void> {
   const { list } = await getArchive()
   refreshRunsWithModel().catch(logIgnored('storage', 'listing stored models'))
   // Runs are already stored while they train, but they are listed only after they have ended.
-  const isUnderWay = await queryLiveRuns()
-  // At the end of a room's run, a slower tab may hold its lock for another moment.
-  const hasEnded = ({ id, simulated, wasUnderWay }: ArchivedRun) =>
-    !(simulated || wasUnderWay) || !isUnderWay(id)
+  const isRunLocked = await queryLiveRuns()
+  const hasEnded = ({ id, simulated, wasUnderWay }: ArchivedRun) => {
+    // A run of several tabs that was stored at its end is over, even if a slower tab still holds
+    // the run's lock for a moment.
+    const mayStillTrain = simulated || wasUnderWay
+    return !mayStillTrain || !isRunLocked(id)
+  }
   useStoredRuns.setState({ runs: (await list()).filter(hasEnded) })
 }
 
@@ -151,7 +154,10 @@ async function loadRunFiles({ id, name }: ArchivedRun): Promise<RunFiles> {
 export const loadMetrics = async (run: ArchivedRun): Promise<MetricsStore> =>
   (await loadRecording(run)).metrics
 
-/** Like `loadMetrics`, but keeps only the last of the training steps, which is much faster. */
+/**
+ * Like `loadMetrics`, but skips the per-step training metrics except the last, which is much
+ * faster.
+ */
 export const loadResults = async (run: ArchivedRun): Promise<MetricsStore> =>
   unpackResults((await loadRunFiles(run)).metrics)
 
@@ -160,7 +166,10 @@ export async function renameRun(id: string, name: string): Promise<void> {
   await refreshStoredRuns()
 }
 
-/** Deletes a run for good, with the checkpoints that could not continue without it. */
+/**
+ * Deletes a run for good. Its checkpoints are deleted too, because they cannot be resumed without
+ * the run's record.
+ */
 export async function purgeRun(id: string): Promise<void> {
   await (await getArchive()).remove(id)
   if (!isEmbedded) await deleteCheckpoints(id).catch(logIgnored('storage', 'deleting checkpoints'))

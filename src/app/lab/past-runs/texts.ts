@@ -25,7 +25,7 @@ export const pastRunTexts = {
     otherAddress: 'Is a run or model missing? The browser keeps separate ones for this lab at',
     refused: (reason: string) =>
       `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${reason}.`,
-    forgotten:
+    mayBeEvicted:
       'This browser may delete these runs after seven days without a visit to this page. Export those that you want to keep for longer.',
     columns: {
       name: 'Name',
@@ -38,7 +38,7 @@ export const pastRunTexts = {
     accuracyHint:
       'Accuracy of the averaged model at the last evaluation; for text, its test loss in bits per character',
     sentHint: 'Upload per worker, on average',
-    nameOf: (name: string) => `Name of “${name}”`,
+    nameInputLabel: (name: string) => `Name of “${name}”`,
     replay: (name: string) => `Replay “${name}”`,
     compare: (name: string) => `Show the lines of “${name}” in the charts`,
     onScreen: (name: string) => `“${name}” is on screen`,
@@ -48,7 +48,7 @@ export const pastRunTexts = {
     delete: (name: string) => `Delete “${name}”`,
     deleted: (name: string) => `Deleted “${name}”.`,
     undo: 'Undo',
-    vary: (name: string) => `Compare “${name}” with other settings and seeds`,
+    compareVariants: (name: string) => `Compare “${name}” with other settings and seeds`,
     more: (count: number) => `Show older runs (${count})`,
     dropped: (names: string[]) =>
       `To make room, the oldest runs were deleted: ${names.map((name) => `“${name}”`).join(', ')}. Export runs that you want to keep.`,
@@ -91,7 +91,7 @@ export const pastRunTexts = {
     discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
     discarded: (name: string) =>
       `“${name}” will not continue. What it has measured is in the “Runs” view.`,
-    elsewhere: 'Another tab has already continued this run.',
+    alreadyContinued: 'Another tab has already continued this run.',
     dataMissing: (examplesNoun: string, trainedCount: number, availableCount: number) =>
       `This run learned from ${formatCount(trainedCount)} ${examplesNoun === 'passages' ? 'passages of text' : examplesNoun} of your own, and this tab has ${formatCount(availableCount)}. Bring back the same ones to continue it.`,
     notStored: (reason: string) =>

@@ -162,11 +162,11 @@ export function useTrainedModel(
     replay?.storedRun.id === run?.id ? replay?.models : undefined,
   )
   const model = liveModels ?? storedModels
-  return run && model
-    ? {
-        trained: buildShownModel(run, isPersonalized(run.config) ? model.own : model.averaged),
-        rank: model.rank,
-        name: buildRunFileName(formatRunTitle(run.config), Date.now()),
-      }
-    : null
+  if (!run || !model) return null
+  const { own: localWeights, averaged: averagedWeights, rank } = model
+  return {
+    trained: buildShownModel(run, isPersonalized(run.config) ? localWeights : averagedWeights),
+    rank,
+    name: buildRunFileName(formatRunTitle(run.config), Date.now()),
+  }
 }

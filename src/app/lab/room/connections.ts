@@ -19,24 +19,27 @@ const IDLE_MEASURE_INTERVAL_MS = 5_000
 const ICE_GATHERING_INTERVAL_MS = 15_000
 
 /**
- * Keeps the store up to date on how this tab reaches the others. While “Why can’t we connect?” is
- * open, it also tries to reach all of them.
+ * Keeps the store up to date on how this tab reaches the other tabs. While the dialog is open, this
+ * tab also tries to connect to every other tab of the room.
  */
 export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void {
   const lastByteCounts = new Map<PeerId, { total: number; atMs: number }>()
-  let addresses: IceCandidateKinds | null = null
+  let candidateKinds: IceCandidateKinds | null = null
   let measuredAtMs = 0
   let gatheredAtMs = Number.NEGATIVE_INFINITY
 
   const updateByteRate = (peer: PeerId, totalBytes: number): number => {
     const nowMs = performance.now()
-    const before = lastByteCounts.get(peer)
+    const previousCount = lastByteCounts.get(peer)
     lastByteCounts.set(peer, { total: totalBytes, atMs: nowMs })
-    return before ? Math.max(0, ((totalBytes - before.total) * 1_000) / (nowMs - before.atMs)) : 0
+    return previousCount
+      ? Math.max(0, ((totalBytes - previousCount.total) * 1_000) / (nowMs - previousCount.atMs))
+      : 0
   }
 
   const measure = async () => {
     const links = await room.measureLinks()
+    // A peer's `reason` says why it cannot be reached, and is null for a connected peer.
     const peers: PeerView[] = links.map(({ peer, measured }) => ({
       peer,
       reason: null,
@@ -55,14 +58,15 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
         ...peers.map(({ peer }) => peer),
       ]).size,
       online: navigator.onLine,
-      // If the signaling server also serves the pages, this tab has reached it already.
+      // `serverHost` is null if the signaling server also serves this page. Then the tab has
+      // reached it already, so a missing permission cannot be the problem.
       localNetworkDenied:
         useLab.getState().signaling.serverHost !== null &&
         (await isLocalNetworkDenied(navigator.permissions)),
       isLocalhostUrl:
         createInvitation(new URL(location.href), useLab.getState().signaling.address) === null,
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
-      addresses,
+      addresses: candidateKinds,
     }
     useLab.setState(({ connectivity }) => ({
       connectivity: reuseIfEqual(connectivity, { device, peers }),
@@ -75,11 +79,11 @@ export function monitorConnections(room: Room, iceServers: RTCIceServer[]): void
     const nowMs = performance.now()
     if (isConnectionHelpOpen && nowMs - gatheredAtMs > ICE_GATHERING_INTERVAL_MS) {
       gatheredAtMs = nowMs
-      const storeAddresses = (current: IceCandidateKinds) => {
-        addresses = current
+      const storeCandidateKinds = (gatheredKinds: IceCandidateKinds) => {
+        candidateKinds = gatheredKinds
       }
       gatherIceCandidates(iceServers).then(
-        storeAddresses,
+        storeCandidateKinds,
         logIgnored('room', 'finding this tab’s addresses'),
       )
     }
@@ -103,7 +107,7 @@ const UNAUTHORIZED = 401
  * device has.
  */
 async function gatherIceCandidates(iceServers: RTCIceServer[]): Promise<IceCandidateKinds> {
-  const addresses: IceCandidateKinds = {
+  const candidateKinds: IceCandidateKinds = {
     hasLocal: false,
     hasPublic: false,
     hasRelayed: false,
@@ -114,15 +118,15 @@ async function gatherIceCandidates(iceServers: RTCIceServer[]): Promise<IceCandi
     setTimeout(resolve, ICE_GATHERING_TIMEOUT_MS)
     connection.addEventListener('icecandidate', ({ candidate }) => {
       if (!candidate) return resolve()
-      if (candidate.type === 'host') addresses.hasLocal = true
+      if (candidate.type === 'host') candidateKinds.hasLocal = true
       // The lab's own STUN server sees a loopback address, which only serves this computer.
       if (candidate.type === 'srflx' && !LOOPBACK_HOST_PATTERN.test(candidate.address ?? ''))
-        addresses.hasPublic = true
-      if (candidate.type === 'relay') addresses.hasRelayed = true
+        candidateKinds.hasPublic = true
+      if (candidate.type === 'relay') candidateKinds.hasRelayed = true
     })
   })
   connection.addEventListener('icecandidateerror', ({ errorCode }) => {
-    if (errorCode === UNAUTHORIZED) addresses.isRelayLoginRefused = true
+    if (errorCode === UNAUTHORIZED) candidateKinds.isRelayLoginRefused = true
   })
   try {
     connection.createDataChannel('')
@@ -131,7 +135,7 @@ async function gatherIceCandidates(iceServers: RTCIceServer[]): Promise<IceCandi
   } finally {
     connection.close()
   }
-  return addresses
+  return candidateKinds
 }
 
 /**

@@ -1,8 +1,10 @@
 /*
- * Chooses the room of this tab, and tells the room and the server what its user is doing. A
- * browser's *home* is the room that it joins if the URL names none. Each browser has its own, so
- * its tabs find each other, and another visitor of the site does not disturb them. Others join with
- * a link or a code, or with a click when the server suggests the room.
+ * Chooses the *room* of this tab, which is the group of tabs that can train together. Also tells
+ * the room and the server what the tab's user is doing.
+ * A browser's *home* is the room that it joins if the URL names none. Each browser has its own
+ * home, so its tabs find each other, and other visitors of the site do not disturb them. Others
+ * join with a link or a code, or with a click when the server suggests the room. *Extras* are
+ * optional features of the page.
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
@@ -58,10 +60,7 @@ function getOrCreate(
 }
 
 /**
- * Returns the room that a URL leads to. On the server's own computer, all browsers share the
- * default room (the lobby), so that scripts with several browsers form a cluster. On a signaling
- * server that other sites use too, a code could be guessed, so there a home is the lobby with a
- * secret.
+ * Returns the room that a URL leads to: the one that it names, or else this browser's home.
  * @param isOwnServer whether the signaling server is the one that serves these pages
  */
 export function resolveRoom(
@@ -70,20 +69,23 @@ export function resolveRoom(
   isOwnServer: boolean,
   storage: KeyValueStorage = browserStorage,
 ): RoomAddress & { isHome: boolean } {
-  const home = isOwnServer
-    ? {
-        room: LOOPBACK_HOST_PATTERN.test(address.hostname)
-          ? DEFAULT_ROOM
-          : getOrCreate(storage, storageKeys.home, () => generateRoomCode('home')),
-        secret: '',
-      }
-    : { room: DEFAULT_ROOM, secret: getOrCreate(storage, storageKeys.secret) }
+  const home = findHomeRoom(address, isOwnServer, storage)
   const isLobbyExplicit = isOwnServer && /[?#&]room=lobby(&|#|$)/.test(address.href)
-  const { room, secret } =
+  const namesNoRoom =
     requestedRoom.room === DEFAULT_ROOM && requestedRoom.secret === '' && !isLobbyExplicit
-      ? home
-      : requestedRoom
+  const { room, secret } = namesNoRoom ? home : requestedRoom
   return { room, secret, isHome: room === home.room && secret === home.secret }
+}
+
+function findHomeRoom(address: URL, isOwnServer: boolean, storage: KeyValueStorage): RoomAddress {
+  // On a signaling server that other sites use too, a room code could be guessed. The home is then
+  // the default room (the lobby) with a random secret.
+  if (!isOwnServer) return { room: DEFAULT_ROOM, secret: getOrCreate(storage, storageKeys.secret) }
+  // On the server's own computer, all browsers share the lobby, so that scripts with several
+  // browsers form one cluster.
+  if (LOOPBACK_HOST_PATTERN.test(address.hostname)) return { room: DEFAULT_ROOM, secret: '' }
+  const roomCode = getOrCreate(storage, storageKeys.home, () => generateRoomCode('home'))
+  return { room: roomCode, secret: '' }
 }
 
 /**
@@ -113,8 +115,9 @@ export function enterLink(link: URL): void {
 }
 
 /**
- * Returns the user's activity that other people's runs must not interrupt: the name that an extra's
- * screen gives it, 'itself' for any other, or null if there is none.
+ * Returns the name of the user's activity that other people's runs must not interrupt, or null if
+ * there is none. An extra's screen names its own activity. Lessons, replays and anything else that
+ * occupies the user are all called 'itself'.
  */
 function findActivity(state: LabState): About['keepsTo'] {
   const { screen, lesson, room, replay, extras } = state
@@ -130,8 +133,8 @@ function findActivity(state: LabState): About['keepsTo'] {
 }
 
 /**
- * Returns the activity that this tab protects while other browsers are in its home room. A user who
- * has entered a class or a named room has chosen to take part, so nothing is protected there.
+ * Returns the activity that this tab protects while other browsers are in its home room. In any
+ * other room, the user has chosen to take part, so nothing is protected.
  */
 export const findProtectedActivity = (state: LabState): ReturnType<typeof findActivity> =>
   isHomeRoom(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other')
@@ -161,8 +164,8 @@ function describePresence(state: LabState): Presence['doing'] {
 }
 
 /**
- * Keeps the server informed of what this tab is doing. The server answers with a room of other
- * people, if there is one. It is offered only once, when the page opens.
+ * Keeps the server informed of what this tab is doing. The server may answer with a room of other
+ * people. The user is invited to join that room only once, when the page opens.
  */
 export function announcePresence(address: URL, { room }: Tab): void {
   const browser = getOrCreate(browserStorage, storageKeys.browser)
@@ -195,8 +198,8 @@ export function announcePresence(address: URL, { room }: Tab): void {
   })
   setInterval(refreshPresence, ANNOUNCE_EVERY_MS)
   useLab.subscribe(
-    (state, before) =>
-      describePresence(state) !== describePresence(before) && void refreshPresence(),
+    (state, previousState) =>
+      describePresence(state) !== describePresence(previousState) && void refreshPresence(),
   )
   window.addEventListener('pagehide', () => void sendPresence('leaving'))
 }

@@ -3,19 +3,22 @@ import { LOOPBACK_HOST_PATTERN } from '../../../p2p/index.ts'
 /** The address at which other devices can open this page. */
 export interface Invitation {
   url: URL
-  /** by https; browsers offer WebGPU only to secure pages */
+  /** whether the URL uses https; browsers offer WebGPU only to secure pages */
   secure: boolean
 }
 
 /**
- * @param page address of this page
- * @param address the server's address for other devices, if it has named one
- * @returns null if other devices cannot reach this page
+ * Returns the link for other devices, or null if they cannot reach this page.
+ * @param serverAddress the address at which other devices reach the server, if the server has named
+ * one
  */
-export function createInvitation(page: URL, address: string | undefined): Invitation | null {
-  const url = address === undefined ? new URL(page) : new URL(address)
+export function createInvitation(
+  pageUrl: URL,
+  serverAddress: string | undefined,
+): Invitation | null {
+  const url = serverAddress === undefined ? new URL(pageUrl) : new URL(serverAddress)
   if (LOOPBACK_HOST_PATTERN.test(url.hostname)) return null
-  url.search = page.search
-  url.hash = page.hash
+  url.search = pageUrl.search
+  url.hash = pageUrl.hash
   return { url, secure: url.protocol === 'https:' }
 }

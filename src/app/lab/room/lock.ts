@@ -11,8 +11,8 @@ import type { LabActions } from '../action-types.ts'
 import { useLab } from '../store.ts'
 
 /**
- * The storage key for the name of the classroom that this tab has locked. If the tab reloads while
- * nobody else is there, the room is created anew and must be locked again.
+ * The storage key for the name of the room that this tab has locked, usually a teacher's classroom.
+ * If the tab reloads while nobody else is there, the room is created anew and must be locked again.
  */
 export const LOCKED_CLASS_KEY = 'tabswarm-class'
 
@@ -20,8 +20,8 @@ export const LOCKED_CLASS_KEY = 'tabswarm-class'
 const LESSON_LOCK_KEY = 'tabswarm-lesson-lock'
 
 /**
- * Called when the user of this tab locks or unlocks the room: from now on, the lock has nothing to
- * do with a lesson.
+ * Records that the user has locked or unlocked the room by hand. From now on, the end of a lesson
+ * does not unlock it.
  */
 export function rememberLock(locked: boolean, { name }: ShownRoom): void {
   tabStorage.removeItem(LESSON_LOCK_KEY)
@@ -37,9 +37,9 @@ export function rememberLock(locked: boolean, { name }: ShownRoom): void {
  */
 export function updateLessonLock(
   nextLesson: ShownLesson | null,
-  { name, lesson, locked }: Pick<ShownRoom, 'name' | 'lesson' | 'locked'>,
+  { name, lesson: currentLesson, locked }: Pick<ShownRoom, 'name' | 'lesson' | 'locked'>,
 ): boolean | null {
-  if (nextLesson && !lesson && !locked) {
+  if (nextLesson && !currentLesson && !locked) {
     tabStorage.setItem(LESSON_LOCK_KEY, name)
     return true
   }
@@ -48,7 +48,10 @@ export function updateLessonLock(
   return false
 }
 
-/** In a locked room, only the host may inject faults. */
+/**
+ * Clears this tab's injected faults (deliberate delays and message loss) whenever another tab has
+ * locked the room.
+ */
 export const forbidFaultsInLockedRoom = ({ injectFaults }: Pick<LabActions, 'injectFaults'>) =>
   useLab.subscribe(({ room, faults }) => {
     if (faults !== noFaults && isLockedByOtherTab(room)) injectFaults(noFaults)

@@ -1,3 +1,7 @@
+/*
+ * The user's actions on the *room*, the group of tabs that can train together.
+ */
+
 import type { Tab } from '../../../cluster/index.ts'
 import { tabStorage } from '../../base/storage.ts'
 import type { RoomActions } from '../action-types.ts'
@@ -23,6 +27,10 @@ export function createRoomActions({ room, coordinator }: Tab): RoomActions {
         room.setLocked(locked)
         rememberLock(locked, useLab.getState().room)
       }),
+    /**
+     * The plan says who trains next, and which lesson all tabs show. Showing a lesson locks the
+     * room.
+     */
     changePlan: (changes) =>
       logErrors(() => {
         const previousRoom = useLab.getState().room
@@ -42,6 +50,6 @@ function makeNameUnique(wantedName: string): string {
   const isTaken = (name: string) =>
     tabs.some((tab) => !tab.self && tab.name.toLowerCase() === name.toLowerCase())
   let name = wantedName
-  for (let number = 2; isTaken(name); number++) name = `${wantedName} ${number}`
+  for (let suffix = 2; isTaken(name); suffix++) name = `${wantedName} ${suffix}`
   return name
 }

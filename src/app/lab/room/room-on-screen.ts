@@ -1,3 +1,7 @@
+/*
+ * Copies the state of the *room*, the group of tabs that can train together, into the page's store.
+ */
+
 import type { Tab } from '../../../cluster/index.ts'
 import { throttle } from '../../base/throttle.ts'
 import { addToLog, useLab } from '../store.ts'
@@ -14,7 +18,7 @@ export function syncRoomToStore(
 ): void {
   const updateStore = () => {
     const view = buildRoomView(room.getState(), coordinator.getState(), address)
-    useLab.setState(({ room: before }) => ({ room: reuseIfEqual(before, view) }))
+    useLab.setState(({ room: previousView }) => ({ room: reuseIfEqual(previousView, view) }))
   }
   const updateStoreThrottled = throttle(UPDATE_INTERVAL_MS, updateStore)
   let shownUrgentState = serializeUrgentState(coordinator)
@@ -30,9 +34,10 @@ export function syncRoomToStore(
 }
 
 /**
- * Serializes the state whose changes bypass the throttle: the run's phase, which needs the workers'
- * current backends, and what the host decides with a click, because a checkbox would otherwise jump
- * back for a moment.
+ * Serializes the state whose changes are shown at once, without throttling. The run's phase is
+ * urgent, because a change of phase must be shown with the workers' current backends. The host's
+ * choices of who trains (`assignment`) and of whether late tabs may join (`latecomers`) are urgent,
+ * because their checkboxes would otherwise jump back for a moment.
  */
 function serializeUrgentState(coordinator: Tab['coordinator']): string {
   const { run, assignment, latecomers } = coordinator.getState()
@@ -41,5 +46,5 @@ function serializeUrgentState(coordinator: Tab['coordinator']): string {
 
 export function syncLinksToStore(tab: Tab): void {
   const links = buildLinkView(tab.links())
-  useLab.setState((before) => ({ links: reuseIfEqual(before.links, links) }))
+  useLab.setState((state) => ({ links: reuseIfEqual(state.links, links) }))
 }

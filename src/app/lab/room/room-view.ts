@@ -21,24 +21,30 @@ export function buildRoomView(
   coordinator: CoordinatorState,
   address: Pick<ShownRoom, 'name' | 'secret' | 'isHome'>,
 ): ShownRoom {
-  // Fields that are destructured but not used below are only named to keep them out of the spreads.
+  // The fields with an underscore, here and below, are named only to keep them out of the spreads.
   const {
     run,
-    roster,
-    participates,
-    pauseAtStep: until,
+    roster: _roster,
+    participates: _participates,
+    pauseAtStep: _pauseAtStep,
     assignment,
     tabs: aboutByTab,
     ...hostDecisions
   } = coordinator
-  const joiningIds = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
+  const joiningWorkers = run?.workers.filter(({ coming: isJoining }) => isJoining)
+  const joiningIds = new Set(joiningWorkers?.map(({ id }) => id))
   const orderedIds = sortByAssignment(room.tabs, assignment).map(({ id }) => id)
   // The coordinator is notified of changes to the room before this function runs, so it has an
   // `About` record for each of these tabs.
   const tabs = room.tabs.map(({ about: _, ...tab }): ShownTab => {
-    const { before, hasShard, preparing, browser, keepsTo, ...about } = aboutByTab.get(
-      tab.id,
-    ) as About
+    const {
+      before: _before,
+      hasShard: _hasShard,
+      preparing,
+      browser,
+      keepsTo: protectedActivity,
+      ...about
+    } = aboutByTab.get(tab.id) as About
     const whichBrowser =
       tab.self || browser === aboutByTab.get(room.selfId)?.browser ? 'this' : 'other'
     return {
@@ -48,8 +54,8 @@ export function buildRoomView(
       // rights.
       host: tab.host && !(tab.self && room.isInterimHost),
       browser: browser === null ? null : whichBrowser,
-      /** `keepsTo` names an activity of the tab's user that other runs must not interrupt. */
-      isOccupied: keepsTo !== null && !tab.self,
+      // The tab's user is busy with an activity that other people's runs must not interrupt.
+      isOccupied: protectedActivity !== null && !tab.self,
       preparing: run?.phase === 'preparing' || joiningIds.has(tab.id) ? preparing : null,
       place: orderedIds.indexOf(tab.id),
       sitsOut: assignment.sitOut.includes(tab.id),

@@ -9,6 +9,11 @@ import { runTexts } from './texts.ts'
 type AlgorithmInfo = Pick<AlgorithmDefinition, 'id' | 'title' | 'goodFor' | 'source'>
 type GroupName = keyof typeof runTexts.algorithms.groups
 
+/**
+ * Returns an algorithm's group. `partners` says with whom a worker exchanges, and `compressors` is
+ * how many compressors the algorithm uses. The group 'papers' has the algorithms of the papers that
+ * this project reproduces.
+ */
 const findGroup = ({
   id,
   partners,
@@ -23,8 +28,8 @@ const findGroup = ({
 const groupNames = Object.keys(runTexts.algorithms.groups) as GroupName[]
 
 /**
- * Options for the choice of an algorithm: the main ones, and then groups by who exchanges with
- * whom, and whether compressed.
+ * The options of the selector. The featured algorithms come first. The others are grouped by their
+ * communication pattern, and by whether they compress.
  */
 export const algorithmChoices = groupNames.map((name) => ({
   group: runTexts.algorithms.groups[name],

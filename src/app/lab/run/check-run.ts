@@ -21,11 +21,14 @@ import { runTexts } from './texts.ts'
 const draftCache = new WeakMap<Draft, Map<number, Draft>>()
 const resultCache = new WeakMap<Draft, CheckedDraft>()
 
-export function setDraftWorkers(draft: Draft, workers: number | null): Draft {
-  if (workers === null) return draft
+export function setDraftWorkers(draft: Draft, workerCount: number | null): Draft {
+  if (workerCount === null) return draft
   const draftsByWorkers = draftCache.get(draft) ?? new Map<number, Draft>()
-  const completeDraft = draftsByWorkers.get(workers) ?? { ...draft, workers: String(workers) }
-  draftCache.set(draft, draftsByWorkers.set(workers, completeDraft))
+  const completeDraft = draftsByWorkers.get(workerCount) ?? {
+    ...draft,
+    workers: String(workerCount),
+  }
+  draftCache.set(draft, draftsByWorkers.set(workerCount, completeDraft))
   return completeDraft
 }
 
@@ -34,12 +37,13 @@ export const getNextRunDraft = (state: Pick<LabState, 'draft' | 'room' | 'simula
   setDraftWorkers(state.draft, countTabWorkers(state))
 
 /**
- * Validates a draft for a run with this many workers. Only now is their number certain, so only now
- * can the batch size be checked against the size of their shards.
- * @param workers null for simulated workers, whose number is in the draft
+ * Validates a draft for a run with a known number of workers. That includes checking that a batch
+ * fits into a worker's shard, whose size depends on this number.
+ * @param tabWorkerCount the number of tabs that will train; null for simulated workers, whose
+ * number is in the draft
  */
-export function checkRunDraft(draft: Draft, workers: number | null): CheckedDraft {
-  const completeDraft = setDraftWorkers(draft, workers)
+export function checkRunDraft(draft: Draft, tabWorkerCount: number | null): CheckedDraft {
+  const completeDraft = setDraftWorkers(draft, tabWorkerCount)
   const result = resultCache.get(completeDraft) ?? checkBatchFitsShard(checkDraft(completeDraft))
   resultCache.set(completeDraft, result)
   return result
@@ -48,6 +52,7 @@ export function checkRunDraft(draft: Draft, workers: number | null): CheckedDraf
 function checkBatchFitsShard(checked: CheckedDraft): CheckedDraft {
   const { config } = checked
   const shardSize = config ? countImagesPerWorker(config) : 0
+  // In cross-device runs, the data is divided among the clients instead of the workers.
   if (!config || hasClients(config) || config.batchSize <= shardSize) return checked
   return {
     config: null,

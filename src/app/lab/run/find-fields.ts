@@ -7,7 +7,10 @@ import { type FieldSpec, getFieldFlag, getStoredFieldName, toFlag } from '../../
 import { getFieldLabel } from '../../base/texts/labels.ts'
 import { matchesSearch } from '../../base/words.ts'
 
-/** Whether the form shows a field outside its “Advanced” section. */
+/**
+ * Whether the form shows a field outside its “Advanced” section. Of a basic setting with subfields,
+ * only `id` and `rule` are basic, as in `algorithm.id`.
+ */
 export const isBasicField = (path: string): boolean =>
   Boolean(settingDefinitions[path.split('.')[0]].isBasic) && /^\w+(\.id|\.rule)?$/.test(path)
 
@@ -49,11 +52,11 @@ const joinSearchableNames = (field: FieldSpec) =>
  * options.
  */
 export function findFields(fields: readonly FieldSpec[], search: string): FieldSpec[] {
-  const words = search.replaceAll('_', ' ')
-  const matchesByName = fields.filter((field) => matchesSearch(joinSearchableNames(field), words))
+  const query = search.replaceAll('_', ' ')
+  const matchesByName = fields.filter((field) => matchesSearch(joinSearchableNames(field), query))
   return matchesByName.length > 0
     ? matchesByName
     : fields.filter((field) =>
-        matchesSearch(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, words),
+        matchesSearch(`${field.help} ${'options' in field ? field.options.join(' ') : ''}`, query),
       )
 }

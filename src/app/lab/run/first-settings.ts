@@ -11,7 +11,7 @@ import { leaveReplay } from '../past-runs/replay.ts'
 import { hasWebRtc } from '../room/room-on-screen.ts'
 import { useLab } from '../store.ts'
 
-/** Enough workers to see gossip. */
+/** Enough workers to see gossip. Like all values of the form, it is a string. */
 const DEFAULT_SIMULATED_WORKERS = '6'
 
 /** The form's settings while nobody has chosen any. */
@@ -29,9 +29,9 @@ export function setInitialSettings(config: RunConfig): void {
 }
 
 /**
- * Makes Start train simulated workers. When another tab of this browser joins, Start uses the tabs
- * again, unless the user has chosen how many workers to simulate. A tab of another browser has that
- * effect only while the form is untouched.
+ * Makes the Start button train simulated workers until another tab joins, and real tabs from then
+ * on. The switch does not happen if the user has chosen how many workers to simulate. For a tab of
+ * another browser, it happens only if the user has neither changed the form nor trained.
  */
 export function simulateWhileAlone(): void {
   hasSimulatedByDefault = true
@@ -39,10 +39,9 @@ export function simulateWhileAlone(): void {
   stopWaitingForTabs()
   stopWaitingForTabs = useLab.subscribe(({ simulated, draft, lesson, room, run }) => {
     if (!simulated || lesson || draft.workers !== initialDraft.workers) return stopWaitingForTabs()
-    const hasTabToTrainWith = room.tabs.some(
-      ({ self, browser }) =>
-        !self && (browser === 'this' || (isInitialDraft(draft) && !isLiveRun(run))),
-    )
+    const isUntouched = isInitialDraft(draft) && !isLiveRun(run)
+    const otherTabs = room.tabs.filter((tab) => !tab.self)
+    const hasTabToTrainWith = otherTabs.some(({ browser }) => browser === 'this' || isUntouched)
     if (!hasTabToTrainWith || isActive(run)) return
     stopWaitingForTabs()
     const { workers: _, ...draftWithoutWorkers } = draft

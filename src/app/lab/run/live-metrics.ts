@@ -17,20 +17,21 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
 
 /**
- * The pace during training. The browser's own rendering takes about three times as long again as
- * the drawing that is measured here.
+ * How often to redraw during training. The pause is `pauseToDrawRatio` times the duration of the
+ * last redraw, within the two limits. The factor is large because the browser's own rendering adds
+ * about three times the duration that is measured here.
  */
-const LIVE_PACE = { minPauseMs: 250, maxPauseMs: 2_000, pausePerDrawingMs: 60 }
+const LIVE_PACE = { minPauseMs: 250, maxPauseMs: 2_000, pauseToDrawRatio: 60 }
 /**
- * A recording has the CPU to itself, and must follow the slider. Slow devices draw it less often,
- * so that the page still answers.
+ * How often to redraw while a stored run is replayed. No training needs the CPU then, and the
+ * charts must follow the slider.
  */
-const REPLAY_PACE = { minPauseMs: 100, maxPauseMs: 500, pausePerDrawingMs: 5 }
+const REPLAY_PACE = { minPauseMs: 100, maxPauseMs: 500, pauseToDrawRatio: 5 }
 /**
- * The example for first visitors plays while the page is still opening, so it leaves most of the
- * time to that.
+ * How often to redraw the example run that first-time visitors see. It plays while the page is
+ * still loading, which needs most of the CPU.
  */
-const EXAMPLE_PACE = { minPauseMs: 250, maxPauseMs: 1_000, pausePerDrawingMs: 20 }
+const EXAMPLE_PACE = { minPauseMs: 250, maxPauseMs: 1_000, pauseToDrawRatio: 20 }
 /**
  * If drawing takes longer than this, it continues in the next frame, so that the page stays
  * responsive.
@@ -54,9 +55,9 @@ export function useLiveMetrics(
 ): Snapshot {
   const [snapshot, setSnapshot] = useState(() => takeSnapshot(getRevision))
   useEffect(() => {
-    const draw = () => setSnapshot((before) => reuseSnapshot(before, takeSnapshot(getRevision)))
-    const unsubscribe = useLab.subscribe((state, before) => {
-      if (state.metricsVersion !== before.metricsVersion || state.metrics !== before.metrics)
+    const draw = () => setSnapshot((previous) => reuseSnapshot(previous, takeSnapshot(getRevision)))
+    const unsubscribe = useLab.subscribe((state, previous) => {
+      if (state.metricsVersion !== previous.metricsVersion || state.metrics !== previous.metrics)
         scheduleDraw(draw)
     })
     // Metrics may have arrived between the first drawing and this subscription.
@@ -70,8 +71,8 @@ export function useLiveMetrics(
 }
 
 /**
- * Panels that need drawing. They are drawn together, because the browser's own work depends on the
- * number of frames, hardly on what changes in them.
+ * The redraws that are waiting. They are done together, because the browser's rendering cost
+ * depends mostly on the number of frames, not on how much changes in each.
  */
 const pendingDraws = new Set<() => void>()
 let pauseTimer: ReturnType<typeof setTimeout> | null = null
@@ -84,8 +85,8 @@ function scheduleDraw(draw: () => void): void {
   if (pauseTimer !== null || isFrameRequested) return
   const { replay } = useLab.getState()
   const replayPace = replay?.isExample ? EXAMPLE_PACE : REPLAY_PACE
-  const { minPauseMs, maxPauseMs, pausePerDrawingMs } = replay ? replayPace : LIVE_PACE
-  const pauseMs = Math.min(maxPauseMs, Math.max(minPauseMs, pausePerDrawingMs * lastDrawMs))
+  const { minPauseMs, maxPauseMs, pauseToDrawRatio } = replay ? replayPace : LIVE_PACE
+  const pauseMs = Math.min(maxPauseMs, Math.max(minPauseMs, pauseToDrawRatio * lastDrawMs))
   lastDrawMs = 0
   pauseTimer = setTimeout(drawInNextFrame, lastDrawEndedAtMs + pauseMs - performance.now())
 }
@@ -121,21 +122,26 @@ function takeSnapshot(getRevision: (metrics: MetricsStore) => number): Snapshot 
   return { metrics, revision: getRevision(metrics) }
 }
 
-const reuseSnapshot = (before: Snapshot, current: Snapshot) =>
-  before.metrics === current.metrics && before.revision === current.revision ? before : current
+const reuseSnapshot = (previous: Snapshot, current: Snapshot) =>
+  previous.metrics === current.metrics && previous.revision === current.revision
+    ? previous
+    : current
 
 /**
  * Returns a function that formats the throughput of the run on screen. For text, it counts tokens,
  * because an example of such a run is a whole context window.
  */
-export function useThroughputFormatter(): (imagesPerSecond: number) => string {
+export function useThroughputFormatter(): (examplesPerSecond: number) => string {
   const config = useLab(({ run }) => run?.config)
   if (!config) return formatRate
   if (!isText(config.dataset))
     return (perSecond) => formatRate(perSecond, getDataNouns(config.dataset).examples)
   const { imageShape, classNames } = resolveInputFormat(config)
-  const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })
-  return (imagesPerSecond) => formatRate(imagesPerSecond * positions, 'tokens')
+  const { positions: tokensPerExample } = buildModel(config.model, {
+    imageShape,
+    classes: classNames.length,
+  })
+  return (examplesPerSecond) => formatRate(examplesPerSecond * tokensPerExample, 'tokens')
 }
 
 /** A run is stale if no metric has arrived for this time plus the duration of this many steps. */
@@ -149,7 +155,7 @@ const STALE_STEPS = 4
 export function useStaleSeconds(): number | null {
   return useLab(({ run, metrics, nowMs, lastActivityAtMs }) => {
     if (run?.phase !== 'running' || lastActivityAtMs === 0) return null
-    // Nobody knows yet how long a round of its clients takes.
+    // In a cross-device run, the duration of a round is unknown until the first metric arrives.
     if (hasClients(run.config) && metrics.isEmpty) return null
     const silentMs = nowMs - lastActivityAtMs
     return silentMs > STALE_MS + STALE_STEPS * findSlowestStepMs(metrics)

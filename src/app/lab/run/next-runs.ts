@@ -29,7 +29,7 @@ export interface NextRun {
   draft: Draft
 }
 
-interface Control {
+interface ControlExperiment {
   kind: Exclude<NextRun['kind'], 'full'>
   settings: object
 }
@@ -40,10 +40,13 @@ interface Control {
 export function suggestNextRuns(original: RunConfig, shownConfig = original): NextRun[] {
   if (!canRepeat(original)) return []
   const originalDraft = toDraftWithRecipe(resetMeasuredBatchSizes(original))
-  const recipe = originalDraft.recipe ? { recipe: originalDraft.recipe } : {}
-  const runs: NextRun[] = listControls(original)
-    .filter((control) => !isControl(shownConfig, control))
-    .map(({ kind, settings }) => ({ kind, draft: findMinimalDraft(settings, undefined, recipe) }))
+  const recipeChoice = originalDraft.recipe ? { recipe: originalDraft.recipe } : {}
+  const runs: NextRun[] = listControlExperiments(original)
+    .filter((control) => !matchesControlExperiment(shownConfig, control))
+    .map(({ kind, settings }) => ({
+      kind,
+      draft: findMinimalDraft(settings, undefined, recipeChoice),
+    }))
   const fullLengthDraft = setRunLength(originalDraft, 'full')
   if (originalDraft.recipe && resolveDraftConfig(fullLengthDraft).steps > original.steps)
     runs.unshift({ kind: 'full', draft: fullLengthDraft })
@@ -60,7 +63,8 @@ export function findOriginalRun<Run extends Pick<StoredRun, 'id' | 'config' | 'e
   storedRuns: readonly Run[],
 ): Run | undefined {
   const earlierRuns = storedRuns.slice(storedRuns.findIndex((run) => run.id === id) + 1)
-  // Resolving a control takes milliseconds, and there may be hundreds of runs.
+  // A cheap filter comes first, because comparing with a control experiment takes milliseconds, and
+  // there may be hundreds of runs.
   const isSimilar = (other: RunConfig) =>
     (['model', 'workers', 'steps', 'seed', 'learningRate'] as const).every(
       (field) => other[field] === config[field],
@@ -69,20 +73,26 @@ export function findOriginalRun<Run extends Pick<StoredRun, 'id' | 'config' | 'e
     (run) =>
       run.end === 'finished' &&
       isSimilar(run.config) &&
-      listControls(run.config).some((control) => isControl(config, control)),
+      listControlExperiments(run.config).some((control) =>
+        matchesControlExperiment(config, control),
+      ),
   )
 }
 
+/**
+ * Runs on user data, cross-device runs and runs that start from another run's model (`parent`) get
+ * no suggestions.
+ */
 const canRepeat = (config: RunConfig) =>
   getDataTraits(config).isLoadable && !hasClients(config) && !config.parent
 
-const isControl = (config: RunConfig, { settings }: Control) =>
+const matchesControlExperiment = (config: RunConfig, { settings }: ControlExperiment) =>
   isSameConfig(resetMeasuredBatchSizes(config), resolveDraftConfig(toDraft(settings)))
 
-function listControls(original: RunConfig): Control[] {
+function listControlExperiments(original: RunConfig): ControlExperiment[] {
   if (original.workers === 1 || !canRepeat(original)) return []
   const config = resetMeasuredBatchSizes(original)
-  const controls: Control[] = []
+  const controls: ControlExperiment[] = []
   if (config.partition !== 'iid')
     controls.push({ kind: 'iid', settings: { ...config, partition: 'iid' } })
   const settingsWithoutTracking = findSettingsWithoutTracking(config)
@@ -100,7 +110,9 @@ function toDraftWithRecipe(config: RunConfig): Draft {
   if (draft.recipe) return draft
   // `findMinimalDraft` only tries the recipes for the run's model, but a recipe can be run with any.
   const recipe = findClosestRecipe(config)
-  const withRecipe = recipe === 'usual' ? draft : findMinimalDraft(config, undefined, { recipe })
+  // The recipe 'usual' is the default, which the draft need not name.
+  if (recipe === 'usual') return draft
+  const withRecipe = findMinimalDraft(config, undefined, { recipe })
   return Object.keys(withRecipe).length < Object.keys(draft).length ? withRecipe : draft
 }
 

@@ -61,8 +61,8 @@ export function usePlannedPartition(): PlannedPartition | null {
 /** The preview of a partition. */
 interface PlannedShards {
   /**
-   * `shards[rank][class]`, or that of each client if there are any; null until it is known, and if
-   * the data set is missing
+   * the number of examples by worker and class, or by client and class in a cross-device run; null
+   * until it is known, and if the data set is missing
    */
   shards: number[][] | null
   /** why the images cannot be divided like this, for the user */
@@ -72,14 +72,14 @@ interface PlannedShards {
 const UNKNOWN_SHARDS: PlannedShards = { shards: null, problem: null }
 
 export function usePlannedShards(settings: PlannedPartition | null): PlannedShards {
-  const [plannedShards, setPlanned] = useState(UNKNOWN_SHARDS)
+  const [plannedShards, setPlannedShards] = useState(UNKNOWN_SHARDS)
   const datasetState = useLab(({ datasets }) => settings && datasets[settings.dataset]?.state)
   // The state of the data set is part of the key, so that shards appear as soon as it is prepared.
   const key = JSON.stringify({ partition: settings, isReady: datasetState === 'ready' })
   useEffect(() => {
     const partition: PlannedPartition | null = JSON.parse(key).partition
     let isCurrent = true
-    const setIfCurrent = (shards: PlannedShards) => isCurrent && setPlanned(shards)
+    const setIfCurrent = (shards: PlannedShards) => isCurrent && setPlannedShards(shards)
     // With user data, each worker keeps its own examples, so there is no partition.
     if (partition && getDataTraits(partition).hasPartition) planShards(partition).then(setIfCurrent)
     else setIfCurrent(UNKNOWN_SHARDS)
@@ -139,7 +139,8 @@ export function apportionSamples(counts: readonly number[], total: number): numb
 
 /**
  * Loads sample images of each worker's shard, as `images[rank][class]`.
- * @param total the number of images per worker; by default, each class that it has gets some
+ * @param total the number of images per worker; by default, each class in the worker's shard gets a
+ * few
  */
 export async function sampleShards(
   settings: PlannedPartition,
@@ -165,12 +166,14 @@ export async function sampleShards(
 }
 
 /**
- * Loads a passage for each worker, from the middle of the text of its main author. The beginning
- * would not do, because all speeches begin with the same salutation.
+ * Loads a passage for each worker, from the middle of the text of the author who contributes most
+ * to its shard. The beginning would not do, because all speeches begin with the same salutation.
  */
 export async function sampleTexts(settings: PlannedPartition): Promise<string[]> {
   const dataset = await openDataset(settings.dataset)
   const partition = await planPartition(dataset, settings)
+  // A *piece* is a range of one author's passages. Each shard is cut down to the middle passage of
+  // its largest piece.
   const pieces = partition.pieces.map((workerPieces) =>
     workerPieces
       .toSorted((a, b) => b.count - a.count)
@@ -195,8 +198,8 @@ export async function sampleTexts(settings: PlannedPartition): Promise<string[]>
 const trimPartialWords = (passage: string) => passage.replace(/^\S*\s+|\s+\S*$/g, '')
 
 /**
- * Data sets by name. Record numbers, and owners where a partition needs them, are fetched only
- * once.
+ * The opened data sets, by name. Each caches the list of its training examples (`trainRecords`) and
+ * who owns each of them (`trainOwners`), so that these are fetched only once.
  */
 const datasetCache = new Map<DatasetName, Promise<Dataset>>()
 

@@ -12,8 +12,8 @@ export interface RaceEvaluation {
   /** mean accuracy of the workers' local models, from 0 to 1 */
   accuracy: number
   /**
-   * each worker's predicted classes for the shown test images, one digit per image, such as '3071'.
-   * Recordings use this key
+   * each worker's predictions for the displayed test images, with one class digit per image, such
+   * as '3071'. The name of this key is fixed by the stored recordings
    */
   takes?: readonly string[]
 }
@@ -24,13 +24,14 @@ export interface Race {
 }
 
 /**
- * The Dirichlet alpha at each position of the slider, from IID shards to a few classes for each.
+ * The Dirichlet alpha at each position of the demo's slider, from IID shards to a few classes per
+ * worker.
  */
 export const RACE_ALPHAS = [100, 1, 0.4, 0.15, 0.05] as const
 
 const RACE_WORKERS = 6
 
-export const createRaceConfig = (alpha: number, isTogether: boolean): RunConfig =>
+export const createRaceConfig = (alpha: number, mode: keyof Race): RunConfig =>
   parseRunConfig({
     dataset: 'shapes10',
     workers: RACE_WORKERS,
@@ -43,13 +44,14 @@ export const createRaceConfig = (alpha: number, isTogether: boolean): RunConfig 
     steps: 160,
     evaluateEvery: 10,
     topology: 'exponential',
-    algorithm: isTogether ? { id: 'd-sum', localSteps: 1, mixMomentum: true } : { id: 'local' },
+    algorithm:
+      mode === 'together' ? { id: 'd-sum', localSteps: 1, mixMomentum: true } : { id: 'local' },
   })
 
 /** Returns the slider's position for a run of the race, or null for any other run. */
 export function findSliderPosition(config: RunConfig): number | null {
   const position = RACE_ALPHAS.findIndex((alpha) =>
-    isSameConfig(createRaceConfig(alpha, true), config),
+    isSameConfig(createRaceConfig(alpha, 'together'), config),
   )
   return position < 0 ? null : position
 }

@@ -1,5 +1,6 @@
 /*
- * The Reset button and its undo.
+ * The Reset button and its undo. `draft` holds the form's values, and a run's `insight` is its
+ * sample predictions and generated texts.
  */
 
 import type { RunCoordinator } from '../../../cluster/index.ts'

@@ -1,7 +1,8 @@
 /*
- * Decides which run the page shows, the room's or a simulated one, and copies its state and metrics
- * into the store. While a recording is replayed, the live run waits in `replay.previousView`.
- * Extras are optional features, which may have screens of their own.
+ * Decides which run the page shows, and copies its state and metrics into the store. It is either
+ * the run of the *room* (the group of tabs that train together) or a simulation in this tab. While
+ * a recording is replayed, the live run waits in `replay.previousView`. The *draft* holds the
+ * form's values. *Extras* are optional features, which may have screens of their own.
  */
 
 import {
@@ -75,8 +76,8 @@ export function syncRunToStore(
     }
   }
   /**
-   * the room's last run, if somebody else has started it while this tab's user was doing something
-   * else
+   * The id of the room's run if this tab does not show it, because somebody else started it while
+   * this tab's user was busy with something else.
    */
   let declinedRunId: string | null = null
   const isShowingRoomRun = () => !simulation.getState() && declinedRunId === null
@@ -101,7 +102,10 @@ export function syncRunToStore(
     if (declinedRunId !== null) return
     // The room's run replaces this tab's last simulation. If this tab is one of its workers, which
     // the host of a locked room can decide, it even replaces a simulation that is still running.
-    if (isNewRun || (isTraining && participates)) simulation.forget(participates || undefined)
+    if (isNewRun || (isTraining && participates)) {
+      const isPreempted = participates ? true : undefined
+      simulation.forget(isPreempted)
+    }
     if (isShowingRoomRun()) showRun(findRoomRun(coordinator))
   })
   coordinator.onMetrics((events) => {
@@ -121,12 +125,13 @@ function showScreenOfRun({ config, simulation }: ShownRun): void {
       screen === 'dashboard' ? {} : { screen: extraScreen.name },
     )
   useLab.setState(({ view, screen }) => {
-    const hadOwnSettings = listExtraScreens().some(
+    const leavesScreenWithOwnSettings = listExtraScreens().some(
       ({ name, hasOwnSettings }) => name === screen && hasOwnSettings,
     )
     return {
       screen: 'dashboard',
-      view: hadOwnSettings && getModality(config).showsEachModel ? 'predictions' : view,
+      view:
+        leavesScreenWithOwnSettings && getModality(config).showsEachModel ? 'predictions' : view,
     }
   })
 }
@@ -180,13 +185,15 @@ function copyRunToForm({ config, simulation }: ShownRun): string[] {
   const simulated = simulation !== null
   const formConfig = checkRunDraft(draft, simulated ? null : config.workers).config
   const matchesForm = formConfig !== null && isSameConfig(formConfig, config)
-  const workers = toDraft({ workers: simulated ? config.workers : draft.workers })
+  // In a room, the tabs decide the number of workers, so the form keeps the user's value for later
+  // simulations.
+  const workersField = toDraft({ workers: simulated ? config.workers : draft.workers })
   const requestedConfig = simulated ? config : resetMeasuredBatchSizes(config)
   useLab.setState({
     simulated,
     draft: matchesForm
       ? draft
-      : { ...removeDraftFields(findMinimalDraft(requestedConfig), 'workers'), ...workers },
+      : { ...removeDraftFields(findMinimalDraft(requestedConfig), 'workers'), ...workersField },
   })
   const notes = [...settingsNotes]
   if (matchesForm) {

@@ -10,7 +10,7 @@ import { type LabState, useLab, waitForState } from '../store.ts'
 import { isRaceConfig } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
-/** Only tabs of the same browser hear it, so no stranger can stop a run. */
+/** A BroadcastChannel reaches only tabs of the same browser, so no stranger can stop a run. */
 const CHANNEL_NAME = 'tabswarm-stop-simulating'
 /** A simulated run stops after its current step, which may be long. */
 const STOP_TIMEOUT_MS = 60_000
@@ -20,8 +20,8 @@ export const listSiblingTabs = (room: ShownRoom) =>
   room.tabs.filter(({ self, browser }) => !self && browser === 'this')
 
 /**
- * Returns the tabs that a run could have: the free ones, and those of this browser whose simulation
- * can be stopped.
+ * Returns the tabs that could train in a run: the free ones, and this browser's `busy` tabs, whose
+ * simulations can be stopped.
  */
 export function listAvailableTabs(room: ShownRoom) {
   const freeTabs = listFreeTabs(room)
@@ -52,7 +52,7 @@ export function isSimulationBlockingSiblings({
 export function stopSiblingSimulations(): Promise<void> {
   const listBusyTabs = ({ room }: LabState) =>
     room.tabs.filter(({ self, browser, busy }) => busy && (self || browser === 'this'))
-  // The listener of this page has a channel of its own, so it hears this too.
+  // This page receives the message too, because its listener uses a separate channel object.
   const channel = new BroadcastChannel(CHANNEL_NAME)
   channel.postMessage(listBusyTabs(useLab.getState()).map(({ id }) => id))
   channel.close()
@@ -65,17 +65,16 @@ export function stopSiblingSimulations(): Promise<void> {
 /** Lets the simulated run of this page give way to the other tabs of its browser. */
 export function yieldToSiblingTabs(simulation: SimulatedRun): void {
   new BroadcastChannel(CHANNEL_NAME).onmessage = ({ data: ids }: MessageEvent<string[]>) => {
-    const self = useLab.getState().room.tabs.find((tab) => tab.self)
-    if (self && ids.includes(self.id) && simulation.active) simulation.stop()
+    const ownTab = useLab.getState().room.tabs.find((tab) => tab.self)
+    if (ownTab && ids.includes(ownTab.id) && simulation.active) simulation.stop()
   }
   let abandonedRunId: string | null = null
-  useLab.subscribe(({ room, run }, before) => {
+  useLab.subscribe(({ room, run }, previousState) => {
     const simulatedRun = simulation.getState()
     if (!simulatedRun || simulatedRun.id !== run?.id) return
-    if (
-      listSiblingTabs(room).length > listSiblingTabs(before.room).length &&
-      isRaceConfig(simulatedRun.config)
-    ) {
+    const hasSiblingJoined =
+      listSiblingTabs(room).length > listSiblingTabs(previousState.room).length
+    if (hasSiblingJoined && isRaceConfig(simulatedRun.config)) {
       abandonedRunId = simulatedRun.id
       if (simulation.active) return simulation.stop()
     }

@@ -24,10 +24,10 @@ const facts = {
 }
 const finished = (rank: number) => finishedEvent(rank, 12)
 
-const worker: SimulatingPage['worker'] = {
+const worker: SimulatingPage['trainingThread'] = {
   post: (order) => orders.push(order),
-  follow: (id, take) => followers.set(id, take),
-  leave: (id) => followers.delete(id),
+  subscribeToRun: (id, take) => followers.set(id, take),
+  unsubscribeFromRun: (id) => followers.delete(id),
 }
 
 let orders: WorkerCommand[]
@@ -52,7 +52,7 @@ beforeEach(() => {
   busy = []
   shown = []
   run = new SimulatedRun({
-    worker,
+    trainingThread: worker,
     datasetsUrl: '/datasets/',
     setBusy: (now) => busy.push(now),
   })
@@ -210,7 +210,7 @@ describe('a simulated run', () => {
     run.start(config)
     expect(() => run.start(config)).toThrow('A run is under way. Stop it first.')
     const taken = new SimulatedRun({
-      worker,
+      trainingThread: worker,
       datasetsUrl: '',
       setBusy: () => {
         throw new Error('takes part in a run of the room')

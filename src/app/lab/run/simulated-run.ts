@@ -21,7 +21,7 @@ import { addToLog } from '../store.ts'
 import type { PageWorker, WorkerRunEvent } from '../threads/page-worker.ts'
 
 export interface SimulatingPage {
-  worker: Pick<PageWorker, 'post' | 'follow' | 'leave'>
+  trainingThread: Pick<PageWorker, 'post' | 'subscribeToRun' | 'unsubscribeFromRun'>
   datasetsUrl: string
   /**
    * Reserves the training thread for the simulated run, or releases it. Absent for a background
@@ -31,7 +31,11 @@ export interface SimulatingPage {
   setBusy?(busy: boolean): void
 }
 
+/** Its `saved` is the checkpoint to resume from, and `brought` is the user's own training data. */
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
+
+/** Training until a step that has already passed pauses at the end of the current round. */
+const END_OF_CURRENT_ROUND = 0
 
 export class SimulatedRun implements SimulationControls {
   private state: RunState | null = null
@@ -55,6 +59,10 @@ export class SimulatedRun implements SimulationControls {
     return isActive(this.state)
   }
 
+  private get isBackgroundRun(): boolean {
+    return this.page.setBusy === undefined
+  }
+
   listen(listener: SimulationListener): void {
     this.listener = listener
   }
@@ -72,7 +80,8 @@ export class SimulatedRun implements SimulationControls {
   ): void {
     const id = bytesToHex(randomBytes(16))
     this.begin(id, config, { config, saved: savedWorkers, brought: userExamples, evaluatesAtStart })
-    // Nobody else knows this run, so the lock is free.
+    // The run's lock tells other tabs that it is training. The id is new, so the lock is always
+    // free.
     void takeRunLock(id).then((releaseLock) => {
       if (this.active && this.state?.id === id) this.releaseLock = releaseLock
       else releaseLock?.()
@@ -112,8 +121,8 @@ export class SimulatedRun implements SimulationControls {
   ): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)
-    if (this.state) this.page.worker.leave(this.state.id)
-    this.page.worker.follow(id, (event) => this.onWorkerEvent(event))
+    if (this.state) this.page.trainingThread.unsubscribeFromRun(this.state.id)
+    this.page.trainingThread.subscribeToRun(id, (event) => this.onWorkerEvent(event))
     this.finishedWorkerCount = 0
     this.isPauseRequested = false
     this.resolveSave?.(null)
@@ -127,17 +136,17 @@ export class SimulatedRun implements SimulationControls {
       message: '',
       simulation: { backend: null, preparing: null },
     })
-    this.page.worker.post({
+    this.page.trainingThread.post({
       type: 'simulate',
       run: id,
       datasetsUrl: this.page.datasetsUrl,
-      storing: this.page.setBusy !== undefined,
+      storing: !this.isBackgroundRun,
       ...command,
     })
   }
 
   pause(): void {
-    if (!this.isPauseRequested) this.runUntil(0)
+    if (!this.isPauseRequested) this.runUntil(END_OF_CURRENT_ROUND)
   }
 
   resume(): void {
@@ -145,30 +154,31 @@ export class SimulatedRun implements SimulationControls {
   }
 
   stepRound(): void {
-    this.runUntil(0)
+    this.runUntil(END_OF_CURRENT_ROUND)
   }
 
   async save(write: (workers: SimulatedWorkerState[]) => Promise<void>): Promise<void> {
     this.requireControllable()
     const wasPaused = this.isPauseRequested
-    if (!wasPaused) this.page.worker.post({ type: 'runUntil', step: 0 })
+    if (!wasPaused) this.page.trainingThread.post({ type: 'runUntil', step: END_OF_CURRENT_ROUND })
     const savedWorkers = new Promise<SimulatedWorkerState[] | null>((resolve) => {
       this.resolveSave = resolve
     })
-    this.page.worker.post({ type: 'save' })
+    this.page.trainingThread.post({ type: 'save' })
     try {
       const workers = await savedWorkers
       if (!workers) throw new RunRefused('The run was over before it could be saved.')
       await write(workers)
     } finally {
       this.resolveSave = null
-      if (!wasPaused && this.active) this.page.worker.post({ type: 'runUntil', step: null })
+      if (!wasPaused && this.active) this.page.trainingThread.post({ type: 'runUntil', step: null })
     }
   }
 
   stop(): void {
-    this.page.worker.post({ type: 'stop' })
-    // The training thread deletes the checkpoints of a stopped run only once it has begun.
+    this.page.trainingThread.post({ type: 'stop' })
+    // The training thread deletes the checkpoints of a stopped run, but only if training has begun.
+    // Before that, they are deleted here.
     if (this.state?.phase === 'preparing')
       void deleteCheckpoints(this.state.id).catch(logIgnored('storage', 'deleting checkpoints'))
     this.updateState({
@@ -182,15 +192,16 @@ export class SimulatedRun implements SimulationControls {
    * @param isPreempted the training thread has begun another run, so this one is removed even if it
    * is not over
    */
-  forget(isPreempted = this.page.setBusy === undefined): void {
+  forget(isPreempted = this.isBackgroundRun): void {
     if (!this.state || (this.active && !isPreempted)) return
-    this.page.worker.leave(this.state.id)
+    this.page.trainingThread.unsubscribeFromRun(this.state.id)
     this.setState(null)
   }
 
   private onWorkerEvent(event: WorkerRunEvent): void {
     const state = this.state
     if (!state) return
+    // An *insight* is data for display besides metrics, such as sample predictions.
     if (event.type === 'insight') return this.listener?.onInsight(event.run, event.insight)
     if (event.type === 'metrics') return this.onMetrics(state, event.events)
     if (event.type === 'saved') return this.resolveSave?.(event.workers)
@@ -206,7 +217,7 @@ export class SimulatedRun implements SimulationControls {
         break
       case 'ready': {
         const { shards, parameters, backend } = event
-        this.page.worker.post({ type: 'go' })
+        this.page.trainingThread.post({ type: 'go' })
         this.updateState({
           phase: 'running',
           shards,
@@ -216,7 +227,7 @@ export class SimulatedRun implements SimulationControls {
         break
       }
       case 'paused':
-        // Otherwise, the workers have only stopped to be saved.
+        // Without a request from the user, the workers have only paused to be saved.
         if (this.isPauseRequested) this.updateState({ phase: 'paused' })
         break
       case 'stored':
@@ -247,20 +258,18 @@ export class SimulatedRun implements SimulationControls {
   private onMetrics(state: RunState, events: MetricEvent[]): void {
     this.listener?.onMetrics(events)
     for (const event of events) {
+      // A 'view' event reports a change in which workers take part.
       if (event.type === 'view') this.updateState({ message: event.message })
       if (event.type === 'finished' && ++this.finishedWorkerCount === state.workers.length)
         this.updateState({ phase: 'finished' })
     }
   }
 
-  /**
-   * Lets the workers train until `step`, or without a limit if it is null. If the step has passed,
-   * as 0 always has, they pause at the end of the current round.
-   */
+  /** Lets the workers train until `step` and then pause, or train without a limit if it is null. */
   private runUntil(step: number | null): void {
     this.requireControllable()
     this.isPauseRequested = step !== null
-    this.page.worker.post({ type: 'runUntil', step })
+    this.page.trainingThread.post({ type: 'runUntil', step })
     this.updateState({ phase: 'running' })
   }
 

@@ -77,7 +77,7 @@ export const runTexts = {
     full: 'The full run',
     iid: 'The same on IID shards',
     withoutTracking: 'The same without tracking',
-    ofOriginal: (name: string) => `These start from “${name}”.`,
+    basedOn: (name: string) => `These start from “${name}”.`,
     simulatedControls: (workers: number, tabs: number) =>
       `Controls simulate the run’s ${workers} workers, because the room now has ${tabs} ${tabs === 1 ? 'tab' : 'tabs'}.`,
   },
@@ -102,7 +102,7 @@ export function formatRoughDuration(seconds: number): string {
   if (seconds < 8) return 'a few seconds'
   if (seconds < 85) return `about ${10 * Math.round(seconds / 10)} seconds`
   const minutes = seconds / 60
-  if (minutes < 92)
-    return `about ${Math.max(2, minutes < 20 ? Math.round(minutes) : 5 * Math.round(minutes / 5))} minutes`
+  if (minutes < 20) return `about ${Math.max(2, Math.round(minutes))} minutes`
+  if (minutes < 92) return `about ${5 * Math.round(minutes / 5)} minutes`
   return `about ${formatCount(minutes / 60)} hours`
 }

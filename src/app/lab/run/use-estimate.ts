@@ -20,9 +20,9 @@ const MEASURE_DEBOUNCE_MS = 600
 const MAX_CALIBRATION_RUNS = 5
 
 /**
- * @param waitsForInteraction measures only after the user has used the page. The code of the
- * measuring thread is a fifth of the page's download, which a class that merely opens the URL then
- * avoids.
+ * Returns this device's pace, and a function that estimates a run's duration from it.
+ * @param waitsForInteraction measures only after the user has interacted with the page. The
+ * benchmark's code is a fifth of the page's download, which is spared to visitors who only watch.
  */
 export function useDurationEstimate(
   config: RunConfig,
@@ -37,18 +37,21 @@ export function useDurationEstimate(
   const localWorkerCount = isSimulated
     ? config.workers
     : Math.min(config.workers, Math.max(1, localTabCount))
-  const workers: LocalWorkers = isSimulated
+  const localWorkers: LocalWorkers = isSimulated
     ? { kind: 'simulated' }
     : { kind: 'tabs', count: localWorkerCount }
   const storedRuns = useStoredRuns(({ runs }) => runs)
-  const predictSeconds = (run: RunConfig, { speed, threads, exchangeSecondsPerStep }: DevicePace) =>
+  const predictSeconds = (
+    runConfig: RunConfig,
+    { speed, threads, exchangeSecondsPerStep }: DevicePace,
+  ) =>
     (localWorkerCount / config.workers) *
-    (estimateComputeSeconds(run, speed) / threads + run.steps * exchangeSecondsPerStep)
-  // An imported run has no backends, and may come from any device.
+    (estimateComputeSeconds(runConfig, speed) / threads + runConfig.steps * exchangeSecondsPerStep)
+  // Runs without a recorded backend are left out: they were imported, and may come from any device.
   const similarRuns = (storedRuns ?? [])
     .filter(
-      ({ end, simulated, backends, figures }) =>
-        end === 'finished' && simulated === isSimulated && backends[0] && figures.seconds > 1,
+      ({ end, simulated, backends, figures: results }) =>
+        end === 'finished' && simulated === isSimulated && backends[0] && results.seconds > 1,
     )
     .filter(
       (run) =>
@@ -56,18 +59,19 @@ export function useDurationEstimate(
     )
     .slice(0, MAX_CALIBRATION_RUNS)
   return {
-    pace: usePace(config, workers, cores, { waitsForInteraction }),
+    pace: usePace(config, localWorkers, cores, { waitsForInteraction }),
     hasOtherDevices: localWorkerCount < config.workers,
     /** Whether all tabs are in this browser, and would exchange for longer than they compute. */
     isPacedByWebRtc: ({ speed, threads, exchangeSecondsPerStep }: DevicePace): boolean =>
       localWorkerCount === config.workers &&
       config.steps * exchangeSecondsPerStep > estimateComputeSeconds(config, speed) / threads,
-    /** @param run the same configuration, with any number of steps */
-    estimateSeconds(run: RunConfig, pace: DevicePace): number {
-      const seconds = predictSeconds(run, pace)
+    /** @param runConfig the hook's configuration, possibly with another number of steps */
+    estimateSeconds(runConfig: RunConfig, pace: DevicePace): number {
+      const seconds = predictSeconds(runConfig, pace)
       const correctionFactors = similarRuns.map((pastRun) => {
         const predictedSeconds = predictSeconds(pastRun.config, pace)
-        // Much of a short run's error comes from its start, so it says less about a longer run.
+        // The error of a short past run comes mostly from its startup time, so it counts less for a
+        // longer run.
         const weight = Math.sqrt(Math.min(1, predictedSeconds / seconds))
         return (pastRun.figures.seconds / predictedSeconds) ** weight
       })
@@ -81,7 +85,7 @@ export function useDurationEstimate(
 
 export type DurationEstimate = ReturnType<typeof useDurationEstimate>
 
-/** `unknown`: it cannot be measured, or not now. */
+/** 'unknown' means that the measurement has failed, or must wait. */
 type Pace = DevicePace | 'measuring' | 'unknown'
 
 const paceCache = new Map<string, Pace>()
@@ -100,20 +104,14 @@ function usePace(
     config.valueBits,
     config.compressDownlink,
   ]
+  const exchangeSettings = [algorithm, compression, aggregation, topology, graph, float16, links]
   const key = JSON.stringify([
     getSpeedKey(config),
     cores,
     workers,
     localWorkers,
-    localWorkers.kind === 'tabs' && [
-      algorithm,
-      compression,
-      aggregation,
-      topology,
-      graph,
-      float16,
-      links,
-    ],
+    // Only real tabs spend time on exchanging vectors.
+    localWorkers.kind === 'tabs' && exchangeSettings,
   ])
   const isBusy = useLab(
     ({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden),

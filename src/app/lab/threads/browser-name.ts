@@ -1,6 +1,6 @@
 /**
- * The first match counts, because Edge and Opera also contain the name of Chrome, and all of them
- * that of Safari.
+ * The first match counts, so the order matters. The user agents of Edge and Opera also mention
+ * Chrome, and those of all three mention Safari.
  */
 const browsers: [name: string, version: RegExp][] = [
   ['Edge', /Edg(?:A|iOS)?\/(\d+)/],

@@ -31,7 +31,10 @@ interface Tables extends DBSchema {
 /** Pieces are joined up to this size, because storing many small ones takes long. */
 const PIECE_BYTES = 4_000_000
 
-/** Training waits while its workers are stored. A piece may take seconds on a slow disk. */
+/**
+ * The limit for each write. Training waits while a checkpoint is written, but a piece may take
+ * seconds on a slow disk.
+ */
 const WRITE_TIMEOUT_MS = 10_000
 const withWriteTimeout = <T>(writing: Promise<T>) => withStorageTimeout(writing, WRITE_TIMEOUT_MS)
 
@@ -78,15 +81,19 @@ export const simulationCheckpoints: CheckpointFileStore = {
     let file = new Blob()
     for (let index = 0; ; index++) {
       const piece = await (await getDatabase()).get('pieces', [run, step, index])
-      if (!piece) return (await openCheckpoint(file)).readWorker
-      // The browser can keep a Blob outside of the memory.
+      if (!piece) break
+      // The pieces are collected in a Blob, which the browser can keep on disk instead of in
+      // memory.
       file = new Blob([file, piece])
     }
+    // The caller gets a function that reads the state of one worker at a time.
+    const { readWorker } = await openCheckpoint(file)
+    return readWorker
   },
   delete: (run) => withStorageTimeout(deleteByKeyPrefix(run)),
 }
 
-/** Rejects if the browser stores nothing. */
+/** Rejects if the browser blocks storage. */
 export async function openCheckpointStore(): Promise<CheckpointFileStore> {
   await withStorageTimeout(getDatabase())
   return simulationCheckpoints

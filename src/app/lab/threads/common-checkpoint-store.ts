@@ -1,8 +1,8 @@
 /*
  * Stores *common checkpoints* in IndexedDB, which all tabs of a browser share. Each tab of a run
  * stores its own worker's state as one *part*, and the checkpoint of a step is *whole* when all
- * parts are there. Each change is one transaction, so a crash never leaves a run with less than it
- * had.
+ * parts are there. Each change is one transaction, so a crash cannot delete an old checkpoint
+ * without storing the new part.
  */
 
 import { type DBSchema, openDB } from 'idb'
@@ -47,7 +47,8 @@ export const storeCheckpointPart: StoreCheckpointPart = async ({
   state,
 }) => {
   async function write() {
-    // Earlier checkpoints are deleted here, so the new ones must really be on the disk.
+    // Strict durability flushes the new part to disk, which matters because this transaction also
+    // deletes older checkpoints.
     const transaction = (await getDatabase()).transaction('states', 'readwrite', {
       durability: 'strict',
     })
@@ -89,18 +90,18 @@ export const commonCheckpoints = {
   delete: async (run) => (await getDatabase()).delete('states', createKeyRange(run)),
 } satisfies CheckpointStore
 
-/** A run gets a new id when it continues, and takes its checkpoint along. */
+/** Moves a checkpoint to the new id that a run gets when it continues. */
 export async function moveCommonCheckpoint(
-  run: string,
+  oldRunId: string,
   step: number,
   newRunId: string,
 ): Promise<void> {
   const transaction = (await getDatabase()).transaction('states', 'readwrite')
   const { store } = transaction
   const move = async () => {
-    const states = await store.getAll(createKeyRange(run, step))
+    const states = await store.getAll(createKeyRange(oldRunId, step))
     for (const [worker, state] of states.entries()) await store.put(state, [newRunId, step, worker])
-    await store.delete(createKeyRange(run))
+    await store.delete(createKeyRange(oldRunId))
   }
   await awaitTransaction(transaction, [move()])
 }

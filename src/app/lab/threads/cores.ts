@@ -40,8 +40,7 @@ export async function takeCores(maxCount: number): Promise<Cores> {
 }
 
 /**
- * Returns the number of cores per tab if all tabs of this browser that compute now got the same
- * share.
+ * Returns the number of cores divided by the number of this browser's tabs that are computing now.
  */
 export async function countFairShareOfCores(): Promise<number> {
   const locks = await getLockManager()
@@ -56,14 +55,17 @@ export async function countFairShareOfCores(): Promise<number> {
 /** Returns a function that releases the lock; null if somebody else has it. */
 function tryLock(locks: LockManager, name: string): Promise<(() => void) | null> {
   return new Promise((resolve, reject) => {
+    // A Web Lock is held until the callback's promise settles. That promise's resolver is handed to
+    // the caller as the release function.
     const holdUntilReleased = (lock: Lock | null) =>
-      lock ? new Promise<void>(resolve) : resolve(null)
+      lock ? new Promise<void>((release) => resolve(release)) : resolve(null)
     locks.request(name, { ifAvailable: true }, holdUntilReleased).catch(reject)
   })
 }
 
 /**
- * Returns a function that, given the URL of the data sets, returns a starter of helper threads.
+ * Returns a factory for helper threads. The factory takes the URL of the data sets, and returns the
+ * function that starts one thread.
  * @param startWorker starts a Web Worker whose script calls `serveParentThread`
  */
 export const createThreadFactory =
@@ -74,12 +76,12 @@ export const createThreadFactory =
     worker.onerror = ({ message }) =>
       onBroken(new Error(message || 'the script of a thread could not be loaded'))
     worker.postMessage(datasetsUrl)
-    // The worker itself is the port, because Chromium copies what a MessageChannel is asked to
-    // transfer.
+    // Messages go through the worker object instead of a MessageChannel, because Chromium copies
+    // buffers that a MessageChannel is asked to transfer.
     return { port: worker, end: () => worker.terminate() }
   }
 
-/** Starts further threads from a thread of the page, with the same script. */
+/** The factory for use inside a Web Worker. Its helper threads run that worker's own script. */
 export const createThreadStarter = createThreadFactory(
   () => new Worker(location.href, { type: 'module', name: addDebugChannels('helper') }),
 )

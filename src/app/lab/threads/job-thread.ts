@@ -12,8 +12,8 @@ import type { jobs } from './jobs.ts'
 export type JobGroups = Record<string, () => Promise<{ jobs: object }>>
 
 /**
- * Starts a thread of the page. All run the same script, so that the build has what they share only
- * once.
+ * Starts a Web Worker. All of the page's workers run the same script and differ only in their name,
+ * so that the build contains their shared code only once.
  */
 export const startPageThread = (name: string): Worker =>
   new Worker(new URL('../../thread.ts', import.meta.url), {
@@ -21,6 +21,7 @@ export const startPageThread = (name: string): Worker =>
     name: addDebugChannels(name),
   })
 
+/** Returns the functions that run the jobs of one group in threads. */
 export function connectJobGroup<Jobs>(group: string) {
   type Job<Result> = (jobs: Remote<Jobs>) => Promise<Result>
 

@@ -12,9 +12,9 @@ import { startPageThread } from './job-thread.ts'
  */
 const MIN_MS_BETWEEN_RESTARTS = 60_000
 /**
- * A worker is silent if it has said nothing between so many checks. They are counted, not timed: a
- * page that slept checks once for all that time. A single step with a large batch may take half a
- * minute on a slow phone.
+ * A worker counts as silent after this many checks without a message, which is about a minute. One
+ * step with a large batch may take half a minute on a slow phone. Checks are counted instead of
+ * elapsed time, so that a page that was asleep does not raise a false alarm.
  */
 const MAX_SILENT_CHECKS = 6
 const CHECK_INTERVAL_MS = 10_000
@@ -59,16 +59,16 @@ export class PageWorker {
   post = (command: WorkerCommand, transfer: Transferable[] = []): void =>
     this.worker.postMessage(command, transfer)
 
-  /** Sends the events of this run to the handler only, until `leave` is called. */
-  follow(run: string, handler: (event: WorkerRunEvent) => void): void {
-    this.runHandlers.set(run, handler)
+  /** Sends the events of this run only to the handler, until `unsubscribeFromRun` is called. */
+  subscribeToRun(runId: string, handler: (event: WorkerRunEvent) => void): void {
+    this.runHandlers.set(runId, handler)
   }
 
-  leave(run: string): void {
-    this.runHandlers.delete(run)
+  unsubscribeFromRun(runId: string): void {
+    this.runHandlers.delete(runId)
   }
 
-  /** Ends the worker for good, with whatever it does. */
+  /** Terminates the worker without replacing it. */
   close(): void {
     this.closeController.abort()
     clearInterval(this.silenceTimer)

@@ -2,7 +2,7 @@ import { type DBSchema, openDB } from 'idb'
 import type { StateStore, StoredState } from '../../../cluster/index.ts'
 import { withStorageTimeout } from '../../base/database.ts'
 
-/** The state of a worker may have several megabytes. */
+/** The timeout is generous, because a training worker's state may be several megabytes. */
 const READ_TIMEOUT_MS = 10_000
 
 interface Tables extends DBSchema {

@@ -15,6 +15,8 @@ import { countFairShareOfCores, createThreadStarter, takeCores } from './cores.t
 import { openBrowserStateStore } from './state-store.ts'
 import { browserTunings } from './tuning-store.ts'
 
+const CAPPED_GIBIBYTES = 8
+
 /** Makes this thread the page's training worker. */
 export function serveTraining(sources: readonly DataSource[]): void {
   const worker = new TrainingWorker(
@@ -38,7 +40,8 @@ export function serveTraining(sources: readonly DataSource[]): void {
   )
   self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.handleCommand(data)
 
-  // The browser gives this lock to the page only when this worker is dead, not when it is busy.
+  // This thread holds the lock forever, and the page requests it too. The page thus gets the lock
+  // exactly when this thread has died, and can tell that from a thread that is only busy.
   const livenessLockName = `tabswarm-worker ${performance.timeOrigin} ${Math.random()}`
   void getLockManager().then((locks) =>
     locks?.request(livenessLockName, () => {
@@ -49,11 +52,11 @@ export function serveTraining(sources: readonly DataSource[]): void {
 }
 
 /**
- * Returns the memory of a small device, or null if it is unknown. Some browsers report it, but cap
- * the value at 8 GB or 32 GB.
+ * Returns the device's memory if it is below 8 GiB, and otherwise null. Browsers may cap the
+ * reported value at 8 GiB, and some report none.
  */
 function getDeviceMemory(): MachineMemory | null {
-  const { deviceMemory: gibibytes = 8 } = navigator as { deviceMemory?: number }
+  const { deviceMemory: gibibytes = CAPPED_GIBIBYTES } = navigator as { deviceMemory?: number }
   const total = gibibytes * 2 ** 30
-  return gibibytes < 8 ? { total, free: total } : null
+  return gibibytes < CAPPED_GIBIBYTES ? { total, free: total } : null
 }

@@ -20,6 +20,9 @@ export const browserTunings: TuningStore = {
   get: (key) => withStorageTimeout(getDatabase().then((connection) => connection.get(TABLE, key))),
   put: (key, tuning) =>
     withStorageTimeout(getDatabase().then((connection) => connection.put(TABLE, tuning, key))),
+  /**
+   * Waits until no other tab is tuning, and resolves with the function that ends this tab's turn.
+   */
   async takeTurn() {
     const locks = await getLockManager()
     return new Promise((resolve, reject) => {
@@ -28,7 +31,7 @@ export const browserTunings: TuningStore = {
         .request(
           'tabswarm autotuning',
           { signal: AbortSignal.timeout(TUNING_TURN_TIMEOUT_MS) },
-          () => new Promise<void>(resolve),
+          () => new Promise<void>((endTurn) => resolve(endTurn)),
         )
         .catch(reject)
     })
@@ -39,8 +42,8 @@ const getMeasuredAtMs = (tuning: unknown) =>
   (tuning as { measuredAtMs?: number } | undefined)?.measuredAtMs ?? 0
 
 /**
- * Adds results by their keys unless there are newer ones, and resolves with all that this browser
- * has.
+ * Stores each imported tuning result, unless this browser has a newer one under the same key.
+ * Resolves with all stored results.
  */
 export async function mergeTunings(
   importedTunings: Record<string, unknown>,

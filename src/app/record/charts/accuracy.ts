@@ -39,6 +39,7 @@ export const averagedAccuracyChart: Chart = {
   title: 'Accuracy of each run',
   help: 'Share of test examples that the averaged model, the mean of all workers’ models, gets right. Earlier runs have letters.',
   fromZero: false,
+  // The last line is that of the averaged model, or that of the only worker.
   listLines: (workerLines) => accuracyChart.listLines(workerLines).slice(-1),
   summaryKey: undefined,
   summaryChartName: accuracyChart.name,
@@ -75,6 +76,7 @@ export const rSquaredChart: Chart = {
     const hasR2 = metrics
       .listWorkers()
       .some(({ evaluations }) => evaluations.findLastRowWith('r2') >= 0)
+    // Without an `r2` column, the accuracy column holds R², clamped to at least 0.
     if (!hasR2) return accuracyChart.buildRows(metrics, axis, smoothing)
     return buildResultRows(metrics, axis, smoothing, {
       localColumn: 'r2',
@@ -103,6 +105,7 @@ export const testBitsChart: Chart = {
     buildResultRows(metrics, axis, smoothing, {
       localColumn: 'loss',
       averagedColumn: 'averagedLoss',
+      /** This converts the loss from nats to bits per character. */
       factor: bitsPerCharacter(1),
       pickWorst: (values) => Math.max(...values),
     }),

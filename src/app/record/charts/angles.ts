@@ -28,9 +28,12 @@ export const gradientAnglesChart: Chart = {
     { key: 'directionAngle', name: 'directions', rank: null, color: 'var(--accent)', width: 3 },
   ],
   summaryKey: 'directionAngle',
-  explainEmpty: ({ config }, { maxStep, sketchCount }) =>
-    findReasonAgainstSketches(config) ??
-    (maxStep >= config.steps && sketchCount === 0
+  explainEmpty: ({ config }, { maxStep, sketchCount }) => {
+    const reason = findReasonAgainstSketches(config)
+    if (reason) return reason
+    const hasFinished = maxStep >= config.steps
+    return hasFinished && sketchCount === 0
       ? 'This run has no sketches. Earlier releases and the backends of TensorFlow.js make none.'
-      : null),
+      : null
+  },
 }

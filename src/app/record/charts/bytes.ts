@@ -86,16 +86,23 @@ function buildStackedRows(metrics: MetricsStore, axis: XAxis, run?: TrafficConte
   )
   const controlBytes = findControlBytes(metrics)
   const drawnSteps = listDrawnSteps(metrics)
-  // For each worker, the last row of its steps up to the step being drawn. A worker that lags or
-  // has left thus counts with what it had sent by then, as in the run's summary.
-  const lastRows = workers.map(() => -1)
+  // For each worker, the index of the last row in its table of steps that is not after the step
+  // being drawn. A worker that lags or has left thus counts with what it had sent by then.
+  const lastRowByWorker = workers.map(() => -1)
   const averageOverWorkers = (readBytes: (worker: WorkerMetrics, row: number) => number) =>
-    computeMean(workers.map((worker, i) => (lastRows[i] < 0 ? 0 : readBytes(worker, lastRows[i]))))
+    computeMean(
+      workers.map((worker, i) =>
+        lastRowByWorker[i] < 0 ? 0 : readBytes(worker, lastRowByWorker[i]),
+      ),
+    )
 
   return drawnSteps.map((step) => {
     for (const [i, { steps }] of workers.entries())
-      while (lastRows[i] + 1 < steps.length && steps.at(lastRows[i] + 1, 'step') <= step)
-        lastRows[i]++
+      while (
+        lastRowByWorker[i] + 1 < steps.length &&
+        steps.at(lastRowByWorker[i] + 1, 'step') <= step
+      )
+        lastRowByWorker[i]++
     const layers = sentParts.map(
       (part): Layer => [part, averageOverWorkers(({ steps }, row) => steps.at(row, part))],
     )

@@ -50,7 +50,11 @@ export interface Chart
    * have it, because their workers only simulate clients and all hold the same model.
    */
   comparesWorkers?: true
-  /** @param run absent for an earlier run, of which only the line `summaryKey` is kept */
+  /**
+   * Computes the chart's data, with one row for each position on the x axis.
+   * @param run absent when the rows are built for an earlier run, of which only the line
+   * `summaryKey` is kept
+   */
   buildRows(
     metrics: MetricsStore,
     axis: XAxis,
@@ -90,7 +94,7 @@ export const resolveXAxis = (chosenAxis: XAxis, stepOrRound: StepOrRound): XAxis
   stepOrRound === 'round' && chosenAxis === 'megabytes' ? 'steps' : chosenAxis
 
 /**
- * Applies the user's choice of axis and smoothing to a chart, and returns the labels of its units.
+ * Returns the axis, smoothing and unit labels of a chart, given the user's choices.
  * @param stepOrRound whether the run counts steps or rounds
  */
 export function resolveChartOptions(
@@ -140,8 +144,8 @@ const worstLine: ChartLine = {
   width: 1.5,
   dash: '1.5 3',
 }
-// The line of the averaged model is solid. Dashes are what distinguishes the lines of earlier runs,
-// several of which are blue as well.
+// The line of the averaged model must be solid, because several lines of earlier runs are blue as
+// well and differ from it only by their dashes.
 const averagedModelLine: ChartLine = {
   key: 'averaged',
   name: lineNames.averaged,

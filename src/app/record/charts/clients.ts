@@ -24,6 +24,7 @@ export const clientAccuracyChart: Chart = {
   fromZero: true,
   redrawsOn: 'evaluations',
   buildRows: (metrics, axis) => {
+    // A line's key is also the name of its column in the metrics.
     const rowsByLine = percentileLines.map(({ key }) =>
       buildSharedValueRows(metrics, axis, key, key),
     )

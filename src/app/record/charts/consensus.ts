@@ -35,7 +35,8 @@ export const consensusChart: Chart = {
     const doModelsDiffer =
       rowsByStep.size > 0 || evaluationRows.some(({ distance }) => !isExactConsensus(distance))
     for (const { x, step, distance } of evaluationRows) {
-      // A distance that is only rounding error is drawn as 0. If all are, nothing is drawn.
+      // A distance that is only rounding error is drawn as 0. If that holds for every distance of
+      // the run, the chart stays empty.
       const drawnDistance = isExactConsensus(distance) ? 0 : distance
       rowsByStep.set(step, {
         ...rowsByStep.get(step),
@@ -68,11 +69,10 @@ export const consensusChart: Chart = {
   explainEmpty: ({ workers, config }, metrics) => {
     if (workers.length === 1) return 'A single worker has no one to differ from'
     if (!findLatestResult(metrics)?.step) return null
-    if (
-      metrics
-        .listWorkers()
-        .every(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') < 0)
-    )
+    const isDistanceMeasured = metrics
+      .listWorkers()
+      .some(({ evaluations }) => evaluations.findLastRowWith('consensusDistance') >= 0)
+    if (!isDistanceMeasured)
       return 'Measured once training has sent enough to afford it, and at the end'
     if (!isAveragingGlobal(config)) return 'The models are equal so far.'
     return findPartnerKind(config) === 'neighbors'

@@ -50,7 +50,10 @@ export const listCharts = (
   })
 
 /** Lists the charts that a lesson or an embedded page can ask for by name. */
-export const listEmbeddableCharts = (task: Task, isCrossDevice = false): readonly Chart[] => [
-  ...listCharts(task, isCrossDevice, !isCrossDevice),
-  ...(task === averagedAccuracyChart.appliesTo ? [averagedAccuracyChart] : []),
-]
+export function listEmbeddableCharts(task: Task, isCrossDevice = false): readonly Chart[] {
+  const mayBePersonalized = !isCrossDevice
+  const runCharts = listCharts(task, isCrossDevice, mayBePersonalized)
+  return task === averagedAccuracyChart.appliesTo
+    ? [...runCharts, averagedAccuracyChart]
+    : runCharts
+}

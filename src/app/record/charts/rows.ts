@@ -30,9 +30,10 @@ const limitPointsPerLine = (lineCount: number) =>
   Math.min(MAX_POINTS_PER_LINE, Math.floor(MAX_POINTS_PER_CHART / Math.max(1, lineCount)))
 
 /**
- * All lines at one position of the x axis: `step`, `x` (mean over the workers), `w0`, `w1`, ... and
- * the lines over all workers. If a worker has not reported the step, its key is missing, so that
- * its line has a gap and not a zero.
+ * The values of all lines at one position of the x axis. `x` is the position of `step` on the axis,
+ * as the mean over the workers. The workers' values have the keys `w0`, `w1` and so on, and
+ * aggregates have keys such as `mean`. If a worker has not reported the step, its key is missing,
+ * so that its line has a gap and not a zero.
  */
 export type ChartRow = { x: number; step: number } & Record<string, number | undefined>
 
@@ -61,12 +62,12 @@ interface StepValueSource {
 export function locateStep(metrics: MetricsStore, axis: XAxis, step: number): number {
   if (axis === 'steps') return step
   const means = metrics.stepMeans()
-  let row = Math.min(step, means.length) - 1
-  while (row >= 0 && means.count(row) === 0) row--
-  if (row < 0) return 0
+  let stepIndex = Math.min(step, means.length) - 1
+  while (stepIndex >= 0 && means.count(stepIndex) === 0) stepIndex--
+  if (stepIndex < 0) return 0
   return axis === 'megabytes'
-    ? means.mean(row, 'bytes') / 1e6
-    : means.mean(row, axis === 'epochs' ? 'epoch' : 'seconds')
+    ? means.mean(stepIndex, 'bytes') / 1e6
+    : means.mean(stepIndex, axis === 'epochs' ? 'epoch' : 'seconds')
 }
 
 /**
@@ -115,7 +116,7 @@ export function buildStepRows(
   )
   if (smoothing === 'off') return rows
   const windowSize = smoothingWindows.steps[smoothing]
-  const keys = workers.map((worker) => {
+  const workerKeys = workers.map((worker) => {
     const key = workerKey(worker.rank)
     const values = Float64Array.from({ length: worker.steps.length }, (_, row) =>
       readValue(worker, row),
@@ -126,7 +127,7 @@ export function buildStepRows(
   for (const row of rows) {
     if (row.mean === undefined) continue
     row[rawKey('mean')] = row.mean
-    row.mean = computeMean(keys.flatMap((key) => row[key] ?? []))
+    row.mean = computeMean(workerKeys.flatMap((key) => row[key] ?? []))
   }
   return rows
 }
@@ -175,8 +176,8 @@ export function buildResultRows(
   const buildRowAt = (step: number): ChartRow => {
     const row = buildEvaluationRow(metrics, axis, localColumn, step, factor)
     const averagedResult = averagedColumn && readSharedValue(metrics, step, averagedColumn)
-    // Before the first step, every worker has the averaged model. Their results differ only because
-    // each is tested on a few examples of its own.
+    // Before the first step, all workers have the same model, and their results differ only because
+    // each is tested on a few examples. So all are drawn with the averaged model's result.
     if (step === 0 && averagedResult !== undefined)
       for (const key of [...workerKeys, 'mean']) row[key] = averagedResult * factor
     const testedExamples =

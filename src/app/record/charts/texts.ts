@@ -18,7 +18,8 @@ export const chartTexts = {
   emptyInLockedRoom: 'Your teacher will start the run',
   intro: ({ data }: Nouns) =>
     `Every worker trains the same network on its own ${data}, and then they average what they have learned.`,
-  emptyPreparing: (counted: StepOrRound) => `Getting ready. Data appears with the first ${counted}`,
+  emptyPreparing: (stepOrRound: StepOrRound) =>
+    `Getting ready. Data appears with the first ${stepOrRound}`,
   emptyEvaluation: (stepText: string) => `Next evaluation after ${stepText}`,
   emptyAfterEnd: 'This run ended before there was any data',
   emptyUntilEnd: 'Evaluated once, at the end of the run',
@@ -100,8 +101,8 @@ export const chartTexts = {
     controlUnknown: 'control overhead: counted at the finish',
     notCompressed: 'no compression',
     uncompressedUnknown: 'uncompressed: unknown for this run',
-    step: (counted: StepOrRound, isSimulated: boolean) =>
-      isSimulated ? `Simulated ${counted}` : `One ${counted}`,
+    step: (stepOrRound: StepOrRound, isSimulated: boolean) =>
+      isSimulated ? `Simulated ${stepOrRound}` : `One ${stepOrRound}`,
     timeParts: {
       compute: 'computing',
       encode: 'coding',

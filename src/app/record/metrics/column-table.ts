@@ -18,8 +18,8 @@ export class ColumnTable<Name extends string> {
   }
 
   /**
-   * Appends a row, whose values may be split between two objects. Null is stored as NaN, because
-   * JSON turns numbers that are not finite into null.
+   * Appends a row, whose values may be split between two objects. Null is stored as NaN. It occurs
+   * in rows that were parsed from JSON, which writes non-finite numbers as null.
    */
   push<RestName extends Name = never>(
     row: Record<Exclude<Name, RestName>, number | null>,
@@ -51,6 +51,7 @@ export class ColumnTable<Name extends string> {
   }
 
   increase(row: number, name: Name, amount: number): void {
+    // Unchecked input may lack the amount despite its type.
     this.columns[name][row] += amount ?? Number.NaN
   }
 

@@ -15,8 +15,8 @@ import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 /** Returns the result of the latest evaluation, or null before the first one. */
 export function findLatestResult(metrics: MetricsStore): RunResult | null {
   const evaluatedWorkers = metrics.listWorkers().filter(({ evaluations }) => evaluations.length > 0)
-  const lastEvaluations = evaluatedWorkers.map((leadingWorker) =>
-    leadingWorker.evaluationEventAt(leadingWorker.evaluations.length - 1),
+  const lastEvaluations = evaluatedWorkers.map((worker) =>
+    worker.evaluationEventAt(worker.evaluations.length - 1),
   )
   const step = Math.max(...lastEvaluations.map((evaluation) => evaluation.step))
   const leadingWorker = evaluatedWorkers.find(
@@ -96,8 +96,9 @@ export function findClassAccuracy(
 ): number | undefined {
   const report = worker?.classAccuracies.at(-1)
   if (!worker || !report || worker.evaluations.last('step') === 0) return undefined
-  // `classSupport` counts the test images of the averaged model, of which a local model gets only a
-  // part.
+  // `classSupport` counts the averaged model's test images by class. A local model is tested on
+  // fewer images, so its count for this class is estimated as `examples * support[label] /
+  // sum(support)`.
   const support = report.classSupport ?? report.classAccuracy.map(() => 1)
   const examples = worker.evaluationEventAt(worker.evaluations.length - 1).examples
   // Older recordings do not say how many images were tested.

@@ -48,10 +48,10 @@ const nullableFields = Object.entries({ ...stepEvent.shape, ...evaluationEvent.s
  */
 const MAX_RANK = 1_023
 const MAX_STEP_NUMBER = 1_000_000
-const MAX_NOTES = 10_000
+const MAX_NOTE_EVENTS = 10_000
 /**
- * The limit for each worker. A worker normally reports at most 150 sketches, but more if its run is
- * extended.
+ * The most sketches (random projections of a worker's vectors) that are kept for each worker. It
+ * normally reports at most 150, but more if its run is extended.
  */
 const MAX_SKETCHES = 1_000
 
@@ -62,10 +62,12 @@ const MAX_SKETCHES = 1_000
  */
 export const MAX_STORED_STEPS = 200_000
 /**
- * The newest events are never thinned, because `lab run` fetches them from a page four times a
- * second.
+ * This many of the newest events are never thinned, because the command-line tool polls a page for
+ * new events four times a second, and must not miss any.
  */
 const PROTECTED_EVENT_COUNT = MAX_STORED_STEPS / 4
+/** Thinning leaves at most this many old steps. */
+const MAX_OLD_STEPS_KEPT = MAX_STORED_STEPS / 4
 
 /** The values of the column `kind` in `MetricsStore.arrivals`. */
 const STEP = 0
@@ -153,9 +155,12 @@ export class WorkerMetrics {
  */
 export class MetricsStore {
   readonly workers = new Map<number, WorkerMetrics>()
-  /** changes of the roster (`view`), and messages that a worker has refused */
+  /**
+   * events that are no measurements: changes of the set of workers ('view'), and messages that a
+   * worker has rejected ('refused')
+   */
   readonly notes: (ViewEvent | RefusedEvent)[] = []
-  /** The number of steps received. A view of the steps needs no redraw while it stays the same. */
+  /** The number of steps received. A chart of the steps needs no redraw while it stays the same. */
   stepCount = 0
   evaluationCount = 0
   sketchCount = 0
@@ -267,20 +272,21 @@ export class MetricsStore {
 
   /** Returns the last event of each type and worker, which is all that a summary needs. */
   lastEvents(): MetricEvent[] {
-    return this.listWorkers().flatMap((worker) => [
-      ...(worker.steps.length > 0 ? [worker.stepEventAt(worker.steps.length - 1)] : []),
-      ...(worker.evaluations.length > 0
-        ? [worker.evaluationEventAt(worker.evaluations.length - 1)]
-        : []),
-      ...worker.sketches.slice(-1),
-      ...(worker.finished ? [worker.finished] : []),
-    ])
+    const events: MetricEvent[] = []
+    for (const worker of this.listWorkers()) {
+      const { steps, evaluations, sketches, finished } = worker
+      if (steps.length > 0) events.push(worker.stepEventAt(steps.length - 1))
+      if (evaluations.length > 0) events.push(worker.evaluationEventAt(evaluations.length - 1))
+      events.push(...sketches.slice(-1))
+      if (finished) events.push(finished)
+    }
+    return events
   }
 
   /**
-   * Copies the events with these indices into a new store, in this order. They must be the first
-   * events of each kind and worker: then whole columns can be copied, which is many times faster
-   * than copying single events.
+   * Copies the events with these indices into a new store, in this order. For each worker and kind
+   * of event, the indices must select a prefix of its events. Then whole columns can be copied,
+   * which is many times faster than copying single events.
    */
   copyPrefix(indices: Uint32Array): MetricsStore {
     const prefix = new MetricsStore()
@@ -297,8 +303,10 @@ export class MetricsStore {
       if (kinds[i] === STEP) stepCounts.set(ranks[i], rows[i] + 1)
       else if (kinds[i] === EVALUATION) evaluationCounts.set(ranks[i], rows[i] + 1)
       else if (kinds[i] === SKETCH) sketchCounts.set(ranks[i], rows[i] + 1)
-      else if (kinds[i] === NOTE) rows[i] = prefix.notes.push(this.notes[rows[i]]) - 1
-      else finishedEvents.push(this.eventAt(indices[i]) as FinishedEvent)
+      else if (kinds[i] === NOTE) {
+        prefix.notes.push(this.notes[rows[i]])
+        rows[i] = prefix.notes.length - 1
+      } else finishedEvents.push(this.eventAt(indices[i]) as FinishedEvent)
     }
     const copiedRanks = new Set([
       ...stepCounts.keys(),
@@ -367,7 +375,10 @@ export class MetricsStore {
     return step >= this.firstUnthinnedStep || step % this.stride === 0
   }
 
-  /** Removes at least a quarter of the steps. */
+  /**
+   * Removes at least a quarter of the steps, by doubling `stride` until few enough old steps are
+   * multiples of it.
+   */
   private thinOldSteps(): void {
     const { arrivals } = this
     const firstProtectedIndex = arrivals.length - PROTECTED_EVENT_COUNT
@@ -384,7 +395,7 @@ export class MetricsStore {
     const oldSteps = steps.filter(
       (step, i) => i < firstProtectedIndex && step < this.firstUnthinnedStep,
     )
-    while (oldSteps.filter((step) => step % this.stride === 0).length > MAX_STORED_STEPS / 4)
+    while (oldSteps.filter((step) => step % this.stride === 0).length > MAX_OLD_STEPS_KEPT)
       this.stride *= 2
 
     // The last step of a lost worker stays, because it shows how far the worker came.
@@ -449,12 +460,14 @@ export class MetricsStore {
       sketches.length >= MAX_SKETCHES
     )
       return
-    this.arrivals.push({ kind: SKETCH, rank: event.rank, row: sketches.push(event) - 1 })
+    this.arrivals.push({ kind: SKETCH, rank: event.rank, row: sketches.length })
+    sketches.push(event)
     this.sketchCount++
   }
 
   private addNote(event: ViewEvent | RefusedEvent): void {
-    if (this.notes.length >= MAX_NOTES || this.notes.some((note) => isSameNote(note, event))) return
+    if (this.notes.length >= MAX_NOTE_EVENTS || this.notes.some((note) => isSameNote(note, event)))
+      return
     this.arrivals.push({ kind: NOTE, rank: event.rank, row: this.notes.length })
     this.notes.push(event)
   }

@@ -141,7 +141,8 @@ export function listWaitingTimes(metrics: MetricsStore): WaitingTimes[] {
 
 /**
  * Returns how many milliseconds a worker has waited since the start, keyed by the rank of the
- * worker that it waited for. Each step reports the running total for one such rank.
+ * worker that it waited for. Each step reports the running total for only one of these ranks, so
+ * the last report for each rank counts.
  */
 export function readWaitedMsByRank({ steps }: WorkerMetrics): Map<number, number> {
   const waitedMsByRank = new Map<number, number>()

@@ -1,9 +1,9 @@
 /*
- * What follows from the measured uploads of a run: the bytes on each link, and what the same
- * messages would have taken without compression.
- *
- * Runs record each worker's upload, but not its receivers. These follow from the settings, and a
- * worker sends equally much to each of them. Where that does not hold, the functions return null.
+ * Derives two things from the measured uploads of a run: the bytes on each link, and how many bytes
+ * the same messages would have taken without compression.
+ * Runs record each worker's upload, but not its receivers. This file infers the receivers from the
+ * settings, and assumes that a worker sends equally much to each. For runs where that does not
+ * hold, the functions return null.
  */
 
 import { createMixingSchedule } from '../../../cluster/index.ts'
@@ -132,10 +132,16 @@ function areReceiversKnown(
   const workers = metrics.listWorkers()
   if (workers.some(({ rank }) => rank >= workerCount)) return false
   const hasAllSteps = workers.every(({ steps, step }) => steps.length === step)
-  return hasAllSteps || !(hasVaryingReceivers(config) || config.participation < 1)
+  // If the receivers change from round to round, the upload of every step is needed.
+  const needsAllSteps = hasVaryingReceivers(config) || config.participation < 1
+  return hasAllSteps || !needsAllSteps
 }
 
-/** Returns whether an all-reduce sends over other links than those of the run's topology. */
+/**
+ * Returns whether an all-reduce relays messages, so that they take other links than the direct ones
+ * of its topology. That is so on a ring with partial participation, and when an all-gather needs
+ * several hops.
+ */
 function hasIndirectMessages({ config, workerCount }: TrafficContext): boolean {
   if (isGossip(config)) return false
   const graph = findExchangeGraph(config)

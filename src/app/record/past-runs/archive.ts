@@ -1,7 +1,8 @@
 /*
  * The archive of runs that have ended. It lives in IndexedDB, with a fallback in memory. Each run
- * has a small record for the list of runs, and large files that are read on demand. The keys of
- * both are stored, and must not change.
+ * has a small record for the list of runs, and large files that are read on demand: its metrics,
+ * and its *insight* (example images and predictions). Their field names are stored, and must not
+ * change.
  */
 
 import { type DBSchema, openDB } from 'idb'
@@ -53,7 +54,8 @@ function buildArchiveEntry(
   files: RunFiles,
   storedInsight: RecordedInsight | null,
 ): { run: ArchivedRun; files: RunFiles } {
-  // A simulated run has only one page, which knows everything about it.
+  // A simulated run is stored by a single tab, which has the insight of all workers. In a run of
+  // several tabs, each has only its own worker's, so they are merged.
   const insight =
     run.simulated && files.insight ? files.insight : mergeInsight(storedInsight, files.insight)
   const packedBytes = files.metrics.length + (insight ? countInsightBytes(insight) : 0)

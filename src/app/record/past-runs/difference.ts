@@ -131,15 +131,18 @@ export function findOnlyDifference(
   otherConfig: RunConfig,
 ): SettingDifference | null {
   const drafts = [toDraft(config), toDraft(otherConfig)]
-  const otherSettings = new Map(listActiveSettings(otherConfig).map((field) => [field.path, field]))
-  // A run whose length is given in epochs has a number of steps too, so all runs can be compared by
-  // their steps.
+  const otherSettings = new Map(
+    listActiveSettings(otherConfig).map((setting) => [setting.path, setting]),
+  )
+  // Run lengths are compared in steps, not in epochs. But two runs with the same number of epochs
+  // count as equally long, even if their steps differ.
   const haveSameEpochs = config.epochs > 0 && config.epochs === otherConfig.epochs
   const isCompared = (path: string) => {
     if (path === 'steps' || path === 'rounds') return !haveSameEpochs
     // The result of a run with clients does not depend on how many workers simulate them.
     if (path === 'workers' && hasClients(config) && hasClients(otherConfig)) return false
-    return path !== 'epochs' && drafts.every((draft) => isFieldShown(path, draft, true))
+    const isSimulated = true
+    return path !== 'epochs' && drafts.every((draft) => isFieldShown(path, draft, isSimulated))
   }
   const differences = listActiveSettings(config).flatMap(({ path, value, defaultValue }) => {
     const otherSetting = otherSettings.get(path)
@@ -288,11 +291,11 @@ function alignSettings(
   configs: readonly RunConfig[],
 ): { path: string; fields: (ActiveSetting | null)[]; values: string[] }[] {
   const settingsByConfig = configs.map(
-    (config) => new Map(listActiveSettings(config).map((field) => [field.path, field])),
+    (config) => new Map(listActiveSettings(config).map((setting) => [setting.path, setting])),
   )
   return [...new Set(settingsByConfig.flatMap((fields) => [...fields.keys()]))].map((path) => {
     const fields = settingsByConfig.map((settingsByPath) => settingsByPath.get(path) ?? null)
-    return { path, fields, values: fields.flatMap((field) => field?.value ?? []) }
+    return { path, fields, values: fields.flatMap((setting) => setting?.value ?? []) }
   })
 }
 
@@ -326,7 +329,7 @@ const isSetByUser = (configs: readonly RunConfig[], path: string) =>
     return path in draft
   })
 
-/** These are always worth naming, also where a recipe has set them. */
+/** These settings are always worth naming, even if a recipe has set them instead of the user. */
 const MAIN_PATHS = ['algorithm.id', 'model', 'dataset', 'alpha', 'workers']
 
 /**
@@ -362,18 +365,18 @@ export function nameByDifferences(configs: readonly RunConfig[]): string[] {
     defaultValue: '32',
   }))
   const differingSettings = alignSettings(configs)
-    .map((field) =>
-      field.path === 'valueBits'
+    .map((setting) =>
+      setting.path === 'valueBits'
         ? {
-            ...field,
+            ...setting,
             fields: valueBitsSettings,
             values: valueBitsSettings.map(({ value }) => value),
           }
-        : field,
+        : setting,
     )
     .filter(({ values }) => new Set(values).size > 1)
-  type Field = (typeof differingSettings)[number]
-  const buildNames = (namedSettings: Field[]) =>
+  type AlignedSetting = (typeof differingSettings)[number]
+  const buildNames = (namedSettings: AlignedSetting[]) =>
     configs.map((_, i) =>
       namedSettings
         .flatMap(({ path, fields, values }) =>
@@ -382,29 +385,30 @@ export function nameByDifferences(configs: readonly RunConfig[]): string[] {
         .join(', '),
     )
   // In a name, the algorithm comes first and the seed last.
-  const getSortOrder = ({ path }: Field) => {
+  const getSortOrder = ({ path }: AlignedSetting) => {
     if (path === 'algorithm.id') return 0
     return path === 'seed' ? 2 : 1
   }
-  // `isSetByUser` takes a tenth of a second for a run with a recipe, so it gets only two runs that
-  // differ.
-  const pickTwoDifferingConfigs = ({ fields, values }: Field) =>
+  // `isSetByUser` takes a tenth of a second for each run with a recipe, so it is asked about only
+  // two runs that differ in the setting.
+  const pickTwoDifferingConfigs = ({ fields, values }: AlignedSetting) =>
     [...new Set(values)]
       .slice(0, 2)
-      .map((value) => configs[fields.findIndex((field) => field?.value === value)])
-  const namedSettings = differingSettings.filter((field) => {
-    const { path } = field
+      .map((value) => configs[fields.findIndex((setting) => setting?.value === value)])
+  const namedSettings = differingSettings.filter((setting) => {
+    const { path } = setting
     if (MAIN_PATHS.includes(path)) return true
     if (EVALUATION_PATHS.has(path) || HARDWARE_PATHS.has(path) || path === 'compressUpdates')
       return false
-    return isSetByUser(pickTwoDifferingConfigs(field), path)
+    return isSetByUser(pickTwoDifferingConfigs(setting), path)
   })
   // Any other setting is named only if it tells more runs apart.
-  for (const field of differingSettings)
+  for (const setting of differingSettings)
     if (
-      new Set(buildNames([...namedSettings, field])).size > new Set(buildNames(namedSettings)).size
+      new Set(buildNames([...namedSettings, setting])).size >
+      new Set(buildNames(namedSettings)).size
     )
-      namedSettings.push(field)
+      namedSettings.push(setting)
   return buildNames(namedSettings.sort((a, b) => getSortOrder(a) - getSortOrder(b))).map(
     (name, i) => name || getAlgorithmTitle(configs[i].algorithm),
   )
@@ -418,7 +422,9 @@ export function nameRuns(runs: readonly RunToName[]): string[] {
   const differences = nameByDifferences(runs.map(({ config }) => config))
   const hasRunInTabs = runs.some(({ simulated }) => simulated === false)
   const names = runs.map(({ config, name, simulated, workersChanged }, i) => {
-    // Earlier releases left the model out of the default title, as it still is for 'cnn-tiny'.
+    // A stored name counts as the user's own only if it differs from the default title. Earlier
+    // releases left the model out of that title, which equals today's title for the default model
+    // 'cnn-tiny'.
     const isRenamed =
       name &&
       name !== formatRunTitle(config) &&

@@ -77,13 +77,13 @@ export function addPinnedRun(
   if (earlierRuns.some(({ id }) => id === run.id)) return earlierRuns
   const lineStyle = findFreeLineStyle(earlierRuns, run.config)
   if (!lineStyle) throw new Error(chartTexts.runs.full)
-  return [createEarlierRun(run, metrics, lineStyle, true), ...earlierRuns]
+  return [createEarlierRun(run, metrics, lineStyle, { isPinned: true }), ...earlierRuns]
 }
 
 /**
- * Adds the run that was on screen when the next one begins. Returns the newest first. If there is
- * no room, the oldest run that the user has not chosen is removed. If the user has chosen all, the
- * new one is left out. So is a run without an evaluation, which has no curve to compare.
+ * Adds the run that was on screen when the next one begins, and returns the list, newest first. If
+ * the list is full, its oldest unpinned run is removed. The run is not added if all others are
+ * pinned, or if it was never evaluated and so has no curve.
  */
 export function addPreviousRun(
   earlierRuns: readonly EarlierRun[],
@@ -99,7 +99,7 @@ export function addPreviousRun(
   const remainingRuns = earlierRuns.filter((other) => other !== evictedRun)
   const lineStyle = findFreeLineStyle(remainingRuns, run.config)
   return lineStyle
-    ? [createEarlierRun(run, metrics, lineStyle, false), ...remainingRuns]
+    ? [createEarlierRun(run, metrics, lineStyle, { isPinned: false }), ...remainingRuns]
     : earlierRuns
 }
 
@@ -107,7 +107,7 @@ const createEarlierRun = (
   { id, config }: RunIdentity,
   metrics: MetricsStore,
   lineStyle: RunLineStyle,
-  isPinned: boolean,
+  { isPinned }: Pick<EarlierRun, 'isPinned'>,
 ): EarlierRun => ({
   id,
   config,
@@ -118,7 +118,9 @@ const createEarlierRun = (
 })
 
 function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const curves = listCharts(getTask(config), hasClients(config), !hasClients(config)).flatMap(
+  const isCrossDevice = hasClients(config)
+  const mayBePersonalized = !isCrossDevice
+  const curves = listCharts(getTask(config), isCrossDevice, mayBePersonalized).flatMap(
     ({ name, buildRows, summaryKey }): [string, SummaryPoint[]][] => {
       if (summaryKey === undefined) return []
       const rowsByAxis = mapKeysTo(xAxes, (axis) => buildRows(metrics, axis, 'off'))
@@ -143,8 +145,8 @@ function buildSummaryCurves(metrics: MetricsStore, config: RunConfig): EarlierRu
   return new Map(curves)
 }
 
-const mapKeysTo = <K extends string, V>(keys: readonly K[], getValue: (summaryKey: K) => V) =>
-  Object.fromEntries(keys.map((summaryKey) => [summaryKey, getValue(summaryKey)])) as Record<K, V>
+const mapKeysTo = <K extends string, V>(keys: readonly K[], getValue: (key: K) => V) =>
+  Object.fromEntries(keys.map((key) => [key, getValue(key)])) as Record<K, V>
 
 /** A compared run with the name that the charts show. */
 export interface NamedRun extends Pick<EarlierRun, 'id' | 'lineStyle' | 'curves'> {

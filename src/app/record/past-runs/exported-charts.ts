@@ -20,11 +20,11 @@ interface ChartViewOptions {
  * out.
  */
 export function buildExportedCharts(
-  { seats, config, parameters }: StoredRun,
+  { seats: workers, config, parameters }: StoredRun,
   metrics: MetricsStore,
-  { earlier, ...userChoice }: ChartViewOptions,
+  { earlier: earlierRuns, ...userChoice }: ChartViewOptions,
 ): ExportedChart[] {
-  const workerLines = createWorkerLines(seats.map(({ name }) => name))
+  const workerLines = createWorkerLines(workers.map(({ name }) => name))
   const charts = listCharts(getTask(config), hasClients(config), isPersonalized(config)).map(
     (chart): ExportedChart => {
       const { axis, smoothing, unit, xUnit } = resolveChartOptions(
@@ -41,10 +41,10 @@ export function buildExportedCharts(
         rows: chart.buildRows(metrics, axis, smoothing, {
           config,
           parameters,
-          workerCount: seats.length,
+          workerCount: workers.length,
         }),
         lines: chart.listLines(workerLines),
-        earlierLines: earlier.map((run) => ({
+        earlierLines: earlierRuns.map((run) => ({
           ...run,
           points: getSummaryCurve(run, chart, axis, smoothing),
         })),

@@ -58,16 +58,18 @@ export async function packMetrics(
 }
 
 /**
- * Reads what `packMetrics` has written, but keeps only each worker's last step and last sketch.
- * These two kinds of events are nearly all of a file, and a table of results needs no more.
+ * Reads what `packMetrics` has written, but of the step and sketch events it keeps only each
+ * worker's last. Those two kinds make up nearly all of a file, and a table of results does not need
+ * the earlier ones. A sketch is a random projection of a worker's vectors.
  */
 export async function unpackResults(fileBytes: Uint8Array<ArrayBuffer>): Promise<MetricsStore> {
   const text = await new Response(
     new Blob([fileBytes]).stream().pipeThrough(new DecompressionStream('gzip')),
   ).text()
   const lines = text.trimEnd().split('\n')
-  // Steps and sketches are recognized without parsing. Each gets a key of its type and rank.
-  const keys = lines.map((line) => /^\{"type":"((?:step|sketch)","rank":\d+),/.exec(line)?.[1])
+  // Steps and sketches are recognized without parsing the JSON. Their key is the beginning of the
+  // line, which has the type and the rank. Other lines get no key.
+  const keys = lines.map((line) => /^\{"type":"(?:step|sketch)","rank":\d+,/.exec(line)?.[0])
   const lastIndexByKey = new Map(keys.map((key, i) => [key, i]))
   const metrics = new MetricsStore()
   // Line 0 is the header.

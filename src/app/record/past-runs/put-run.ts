@@ -1,6 +1,8 @@
 /*
- * Every tab of a room stores the same run, and one that was reloaded or came late has only some of
- * its metrics. So a record is never replaced by one with fewer events: the two are merged.
+ * Writes a run to the browser's archive. Every tab of a multi-tab run stores the same run, and a
+ * tab that was reloaded or joined late has only some of the metrics. So a stored record is never
+ * replaced by one with fewer events: the two are merged. A record's `coverage` says which events it
+ * has, `figures` are its key results, and `seats` are its workers.
  */
 
 import { MetricsFileError } from '../../../cluster/index.ts'
@@ -34,8 +36,8 @@ export function putRun(
     const storedRun = (await archive.list()).find(({ id }) => id === run.id)
     const record = storedRun ? updateRecord(storedRun, run) : { ...run }
     let metrics = ownMetrics
-    // A simulated run is never merged. It has only one page, which drops steps on purpose when it
-    // goes back to a checkpoint.
+    // A simulated run is never merged. Only one tab stores it, and that tab drops steps on purpose
+    // when it resumes from a checkpoint.
     if (storedRun && !run.simulated && mayLackEvents(ownMetrics, storedRun)) {
       metrics = ownMetrics.mergeEarlierEvents(await loadEvents(archive, run.id))
       record.figures = computeRunFigures(metrics)
@@ -56,7 +58,8 @@ function mayLackEvents(metrics: MetricsStore, { coverage }: StoredRun): boolean 
   if (!coverage || metrics.eventCount < coverage.eventCount) return true
   const ownSteps = listLastSteps(metrics)
   const isBehind = coverage.lastSteps.some((step, rank) => step > (ownSteps[rank] ?? 0))
-  return isBehind || metrics.listWorkers().some(({ steps, step }) => steps.length < step)
+  const hasGaps = metrics.listWorkers().some(({ steps, step: lastStep }) => steps.length < lastStep)
+  return isBehind || hasGaps
 }
 
 /** Loads the stored events of a run. A damaged file counts as empty. */
@@ -75,7 +78,8 @@ async function loadEvents(archive: RunArchive, id: string): Promise<MetricEvent[
  */
 function updateRecord(storedRun: StoredRun, run: StoredRun): StoredRun {
   if (run.simulated) return { ...run, name: storedRun.name }
-  // Other tabs may have seen more of the run than this one.
+  // A record that another tab has stored as finished stays, because that tab may have seen more of
+  // the run.
   if (storedRun.end === 'finished') return { ...storedRun, figures: run.figures }
   return {
     ...run,

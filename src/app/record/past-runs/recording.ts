@@ -33,8 +33,8 @@ export class Recording {
 }
 
 /**
- * Returns the time of each event. An event without one, such as a change of the roster, gets the
- * time of the worker's previous event. The events of one worker stay in order.
+ * Returns the time of each event. An event without a time, such as the notice that a worker has
+ * left, gets the time of its worker's previous event. The events of one worker stay in order.
  */
 function listEventTimes(metrics: MetricsStore): Float64Array {
   const lastTimeByRank = new Map<number, number>()

@@ -181,6 +181,7 @@ export function formatRunScore(
   const { field, factor, unit } = scores[getTask({ dataset })]
   const score = (figures.regression?.r2 ?? figures[field])?.[statistic]
   if (score == null) return null
+  // Accuracy and R² have the unit percent, and the score of a language model has none.
   return unit ? formatPercent(score) : chartTexts.languageModel.bits(formatBits(factor * score))
 }
 
@@ -211,9 +212,12 @@ export function toStoredRun(
   }
 }
 
-/** Builds the record for an imported metrics file, as far as the file has the information. */
+/**
+ * Builds the record for an imported metrics file. The header's optional `facts` hold the workers'
+ * names, their shards and the model's size.
+ */
 export function toImportedRun(
-  { run, simulated, config, from, facts }: MetricHeader,
+  { run: runId, simulated, config, from, facts }: MetricHeader,
   metrics: MetricsStore,
   writtenAtMs: number,
 ): StoredRun {
@@ -226,7 +230,7 @@ export function toImportedRun(
   const workers = Array.from({ length: workerCount }, (_, rank) => metrics.workers.get(rank))
   const finishedWorkers = workers.filter((worker) => worker?.finished)
   return {
-    id: run,
+    id: runId,
     name: formatRunTitle(config),
     end: finishedWorkers.length >= config.workers ? 'finished' : 'stopped',
     message: '',
@@ -310,8 +314,8 @@ export function listSecondaryMetrics({
 }
 
 /**
- * Returns whether the run has diverged, which counts as a result because the same settings always
- * will. The record has no flag for that, so the message of its failure is searched.
+ * Returns whether training has diverged. The record has no flag for that, so this searches the
+ * failure message.
  */
 export const hasDiverged = ({ end, message }: Pick<StoredRun, 'end' | 'message'>): boolean =>
   end === 'failed' && message.includes(DIVERGED)

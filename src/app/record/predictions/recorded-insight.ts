@@ -17,8 +17,8 @@ import {
 
 export type ExampleImages = Extract<Insight, { type: 'pictures' }>
 /**
- * The kinds of insight that are recorded. Models are too large, and the progress of a round is soon
- * out of date.
+ * The kinds of insight that are recorded. Left out are model weights, which are too large, and live
+ * progress reports.
  */
 export type RecordableInsight = Exclude<Insight, { type: 'models' | 'clients' | 'result' }>
 type PredictionsMessage = Extract<Insight, { type: 'predictions' }>
@@ -33,8 +33,8 @@ interface ModelPredictions {
 }
 
 /**
- * A worker's predictions at one evaluation, in compact form. There are at most 2^8 classes and
- * 10,000 test images.
+ * A worker's predictions at one evaluation, in compact form. A cell's index and count fit into 16
+ * bits each, because there are at most 256 classes and 10,000 test images.
  */
 export interface RecordedPredictions {
   step: number
@@ -53,7 +53,10 @@ export interface TextSample {
   /** null if the worker's model is the averaged one */
   own: string | null
   averaged: string
-  /** how much each model has memorized of the run's canary; absent if the run has none */
+  /**
+   * how much each model has memorized of the run's canary, a secret planted in the training text;
+   * absent if the run has none
+   */
   exposure?: { own: Exposure | null; averaged: Exposure }
 }
 
@@ -99,7 +102,7 @@ export function addInsightMessage(
 ): RecordedInsight {
   switch (insight.type) {
     case 'pictures': {
-      // All workers have the same strip, so it is stored once.
+      // All workers have the same test strip, so it is stored once.
       const strip = [...record.pictures.values()][0]?.strip ?? insight.strip
       return {
         ...record,
@@ -114,7 +117,7 @@ export function addInsightMessage(
 }
 
 function addPredictions(record: RecordedInsight, insight: PredictionsMessage): RecordedInsight {
-  const { evaluations, every, count } = record
+  const { evaluations, every: stride, count } = record
   const index = evaluations.findLastIndex(({ step }) => step === insight.step)
   if (index >= 0)
     return {
@@ -122,11 +125,12 @@ function addPredictions(record: RecordedInsight, insight: PredictionsMessage): R
       evaluations: evaluations.with(index, addToEvaluation(evaluations[index], insight)),
     }
   const lastEvaluation = evaluations.at(-1)
-  // This evaluation has been dropped.
+  // The message is late, and thinning has already dropped its evaluation.
   if (lastEvaluation && insight.step < lastEvaluation.step) return record
-  // An evaluation between the kept ones stays only as long as it is the last.
-  const isLastKept = (count - 1) % every === 0
-  const keptEvaluations = isLastKept ? evaluations : evaluations.slice(0, -1)
+  // The latest evaluation is always stored. Once a newer one arrives, it is dropped unless its
+  // index is a multiple of the stride.
+  const isPreviousOnStride = (count - 1) % stride === 0
+  const keptEvaluations = isPreviousOnStride ? evaluations : evaluations.slice(0, -1)
   return {
     ...record,
     evaluations: [
@@ -210,10 +214,10 @@ export function addTextSample(record: RecordedInsight, sample: TextSample): Reco
 
 /** Drops every second evaluation until the rest is small enough. */
 function thinEvaluations(insight: RecordedInsight, maxBytes: number): RecordedInsight {
-  const { evaluations, every } = insight
+  const { evaluations, every: stride } = insight
   if (evaluations.length < 3 || countPredictionBytes(insight) <= maxBytes) return insight
   const keptEvaluations = evaluations.filter((_, i) => i % 2 === 0 || i === evaluations.length - 1)
-  return thinEvaluations({ ...insight, evaluations: keptEvaluations, every: 2 * every }, maxBytes)
+  return thinEvaluations({ ...insight, evaluations: keptEvaluations, every: 2 * stride }, maxBytes)
 }
 
 /** Returns a worker's latest predictions up to `step`, or undefined before its first evaluation. */

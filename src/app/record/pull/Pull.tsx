@@ -49,13 +49,13 @@ function Arrow({
 /** @param workers with positions and arrows already scaled to the drawing */
 export const PullArrows = ({ workers }: { workers: readonly DrawnPull[] }) => (
   <g className="pull-arrows" data-many={workers.length > MAX_UNCROWDED_WORKERS || undefined}>
-    {workers.map(({ rank, at, gradient, direction }) => (
+    {workers.map(({ rank, at: position, gradient, direction }) => (
       <g key={rank}>
-        <Arrow kind="gradient" origin={at} vector={gradient} color={getWorkerColor(rank)} />
-        <Arrow kind="direction" origin={at} vector={direction} color={getWorkerColor(rank)} />
+        <Arrow kind="gradient" origin={position} vector={gradient} color={getWorkerColor(rank)} />
+        <Arrow kind="direction" origin={position} vector={direction} color={getWorkerColor(rank)} />
         <WorkerMarkers
           rank={rank}
-          points={[at]}
+          points={[position]}
           scale={workers.length > MAX_UNCROWDED_WORKERS ? 1 : 1.7}
         />
       </g>
@@ -99,6 +99,8 @@ export function PullLegend({ gradientAngle, directionAngle, sketchedDistance }: 
 }
 
 const MAX_RADIUS = 66
+/** Markers stay this far from the center, less the length of an arrow, to keep arrows in view. */
+const MAX_REACH = 130
 
 /** @param maxDistance the consensus distance at which the workers are drawn furthest apart */
 export function Pull({ frame, maxDistance }: { frame: PullFrame; maxDistance: number }) {
@@ -108,9 +110,13 @@ export function Pull({ frame, maxDistance }: { frame: PullFrame; maxDistance: nu
     ? 0
     : MAX_RADIUS * Math.sqrt(frame.sketchedDistance / maxDistance)
   const arrowLength = frame.workers.length > MAX_UNCROWDED_WORKERS ? 38 : 52
-  const workers = frame.workers.map(({ rank, at, gradient, direction }) => ({
+  const workers = frame.workers.map(({ rank, at: position, gradient, direction }) => ({
     rank,
-    at: scalePlanePoint(at, radius, 130 - arrowLength),
+    at: scalePlanePoint(position, radius, MAX_REACH - arrowLength),
+    /**
+     * Gradients are drawn a little longer, so that they stay visible behind the bold directions.
+     * The last argument limits an arrow's length.
+     */
     gradient: scalePlanePoint(gradient, 1.25 * arrowLength, 1.35 * arrowLength),
     direction: scalePlanePoint(direction, arrowLength, 1.1 * arrowLength),
   }))

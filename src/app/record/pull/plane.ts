@@ -20,7 +20,7 @@ export type PlanePoint = readonly [x: number, y: number]
 /** A worker and its two arrows, which both point downhill. As on a screen, y grows downward. */
 export interface DrawnPull {
   rank: number
-  /** the position of its model, relative to the mean model */
+  /** the position of its model, relative to the mean model. Stored recordings have this key */
   at: PlanePoint
   gradient: PlanePoint
   direction: PlanePoint
@@ -92,7 +92,8 @@ export function projectPullFrame(
   const meanGradient = computeMeanVector(gradients)
   const meanDirection = computeMeanVector(directions)
 
-  // Each worker has a fixed angle on a circle, clockwise from the top.
+  // Each worker has a fixed angle on a circle, clockwise from the top. With an even number of
+  // workers, the angles are turned by half a place, so that two workers are side by side.
   const angles = workers.map(
     ({ rank }) => (2 * Math.PI * (rank - (workerCount % 2 ? 0 : 0.5))) / workerCount,
   )
@@ -107,6 +108,8 @@ export function projectPullFrame(
         vectors.map((vector, i): WeightedVector => [getWeight(angles[i]), toUnitVector(vector)]),
       ),
     )
+  // The axes are weighted sums of the workers' deviations from the mean. Weighting by the sine of a
+  // worker's angle gives the horizontal axis, and weighting by the cosine the vertical one.
   const right = toUnitVector(sumDeviations(Math.sin))
   const untiltedUp = sumDeviations(Math.cos)
   const commonDirection = computeMeanVector([meanGradient, meanDirection])

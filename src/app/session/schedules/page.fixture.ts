@@ -22,11 +22,15 @@ export function startPage({ room, coordinator }: Pick<Tab, 'room' | 'coordinator
   const tab = { room, coordinator } as Tab
   const launch = ({ config, savedWorkers, earlierEvents }: LaunchRequest) =>
     coordinator.start(config, savedWorkers, earlierEvents)
-  const worker = { post() {}, follow() {}, leave() {} }
+  const worker = { post() {}, subscribeToRun() {}, unsubscribeFromRun() {} }
   storeRunsAutomatically()
   watchInterruptedRuns()
   syncRoomToStore(tab, { name: 'lobby', secret: '', isHome: true })
-  syncRunToStore(coordinator, new SimulatedRun({ worker, datasetsUrl: '' }), () => {})
+  syncRunToStore(
+    coordinator,
+    new SimulatedRun({ trainingThread: worker, datasetsUrl: '' }),
+    () => {},
+  )
   watchRoomCheckpoints(tab)
   listenForContinuations({ tab, launch } as LabActions)
   return {

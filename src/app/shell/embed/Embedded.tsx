@@ -47,6 +47,7 @@ export function Embedded({ actions }: { actions: LabActions }) {
   useEffect(postRunResults, [])
   const hasLesson = useLab(({ lesson }) => lesson !== null)
   const [{ chart, problems }] = useState(findRequestedChart)
+  const [chartNames] = useState(chart === null ? null : [chart])
   const urlProblems = useLab((state) => state.urlProblems)
   const showsStartPage = !hasLesson && !chart
   return (
@@ -55,7 +56,9 @@ export function Embedded({ actions }: { actions: LabActions }) {
         <div className="embedded" ref={observeHeight}>
           <AddressProblems problems={[...problems, ...urlProblems]} />
           <Suspense>
-            {hasLesson ? <EmbeddedLesson /> : chart ? <Charts only={chart} /> : <StartPage />}
+            {hasLesson && <EmbeddedLesson />}
+            {!hasLesson && chartNames && <Charts only={chartNames} />}
+            {showsStartPage && <StartPage />}
           </Suspense>
           <Group component="footer" gap={12} justify="end">
             {!showsStartPage && <RunControls hasStart={!hasLesson} />}
@@ -76,14 +79,14 @@ const observeHeight = (element: HTMLDivElement) => postHeightChanges(element)
  * Returns the chart that `?embed=NAME` names, or the first chart if the URL only has settings. The
  * chart is null for a URL with neither.
  */
-function findRequestedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
+function findRequestedChart(): { chart: string | null; problems: ConfigIssue[] } {
   const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
   const names = listCharts(getTask(draft), Number(draft.clients) > 0).map((chart) => chart.name)
-  if (name && names.includes(name)) return { chart: [name], problems: [] }
+  if (name && names.includes(name)) return { chart: name, problems: [] }
   if (name)
     return {
-      chart: [names[0]],
+      chart: names[0],
       problems: [
         {
           field: 'embed',
@@ -91,7 +94,7 @@ function findRequestedChart(): { chart: string[] | null; problems: ConfigIssue[]
         },
       ],
     }
-  return { chart: hasSettings() ? [names[0]] : null, problems: [] }
+  return { chart: hasSettings() ? names[0] : null, problems: [] }
 }
 
 const hasSettings = () => [...readPageQuery().keys()].some((name) => name !== 'embed')

@@ -37,9 +37,9 @@ export function postHeightChanges(element: HTMLElement): () => void {
 
 /** Posts the result of each run when it ends. Returns a function that stops this. */
 export const postRunResults = (): (() => void) =>
-  useLab.subscribe(({ run, metrics }, before) => {
+  useLab.subscribe(({ run, metrics }, previousState) => {
     const isUnderWay: boolean = isActive(run)
-    if (!run || isUnderWay || !isActive(before.run)) return
+    if (!run || isUnderWay || !isActive(previousState.run)) return
     const facts = {
       run: run.id,
       simulated: true,

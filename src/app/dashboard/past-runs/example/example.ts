@@ -12,8 +12,12 @@ export async function showExample(): Promise<void> {
   const response = await fetch(exampleUrl)
   if (!response.ok) throw new Error(`${response.status} ${response.statusText}`)
   const { header, metrics } = await readMetrics(await response.blob())
-  // In the meantime, the user may have started something, or others may have come.
+  // During the download, the user may have started something, or other tabs may have joined the
+  // room.
   const { run, view, screen, lesson, room } = useLab.getState()
   if (run || lesson || view !== 'charts' || isUserDataScreen(screen) || room.tabs.length > 1) return
-  openAndPlayReplay(toImportedRun(header, metrics, 0), metrics, null, 'example')
+  const endedAtMs = 0 // The example's date is never shown.
+  const recordedPredictions = null
+  const exampleRun = toImportedRun(header, metrics, endedAtMs)
+  openAndPlayReplay(exampleRun, metrics, recordedPredictions, 'example')
 }

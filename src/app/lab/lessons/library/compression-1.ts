@@ -1,6 +1,9 @@
 /*
  * The version of the lesson on compression that links from earlier releases open. It uses the
  * default seed, and GMC's learning rate for all algorithms. No menu lists it.
+ * In each step, `trials` are the runs to try, `watch` says what to look at, and `seen` reports the
+ * result that we measured. `alpha` is the Dirichlet parameter of the label skew. See ../schema.ts
+ * for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

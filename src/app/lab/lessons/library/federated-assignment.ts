@@ -1,6 +1,8 @@
 /*
- * An assignment on FedAvg: a lesson with questions, whose results students hand in. ../schema.ts
- * describes its fields.
+ * An assignment on FedAvg: a lesson with questions, whose results students hand in.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, and `watch` says what to look at. `alpha` is the Dirichlet parameter of the label skew. See
+ * ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

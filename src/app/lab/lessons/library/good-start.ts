@@ -1,6 +1,8 @@
 /*
  * A lesson on training a linear probe on a pretrained backbone instead of a model from scratch.
- * ../schema.ts describes the fields of a lesson.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, `watch` says what to look at, and `seen` reports the result that we measured. `alpha` is the
+ * Dirichlet parameter of the label skew. See ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

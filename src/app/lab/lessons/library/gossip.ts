@@ -1,6 +1,8 @@
 /*
- * A lesson on gossip averaging, topologies and the spectral gap. ../schema.ts describes the fields
- * of a lesson.
+ * A lesson on gossip averaging, topologies and the spectral gap.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, `watch` says what to look at, and `seen` reports the result that we measured. See
+ * ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

@@ -1,6 +1,8 @@
 /*
  * The version of the lesson on gradient tracking that links from earlier releases open. Its GT-DSUM
  * updates the momentum at each step, and sends it too. No menu lists it.
+ * In each step, `trials` are the runs to try, and `seen` reports the result that we measured. See
+ * ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

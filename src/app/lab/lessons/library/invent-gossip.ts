@@ -1,6 +1,9 @@
 /*
  * A lesson in which the student types an update rule, and extends it from SGD to gossip with
- * momentum tracking. ../schema.ts describes the fields of a lesson.
+ * momentum tracking.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, `watch` says what to look at, and `seen` reports the result that we measured. `alpha` is the
+ * Dirichlet parameter of the label skew. See ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

@@ -12,8 +12,8 @@ interface CifarOverrides extends Required<Pick<LessonInput, 'config' | 'conclusi
 export const toCifarLessonId = (id: string): string => `${id}-cifar10`
 
 /**
- * Returns a lesson's edition for CIFAR-10. It has an id of its own, so that a link or a class means
- * the same runs on every device.
+ * Returns the version of a lesson that trains on CIFAR-10. It has an id of its own, so that an id
+ * which is shared by link or by a room's host means the same runs on every device.
  */
 export const createCifarEdition = (
   lesson: LessonInput,

@@ -1,6 +1,9 @@
 /*
  * A lesson on how a language model memorizes a canary (the setting `secret`), and how DP-SGD
- * prevents it. ../schema.ts describes the fields of a lesson.
+ * prevents it.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, `watch` says what to look at, and `seen` reports the result that we measured. See
+ * ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

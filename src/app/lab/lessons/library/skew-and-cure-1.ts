@@ -1,6 +1,8 @@
 /*
  * The version of the lesson on label skew that links from earlier releases open. It uses the
  * default seed, and one learning rate for all runs. No menu lists it.
+ * In each step, `seen` reports the result that we measured. `alpha` is the Dirichlet parameter of
+ * the label skew. See ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'
@@ -18,12 +20,16 @@ const stepOverrides: Partial<LessonInput['steps'][number]>[] = [
   },
 ]
 
-const { ownModelTests: _, ...config } = labelSkewLesson.config ?? {}
+/**
+ * This version does not set `ownModelTests`, the number of test images for each worker's local
+ * model.
+ */
+const { ownModelTests: _omitted, ...inheritedConfig } = labelSkewLesson.config ?? {}
 
 const shapesEdition: LessonInput = {
   ...labelSkewLesson,
   id: 'label-skew-and-its-cure',
-  config: { ...config, workers: 8, batchSize: 16, learningRate: 0.02, seed: 42 },
+  config: { ...inheritedConfig, workers: 8, batchSize: 16, learningRate: 0.02, seed: 42 },
   steps: labelSkewLesson.steps.map((step, i) => ({ ...step, ...stepOverrides[i] })),
   conclusion:
     'Uneven pictures cost gossip 4 to 9 points. Workers that remember how their neighbors moved them win that back, without sharing a picture or sending more.',

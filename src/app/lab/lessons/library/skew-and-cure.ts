@@ -1,6 +1,9 @@
 /*
  * The introductory lesson: gossip on IID data, under label skew, and with quasi-global momentum. It
- * has an edition for CIFAR-10. ../schema.ts describes the fields of a lesson.
+ * has an edition for CIFAR-10.
+ * `controls` lists the settings that the student can change. In each step, `watch` says what to
+ * look at, and `seen` reports the result that we measured. `alpha` is the Dirichlet parameter of
+ * the label skew. See ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

@@ -1,6 +1,8 @@
 /*
  * A lesson on training a language model with little communication, with DiLoCo and SparseLoCo.
- * ../schema.ts describes the fields of a lesson.
+ * `controls` lists the settings that the student can change. In each step, `trials` are the runs to
+ * try, `watch` says what to look at, and `seen` reports the result that we measured. See
+ * ../schema.ts for all fields.
  */
 
 import type { LessonInput } from '../schema.ts'

@@ -11,8 +11,8 @@ export const AXIS_MARGIN_PX = { left: 46, top: 6, right: 22, bottom: 34 }
 const rechartsMargin = { ...AXIS_MARGIN_PX, left: 0, bottom: 0 }
 
 /**
- * Returns the size of the area between the axes. Returns null if there is no room, as in a hidden
- * column of the page, where a chart has no size and is not drawn.
+ * Returns the size of the area between the axes, or null if the chart is too small to be drawn.
+ * That is so when its part of the page is hidden.
  */
 export function computePlotArea(chart: {
   width: number
@@ -39,8 +39,8 @@ interface Props extends YAxisProps {
 }
 
 /**
- * Draws axes and a grid around its children. We draw the lines ourselves, because those of Recharts
- * would block the page for tenths of a second with 32 workers.
+ * Draws axes and a grid around its children. The data lines are not drawn by Recharts, which would
+ * block the page for tenths of a second with 32 workers.
  */
 export const Axes = ({ width, height, x, formatX, children, ...yAxisProps }: Props) => (
   <LineChart width={width} height={height} margin={rechartsMargin} accessibilityLayer={false}>
@@ -66,6 +66,7 @@ const YAxisAndGrid = memo(
       <CartesianGrid vertical={false} stroke="var(--grid)" />
       <YAxis
         {...toRechartsAxisProps(y)}
+        /** A log axis draws zeros at the position `zeroAt`, whose tick is therefore labeled 0. */
         tickFormatter={(tick) => formatY(tick === y.zeroAt ? 0 : tick)}
         width={AXIS_MARGIN_PX.left}
         axisLine={false}

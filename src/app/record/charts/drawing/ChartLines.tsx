@@ -80,17 +80,17 @@ export function ChartLines({ rows, lines, frame }: Props) {
 }
 
 /**
- * Cuts a rising line where it crosses the top of the plot. A line that is cut is drawn from the
- * origin, because even its first point may lie above the plot.
+ * Cuts a rising line where it crosses the top of the plot, which is at y = 0 in pixels. A line that
+ * is cut is drawn from the chart's origin, because even its first point may lie above the plot.
  */
 function cutAtTop(points: ChartPoint[], frame: ChartFrame): ChartPoint[] {
-  const line: ChartPoint[] = [[frame.xToPixel(0), frame.height], ...points]
-  const firstIndexAbove = line.findIndex(([, y]) => y < 0)
+  const pointsFromOrigin: ChartPoint[] = [[frame.xToPixel(0), frame.height], ...points]
+  const firstIndexAbove = pointsFromOrigin.findIndex(([, y]) => y < 0)
   if (firstIndexAbove < 0) return points
-  const [fromX, fromY] = line[firstIndexAbove - 1]
-  const [toX, toY] = line[firstIndexAbove]
+  const [fromX, fromY] = pointsFromOrigin[firstIndexAbove - 1]
+  const [toX, toY] = pointsFromOrigin[firstIndexAbove]
   const crossingX = fromX + ((toX - fromX) * fromY) / (fromY - toY)
-  return [...line.slice(0, firstIndexAbove), [crossingX, 0]]
+  return [...pointsFromOrigin.slice(0, firstIndexAbove), [crossingX, 0]]
 }
 
 /** Draws a few markers along a worker's line, at a different offset for each worker. */
@@ -112,8 +112,10 @@ function drawMarkers(rank: number, color: string, points: (ChartPoint | null)[])
 
 /** Draws a dot if a line has only one value, because a path with one point is invisible. */
 function drawLonePoint({ key, color }: ChartLine, points: (ChartPoint | null)[]) {
-  const [first, second] = points.filter((point) => point !== null)
-  return first && !second && <circle key={key} cx={first[0]} cy={first[1]} r={3} fill={color} />
+  const definedPoints = points.filter((point) => point !== null)
+  if (definedPoints.length !== 1) return null
+  const [x, y] = definedPoints[0]
+  return <circle key={key} cx={x} cy={y} r={3} fill={color} />
 }
 
 /** Draws the lines of earlier runs, each with the run's letter at a few points. */
@@ -127,9 +129,9 @@ export function EarlierLines({
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
       {earlierLines.map(({ id, lineStyle, points }) => {
-        const line = points.map(({ x, y }) => frame.toPixels(x, y))
-        const hasLetter = createLetterFilter(line.length, lineStyle)
-        const letterPoints = line.filter(
+        const pixelPoints = points.map(({ x, y }) => frame.toPixels(x, y))
+        const hasLetter = createLetterFilter(pixelPoints.length, lineStyle)
+        const letterPoints = pixelPoints.filter(
           (point, i): point is ChartPoint => point !== null && hasLetter(i),
         )
         return (
@@ -142,7 +144,7 @@ export function EarlierLines({
               />
             )}
             <path
-              d={toPathData(line)}
+              d={toPathData(pixelPoints)}
               stroke={lineStyle.color}
               strokeWidth={1.75}
               strokeDasharray={lineStyle.dash}

@@ -13,7 +13,7 @@ import { type ChartPosition, ChartTooltip, describeValues } from './ChartTooltip
 import { type ChartFrame, computeFrame, type FrameInput } from './frame.ts'
 import { Plot } from './Plot.tsx'
 import type { ChartProps, EarlierLine } from './props.ts'
-import { setCursor, setZoom, useSharedAxes } from './shared-axis.ts'
+import { resetZoom, setCursor, setZoom, useSharedAxes } from './shared-axis.ts'
 
 /** The gap between the cursor's line and the tooltip. */
 const TOOLTIP_GAP_PX = 10
@@ -61,7 +61,8 @@ export function InteractivePlot(props: Props) {
     const x = frame?.fractionToX(Math.min(1, Math.max(0, (clientX - left) / width))) ?? 0
     setCursor({ xUnit, x })
     // On a touch screen, dragging moves the cursor and does not zoom.
-    if (type !== 'pointerdown' || button !== 0 || pointerType === 'touch') return
+    const isPrimaryPress = type === 'pointerdown' && button === 0
+    if (!isPrimaryPress || pointerType === 'touch') return
     currentTarget.setPointerCapture(pointerId)
     setDragStartX(x)
   }
@@ -91,7 +92,7 @@ export function InteractivePlot(props: Props) {
       // Each end of the axis moves halfway toward the cursor.
       const cursorPx = cursorPosition ? frame.xToPixel(cursorPosition.x) : frame.width
       zoomToPixels([cursorPx / 2, (frame.width + cursorPx) / 2])
-    } else if (key === '-') setZoom(xUnit)
+    } else if (key === '-') resetZoom(xUnit)
     else if (key === 'Escape') hideCursor()
     else return
     event.preventDefault()
@@ -137,7 +138,7 @@ export function InteractivePlot(props: Props) {
             onPointerDown={handlePointer}
             onPointerMove={handlePointer}
             onLostPointerCapture={endDrag}
-            onDoubleClick={() => setZoom(xUnit)}
+            onDoubleClick={() => resetZoom(xUnit)}
             // Lifting a finger fires this event too, but the values should stay until something
             // else is touched.
             onPointerLeave={({ pointerType }) => pointerType === 'mouse' && hideCursor()}
@@ -202,8 +203,8 @@ function Cursor({
 }
 
 /**
- * Lists where the cursor can stand: at all rows, and beyond them at the points of the longest
- * earlier run.
+ * Lists the positions that the cursor snaps to: the rows of the run on screen, and beyond its end
+ * the points of the longest earlier run.
  */
 function listCursorPositions(
   rows: readonly ChartRow[],

@@ -8,7 +8,7 @@ import { MaximizeIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
 import { Dialog } from '../../../base/widgets/Dialog.tsx'
 import { chartTexts } from '../texts.ts'
-import { setZoom, useSharedAxes } from './shared-axis.ts'
+import { resetZoom, useSharedAxes } from './shared-axis.ts'
 import './line-chart.css'
 import { lazy, memo, Suspense, useEffect } from 'react'
 import { logIgnored } from '../../../../engine/index.ts'
@@ -73,6 +73,7 @@ export const LineChartCard = memo(function LineChartCard({
   useEffect(() => void loadChartDrawing().catch(logIgnored('page', 'loading the charts')), [])
   const hasCurrentData = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
   const hasAnyData = hasCurrentData || earlierLines.some(({ points }) => points.length > 0)
+  // A *freeze* marks the step from which BatchNorm uses fixed statistics.
   const hasFreeze = hasAnyData && freezes !== undefined && freezes.length > 0
   const zoom = useSharedAxes(({ zooms }) => zooms[xUnit])
   const [isFullScreen, setIsFullScreen] = useState(false)
@@ -99,7 +100,7 @@ export const LineChartCard = memo(function LineChartCard({
     </Suspense>
   )
   const zoomOutButton = zoom && (
-    <button type="button" className="plain small" onClick={() => setZoom(xUnit)}>
+    <button type="button" className="plain small" onClick={() => resetZoom(xUnit)}>
       {chartTexts.zoomOut}
     </button>
   )
@@ -139,7 +140,7 @@ export const LineChartCard = memo(function LineChartCard({
       {plot}
       {footer}
       {/*
-       * The chart against bytes, which has a log x axis, stands beside one that has this sentence.
+       * The chart with a log x axis omits this note, because the chart beside it already shows it.
        */}
       {hasFreeze && !logX && <p className="dim small">{chartTexts.freeze.sentence}</p>}
       {!hasCurrentData && (

@@ -30,6 +30,13 @@ interface Props
 
 const MAX_LABELED_INCIDENTS = 3
 const CHARACTER_WIDTH_PX = 7
+const LABEL_LINE_HEIGHT_PX = 15
+const LABEL_BOTTOM_MARGIN_PX = 6
+
+/** Hides the parts of zoomed lines that lie to the left and right of the plot. */
+const clipToPlotWidth = ({ width }: ChartFrame) => ({
+  clipPath: `polygon(0 -4px, ${width}px -4px, ${width}px 100%, 0 100%) view-box`,
+})
 
 export const Plot = ({
   width,
@@ -56,13 +63,7 @@ export const Plot = ({
     formatY={formatTick}
     xUnit={xUnit}
   >
-    <g
-      style={
-        zoom && {
-          clipPath: `polygon(0 -4px, ${frame.width}px -4px, ${frame.width}px 100%, 0 100%) view-box`,
-        }
-      }
-    >
+    <g style={zoom && clipToPlotWidth(frame)}>
       <FreezeMarks freezes={freezes} frame={frame} />
       <StackedLayers rows={rows} layers={lines.filter(({ isLayer }) => isLayer)} frame={frame} />
       <EarlierLines earlierLines={earlierLines} frame={frame} />
@@ -97,7 +98,7 @@ function IncidentMarks({
         {labelRow <= MAX_LABELED_INCIDENTS && (
           <text
             x={Math.max(2, Math.min(xPx + 4, frame.width - CHARACTER_WIDTH_PX * text.length))}
-            y={frame.height + 9 - 15 * labelRow}
+            y={frame.height - LABEL_BOTTOM_MARGIN_PX - LABEL_LINE_HEIGHT_PX * (labelRow - 1)}
           >
             {text}
           </text>

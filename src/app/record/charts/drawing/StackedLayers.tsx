@@ -2,8 +2,8 @@ import { type ChartRow, highKey, lowKey } from '../rows.ts'
 import { type ChartFrame, toPathData } from './frame.ts'
 import type { ChartLine } from './props.ts'
 
-/** The column of last values, in pixels. It fits into the margin to the right of the plot. */
-const LAST_VALUES_COLUMN = { gap: 3, width: 14 }
+/** The bar of the last values, in pixels. It fits into the margin to the right of the plot. */
+const LAST_VALUES_BAR = { gap: 3, width: 14 }
 
 interface Props {
   rows: ChartRow[]
@@ -12,8 +12,8 @@ interface Props {
 }
 
 /**
- * Draws a stacked area chart, and beside it a column with the last values. A layer that only the
- * last row has appears only in that column.
+ * Draws a stacked area chart, and to its right a stacked bar of the last row's values. A layer that
+ * has a value only in the last row appears only in that bar.
  */
 export function StackedLayers({ rows, layers, frame }: Props) {
   const lastRow = rows.at(-1)
@@ -24,15 +24,17 @@ export function StackedLayers({ rows, layers, frame }: Props) {
     const top = frame.toPixels(lastRow.x, lastRow[highKey(key)])
     const bottom = frame.toPixels(lastRow.x, lastRow[lowKey(key)])
     if (!top || !bottom) return null
+    const [lastX, topY] = top
+    const [, bottomY] = bottom
     const outline = [...listEdgePoints(highKey(key)), ...listEdgePoints(lowKey(key)).reverse()]
     return (
       <g key={key} className="chart-layer" fill={color}>
         <path d={toPathData(outline)} fillOpacity={0.8} />
         <rect
-          x={top[0] + LAST_VALUES_COLUMN.gap}
-          y={top[1]}
-          width={LAST_VALUES_COLUMN.width}
-          height={bottom[1] - top[1]}
+          x={lastX + LAST_VALUES_BAR.gap}
+          y={topY}
+          width={LAST_VALUES_BAR.width}
+          height={bottomY - topY}
         />
       </g>
     )

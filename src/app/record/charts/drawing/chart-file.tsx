@@ -59,11 +59,11 @@ const MAX_NAME_LENGTH = 60
 export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: string): SvgFile {
   const legends = charts.map(layOutLegend)
   const plotTop = TITLE_HEIGHT + Math.max(...legends.map(({ height }) => height))
-  const top = GAP + (heading === undefined ? 0 : 2 * GAP)
-  const columns = Math.min(MAX_COLUMNS, charts.length)
+  const gridTop = GAP + (heading === undefined ? 0 : 2 * GAP)
+  const columnCount = Math.min(MAX_COLUMNS, charts.length)
   const cellSize = { x: CHART_WIDTH + GAP, y: plotTop + PLOT_SIZE.height + GAP }
-  const width = GAP + columns * cellSize.x
-  const height = top + Math.ceil(charts.length / columns) * cellSize.y
+  const width = GAP + columnCount * cellSize.x
+  const height = gridTop + Math.ceil(charts.length / columnCount) * cellSize.y
 
   const container = document.createElement('div')
   container.className = 'chart-sheet light-colors plot'
@@ -90,7 +90,7 @@ export function renderChartsToSvg(charts: readonly ExportedChart[], heading?: st
             {charts.map(({ title, unit }, i) => (
               <g
                 key={title}
-                transform={`translate(${GAP + (i % columns) * cellSize.x} ${top + Math.floor(i / columns) * cellSize.y})`}
+                transform={`translate(${GAP + (i % columnCount) * cellSize.x} ${gridTop + Math.floor(i / columnCount) * cellSize.y})`}
               >
                 <text className="chart-title" y={12}>
                   {title}
@@ -202,7 +202,8 @@ function inlineStyles(element: Element, parentStyles: Readonly<Record<string, st
     inheritedProperties.map((name) => [name, computedStyle.getPropertyValue(name)]),
   )
   for (const child of element.children) inlineStyles(child, ownStyles)
-  // Chromium leaves an empty `style` unless it was read before.
+  // Each attribute is read before it is removed, because Chromium otherwise leaves an empty `style`
+  // attribute behind.
   for (const name of pageOnlyAttributes)
     if (element.getAttribute(name) !== null) element.removeAttribute(name)
   for (const [name, value] of Object.entries(ownStyles)) {

@@ -46,7 +46,10 @@ export interface ChartFrame {
 /** The fraction of its height that a log axis reserves at its bottom for values of 0. */
 const ZERO_BAND_FRACTION = 1 / 7
 
-/** A line that may leave the plot stretches the axis to at most this multiple of the others. */
+/**
+ * A line with `mayLeavePlot` extends the y axis to at most this multiple of the other lines'
+ * maximum.
+ */
 const MAX_HEADROOM = 1.5
 
 export function computeFrame(
@@ -79,7 +82,9 @@ export function computeFrame(
     fromZero,
     isZoomed: zoom && yRange.max > yRange.min,
   })
-  const yMin = hasZero ? low * (low / high) ** (ZERO_BAND_FRACTION / (1 - ZERO_BAND_FRACTION)) : low
+  // Extend the log axis downward, so that the added band takes ZERO_BAND_FRACTION of its height.
+  const bandToRangeRatio = ZERO_BAND_FRACTION / (1 - ZERO_BAND_FRACTION)
+  const yMin = hasZero ? low * (low / high) ** bandToRangeRatio : low
   const xAxis = zoom
     ? buildZoomedAxis(zoom, logX)
     : buildXAxis(
@@ -90,7 +95,7 @@ export function computeFrame(
   // An x of 0, as before any bytes are sent, lies at the left end of a log axis.
   const xToPixel = (xValue: number) =>
     xAxis.log
-      ? width * toAxisFraction(xAxis.domain, true, xValue || start)
+      ? width * toAxisFraction(xAxis.domain, xAxis.log, xValue || start)
       : (width * (xValue - start)) / (end - start)
   return {
     width,
@@ -116,9 +121,10 @@ export function computeFrame(
 
 function buildZoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
   const log = isLog && min > 0
+  const spansDecade = max > 10 * min
   const { ticks } = chooseAxisTicks(
     { min, max },
-    { log: log && max > 10 * min, count: 5, isZoomed: true },
+    { log: log && spansDecade, count: 5, isZoomed: true },
   )
   return { domain: [min, max], ticks: ticks.filter((tick) => tick >= min && tick <= max), log }
 }

@@ -1,5 +1,7 @@
 /*
- * Decides where lines get markers and letters, and how faintly their backgrounds are drawn.
+ * Decides where the lines of a chart get symbols, and how faint raw values and bands are. A
+ * worker's line has *markers* in that worker's shape. The line of an earlier run, which is shown
+ * for comparison, has that run's *letter*.
  */
 
 import { type RunLineStyle, runLineStyles } from '../../past-runs/line-styles.ts'
@@ -48,8 +50,8 @@ export function createLetterFilter(
   { letter }: RunLineStyle,
 ): (point: number) => boolean {
   const interval = Math.max(1, Math.ceil(pointCount / LETTERS_PER_LINE))
-  // No letters at the edges: all lines begin at the left, and at the right a letter would leave the
-  // chart.
+  // Each run gets its own offset, strictly between 0 and 1 interval. That keeps letters off the
+  // left edge, where all lines meet, and off the right edge, where they would be cut off.
   const offsetFraction =
     (runLineStyles.findIndex((lineStyle) => lineStyle.letter === letter) + 1) /
     (runLineStyles.length + 1)

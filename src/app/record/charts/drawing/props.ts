@@ -21,8 +21,8 @@ export interface ChartLine {
   /** only some rows have a value for it; the line connects these */
   sparse?: boolean
   /**
-   * The line is the mean over several seeds, and is drawn in front of a band from the worst to the
-   * best. Other lines may have values at other steps.
+   * The line is the mean over several seeds, and is drawn in front of a band from the worst seed to
+   * the best. As with `sparse`, rows without a value for it are skipped.
    */
   hasSeedBand?: boolean
   /** its rows may have a confidence interval, which is drawn as a band */

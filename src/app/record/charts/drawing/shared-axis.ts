@@ -7,7 +7,10 @@ export type Zoom = readonly [from: number, to: number]
 interface SharedAxes {
   /** by the unit of the axis */
   zooms: Readonly<Record<string, Zoom | undefined>>
-  /** An x value and not a row index, because rows come and go while the pointer rests. */
+  /**
+   * The cursor is an x value instead of a row index, because the rows of a live chart change while
+   * the pointer rests.
+   */
   cursor: { xUnit: string; x: number } | null
 }
 
@@ -15,5 +18,7 @@ export const useSharedAxes = create<SharedAxes>()(() => ({ zooms: {}, cursor: nu
 
 export const setZoom = (xUnit: string, zoom?: Zoom): void =>
   useSharedAxes.setState(({ zooms }) => ({ zooms: { ...zooms, [xUnit]: zoom } }))
+export const resetZoom = (xUnit: string): void => setZoom(xUnit, undefined)
+
 export const setCursor = (cursor: SharedAxes['cursor']): void => useSharedAxes.setState({ cursor })
 export const resetAxes = (): void => useSharedAxes.setState({ zooms: {}, cursor: null })

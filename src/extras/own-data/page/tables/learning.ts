@@ -37,7 +37,7 @@ export function startTableSync(tab: Tab): void {
   useLab.subscribe(({ run }, previous) => {
     if (run?.phase !== 'finished' || !isActive(previous.run) || previous.run.id !== run.id) return
     const insight = useInsight.getState()
-    const [reportedModels] = insight.run === run.id ? insight.models.values() : []
+    const [reportedModels] = insight.runId === run.id ? insight.models.values() : []
     const trained = reportedModels && buildShownModel(run, reportedModels.averaged)
     if (!trained || !isTableModel(trained)) return
     if (!run.simulation) getModelRelay(tab).share(trained)

@@ -33,7 +33,7 @@ interface ModelOption {
  * this page has, and one from a file.
  */
 function useModelOptions(run: ShownRun | null): ModelOption[] {
-  const models = useInsight((state) => (run && state.run === run.id ? state.models : null))
+  const models = useInsight((state) => (run && state.runId === run.id ? state.models : null))
   const openedModel = useWriting((state) => state.openedModel)
   const options: ModelOption[] = []
   const firstWorkerModels = models?.get(Math.min(...models.keys()))

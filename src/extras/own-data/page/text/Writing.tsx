@@ -35,11 +35,11 @@ export default function Writing() {
   // What a recording has kept: null if it has no samples, and undefined if the run is not a
   // recording.
   const recordedInsight = useLab(({ replay }) => replay?.insight)
-  const liveSamples = useInsight(({ run: insightRunId, insight }) =>
+  const liveSamples = useInsight(({ runId: insightRunId, insight }) =>
     insightRunId === run?.id ? (insight.texts ?? NO_SAMPLES) : NO_SAMPLES,
   )
   const hasModels = useInsight(
-    ({ run: insightRunId, models }) => insightRunId === run?.id && models.size > 0,
+    ({ runId: insightRunId, models }) => insightRunId === run?.id && models.size > 0,
   )
   const selfId = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
   const { metrics } = useLiveMetrics(selectEvaluationCount)

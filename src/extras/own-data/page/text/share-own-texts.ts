@@ -39,7 +39,7 @@ export function startOwnTextsSync(tab: Tab): void {
     )
       return
     const current = useInsight.getState()
-    const [reportedModels] = current.run === run.id ? current.models.values() : []
+    const [reportedModels] = current.runId === run.id ? current.models.values() : []
     if (reportedModels) getModelRelay(tab).share(buildShownModel(run, reportedModels.averaged))
   })
 

@@ -46,7 +46,7 @@ export function startTextSampling(writeText = generateTextInThread): void {
   let pausedUntilMs = 0
   let timer: ReturnType<typeof setTimeout> | undefined
   const generateNextSample = async () => {
-    const { run: id, models } = useInsight.getState()
+    const { runId: id, models } = useInsight.getState()
     const run = getLiveRun()
     // A tab in a room has only its own worker. In a simulation, worker 0 is used, even if another
     // is ready first.

@@ -1,3 +1,7 @@
+/*
+ * Decides which button the dashboard highlights as the thing that the user is expected to do next.
+ */
+
 import { useLayoutEffect } from 'react'
 import { create } from 'zustand'
 import { isActive } from '../../base/state.ts'
@@ -5,18 +9,19 @@ import { useInterruptedRun } from '../../lab/past-runs/interrupted.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * With 'lesson', the lesson's panel has the primary button. With 'wait', a run is training and no
- * button is primary.
+ * 'lesson': the lesson's panel has the primary button. 'wait': a run is training, and no button is
+ * primary. 'continue': an interrupted run can be continued.
  */
-type NextStep = 'resume' | 'wait' | 'lesson' | 'continue' | 'suggested-run' | 'start'
+type ExpectedAction = 'resume' | 'wait' | 'lesson' | 'continue' | 'suggested-run' | 'start'
 
 const useSuggestionStore = create(() => ({ isShown: false }))
 
 /** Returns what the user is expected to do next. Only the button for that is drawn as primary. */
-export function useNextStep(): NextStep {
+export function useExpectedAction(): ExpectedAction {
   const hasInterruptedRun = useInterruptedRun(({ interrupted }) => interrupted !== null)
   const isSuggestionShown = useSuggestionStore(({ isShown }) => isShown)
   return useLab(({ run, lesson, runIdAtLastEdit }) => {
+    // The form was edited while this run was on screen.
     const hasFormChanged = runIdAtLastEdit === run?.id
     if (run?.phase === 'paused') return 'resume'
     if (isActive(run)) return 'wait'
@@ -27,7 +32,7 @@ export function useNextStep(): NextStep {
   })
 }
 
-/** Tells `useNextStep` that the calling component has a button for a suggested run. */
+/** Tells `useExpectedAction` that the calling component has a button for a suggested run. */
 export function useAnnounceSuggestion(isShown: boolean): void {
   useLayoutEffect(() => {
     useSuggestionStore.setState({ isShown })

@@ -1,6 +1,7 @@
 /*
  * Tracks which runs of a lesson the user has done. A lesson has steps, and each step has *trials*:
- * buttons that put settings into the form. A step without buttons counts as one trial.
+ * sets of settings to run, which the user chooses with buttons. A step that lists no trials counts
+ * as one trial.
  */
 
 import type { RunConfig } from '../../../engine/index.ts'
@@ -10,13 +11,13 @@ import { checkRunDraft } from '../run/check-run.ts'
 import { getLessonStep, listTrialDrafts } from './position.ts'
 import type { LessonPosition } from './schema.ts'
 
-/** One of the runs that a lesson compares: that of a button, or of a step without buttons. */
+/** Identifies one of the runs that a lesson compares. */
 export interface LessonTrial {
   /** index of the step */
   step: number
-  /** index of the button; 0 in a step without buttons */
+  /** index of the trial in its step; 0 if the step lists no trials */
   trial: number
-  /** text of the button, or title of the step */
+  /** label of the trial, or the step's title if it lists no trials */
   label: string
 }
 
@@ -31,21 +32,23 @@ export interface TrialRun {
 
 export function findStepRuns(position: LessonPosition): TrialRun[] {
   const { title, trials } = getLessonStep(position)
-  return listTrialDrafts(position).map((draft, index) => ({
+  // No number of tabs is imposed, so each trial keeps its own number of workers.
+  const tabWorkerCount = null
+  return listTrialDrafts(position).map((formValues, index) => ({
     trial: { step: position.step, trial: index, label: trials[index]?.label ?? title },
-    config: checkRunDraft(draft, null).config,
+    config: checkRunDraft(formValues, tabWorkerCount).config,
     isDraft: trials[index]?.isDraft ?? false,
   }))
 }
 
 /** How far somebody has got through the runs of a lesson. */
 export interface LessonProgress {
-  /** for each button of this step, whether its run has finished */
-  tried: boolean[]
-  /** the first run of this step that has no results */
-  next: LessonTrial | null
-  /** the first run of the steps before that has no results */
-  missing: LessonTrial | null
+  /** for each trial of the current step, whether its run has finished */
+  isTriedByTrial: boolean[]
+  /** the first trial of the current step that has no results */
+  nextTrial: LessonTrial | null
+  /** the first trial of an earlier step that has no results */
+  skippedTrial: LessonTrial | null
 }
 
 /** @param storedRuns the runs in the browser's storage, through which progress survives a reload */
@@ -55,7 +58,10 @@ export function computeLessonProgress(
   run: ShownRun | null,
   storedRuns: readonly Pick<StoredRun, 'config' | 'end' | 'figures'>[],
 ): LessonProgress {
-  /** The seed is ignored. So is the number of workers in a room, where it is the number of tabs. */
+  /**
+   * Returns a key that is equal for runs of the same trial. It ignores the seed. For a run in real
+   * tabs, it also ignores the number of workers, which depends on how many tabs are open.
+   */
   const toComparisonKey = (config: RunConfig) =>
     JSON.stringify({ ...config, seed: 0, workers: simulated ? config.workers : 0 })
   const finishedKeys = new Set(
@@ -67,7 +73,7 @@ export function computeLessonProgress(
   const begunKeys = new Set([
     ...finishedKeys,
     ...storedRuns
-      .filter(({ figures }) => figures.accuracy)
+      .filter(({ figures: latestMetrics }) => latestMetrics.accuracy)
       .map(({ config }) => toComparisonKey(config)),
   ])
   if (isActive(run)) begunKeys.add(toComparisonKey(run.config))
@@ -85,8 +91,8 @@ export function computeLessonProgress(
     listTrialStates(step),
   ).flat()
   return {
-    tried: currentTrials.map(({ isTried }) => isTried),
-    next: currentTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
-    missing: earlierTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
+    isTriedByTrial: currentTrials.map(({ isTried }) => isTried),
+    nextTrial: currentTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
+    skippedTrial: earlierTrials.find(({ isBegun }) => !isBegun)?.trial ?? null,
   }
 }
